@@ -116,7 +116,7 @@ public struct RejoinCommand: AdminCommand {
     public init(by: String? = nil) { self.by = by }
 }
 
-/// `move-master`: another host shall restart machines.
+/// `move-master`: another host shall restart VMs.
 public struct MoveMasterCommand: AdminCommand {
     /// What happens now.
     public typealias Reply = Accepted

@@ -98,7 +98,7 @@ public struct StatefileReport: Codable, Sendable, Equatable {
     /// How it is reached: file, block, iscsi or nfs; nil before it was opened.
     public var transport: String?
     /// The ways to it: the portals of a target, else one.
-    public var ways: [StatefileWayReport] = []
+    public var paths: [StatefilePathReport] = []
     /// What the storage thread is doing now; nil while it waits for the next round.
     public var activity: String?
     /// For how long it has been doing that.
@@ -111,7 +111,7 @@ public struct StatefileReport: Codable, Sendable, Equatable {
 }
 
 /// One way to the statefile.
-public struct StatefileWayReport: Codable, Sendable, Equatable {
+public struct StatefilePathReport: Codable, Sendable, Equatable {
     /// Where it leads.
     public var name = ""
     /// Whether I/O goes over it, could, or cannot: untried, connecting, active, standby or failed.
@@ -140,9 +140,9 @@ public struct NetworkReport: Codable, Sendable, Equatable {
     /// Each physical port and whether it has a carrier.
     public var interfaces: [String: Bool] = [:]
     /// The witness address.
-    public var witness: String?
+    public var pingTarget: String?
     /// Whether the witness answers; nil without one.
-    public var witnessAnswers: Bool?
+    public var pingTargetAnswers: Bool?
     /// Each peer: the address and port to which this host sends; nil from daemons that do not tell.
     public var peers: [String: String]?
     /// Each peer: age of the last heartbeat over this network; peers never heard over it are missing.
@@ -162,7 +162,7 @@ public struct NotSentReport: Codable, Sendable, Equatable {
     /// The socket had no room for more: peers may not have heard this host.
     public var noRoom = 0
     /// There was no way: interface down, address gone, no route.
-    public var noWay = 0
+    public var noRoute = 0
     /// The kernel gave another error.
     public var failed = 0
 

@@ -41,7 +41,7 @@ public enum PhaseWord: String, Codable, Sendable, CaseIterable {
 public enum PoolStateWord: String, Codable, Sendable, CaseIterable {
     /// Armed for the first time, no restarts yet.
     case enabling
-    /// Hosts fence, machines are restarted.
+    /// Hosts fence, VMs are restarted.
     case active
     /// Disarmed everywhere.
     case disabled
@@ -192,7 +192,7 @@ public enum JoinObstacleWord: String, Codable, Sendable, CaseIterable {
     case poolDisabled = "pool-disabled"
     /// The watchdog could not be opened.
     case watchdog
-    /// Machines run from before; they have to be stopped first.
+    /// VMs run from before; they have to be stopped first.
     case guestsFromBefore = "guests-from-before"
     /// The host's version is older than what the pool speaks ([VIEW-7]).
     case olderVersion = "older-version"

@@ -74,7 +74,7 @@ public struct HeartbeatNetwork: Sendable, Equatable {
     /// The physical ports below it, whose carrier makes netOK.
     public var interfaces: [String] = []
     /// An address that answers ICMP echo while the network is well.
-    public var witness: NetworkAddress?
+    public var pingTarget: NetworkAddress?
     /// Where the other hosts are, by their names in the host table.
     public var peers: [String: NetworkEndpoint] = [:]
 }

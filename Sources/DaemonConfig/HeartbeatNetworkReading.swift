@@ -13,7 +13,7 @@ extension HeartbeatNetwork {
             )
         }
         if let text = table.text("witness") {
-            witness = HeartbeatNetwork.address(text, "witness", table, likeBind: bindAddress)
+            pingTarget = HeartbeatNetwork.address(text, "witness", table, likeBind: bindAddress)
         }
         let inner = table.table("peers")
         peers = HeartbeatNetwork.peers(reading: inner, port: port, own: own, like: bindAddress)

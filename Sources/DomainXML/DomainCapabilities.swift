@@ -1,6 +1,6 @@
-/// What libvirt says that machines can have on a host, as far as Holdfast asks.
+/// What libvirt says that VMs can have on a host, as far as Holdfast asks.
 public struct DomainCapabilities: Hashable, Sendable {
-    /// The processor models that machines can have, by name.
+    /// The processor models that VMs can have, by name.
     public let cpuModels: Set<String>
 
     /// Reads what `virsh domcapabilities` shows.

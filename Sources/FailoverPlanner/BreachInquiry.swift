@@ -24,7 +24,7 @@ struct BreachInquiry {
             failures: failures,
             isProven: true,
             witness: Array(witness),
-            machines: shortage.machines,
+            vms: shortage.vms,
             missing: shortage.missing,
             remedies: remedies(shortage.missing)
         )
@@ -90,17 +90,17 @@ struct BreachInquiry {
 
     /// What does not fit when the witness hosts fail at once; nothing where it takes their order to break the
     /// pool.
-    private mutating func shortage(without hosts: HostSet) -> (machines: [String], missing: Int) {
+    private mutating func shortage(without hosts: HostSet) -> (vms: [String], missing: Int) {
         var after = load.without(hosts)
         guard hosts.count <= failures, verdict(after, 0) == .breaks else { return ([], 0) }
         let missing = CapacityBound.missing(after)
         var left: [String] = []
         // The largest are placed first: what is left over is what an operator would have to find room for.
-        for machine in after.homeless {
-            let best = after.alive.filter { after.fits(machine, on: $0) }.max {
+        for vm in after.homeless {
+            let best = after.alive.filter { after.fits(vm, on: $0) }.max {
                 after.free[$0.row] < after.free[$1.row]
             }
-            if let best { after.place(machine, on: best) } else { left.append(after.machines[machine].name) }
+            if let best { after.place(vm, on: best) } else { left.append(after.vms[vm].name) }
         }
         return (left, missing)
     }
@@ -109,10 +109,10 @@ struct BreachInquiry {
 
     private mutating func remedies(_ missing: Int) -> [Remedy] {
         var found: [Remedy] = []
-        let bySize = load.machines.sorted { $0.size == $1.size ? $0.name < $1.name : $0.size < $1.size }
-        for machine in bySize.filter({ $0.size >= missing }).prefix(24)
-        where verdict(load.without([machine.name]), failures) == .holds {
-            found.append(.unprotect(machine: machine.name, size: machine.size))
+        let bySize = load.vms.sorted { $0.size == $1.size ? $0.name < $1.name : $0.size < $1.size }
+        for vm in bySize.filter({ $0.size >= missing }).prefix(24)
+        where verdict(load.without([vm.name]), failures) == .holds {
+            found.append(.unprotect(vm: vm.name, size: vm.size))
             break
         }
         if let memory = leastMemory() { found.append(memory) }
@@ -122,7 +122,7 @@ struct BreachInquiry {
     /// The least memory that one host would have to have more; nil when that does not help.
     private mutating func leastMemory() -> Remedy? {
         let most =
-            load.machines.reduce(0) { $0 + $1.size }
+            load.vms.reduce(0) { $0 + $1.size }
             + load.alive.reduce(0) { $0 + max(0, -load.free[$1.row]) }
         var best: (memory: Int, host: HostIndex)?
         for host in load.alive.prefix(8) {

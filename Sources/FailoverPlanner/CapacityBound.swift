@@ -1,9 +1,9 @@
 import PoolModel
 
-/// What memory alone says, without placing a machine: that a pool surely breaks, or surely holds.
+/// What memory alone says, without placing a VM: that a pool surely breaks, or surely holds.
 ///
-/// Each is a balance of what machines weigh and what hosts bear. Whoever fails hosts takes those whose loss
-/// costs the most: what they bear, and what weighs on them. Where storages or networks keep machines to some
+/// Each is a balance of what VMs weigh and what hosts bear. Whoever fails hosts takes those whose loss
+/// costs the most: what they bear, and what weighs on them. Where storages or networks keep VMs to some
 /// of the hosts, each such set of hosts, a reach, has balances of its own.
 enum CapacityBound {
     /// So many reaches at most are looked at.
@@ -11,10 +11,10 @@ enum CapacityBound {
     /// At about so many sizes a balance is drawn up.
     private static let mostSizes = 16
 
-    /// Hosts, at most `failures` of `targets`, without which the others cannot hold the machines wherever
+    /// Hosts, at most `failures` of `targets`, without which the others cannot hold the VMs wherever
     /// they are put; nil when that is not sure of any.
     ///
-    /// Machines that are kept to a reach must lie in it in the end, and none lies where there is less room
+    /// VMs that are kept to a reach must lie in it in the end, and none lies where there is less room
     /// than it takes. So for any size: those of at least that size must find enough hosts that have room for
     /// it.
     static func breaking(_ load: PoolLoad, failures: Int, among targets: HostSet) -> HostSet? {
@@ -22,12 +22,12 @@ enum CapacityBound {
             let kept = load.kinds.largestFirst.filter { load.reach(of: $0).isSubset(of: reach) }
             var (counts, memory) = (Balance(load), Balance(load))
             var next = 0
-            for (place, machine) in kept.enumerated() {
-                let size = load.machines[machine].size
-                counts.add(1, on: load.homes[machine])
-                memory.add(size, on: load.homes[machine])
+            for (place, vm) in kept.enumerated() {
+                let size = load.vms[vm].size
+                counts.add(1, on: load.homes[vm])
+                memory.add(size, on: load.homes[vm])
                 let isLast = place + 1 == kept.count
-                let isEndOfSize = isLast || load.machines[kept[place + 1]].size < size
+                let isEndOfSize = isLast || load.vms[kept[place + 1]].size < size
                 guard size > 0, isLast || (isEndOfSize && place >= next) else { continue }
                 next = place + kept.count / mostSizes
                 memory.bear(on: reach) { load.room(on: $0) >= size ? load.room(on: $0) : 0 }
@@ -41,9 +41,9 @@ enum CapacityBound {
         return nil
     }
 
-    /// Whether every machine finds a host after each of `failures` failures, wherever the others were put.
+    /// Whether every VM finds a host after each of `failures` failures, wherever the others were put.
     ///
-    /// One that finds none meets hosts with less room left than it takes. What filled them are machines of
+    /// One that finds none meets hosts with less room left than it takes. What filled them are VMs of
     /// failed hosts that can run there too. Where all of these together are too few, or too small, it cannot
     /// happen.
     static func surelyHolds(_ load: PoolLoad, failures: Int, among targets: HostSet) -> Bool {
@@ -51,7 +51,7 @@ enum CapacityBound {
         return load.kinds.reaches.indices.allSatisfy { findsAlways($0, load, failures, targets) }
     }
 
-    /// Whether that is so for the machines of one reach.
+    /// Whether that is so for the VMs of one reach.
     private static func findsAlways(
         _ number: Int,
         _ load: PoolLoad,
@@ -61,15 +61,15 @@ enum CapacityBound {
         let reach = load.kinds.reaches[number].intersection(load.alive)
         var (counts, memory) = (Balance(load), Balance(load))
         var (largest, largestRival) = (1, 1)
-        for machine in load.machines.indices {
-            let isOwn = load.kinds.reachOf[machine] == number
-            guard isOwn || !load.reach(of: machine).intersection(reach).isEmpty else { continue }
-            // A machine without a size still needs a host.
-            let size = max(1, load.machines[machine].size)
+        for vm in load.vms.indices {
+            let isOwn = load.kinds.reachOf[vm] == number
+            guard isOwn || !load.reach(of: vm).intersection(reach).isEmpty else { continue }
+            // A VM without a size still needs a host.
+            let size = max(1, load.vms[vm].size)
             if isOwn { largest = max(largest, size) }
             largestRival = max(largestRival, size)
-            counts.add(1, on: load.homes[machine])
-            memory.add(size, on: load.homes[machine])
+            counts.add(1, on: load.homes[vm])
+            memory.add(size, on: load.homes[vm])
         }
         memory.bear(on: reach) { max(0, load.room(on: $0) - largest + 1) }
         if memory.worst(failures, of: targets).missing <= 0 { return true }
@@ -77,21 +77,21 @@ enum CapacityBound {
         return counts.worst(failures, of: targets).missing <= 0
     }
 
-    /// How much memory the machines without a host lack at least, on the hosts that could run them; zero when
+    /// How much memory the VMs without a host lack at least, on the hosts that could run them; zero when
     /// there is enough in total.
     static func missing(_ load: PoolLoad) -> Int {
         let homeless = load.homeless
         return reaches(load).reduce(0) { most, reach in
             var missing = 0
-            for machine in homeless where load.reach(of: machine).isSubset(of: reach) {
-                missing += load.machines[machine].size
+            for vm in homeless where load.reach(of: vm).isSubset(of: reach) {
+                missing += load.vms[vm].size
             }
             for host in reach { missing -= load.room(on: host) }
             return max(most, missing)
         }
     }
 
-    /// All hosts, and the sets of hosts that machines are kept to.
+    /// All hosts, and the sets of hosts that VMs are kept to.
     private static func reaches(_ load: PoolLoad) -> [HostSet] {
         var sets = [load.alive]
         for reach in load.kinds.reaches.prefix(mostReaches) {
@@ -104,11 +104,11 @@ enum CapacityBound {
 
 /// What weighs on hosts, and what they bear.
 private struct Balance {
-    /// By row, what the machines there weigh.
+    /// By row, what the VMs there weigh.
     private var weights: [Int]
     /// By row, what the host bears.
     private var strengths: [Int]
-    /// What the machines without a host weigh.
+    /// What the VMs without a host weigh.
     private var homeless = 0
     /// What all hosts bear.
     private var strength = 0

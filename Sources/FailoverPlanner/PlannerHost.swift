@@ -1,12 +1,12 @@
 public import PoolModel
 
-/// A host on which machines may be placed, with the memory that is left for them.
+/// A host on which VMs may be placed, with the memory that is left for them.
 public struct PlannerHost: Hashable, Sendable {
     /// The host's row.
     public var index: HostIndex
     /// The host's name, for reasons.
     public var name: String
-    /// Memory not taken by any machine that runs or may run there, in MiB; below zero when overcommitted.
+    /// Memory not taken by any VM that runs or may run there, in MiB; below zero when overcommitted.
     public var freeMiB: Int
 
     /// The host with this much memory left.
@@ -17,8 +17,8 @@ public struct PlannerHost: Hashable, Sendable {
     }
 }
 
-/// A machine that needs a host.
-public struct PlannerMachine: Hashable, Sendable {
+/// A VM that needs a host.
+public struct PlannerVM: Hashable, Sendable {
     /// Its name, unique in the pool.
     public var name: String
     /// The memory it takes where it runs, in MiB.
@@ -32,7 +32,7 @@ public struct PlannerMachine: Hashable, Sendable {
     /// Hosts it must not go to for now, each with the reason in words.
     public var barred: [HostIndex: String]
 
-    /// The machine with these needs.
+    /// The VM with these needs.
     public init(
         name: String,
         memoryMiB: Int,
@@ -50,14 +50,14 @@ public struct PlannerMachine: Hashable, Sendable {
     }
 }
 
-/// Which machines come first when memory is scarce: `restart` before `best-effort`, then the lower order.
+/// Which VMs come first when memory is scarce: `restart` before `best-effort`, then the lower order.
 public struct PlannerRank: Hashable, Comparable, Sendable {
-    /// Whether the machine is only restarted with what the protected ones leave.
+    /// Whether the VM is only restarted with what the protected ones leave.
     public var isBestEffort: Bool
-    /// The machine's `order`; 0 comes first, a negative order last.
+    /// The VM's `order`; 0 comes first, a negative order last.
     public var order: Int
 
-    /// The rank of a machine of this class and order.
+    /// The rank of a VM of this class and order.
     public init(isBestEffort: Bool, order: Int) {
         self.isBestEffort = isBestEffort
         self.order = order

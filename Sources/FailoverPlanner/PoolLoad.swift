@@ -1,7 +1,7 @@
 public import PoolModel
 
-/// A protected machine, as the question sees it how many host failures a pool can take.
-public struct LoadedMachine: Hashable, Sendable {
+/// A protected VM, as the question sees it how many host failures a pool can take.
+public struct LoadedVM: Hashable, Sendable {
     /// Its name, unique in the pool.
     public var name: String
     /// The memory it takes where it runs, its overhead included; in the same unit as `LoadedHost.free`.
@@ -11,7 +11,7 @@ public struct LoadedMachine: Hashable, Sendable {
     /// The hosts on which it could run: those with its storage, its networks, CPUs enough.
     public var allowed: HostSet
 
-    /// The machine with these needs.
+    /// The VM with these needs.
     public init(name: String, size: Int, home: HostIndex?, allowed: HostSet) {
         self.name = name
         self.size = size
@@ -20,93 +20,93 @@ public struct LoadedMachine: Hashable, Sendable {
     }
 }
 
-/// The hosts that can take machines, what is free on them, and the machines that must survive.
+/// The hosts that can take VMs, what is free on them, and the VMs that must survive.
 ///
-/// Machines that are not protected are only there as memory that is not free on their host; they are gone
+/// VMs that are not protected are only there as memory that is not free on their host; they are gone
 /// with it. Memory is what counts; whatever else rules a host out is in `LoadedMachine.allowed`.
 public struct PoolLoad: Hashable, Sendable {
-    /// The hosts that live and take machines.
+    /// The hosts that live and take VMs.
     public private(set) var alive: HostSet
-    /// Memory that no machine takes, by row; below zero on a host that is overcommitted.
+    /// Memory that no VM takes, by row; below zero on a host that is overcommitted.
     public private(set) var free: [Int]
-    /// The machines that must survive.
-    public let machines: [LoadedMachine]
-    /// Where each machine is at the moment, by its place in `machines`.
+    /// The VMs that must survive.
+    public let vms: [LoadedVM]
+    /// Where each VM is at the moment, by its place in `VMs`.
     public private(set) var homes: [HostIndex?]
-    /// What can be known of machines and hosts before any is placed.
-    let kinds: MachineKinds
+    /// What can be known of VMs and hosts before any is placed.
+    let kinds: VMKinds
     private var loads: [Int]
 
     /// A pool with these hosts; `free` has an entry for each row up to the last host's.
-    public init(alive: HostSet, free: [Int], machines: [LoadedMachine]) {
+    public init(alive: HostSet, free: [Int], vms: [LoadedVM]) {
         precondition(alive.allSatisfy { $0.row < free.count }, "each host has its free memory")
         self.alive = alive
         self.free = free
-        self.machines = machines
-        kinds = MachineKinds(machines, on: alive, rowCount: free.count)
-        homes = machines.map { machine in
-            machine.home.flatMap { alive.contains($0) ? $0 : nil }
+        self.vms = vms
+        kinds = VMKinds(vms, on: alive, rowCount: free.count)
+        homes = vms.map { vm in
+            vm.home.flatMap { alive.contains($0) ? $0 : nil }
         }
         loads = Array(repeating: 0, count: free.count)
-        for (home, machine) in zip(homes, machines) {
-            if let home { loads[home.row] += machine.size }
+        for (home, vm) in zip(homes, vms) {
+            if let home { loads[home.row] += vm.size }
         }
     }
 
-    /// The machines that have no host, largest first.
+    /// The VMs that have no host, largest first.
     public var homeless: [Int] { largestFirst { $0 == nil } }
 
-    /// The machines on `host`, largest first.
-    func machines(on host: HostIndex) -> [Int] { largestFirst { $0 == host } }
+    /// The VMs on `host`, largest first.
+    func vms(on host: HostIndex) -> [Int] { largestFirst { $0 == host } }
 
-    /// What the machines on `host` take.
+    /// What the VMs on `host` take.
     func load(of host: HostIndex) -> Int { loads[host.row] }
 
     /// What is free on `host`; never below zero, for nothing can be placed on less than nothing.
     func room(on host: HostIndex) -> Int { max(0, free[host.row]) }
 
-    /// Whether the machine could be put there now.
-    func fits(_ machine: Int, on host: HostIndex) -> Bool {
-        alive.contains(host) && machines[machine].allowed.contains(host)
-            && free[host.row] >= machines[machine].size
+    /// Whether the VM could be put there now.
+    func fits(_ vm: Int, on host: HostIndex) -> Bool {
+        alive.contains(host) && vms[vm].allowed.contains(host)
+            && free[host.row] >= vms[vm].size
     }
 
-    /// The hosts on which a machine could run now, whatever memory they have.
-    func reach(of machine: Int) -> HostSet { kinds.reaches[kinds.reachOf[machine]].intersection(alive) }
+    /// The hosts on which a VM could run now, whatever memory they have.
+    func reach(of vm: Int) -> HostSet { kinds.reaches[kinds.reachOf[vm]].intersection(alive) }
 
-    /// Whether two machines are the same but for their names.
+    /// Whether two VMs are the same but for their names.
     func isAlike(_ left: Int, _ right: Int) -> Bool { kinds.kinds[left] == kinds.kinds[right] }
 
-    /// Whether the same machines could run on both hosts, and as many.
+    /// Whether the same VMs could run on both hosts, and as many.
     func areTwins(_ one: HostIndex, _ other: HostIndex) -> Bool {
         free[one.row] == free[other.row] && kinds.twins[one.row] == kinds.twins[other.row]
     }
 
-    /// Whether the machines on both hosts are the same but for their names.
+    /// Whether the VMs on both hosts are the same but for their names.
     ///
     /// Equal sizes are not enough: where they could go next counts as well.
     func holdAlike(_ one: HostIndex, _ other: HostIndex) -> Bool {
         guard loads[one.row] == loads[other.row] else { return false }
-        return machines(on: one).map { kinds.kinds[$0] } == machines(on: other).map { kinds.kinds[$0] }
+        return vms(on: one).map { kinds.kinds[$0] } == vms(on: other).map { kinds.kinds[$0] }
     }
 
-    /// Puts a machine without a host there.
-    mutating func place(_ machine: Int, on host: HostIndex) {
-        precondition(homes[machine] == nil, "a machine is placed once")
-        homes[machine] = host
-        free[host.row] -= machines[machine].size
-        loads[host.row] += machines[machine].size
+    /// Puts a VM without a host there.
+    mutating func place(_ vm: Int, on host: HostIndex) {
+        precondition(homes[vm] == nil, "a VM is placed once")
+        homes[vm] = host
+        free[host.row] -= vms[vm].size
+        loads[host.row] += vms[vm].size
     }
 
     /// Takes back a placement.
-    mutating func lift(_ machine: Int) {
-        guard let host = homes[machine] else { return }
-        homes[machine] = nil
-        free[host.row] += machines[machine].size
-        loads[host.row] -= machines[machine].size
+    mutating func lift(_ vm: Int) {
+        guard let host = homes[vm] else { return }
+        homes[vm] = nil
+        free[host.row] += vms[vm].size
+        loads[host.row] -= vms[vm].size
     }
 
-    /// The host is gone; its machines have no host any more.
+    /// The host is gone; its VMs have no host any more.
     public mutating func fail(_ host: HostIndex) {
         alive.remove(host)
         for place in homes.indices where homes[place] == host { homes[place] = nil }
@@ -120,15 +120,15 @@ public struct PoolLoad: Hashable, Sendable {
         return left
     }
 
-    /// The same pool without these machines.
+    /// The same pool without these VMs.
     func without(_ names: Set<String>) -> PoolLoad {
-        var left: [LoadedMachine] = []
-        for (machine, home) in zip(machines, homes) where !names.contains(machine.name) {
-            var machine = machine
-            machine.home = home
-            left.append(machine)
+        var left: [LoadedVM] = []
+        for (vm, home) in zip(vms, homes) where !names.contains(vm.name) {
+            var vm = vm
+            vm.home = home
+            left.append(vm)
         }
-        return PoolLoad(alive: alive, free: free, machines: left)
+        return PoolLoad(alive: alive, free: free, vms: left)
     }
 
     /// The same pool with so much more memory on `host`.

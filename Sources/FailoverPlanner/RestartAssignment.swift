@@ -1,22 +1,22 @@
 public import PoolModel
 
-/// Where machines without a host are to go, so that the pool can still take more failures afterwards.
+/// Where VMs without a host are to go, so that the pool can still take more failures afterwards.
 ///
 /// All of them where that is possible at all: softly, then by greed, then by search. Where it is not, the
-/// ones of the lowest order get the room. Soft goals, which never cost a machine its place nor the pool a
-/// failure: the host that a machine wishes for, few machines of one anti-affinity group on a host, even load.
+/// ones of the lowest order get the room. Soft goals, which never cost a VM its place nor the pool a
+/// failure: the host that a VM wishes for, few VMs of one anti-affinity group on a host, even load.
 public struct RestartAssignment: Sendable {
-    /// The host of each machine that got one, by its name.
+    /// The host of each VM that got one, by its name.
     public private(set) var hosts: [String: HostIndex] = [:]
-    /// The machines that got none, in the order in which they were tried.
+    /// The VMs that got none, in the order in which they were tried.
     public private(set) var unplaced: [String] = []
-    /// Whether every machine got a host and the pool takes the wanted failures with them there.
+    /// Whether every VM got a host and the pool takes the wanted failures with them there.
     public private(set) var keepsTolerance = false
 
-    /// Places the homeless machines of `load`, wishing that it then takes `failures` more.
+    /// Places the homeless VMs of `load`, wishing that it then takes `failures` more.
     ///
     /// `groups` are the anti-affinity groups, `orders` the restart orders and `wishes` the hosts that
-    /// machines should go to, by place in `load.machines`; no wishes at all may be left out.
+    /// VMs should go to, by place in `load.machines`; no wishes at all may be left out.
     public init(
         _ load: PoolLoad,
         failures: Int,
@@ -25,13 +25,13 @@ public struct RestartAssignment: Sendable {
         wishes: [HostIndex?] = [],
         budget: Int = 1_000_000
     ) {
-        precondition(groups.count == load.machines.count, "each machine has its group, or none")
-        precondition(orders.count == load.machines.count, "each machine has its order")
+        precondition(groups.count == load.vms.count, "each VM has its group, or none")
+        precondition(orders.count == load.vms.count, "each VM has its order")
         precondition(
-            wishes.isEmpty || wishes.count == load.machines.count,
-            "each machine has its wish, or none"
+            wishes.isEmpty || wishes.count == load.vms.count,
+            "each VM has its wish, or none"
         )
-        let noWishes = [HostIndex?](repeating: nil, count: load.machines.count)
+        let noWishes = [HostIndex?](repeating: nil, count: load.vms.count)
         let wishes = wishes.isEmpty ? noWishes : wishes
         // Where the wishes cost a failure the groups may still be kept apart.
         let packings = wishes == noWishes ? [wishes] : [wishes, noWishes]
@@ -52,7 +52,7 @@ public struct RestartAssignment: Sendable {
 
     private mutating func take(_ placed: PoolLoad, of load: PoolLoad, keeps: Bool) {
         keepsTolerance = keeps
-        for machine in load.homeless { hosts[load.machines[machine].name] = placed.homes[machine] }
+        for vm in load.homeless { hosts[load.vms[vm].name] = placed.homes[vm] }
     }
 
     private mutating func takeWhatFits(_ load: PoolLoad, _ orders: [Int], _ wishes: [HostIndex?]) {
@@ -62,15 +62,15 @@ public struct RestartAssignment: Sendable {
             let (first, second) = (rank(one.element), rank(two.element))
             return first < second || (!(second < first) && one.offset < two.offset)
         }
-        for (_, machine) in sequence {
-            let fitting = left.alive.filter { left.fits(machine, on: $0) }
-            let wish = fitting.first { $0 == wishes[machine] }
+        for (_, vm) in sequence {
+            let fitting = left.alive.filter { left.fits(vm, on: $0) }
+            let wish = fitting.first { $0 == wishes[vm] }
             guard let best = wish ?? fitting.max(by: { left.free[$0.row] < left.free[$1.row] }) else {
-                unplaced.append(load.machines[machine].name)
+                unplaced.append(load.vms[vm].name)
                 continue
             }
-            left.place(machine, on: best)
-            hosts[load.machines[machine].name] = best
+            left.place(vm, on: best)
+            hosts[load.vms[vm].name] = best
         }
     }
 
@@ -79,22 +79,22 @@ public struct RestartAssignment: Sendable {
     private static func softly(_ load: PoolLoad, _ groups: [String?], _ wishes: [HostIndex?]) -> PoolLoad? {
         var placed = load
         let homeless = load.homeless
-        for machine in homeless.filter({ wishes[$0] != nil }) + homeless.filter({ wishes[$0] == nil }) {
-            if let wish = wishes[machine], placed.fits(machine, on: wish) {
-                placed.place(machine, on: wish)
+        for vm in homeless.filter({ wishes[$0] != nil }) + homeless.filter({ wishes[$0] == nil }) {
+            if let wish = wishes[vm], placed.fits(vm, on: wish) {
+                placed.place(vm, on: wish)
                 continue
             }
             var mates = [Int](repeating: 0, count: placed.free.count)
-            for (home, group) in zip(placed.homes, groups) where group != nil && group == groups[machine] {
+            for (home, group) in zip(placed.homes, groups) where group != nil && group == groups[vm] {
                 if let home { mates[home.row] += 1 }
             }
-            let fitting = placed.alive.filter { placed.fits(machine, on: $0) }
+            let fitting = placed.alive.filter { placed.fits(vm, on: $0) }
             let best = fitting.min { left, right in
                 let (near, far) = (mates[left.row], mates[right.row])
                 return near == far ? placed.free[left.row] > placed.free[right.row] : near < far
             }
             guard let best else { return nil }
-            placed.place(machine, on: best)
+            placed.place(vm, on: best)
         }
         return placed
     }

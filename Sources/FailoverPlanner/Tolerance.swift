@@ -4,7 +4,7 @@ public import PoolModel
 public struct Tolerance: Hashable, Sendable {
     /// The most failures that the pool is known to take, one after the other, whichever hosts fail.
     public let failures: Int
-    /// Whether every machine has a place as things are, with no failure at all; else `failures` is 0 and "not
+    /// Whether every VM has a place as things are, with no failure at all; else `failures` is 0 and "not
     /// even now".
     public let holdsNow: Bool
     /// What breaks with one failure more; nil when no number of failures breaks anything.
@@ -19,12 +19,12 @@ public struct Breach: Hashable, Sendable {
     public let isProven: Bool
     /// Hosts with whose failures alone it breaks; empty when it breaks with none, or nothing was proved.
     ///
-    /// As many as `failures` when their machines find no place even if all of them fail at once. More when
-    /// whoever fails them chooses the next one by where the machines of the former were put.
+    /// As many as `failures` when their VMs find no place even if all of them fail at once. More when
+    /// whoever fails them chooses the next one by where the VMs of the former were put.
     public let witness: [HostIndex]
-    /// Machines for which there is no place when the witness hosts fail at once; empty where only the order
+    /// VMs for which there is no place when the witness hosts fail at once; empty where only the order
     /// breaks it.
-    public let machines: [String]
+    public let vms: [String]
     /// How much memory is missing in total when the witness hosts fail at once; zero when there is enough,
     /// but in pieces that are too small.
     public let missing: Int
@@ -36,6 +36,6 @@ public struct Breach: Hashable, Sendable {
 public enum Remedy: Hashable, Sendable {
     /// So much more memory on this host.
     case addMemory(Int, host: HostIndex)
-    /// The machine is not protected any more.
-    case unprotect(machine: String, size: Int)
+    /// The VM is not protected any more.
+    case unprotect(vm: String, size: Int)
 }

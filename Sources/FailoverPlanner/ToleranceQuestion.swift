@@ -21,7 +21,7 @@ public struct ToleranceQuestion: Sendable {
         for failures in 0...load.alive.count + 1 {
             let verdict = verdict(failures)
             if case .holds = verdict { continue }
-            let isAll = load.machines.isEmpty && failures > load.alive.count
+            let isAll = load.vms.isEmpty && failures > load.alive.count
             return Tolerance(
                 failures: max(0, failures - 1),
                 holdsNow: failures > 0,
@@ -45,7 +45,7 @@ public struct ToleranceQuestion: Sendable {
                 failures: failures,
                 isProven: false,
                 witness: [],
-                machines: [],
+                vms: [],
                 missing: 0,
                 remedies: []
             )

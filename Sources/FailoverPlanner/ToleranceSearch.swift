@@ -10,22 +10,22 @@ enum ToleranceVerdict: Sendable {
     case unknown
 }
 
-/// The game of failures, n times: one host fails, and its machines are placed on the others, where they stay.
+/// The game of failures, n times: one host fails, and its VMs are placed on the others, where they stay.
 ///
 /// The pool holds when every failure has an answer after which it still holds. Exact: an answer is looked for
 /// among all placements, with what is symmetric tried once, and results of equal situations are remembered.
 /// First the cheap ways: balances of memory (a sure no or a sure yes), two packings by greed (a sure yes when
 /// one holds). The number of placements tried is bounded; beyond it the answer is `unknown`.
 struct ToleranceSearch {
-    /// How many placements may still be tried, one being about 16 looks at a machine or a host.
+    /// How many placements may still be tried, one being about 16 looks at a VM or a host.
     private(set) var budget: Int
     /// Hosts that may fail; the others are spared, which is how a witness is checked.
     private let mayFail: HostSet
     private var known: [Situation: ToleranceVerdict] = [:]
-    /// The pool with its homeless machines placed, once they were placed so that it holds.
+    /// The pool with its homeless VMs placed, once they were placed so that it holds.
     private(set) var placed: PoolLoad?
 
-    /// So many machines at most are told apart in remembered situations.
+    /// So many VMs at most are told apart in remembered situations.
     private static let memoLimit = 48
     /// What a step costs besides its looks.
     private static let stepCost = 8
@@ -35,7 +35,7 @@ struct ToleranceSearch {
         self.mayFail = mayFail
     }
 
-    /// Whether the pool holds `failures` more failures; its homeless machines are placed first.
+    /// Whether the pool holds `failures` more failures; its homeless VMs are placed first.
     mutating func verdict(_ load: PoolLoad, failures: Int) -> ToleranceVerdict {
         placed = nil
         return answer(load, failures: failures, isFirst: true)
@@ -44,13 +44,13 @@ struct ToleranceSearch {
     /// Whether every next failure has an answer; nobody is homeless.
     private mutating func withstands(_ load: PoolLoad, failures: Int) -> ToleranceVerdict {
         guard failures > 0 else { return .holds }
-        if load.machines.isEmpty { return failures <= load.alive.count ? .holds : .breaks }
+        if load.vms.isEmpty { return failures <= load.alive.count ? .holds : .breaks }
         let targets = load.alive.intersection(mayFail)
         guard failures <= targets.count else {
             // Where hosts are spared, fewer failures are all there are.
             return load.alive.isSubset(of: mayFail) ? .breaks : withstands(load, failures: targets.count)
         }
-        let situation = load.machines.count <= Self.memoLimit ? Situation(load, failures) : nil
+        let situation = load.vms.count <= Self.memoLimit ? Situation(load, failures) : nil
         if let situation, let verdict = known[situation] { return verdict }
         let verdict = look(load, failures, targets)
         if let situation, verdict != .unknown { known[situation] = verdict }
@@ -70,7 +70,7 @@ struct ToleranceSearch {
         return .holds
     }
 
-    /// Whether the homeless machines can be placed so that the pool withstands `failures` more.
+    /// Whether the homeless VMs can be placed so that the pool withstands `failures` more.
     private mutating func answer(
         _ load: PoolLoad,
         failures: Int,
@@ -82,7 +82,7 @@ struct ToleranceSearch {
             return withstands(load, failures: failures)
         }
         for policy in PackingPolicy.allCases {
-            budget -= Self.stepCost + (load.machines.count + homeless.count * load.alive.count) / 16
+            budget -= Self.stepCost + (load.vms.count + homeless.count * load.alive.count) / 16
             guard let packed = policy.pack(load, homeless) else { continue }
             if case .holds = withstands(packed, failures: failures) {
                 if isFirst { placed = packed }
@@ -97,32 +97,32 @@ struct ToleranceSearch {
     }
 
     private mutating func surelyBreaks(_ load: PoolLoad, _ failures: Int) -> Bool {
-        budget -= (1 + load.kinds.reaches.count) * (Self.stepCost + load.machines.count / 4)
+        budget -= (1 + load.kinds.reaches.count) * (Self.stepCost + load.vms.count / 4)
         let targets = load.alive.intersection(mayFail)
         return CapacityBound.breaking(load, failures: failures, among: targets) != nil
     }
 
-    /// Tries every placement of the machines that are left; equal machines go to rows in rising order.
+    /// Tries every placement of the VMs that are left; equal VMs go to rows in rising order.
     private mutating func search(
         _ load: inout PoolLoad,
         _ left: ArraySlice<Int>,
-        after former: (machine: Int, host: HostIndex)?,
+        after former: (vm: Int, host: HostIndex)?,
         failures: Int
     ) -> ToleranceVerdict {
-        guard let machine = left.first else { return withstands(load, failures: failures) }
+        guard let vm = left.first else { return withstands(load, failures: failures) }
         var verdict = ToleranceVerdict.breaks
         var tried: [HostIndex] = []
-        for host in load.alive where load.fits(machine, on: host) {
+        for host in load.alive where load.fits(vm, on: host) {
             guard budget > 0 else { return .unknown }
-            if let former, host < former.host, load.isAlike(former.machine, machine) { continue }
+            if let former, host < former.host, load.isAlike(former.vm, vm) { continue }
             if tried.contains(where: { isAlike($0, host, load, failures) }) { continue }
             tried.append(host)
             budget -= Self.stepCost
-            load.place(machine, on: host)
-            let next = search(&load, left.dropFirst(), after: (machine, host), failures: failures)
-            // A placement that holds stays as it is, for whoever asks where the machines are to go.
+            load.place(vm, on: host)
+            let next = search(&load, left.dropFirst(), after: (vm, host), failures: failures)
+            // A placement that holds stays as it is, for whoever asks where the VMs are to go.
             if case .holds = next { return .holds }
-            load.lift(machine)
+            load.lift(vm)
             if case .unknown = next { verdict = .unknown }
         }
         return verdict
@@ -138,7 +138,7 @@ struct ToleranceSearch {
         guard load.areTwins(one, other) else { return false }
         // With no failure to come nobody moves again, and what is on a host is all the same.
         guard failures > 0 else { return true }
-        budget -= load.machines.count / 8
+        budget -= load.vms.count / 8
         return mayFail.contains(one) == mayFail.contains(other) && load.holdAlike(one, other)
     }
 }
@@ -152,9 +152,9 @@ private enum PackingPolicy: CaseIterable {
 
     func pack(_ load: PoolLoad, _ homeless: [Int]) -> PoolLoad? {
         var packed = load
-        for machine in homeless {
+        for vm in homeless {
             var best: HostIndex?
-            for host in packed.alive where packed.fits(machine, on: host) {
+            for host in packed.alive where packed.fits(vm, on: host) {
                 guard let chosen = best else {
                     best = host
                     continue
@@ -165,13 +165,13 @@ private enum PackingPolicy: CaseIterable {
                 }
             }
             guard let best else { return nil }
-            packed.place(machine, on: best)
+            packed.place(vm, on: best)
         }
         return packed
     }
 }
 
-/// A situation to remember: who is alive, where each machine is, how many failures are to come.
+/// A situation to remember: who is alive, where each VM is, how many failures are to come.
 private struct Situation: Hashable {
     private let alive: UInt64
     private let homes: [UInt8]

@@ -17,7 +17,7 @@ public enum FlightCheckpoint {
 
     /// How many words a checkpoint in a pool of `rowCount` hosts has.
     public static func wordCount(rowCount: Int) -> Int {
-        var words = StateWords(rowCount: rowCount)
+        var words = StateCoder(rowCount: rowCount)
         var engine = Engine(
             settings: EngineSettings(
                 own: HostIndex(0),
@@ -34,7 +34,7 @@ public enum FlightCheckpoint {
     /// Writes one; `words` is scratch memory that is used again and again.
     public static func encode(
         _ engine: inout Engine,
-        words: inout StateWords,
+        words: inout StateCoder,
         writer: inout ByteWriter,
         to bytes: inout MutableSpan<UInt8>
     ) {
@@ -58,7 +58,7 @@ public enum FlightCheckpoint {
         var list = [UInt64](repeating: 0, count: Int(origin + state))
         let isWhole = WordDelta.decode(into: &list, reader: &reader, from: bytes) { _, before in before }
         guard isWhole else { throw .malformed("a checkpoint") }
-        var words = StateWords(rowCount: rowCount)
+        var words = StateCoder(rowCount: rowCount)
         words.beginPuttingBack(Array(list.prefix(Int(origin))))
         var engine = try makeEngine(&words)
         let known = takeOut(&engine, in: &words)
@@ -66,12 +66,12 @@ public enum FlightCheckpoint {
             throw .otherState(written: list.count, known: known.total)
         }
         words.beginPuttingBack(Array(list.dropFirst(Int(origin))))
-        engine.carry(in: &words)
+        engine.code(in: &words)
         guard words.isPutBackWhole else { throw .malformed("the state of an engine") }
         return engine
     }
 
-    private static func makeEngine(_ words: inout StateWords) throws(FlightDamage) -> Engine {
+    private static func makeEngine(_ words: inout StateCoder) throws(FlightDamage) -> Engine {
         var settings = EngineSettings(
             own: HostIndex(0),
             hostCount: words.rowCount,
@@ -80,16 +80,16 @@ public enum FlightCheckpoint {
         )
         var start = EngineStart(boot: .none, nonce: .none, persisted: nil)
         var startedAt = MonotonicInstant.distantPast
-        words.carry(&settings)
-        words.carry(&start)
-        words.carry(&startedAt)
+        words.code(&settings)
+        words.code(&start)
+        words.code(&startedAt)
         guard !words.isMalformed, settings.hostCount == words.rowCount, settings.own.row < words.rowCount
         else { throw .malformed("the settings of an engine") }
         return Engine(settings: settings, start: start, now: startedAt)
     }
 
     /// Takes out settings and start, then the state; returns how many words the first are, and all.
-    private static func takeOut(_ engine: inout Engine, in words: inout StateWords) -> (
+    private static func takeOut(_ engine: inout Engine, in words: inout StateCoder) -> (
         origin: Int, total: Int
     ) {
         words.beginTakingOut()
@@ -97,7 +97,7 @@ public enum FlightCheckpoint {
         words.takeOut(engine.start)
         words.takeOut(engine.startedAt)
         let origin = words.list.count
-        engine.carry(in: &words)
+        engine.code(in: &words)
         return (origin, words.list.count)
     }
 }

@@ -25,7 +25,7 @@ public struct FlightEntry: Sendable {
 /// Reads the steps of one segment, in order.
 public struct FlightDecoder: Sendable {
     private var streams: FlightStreams
-    private var words: StateWords
+    private var words: StateCoder
     private let rowCount: Int
     private var last = MonotonicInstant(nanoseconds: 0)
     private var reader: ByteReader
@@ -34,7 +34,7 @@ public struct FlightDecoder: Sendable {
     /// checkpoint.
     public init(rowCount: Int, range: Range<Int>) {
         streams = FlightStreams(rowCount: rowCount)
-        words = StateWords(rowCount: rowCount)
+        words = StateCoder(rowCount: rowCount)
         self.rowCount = rowCount
         reader = ByteReader(range)
     }
@@ -137,38 +137,38 @@ public struct FlightDecoder: Sendable {
         return byte == 1
     }
 
-    private mutating func put<Value: WordCarried>(
+    private mutating func put<Value: StateCodable>(
         _ list: [UInt64],
         into value: inout Value,
         _ what: String
     ) throws(FlightDamage) {
         words.beginPuttingBack(list)
-        value.carry(in: &words)
+        value.code(in: &words)
         guard words.isPutBackWhole else { throw .malformed(what) }
     }
 
     /// Fields that are predicted to be 0.
-    private mutating func putBack<Value: WordCarried>(
+    private mutating func putBack<Value: StateCodable>(
         _ value: inout Value,
         in bytes: Span<UInt8>
     ) throws(FlightDamage) {
         try readWords(like: value, more: 0, in: bytes)
-        value.carry(in: &words)
+        value.code(in: &words)
         guard words.isPutBackWhole else { throw .malformed("a step") }
     }
 
-    private mutating func putBack<Value: WordCarried>(
+    private mutating func putBack<Value: StateCodable>(
         _ value: inout Value,
         and truth: inout Bool,
         in bytes: Span<UInt8>
     ) throws(FlightDamage) {
         try readWords(like: value, more: 1, in: bytes)
-        value.carry(in: &words)
-        words.carry(&truth)
+        value.code(in: &words)
+        words.code(&truth)
         guard words.isPutBackWhole else { throw .malformed("a step") }
     }
 
-    private mutating func readWords<Value: WordCarried>(
+    private mutating func readWords<Value: StateCodable>(
         like value: Value,
         more: Int,
         in bytes: Span<UInt8>

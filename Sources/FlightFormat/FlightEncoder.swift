@@ -28,7 +28,7 @@ public import PoolModel
 /// Nothing allocates after `init`.
 public struct FlightEncoder: Sendable {
     var streams: FlightStreams
-    private var words: StateWords
+    private var words: StateCoder
     private var last = MonotonicInstant(nanoseconds: 0)
 
     /// The most bytes of the orders' hash.
@@ -37,7 +37,7 @@ public struct FlightEncoder: Sendable {
     /// An encoder for a pool of `rowCount` hosts.
     public init(rowCount: Int) {
         streams = FlightStreams(rowCount: rowCount)
-        words = StateWords(rowCount: rowCount, capacity: streams.largestWidth)
+        words = StateCoder(rowCount: rowCount, capacity: streams.largestWidth)
     }
 
     /// The most bytes of any step.
@@ -200,7 +200,7 @@ public struct FlightEncoder: Sendable {
         last = now
     }
 
-    private mutating func takeOut<Value: WordCarried>(_ value: Value) {
+    private mutating func takeOut<Value: StateCodable>(_ value: Value) {
         words.beginTakingOut()
         words.takeOut(value)
     }

@@ -61,9 +61,9 @@ public struct FlightPlayer: ~Copyable {
     /// A hash of the engine's whole state: the end of one segment and the checkpoint of the next have the
     /// same.
     public mutating func stateHash() -> UInt64 {
-        var words = StateWords(rowCount: engine.settings.hostCount)
+        var words = StateCoder(rowCount: engine.settings.hostCount)
         words.beginHashing()
-        engine.carry(in: &words)
+        engine.code(in: &words)
         return words.hash
     }
 }

@@ -10,8 +10,8 @@ struct FlightStreams: Sendable {
     /// Streams of a pool with `rowCount` hosts.
     init(rowCount: Int) {
         let host = HostIndex(0)
-        func width<Value: WordCarried>(_ value: Value) -> Int {
-            var words = StateWords(rowCount: rowCount)
+        func width<Value: StateCodable>(_ value: Value) -> Int {
+            var words = StateCoder(rowCount: rowCount)
             words.takeOut(value)
             return words.list.count
         }

@@ -3,12 +3,12 @@ import PoolModel
 
 /// A hash of everything that one step ordered: two engines that give the same decided the same.
 ///
-/// Over the words of `Orders.takeOut(in:)`; `StateWords.hash` mixes them.
+/// Over the words of `Orders.takeOut(in:)`; `StateCoder.hash` mixes them.
 public struct OrderHash: Sendable {
-    private var words: StateWords
+    private var words: StateCoder
 
     /// Hashes orders in a pool of `rowCount` hosts.
-    public init(rowCount: Int) { words = StateWords(rowCount: rowCount) }
+    public init(rowCount: Int) { words = StateCoder(rowCount: rowCount) }
 
     /// The hash of `orders`.
     public mutating func of(_ orders: Orders) -> UInt64 {

@@ -1,7 +1,7 @@
 import PoolModel
 
 /// What a round's result says besides the rows that were read.
-struct RoundFacts: BitwiseCopyable, WordCarried {
+struct RoundFacts: BitwiseCopyable, StateCodable {
     var id: UInt64 = 0
     var issuedAt = MonotonicInstant.distantPast
     var readIssuedAt = MonotonicInstant.distantPast
@@ -40,17 +40,17 @@ struct RoundFacts: BitwiseCopyable, WordCarried {
         result.formerLivesSettled = formerLivesSettled
     }
 
-    mutating func carry(in words: inout StateWords) {
-        words.carry(&id)
-        words.carry(&issuedAt)
-        words.carry(&readIssuedAt)
-        words.carry(&completedAt)
-        words.carry(&ownSlotBefore, blank: SlotMark(Slot(emptyFor: HostIndex(0))))
-        words.carry(&slotWrite)
-        words.carry(&ballotWrite)
-        words.carry(&slotsRead)
-        words.carry(&ballotsRead)
-        words.carry(&unsettledSubBlocks)
-        words.carry(&formerLivesSettled)
+    mutating func code(in coder: inout StateCoder) {
+        coder.code(&id)
+        coder.code(&issuedAt)
+        coder.code(&readIssuedAt)
+        coder.code(&completedAt)
+        coder.code(&ownSlotBefore, blank: SlotMark(Slot(emptyFor: HostIndex(0))))
+        coder.code(&slotWrite)
+        coder.code(&ballotWrite)
+        coder.code(&slotsRead)
+        coder.code(&ballotsRead)
+        coder.code(&unsettledSubBlocks)
+        coder.code(&formerLivesSettled)
     }
 }

@@ -17,14 +17,14 @@ public struct Guest: Hashable, Sendable {
         /// It is being handed over to another host; until `GuestEnd.Cause.handedOver` it runs here.
         case leaving
     }
-    /// The machine's name.
+    /// The VM's name.
     public var name: String
     /// How far it is.
     public var state: State
     /// The memory it takes, in MiB.
     public var memoryMiB: Int
     /// The order by which it was started; nil when the driver found it without one.
-    public var intent: String?
+    public var orderID: String?
     /// The host's incarnation in which it was started; `.none` when that is not known.
     public var incarnation: IncarnationNumber
     /// What the hypervisor calls it: `pid 4711`.
@@ -33,21 +33,21 @@ public struct Guest: Hashable, Sendable {
     /// is not ready.
     public var address: String?
     /// Why it cannot be handed over to another host (a local disk, a device passed through); nil when it can.
-    public var bond: String?
+    public var migrationBlocker: String?
 
     /// The guest with these fields.
     public init(
         name: String,
         state: State,
         memoryMiB: Int,
-        intent: String?,
+        orderID: String?,
         incarnation: IncarnationNumber,
         detail: String
     ) {
         self.name = name
         self.state = state
         self.memoryMiB = memoryMiB
-        self.intent = intent
+        self.orderID = orderID
         self.incarnation = incarnation
         self.detail = detail
     }
@@ -66,12 +66,12 @@ public struct GuestEnd: Hashable, Sendable {
         /// Somebody took it away, its memory in a file or on a host of his own choice; it is left alone.
         case saved
         /// All of it was handed over to the other host, and this one can never run it on.
-        case handedOver
+        case migratedOut
     }
-    /// The machine's name.
+    /// The VM's name.
     public var name: String
     /// The order by which it had been started.
-    public var intent: String?
+    public var orderID: String?
     /// Why it ended.
     public var cause: Cause
     /// How long it ran.
@@ -80,9 +80,9 @@ public struct GuestEnd: Hashable, Sendable {
     public var text: String
 
     /// The end with these fields.
-    public init(name: String, intent: String?, cause: Cause, ran: TimeSpan, text: String) {
+    public init(name: String, orderID: String?, cause: Cause, ran: TimeSpan, text: String) {
         self.name = name
-        self.intent = intent
+        self.orderID = orderID
         self.cause = cause
         self.ran = ran
         self.text = text
@@ -90,8 +90,8 @@ public struct GuestEnd: Hashable, Sendable {
 }
 
 /// A handover that did not come about: the guest runs on here as if nothing had been.
-public struct FailedHandover: Hashable, Sendable {
-    /// The machine's name.
+public struct FailedMigration: Hashable, Sendable {
+    /// The VM's name.
     public var name: String
     /// What went wrong, in words.
     public var text: String

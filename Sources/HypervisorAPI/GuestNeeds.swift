@@ -1,4 +1,4 @@
-/// What a machine needs of a host besides memory, as its definition says.
+/// What a VM needs of a host besides memory, as its definition says.
 public struct GuestNeeds: Codable, Hashable, Sendable {
     /// How many processors it has.
     public var cpuCount: Int?
@@ -13,19 +13,19 @@ public struct GuestNeeds: Codable, Hashable, Sendable {
     public var overheadMiB: Int?
     /// Why it cannot run on another host than its own (a device passed through); nil when it can, or where an
     /// earlier version registered it.
-    public var bond: String?
+    public var migrationBlocker: String?
 
     /// No needs.
     public init() {}
 }
 
-/// What a host has for machines besides memory; what is nil is not known, and never speaks against a host.
-public struct HostOffer: Hashable, Sendable {
+/// What a host has for VMs besides memory; what is nil is not known, and never speaks against a host.
+public struct HostCapabilities: Hashable, Sendable {
     /// How many processors it has.
     public var cpuCount: Int?
-    /// The processor models that machines can have there.
+    /// The processor models that VMs can have there.
     public var cpuModels: Set<String>?
-    /// The bridges and networks that machines can be on there.
+    /// The bridges and networks that VMs can be on there.
     public var networks: Set<String>?
 
     /// Nothing known.

@@ -12,23 +12,23 @@ public protocol HypervisorDriver: AnyObject {
     /// The memory of this host for guests, in MiB.
     var totalMiB: Int { get }
     /// What else this host has for guests. Does not block.
-    var offer: HostOffer { get }
+    var capabilities: HostCapabilities { get }
     /// What is wrong with the hypervisor, in words; nil while it answers.
     var trouble: String? { get }
 
-    /// What a machine with this definition needs of a host; no needs where it cannot be read.
+    /// What a VM with this definition needs of a host; no needs where it cannot be read.
     func needs(of definition: String) -> GuestNeeds
 
     /// Finds what a former run of the manager left running; called once, before anything else.
     ///
     /// Guests of an earlier boot are never adopted: what is left of them is stopped. Returns sentences for
     /// the log.
-    func adopt() throws(HypervisorError) -> [String]
+    func recoverGuests() throws(HypervisorError) -> [String]
 
-    /// The machines that the pool cares for, told again and again: nothing but an order may start them here.
+    /// The VMs that the pool cares for, told again and again: nothing but an order may start them here.
     ///
     /// Returns sentences for the log about what the driver found and did.
-    func protect(_ machines: Set<String>) -> [String]
+    func disableAutostart(_ vms: Set<String>) -> [String]
 
     /// Everything that runs, is being started or stopped, or may be. Never forgets a guest that may still
     /// write.
@@ -47,7 +47,7 @@ public protocol HypervisorDriver: AnyObject {
     /// of the host's lease; then, in one step, it looks at the boot clock and lets the guest go if the lease
     /// is current. So whoever fences after the permit finds the guest, and whoever fenced before it gives
     /// none.
-    func start(_ order: GuestOrder, permit: () throws(StartRefusal) -> MonotonicInstant)
+    func start(_ order: GuestSpec, permit: () throws(StartRefusal) -> MonotonicInstant)
         throws(HypervisorError)
 
     /// Makes a guest that somebody else started one that runs by `order`, as if that had started it: its end
@@ -55,7 +55,7 @@ public protocol HypervisorDriver: AnyObject {
     ///
     /// A guest that is not there, or runs by an order already, is no error. After an error the guest runs on;
     /// a driver that cannot do it yet throws `preparing`, and is asked again.
-    func takeCharge(of order: GuestOrder) throws(HypervisorError)
+    func adopt(of order: GuestSpec) throws(HypervisorError)
 
     /// Asks a guest to stop, and stops it after `grace`. A guest that is not there is no error.
     func stop(_ name: String, grace: TimeSpan) throws(HypervisorError)
@@ -64,7 +64,7 @@ public protocol HypervisorDriver: AnyObject {
     func kill(_ name: String) throws(HypervisorError)
 
     // Migration: the destination receives, the source hands over, the destination lets go. All three are
-    // ordered by the pool's master, which counts the machine on both hosts from before the first step until
+    // ordered by the pool's master, which counts the VM on both hosts from before the first step until
     // one of them has said that it does not run it any more.
 
     /// Destination, first: prepares everything for a guest that another host will hand over.
@@ -73,25 +73,25 @@ public protocol HypervisorDriver: AnyObject {
     /// not even when all its memory has arrived (libvirt: `VIR_MIGRATE_PAUSED`). `guests()` lists it as
     /// *incoming* at once, with its address once the source may send. It is taken back with `kill`; it ends
     /// by itself (`ended()`) when its transfer broke off.
-    func receive(_ order: GuestOrder) throws(HypervisorError)
+    func prepareIncoming(_ order: GuestSpec) throws(HypervisorError)
 
     /// Source, second: begins to hand a running guest over to `address`, as the destination's driver gave
     /// it.
     ///
     /// Returns at once; `guests()` lists it as *leaving*. It ends in one of two ways, and a driver that
     /// cannot tell which waits until it can: the guest is gone and can never run on here (`ended()`, cause
-    /// *handedOver*), or it runs on here (`failedHandovers()`).
-    func handOver(_ name: String, to address: String) throws(HypervisorError)
+    /// *handedOver*), or it runs on here (`failedMigrations()`).
+    func migrateOut(_ name: String, to address: String) throws(HypervisorError)
 
     /// The handovers that have failed since the last call, as far as `ended()` has seen. Does not block.
-    func failedHandovers() -> [FailedHandover]
+    func failedMigrations() -> [FailedMigration]
 
     /// Destination, third: lets a guest go that has come in, with a permit as in `start`.
     ///
     /// Called only after the source has said on the record that it handed the guest over. Without that word
     /// the memory here may be older than the disk, and the guest is killed instead. An error other than
     /// `notPermitted` and `preparing` says that nothing of it runs or ever will.
-    func letGo(_ name: String, permit: () throws(StartRefusal) -> MonotonicInstant) throws(HypervisorError)
+    func resume(_ name: String, permit: () throws(StartRefusal) -> MonotonicInstant) throws(HypervisorError)
 }
 
 /// Why the daemon does not permit a start at the moment.

@@ -18,11 +18,11 @@ public enum DriverContract: String, CaseIterable, Sendable {
     /// The next run of the manager finds the guest.
     case adoption = "the next manager finds the guest with its order"
     /// A guest that comes in does not run, and can be taken back.
-    case receive = "a guest that comes in does not run, and can be taken back"
+    case prepareIncoming = "a guest that comes in does not run, and can be taken back"
     /// A handover: never two, never the new one before it is let go.
-    case handOver = "a guest that is handed over runs on one host at every moment"
+    case migrateOut = "a guest that is handed over runs on one host at every moment"
     /// An address that is none: the guest runs on.
-    case lostHandover = "a handover to nowhere leaves the guest running"
+    case lostMigration = "a handover to nowhere leaves the guest running"
 
     /// What the driver does wrong; empty when it keeps the clause.
     public func violations(on ground: any DriverGround) throws -> [String] {
@@ -36,9 +36,9 @@ public enum DriverContract: String, CaseIterable, Sendable {
         case .kill: try trial.stop(byForce: true)
         case .ownEnd: try trial.ownEnds()
         case .adoption: try trial.adoption()
-        case .receive: try trial.receive()
-        case .handOver: try trial.handOver()
-        case .lostHandover: try trial.lostHandover()
+        case .prepareIncoming: try trial.prepareIncoming()
+        case .migrateOut: try trial.migrateOut()
+        case .lostMigration: try trial.lostMigration()
         }
         return trial.violations
     }
@@ -55,7 +55,7 @@ final class DriverTrial {
         self.ground = ground
         for host in 0..<2 {
             let driver = try ground.makeDriver(host: host)
-            _ = try driver.adopt()
+            _ = try driver.recoverGuests()
             drivers.append(driver)
         }
     }
@@ -78,12 +78,12 @@ final class DriverTrial {
 
     private func eventually(_ condition: () -> Bool) -> Bool { ground.patience.wait(until: condition) }
 
-    private func order(_ definition: String) -> GuestOrder {
-        GuestOrder(
+    private func order(_ definition: String) -> GuestSpec {
+        GuestSpec(
             name: DriverTrial.name,
             memoryMiB: 64,
             definition: definition,
-            intent: "e3-17",
+            orderID: "e3-17",
             incarnation: IncarnationNumber(5)
         )
     }
@@ -112,10 +112,10 @@ final class DriverTrial {
     }
 
     /// Lets the guest go that came to host 1.
-    private func letGo(_ permit: () throws(StartRefusal) -> MonotonicInstant) throws(HypervisorError) {
+    private func resume(_ permit: () throws(StartRefusal) -> MonotonicInstant) throws(HypervisorError) {
         let driver = drivers[1]
         try driver.insist(on: DriverTrial.name, patience: ground.patience) { () throws(HypervisorError) in
-            try driver.letGo(DriverTrial.name, permit: permit)
+            try driver.resume(DriverTrial.name, permit: permit)
         }
     }
 
@@ -151,7 +151,7 @@ final class DriverTrial {
         expect(eventually { isExecuting(0) }, "a permitted start does not execute")
         expect(eventually { state(drivers[0])?.state == .running }, "it is not listed as running")
         let guest = state(drivers[0])
-        expect(guest?.intent == "e3-17", "it is listed with order \(guest?.intent ?? "none")")
+        expect(guest?.orderID == "e3-17", "it is listed with order \(guest?.orderID ?? "none")")
         expect(guest?.incarnation == IncarnationNumber(5), "it is listed with another incarnation")
         do {
             _ = try begin()
@@ -186,7 +186,7 @@ final class DriverTrial {
         }
         let end = end()
         expect(end?.cause == .stopped, "it ended as \(end.map { "\($0.cause)" } ?? "nothing")")
-        expect(end?.intent == "e3-17", "its end names order \(end?.intent ?? "none")")
+        expect(end?.orderID == "e3-17", "its end names order \(end?.orderID ?? "none")")
         expect(!isExecuting(0) && state(drivers[0]) == nil, "it is told ended and still there")
         try drivers[0].kill("not-there")
         try drivers[0].stop("not-there", grace: .seconds(1))
@@ -204,57 +204,57 @@ final class DriverTrial {
         guard try begin() else { return }
         expect(eventually { isExecuting(0) }, "it does not execute")
         let next = try ground.makeDriver(host: 0)
-        _ = try next.adopt()
+        _ = try next.recoverGuests()
         drivers.append(next)
         let found = state(next)
-        expect(found?.intent == "e3-17", "the next manager finds \(found.map { "\($0)" } ?? "nothing")")
+        expect(found?.orderID == "e3-17", "the next manager finds \(found.map { "\($0)" } ?? "nothing")")
         expect(found?.incarnation == IncarnationNumber(5), "it finds another incarnation")
         expect(isExecuting(0), "the adoption ended it")
     }
 
-    func receive() throws {
+    func prepareIncoming() throws {
         guard let definition = ground.definition(.runs) else { return }
-        try drivers[1].receive(order(definition))
+        try drivers[1].prepareIncoming(order(definition))
         expect(state(drivers[1])?.state == .incoming, "it is not listed as incoming at once")
         expect(eventually { state(drivers[1])?.address != nil }, "it never gives an address")
         expect(!isExecuting(1), "it executes although nobody let it go")
         try drivers[1].kill(DriverTrial.name)
-        expect(end(of: 1)?.intent == "e3-17", "taken back, it does not end with its order")
+        expect(end(of: 1)?.orderID == "e3-17", "taken back, it does not end with its order")
         expect(state(drivers[1]) == nil, "taken back, it is still listed")
     }
 
-    func handOver() throws {
+    func migrateOut() throws {
         guard try begin(), let definition = ground.definition(.runs) else { return }
         expect(eventually { isExecuting(0) }, "it does not execute")
-        try drivers[1].receive(order(definition))
+        try drivers[1].prepareIncoming(order(definition))
         guard eventually({ state(drivers[1])?.address != nil }), let address = state(drivers[1])?.address
         else {
             return expect(false, "the destination never gives an address")
         }
-        try drivers[0].handOver(DriverTrial.name, to: address)
+        try drivers[0].migrateOut(DriverTrial.name, to: address)
         let end = end()
-        expect(end?.cause == .handedOver, "the source tells \(end.map { "\($0)" } ?? "nothing")")
+        expect(end?.cause == .migratedOut, "the source tells \(end.map { "\($0)" } ?? "nothing")")
         expect(!isExecuting(0), "it still executes on the source")
         expect(!isExecuting(1), "it executes on the destination before it is let go")
         do {
-            try letGo { () throws(StartRefusal) in throw StartRefusal("no") }
+            try resume { () throws(StartRefusal) in throw StartRefusal("no") }
             expect(false, "letting go without a permit was no error")
         } catch { expect(error == .notPermitted("no"), "letting go without a permit gave: \(error)") }
         expect(state(drivers[1])?.state == .incoming && !isExecuting(1), "a refusal changed its state")
-        try letGo { .distantFuture }
+        try resume { .distantFuture }
         expect(eventually { isExecuting(1) }, "let go, it does not execute")
         expect(eventually { state(drivers[1])?.state == .running }, "let go, it is not listed as running")
     }
 
-    func lostHandover() throws {
+    func lostMigration() throws {
         guard try begin() else { return }
         expect(eventually { isExecuting(0) }, "it does not execute")
         var isTold = false
         do {
-            try drivers[0].handOver(DriverTrial.name, to: "nowhere:0")
+            try drivers[0].migrateOut(DriverTrial.name, to: "nowhere:0")
             isTold = eventually {
                 _ = drivers[0].ended()
-                return !drivers[0].failedHandovers().isEmpty
+                return !drivers[0].failedMigrations().isEmpty
             }
         } catch { isTold = true }
         expect(isTold, "nobody is told that the handover failed")

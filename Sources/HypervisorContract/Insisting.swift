@@ -5,7 +5,7 @@ public import PoolModel
 extension HypervisorDriver {
     /// Starts a guest, and asks again while the driver only prepares it.
     public func begin(
-        _ order: GuestOrder,
+        _ order: GuestSpec,
         patience: Patience,
         permit: () throws(StartRefusal) -> MonotonicInstant = { .distantFuture },
         between: () -> Void = {}

@@ -2,7 +2,7 @@ import FoundationEssentials
 import LinuxPlatform
 public import PoolModel
 
-/// Waits for what has no promised time, such as an emulated machine that starts.
+/// Waits for what has no promised time, such as an emulated VM that starts.
 ///
 /// A busy machine gives everybody less: while four want to run on two processors, a second counts for half a
 /// second. So a test that waits in vain ends, and one that only has to share does not fail for it.
@@ -12,7 +12,7 @@ public struct Patience: Sendable {
 
     private static let interval = TimeSpan.milliseconds(20)
 
-    /// Waits for so long on a machine that has nothing else to do.
+    /// Waits for so long on a VM that has nothing else to do.
     public init(_ span: TimeSpan) { self.span = span }
 
     /// Looks until something is so; false when it did not come about.

@@ -9,11 +9,11 @@ final class Answers: Sendable {
         /// To letting it go; nil when it did.
         case released(LibvirtError?)
         /// To handing it over; nil when it is gone.
-        case handedOver(LibvirtError?)
+        case migratedOut(LibvirtError?)
     }
     struct Letter: Sendable {
         let name: String
-        let intent: String
+        let orderID: String
         let answer: Answer
     }
     private let letters = Mutex<[Letter]>([])

@@ -20,7 +20,7 @@ struct DomainRecord: Hashable, Sendable {
     var name: String
     var uuid: String
     var boot: String
-    var intent: String
+    var orderID: String
     var incarnation: IncarnationNumber
     var memoryMiB: Int
     var startedAt: MonotonicInstant
@@ -41,12 +41,12 @@ struct DomainRecord: Hashable, Sendable {
 
 extension DomainRecord {
     /// The domain `uuid` that is made or expected by `order` from now on.
-    init(_ order: GuestOrder, uuid: String, boot: String, now: MonotonicInstant, phase: Phase) {
+    init(_ order: GuestSpec, uuid: String, boot: String, now: MonotonicInstant, phase: Phase) {
         self.init(
             name: order.name,
             uuid: uuid,
             boot: boot,
-            intent: order.intent,
+            orderID: order.orderID,
             incarnation: order.incarnation,
             memoryMiB: order.memoryMiB,
             startedAt: now,
@@ -78,7 +78,7 @@ struct DomainFiles {
     /// Writes and syncs.
     func write(_ record: DomainRecord) throws(HypervisorError) {
         var pairs = [
-            ("name", record.name), ("uuid", record.uuid), ("boot", record.boot), ("intent", record.intent),
+            ("name", record.name), ("uuid", record.uuid), ("boot", record.boot), ("intent", record.orderID),
             ("incarnation", "\(record.incarnation.rawValue)"), ("memory-mib", "\(record.memoryMiB)"),
             ("started-ns", "\(record.startedAt.nanoseconds)"), ("phase", record.phase.rawValue),
         ]
@@ -96,7 +96,7 @@ struct DomainFiles {
     /// Reads the file of `name`; nil when it is damaged or not there.
     func read(_ name: String) -> DomainRecord? {
         guard let pairs = try? file(name).read(), pairs["name"] == name, let uuid = pairs["uuid"],
-            let boot = pairs["boot"], let intent = pairs["intent"],
+            let boot = pairs["boot"], let orderID = pairs["intent"],
             let incarnation = pairs["incarnation"].flatMap({ UInt32($0) }),
             let memory = pairs["memory-mib"].flatMap({ Int($0) }),
             let started = pairs["started-ns"].flatMap({ Int64($0) }),
@@ -112,7 +112,7 @@ struct DomainFiles {
             name: name,
             uuid: uuid,
             boot: boot,
-            intent: intent,
+            orderID: orderID,
             incarnation: IncarnationNumber(incarnation),
             memoryMiB: memory,
             startedAt: MonotonicInstant(nanoseconds: started),

@@ -18,7 +18,7 @@ final class DomainRun {
         /// Another host is to send it, or does, or did: it stands still.
         case incoming
         /// It is being sent to another host and runs here until libvirt says that it is gone.
-        case handingOver
+        case migratingOut
         /// Its start failed, for this reason: what is left is taken away.
         case failing(HypervisorError)
         /// It is not wanted any more.
@@ -39,36 +39,36 @@ final class DomainRun {
     /// libvirt has said that it made it for us.
     var isMade = false
     /// Nobody ordered it: it was found, and has no file.
-    private(set) var isStranger: Bool
+    private(set) var isUnmanaged: Bool
 
-    init(_ record: DomainRecord, _ step: Step, now: MonotonicInstant, isStranger: Bool = false) {
+    init(_ record: DomainRecord, _ step: Step, now: MonotonicInstant, isUnmanaged: Bool = false) {
         self.record = record
         self.step = step
-        self.isStranger = isStranger
+        self.isUnmanaged = isUnmanaged
         changedAt = now
         askedAt = now
     }
 
     /// A domain that somebody else started.
-    convenience init(stranger domain: LibvirtDomain, process: ProcessIdentity?, now: MonotonicInstant) {
+    convenience init(unmanaged domain: LibvirtDomain, process: ProcessIdentity?, now: MonotonicInstant) {
         let record = DomainRecord(
             name: domain.name,
             uuid: domain.uuid,
             boot: "",
-            intent: "",
+            orderID: "",
             incarnation: .none,
             memoryMiB: domain.memoryMiB,
             startedAt: now,
             phase: .running,
             process: process
         )
-        self.init(record, .running, now: now, isStranger: true)
+        self.init(record, .running, now: now, isUnmanaged: true)
     }
 
     /// It runs by `order` from now on, as if that had started it.
-    func follow(_ order: GuestOrder, boot: String) {
-        (record.intent, record.incarnation, record.boot) = (order.intent, order.incarnation, boot)
-        isStranger = false
+    func follow(_ order: GuestSpec, boot: String) {
+        (record.orderID, record.incarnation, record.boot) = (order.orderID, order.incarnation, boot)
+        isUnmanaged = false
     }
 
     /// Since when nothing of it is left, and libvirt has not said how it ended.
@@ -76,15 +76,15 @@ final class DomainRun {
     /// Somebody paused it.
     var isPaused = false
     /// All of it was sent to another host.
-    var isHandedOver = false
+    var hasMigratedOut = false
     /// Why libvirt did not hand it over, until it is seen whether it is still here.
-    var handoverFailure: String?
+    var migrationFailure: String?
     /// An interrupted handover left it standing still.
     var isStranded = false
     /// Where another host has to send it.
     var address: String?
     /// Why no other host can take it over.
-    var bond: String?
+    var migrationBlocker: String?
 
     var state: Guest.State {
         if wasStopped { return .stopping }
@@ -92,7 +92,7 @@ final class DomainRun {
         case .creating, .parked, .released: .starting
         case .running: isPaused ? .paused : .running
         case .incoming: .incoming
-        case .handingOver: .leaving
+        case .migratingOut: .leaving
         case .failing, .leaving: .stopping
         }
     }
@@ -101,7 +101,7 @@ final class DomainRun {
     var isCondemned: Bool {
         switch step {
         case .failing, .leaving: true
-        case .creating, .parked, .released, .running, .incoming, .handingOver: false
+        case .creating, .parked, .released, .running, .incoming, .migratingOut: false
         }
     }
 
@@ -110,11 +110,11 @@ final class DomainRun {
             name: record.name,
             state: state,
             memoryMiB: record.memoryMiB,
-            intent: isStranger ? nil : record.intent,
+            orderID: isUnmanaged ? nil : record.orderID,
             incarnation: record.incarnation,
             detail: record.process.map { "pid \($0.pid)" } ?? "domain \(record.uuid)"
         )
-        (guest.address, guest.bond) = (address, bond)
+        (guest.address, guest.migrationBlocker) = (address, migrationBlocker)
         return guest
     }
 }

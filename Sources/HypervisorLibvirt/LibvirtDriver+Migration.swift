@@ -8,12 +8,12 @@ public import PoolModel
 ///
 /// libvirt alone could let both halves run: when the answer to its last step but one is lost, the source goes
 /// on and the destination as well. So the destination's half always stands still when it has arrived, and
-/// only `letGo` wakes it, after the source's manager has said that its half is gone.
+/// only `resume` wakes it, after the source's manager has said that its half is gone.
 extension LibvirtDriver {
     /// Expects a domain; libvirt itself makes it when the source sends it.
-    public func receive(_ order: GuestOrder) throws(HypervisorError) {
+    public func prepareIncoming(_ order: GuestSpec) throws(HypervisorError) {
         if let run = runs[order.name] {
-            guard run.step == .incoming, run.record.intent == order.intent else {
+            guard run.step == .incoming, run.record.orderID == order.orderID else {
                 throw .stillRuns(name: order.name, detail: run.guest.detail)
             }
             return
@@ -34,7 +34,7 @@ extension LibvirtDriver {
     }
 
     /// Has libvirt send the domain; returns at once.
-    public func handOver(_ name: String, to address: String) throws(HypervisorError) {
+    public func migrateOut(_ name: String, to address: String) throws(HypervisorError) {
         guard let run = runs[name], run.step == .running, !run.wasStopped else {
             throw .failed(name: name, reason: "it does not run here, so it cannot be handed over")
         }
@@ -46,35 +46,35 @@ extension LibvirtDriver {
         record.sentAt = now
         // Kept: should it leave while no manager runs, the next one has to know that the pool sent it.
         try files.write(record)
-        (run.record, run.step, run.isAwaited, run.changedAt) = (record, .handingOver, true, now)
-        let (answers, watch, uuid, intent) = (answers, watch, record.uuid, record.intent)
+        (run.record, run.step, run.isAwaited, run.changedAt) = (record, .migratingOut, true, now)
+        let (answers, watch, uuid, orderID) = (answers, watch, record.uuid, record.orderID)
         desk.add {
             var failure: LibvirtError?
             do throws(LibvirtError) { try connection.migrate(uuid, to: address) } catch {
                 failure = error
             }
-            answers.put(Answers.Letter(name: name, intent: intent, answer: .handedOver(failure)))
+            answers.put(Answers.Letter(name: name, orderID: orderID, answer: .migratedOut(failure)))
             watch.look()
         }
     }
 
-    func handedOver(_ run: DomainRun, _ failure: LibvirtError?) {
+    func migratedOut(_ run: DomainRun, _ failure: LibvirtError?) {
         guard let failure else {
-            run.isHandedOver = true
+            run.hasMigratedOut = true
             return
         }
         // Whether it is here is told by the next list: an answer that was lost is an error as well.
-        run.handoverFailure = failure.description
+        run.migrationFailure = failure.description
     }
 
     /// A handover has failed, and the domain is still here: it goes on here, its other half never does.
     func stay(_ run: DomainRun, _ domain: LibvirtDomain) {
-        guard let reason = run.handoverFailure else { return }
-        run.handoverFailure = nil
+        guard let reason = run.migrationFailure else { return }
+        run.migrationFailure = nil
         (run.step, run.record.sentAt) = (.running, nil)
         // Should the file not be written, it counts as sent by the pool for an hour.
         try? files.write(run.record)
-        lostHandovers.append(FailedHandover(name: run.record.name, text: reason))
+        lostMigrations.append(FailedMigration(name: run.record.name, text: reason))
         // libvirt lets it go on by itself, unless it was interrupted, too.
         if domain.state == .paused { run.isStranded = true }
     }
@@ -98,13 +98,13 @@ extension LibvirtDriver {
     }
 
     /// The handovers that failed since the last call.
-    public func failedHandovers() -> [FailedHandover] {
-        defer { lostHandovers = [] }
-        return lostHandovers
+    public func failedMigrations() -> [FailedMigration] {
+        defer { lostMigrations = [] }
+        return lostMigrations
     }
 
     /// Lets a domain go that has come in.
-    public func letGo(_ name: String, permit: () throws(StartRefusal) -> MonotonicInstant)
+    public func resume(_ name: String, permit: () throws(StartRefusal) -> MonotonicInstant)
         throws(HypervisorError)
     {
         takeAnswers()

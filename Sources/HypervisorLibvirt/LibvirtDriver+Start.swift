@@ -8,9 +8,9 @@ public import PoolModel
 extension LibvirtDriver {
     /// Begins a start, or goes on with it.
     ///
-    /// Throws `preparing` until the machine runs. The daemon is asked twice: before libvirt opens the
-    /// machine's disks, and before its processors are let go.
-    public func start(_ order: GuestOrder, permit: () throws(StartRefusal) -> MonotonicInstant)
+    /// Throws `preparing` until the VM runs. The daemon is asked twice: before libvirt opens the
+    /// VM's disks, and before its processors are let go.
+    public func start(_ order: GuestSpec, permit: () throws(StartRefusal) -> MonotonicInstant)
         throws(HypervisorError)
     {
         takeAnswers()
@@ -19,7 +19,7 @@ extension LibvirtDriver {
             throw .preparing(name: order.name, reason: "libvirt makes its domain")
         }
         let now = clock.now()
-        guard !run.isStranger, run.record.intent == order.intent, !run.wasStopped else {
+        guard !run.isUnmanaged, run.record.orderID == order.orderID, !run.wasStopped else {
             throw .stillRuns(name: order.name, detail: run.guest.detail)
         }
         run.askedAt = now
@@ -39,17 +39,17 @@ extension LibvirtDriver {
                 name: order.name,
                 reason: "it could not be started; what is left of it is taken away"
             )
-        case .running, .incoming, .handingOver, .leaving:
+        case .running, .incoming, .migratingOut, .leaving:
             throw .stillRuns(name: order.name, detail: run.guest.detail)
         }
     }
 
     // MARK: Making
 
-    private func begin(_ order: GuestOrder, _ permit: () throws(StartRefusal) -> MonotonicInstant)
+    private func begin(_ order: GuestSpec, _ permit: () throws(StartRefusal) -> MonotonicInstant)
         throws(HypervisorError)
     {
-        if let failure = failures.removeValue(forKey: order.name), failure.intent == order.intent {
+        if let failure = failures.removeValue(forKey: order.name), failure.orderID == order.orderID {
             throw failure.error
         }
         let definition = try definition(of: order)
@@ -70,7 +70,7 @@ extension LibvirtDriver {
         )
         try files.write(record)
         let run = DomainRun(record, .creating, now: now)
-        run.bond = definition.bond
+        run.migrationBlocker = definition.migrationBlocker
         // What libvirt told of an earlier run, too late for it, is not how this one ends.
         _ = watch.takeEnding(definition.uuid)
         run.isAwaited = true
@@ -78,12 +78,12 @@ extension LibvirtDriver {
         let (answers, watch, xml) = (answers, watch, order.definition)
         desk.add {
             let result = Result { () throws(LibvirtError) in try connection.createPaused(xml) }
-            answers.put(Answers.Letter(name: record.name, intent: record.intent, answer: .made(result)))
+            answers.put(Answers.Letter(name: record.name, orderID: record.orderID, answer: .made(result)))
             watch.look()
         }
     }
 
-    func definition(of order: GuestOrder) throws(HypervisorError) -> DomainXML {
+    func definition(of order: GuestSpec) throws(HypervisorError) -> DomainXML {
         let definition: DomainXML
         do throws(DomainXMLError) { definition = try DomainXML(order.definition) } catch {
             throw .badDefinition(name: order.name, reason: error.description)
@@ -138,7 +138,7 @@ extension LibvirtDriver {
         desk.add {
             var failure: LibvirtError?
             do throws(LibvirtError) { try connection.resume(record.uuid) } catch { failure = error }
-            answers.put(Answers.Letter(name: name, intent: record.intent, answer: .released(failure)))
+            answers.put(Answers.Letter(name: name, orderID: record.orderID, answer: .released(failure)))
             watch.look()
         }
         let deadline = clock.now() + LibvirtDriver.releaseLimit
@@ -155,13 +155,13 @@ extension LibvirtDriver {
 
     func takeAnswers() {
         for letter in answers.takeAll() {
-            guard let run = runs[letter.name], run.record.intent == letter.intent else { continue }
+            guard let run = runs[letter.name], run.record.orderID == letter.orderID else { continue }
             (run.isAwaited, run.changedAt) = (false, clock.now())
             do throws(HypervisorError) {
                 switch letter.answer {
                 case .made(let result): try made(run, result)
                 case .released(let failure): try released(run, failure)
-                case .handedOver(let failure): handedOver(run, failure)
+                case .migratedOut(let failure): migratedOut(run, failure)
                 }
             } catch {
                 run.step = .failing(error)

@@ -50,7 +50,7 @@ extension LibvirtDriver {
             // Somebody let it go by hand, or a former manager did.
             if domain.state == .running { try? confirm(run) }
         }
-        if run.step == .handingOver, let domain { stay(run, domain) }
+        if run.step == .migratingOut, let domain { stay(run, domain) }
         wake(run, now)
         if run.step == .released, let domain {
             if domain.state == .paused {
@@ -70,10 +70,10 @@ extension LibvirtDriver {
     }
 
     private func disown(_ run: DomainRun, _ domain: LibvirtDomain, _ now: MonotonicInstant) {
-        if case .failing(let error) = run.step { failures[run.record.name] = (run.record.intent, error) }
+        if case .failing(let error) = run.step { failures[run.record.name] = (run.record.orderID, error) }
         files.remove(run.record.name)
         let process = emulator.process(of: domain.name)
-        runs[run.record.name] = DomainRun(stranger: domain, process: process, now: now)
+        runs[run.record.name] = DomainRun(unmanaged: domain, process: process, now: now)
     }
 
     /// Nothing of it is left: libvirt does not list it, and its emulator has ended.
@@ -98,10 +98,10 @@ extension LibvirtDriver {
     func ending(of run: DomainRun, _ now: MonotonicInstant) -> GuestEnd? {
         let record = run.record
         let how = watch.takeEnding(record.uuid) ?? .unknown
-        guard !run.isStranger else { return nil }
+        guard !run.isUnmanaged else { return nil }
         if case .failing(let error) = run.step, !run.wasStopped {
             // The agent asks for the start again, and is given the reason.
-            failures[record.name] = (record.intent, error)
+            failures[record.name] = (record.orderID, error)
             return nil
         }
         guard run.step != .leaving || run.wasStopped else { return nil }
@@ -109,7 +109,7 @@ extension LibvirtDriver {
         let isTaken = how == .migrated && cause == .saved
         return GuestEnd(
             name: record.name,
-            intent: record.intent,
+            orderID: record.orderID,
             cause: cause,
             ran: now - record.startedAt,
             text: isTaken ? "was sent to another host by somebody, and may run there" : how.rawValue
@@ -118,9 +118,9 @@ extension LibvirtDriver {
 
     private func cause(of run: DomainRun, _ how: DomainEnding.How, _ now: MonotonicInstant) -> GuestEnd.Cause
     {
-        if run.isHandedOver { return .handedOver }
+        if run.hasMigratedOut { return .migratedOut }
         // Without an order it was 'virsh migrate', to a host that the pool may not even know.
-        if how == .migrated { return run.record.isSent(now) ? .handedOver : .saved }
+        if how == .migrated { return run.record.isSent(now) ? .migratedOut : .saved }
         if run.wasStopped { return .stopped }
         return switch how {
         case .shutDown: .shutDown

@@ -6,16 +6,16 @@ import PoolModel
 
 /// Domains that somebody else started.
 ///
-/// Each counts as running here and is left alone, whether the pool cares for it or not: a machine that
+/// Each counts as running here and is left alone, whether the pool cares for it or not: a VM that
 /// somebody started by hand runs, and a second one would destroy its disks.
 extension LibvirtDriver {
     /// Lists what libvirt has and nobody ordered.
-    func meetStrangers(_ sight: Sight?, _ now: MonotonicInstant) {
+    func findUnmanaged(_ sight: Sight?, _ now: MonotonicInstant) {
         for domain in sight?.domains ?? [] where !domain.isIncoming {
             // One that was known by libvirt's files alone is now known by its uuid.
             guard runs[domain.name]?.record.uuid.isEmpty ?? true else { continue }
             let process = emulator.process(of: domain.name)
-            runs[domain.name] = DomainRun(stranger: domain, process: process, now: now)
+            runs[domain.name] = DomainRun(unmanaged: domain, process: process, now: now)
         }
     }
 
@@ -28,8 +28,8 @@ extension LibvirtDriver {
                 return nil
             }
             let domain = LibvirtDomain(name: name, uuid: "", id: 0, state: .running)
-            let run = DomainRun(stranger: domain, process: process, now: clock.now())
-            run.bond = "libvirt there does not answer"
+            let run = DomainRun(unmanaged: domain, process: process, now: clock.now())
+            run.migrationBlocker = "libvirt there does not answer"
             runs[name] = run
             return "'\(name)' runs as process \(process.pid), as libvirt's files say; it does not answer yet"
         }
@@ -38,21 +38,21 @@ extension LibvirtDriver {
     /// Writes down the order, and sees to it that a fence stops the domain.
     ///
     /// Without its file the next manager finds it as a stranger again, and is told to take charge again.
-    public func takeCharge(of order: GuestOrder) throws(HypervisorError) {
-        guard let run = runs[order.name], run.isStranger else { return }
+    public func adopt(of order: GuestSpec) throws(HypervisorError) {
+        guard let run = runs[order.name], run.isUnmanaged else { return }
         let definition = try? DomainXML(order.definition)
-        if run.bond == nil, definition?.uuid != run.record.uuid {
+        if run.migrationBlocker == nil, definition?.uuid != run.record.uuid {
             // Another host would wait for the registered domain and never see it come.
-            run.bond = "its domain has another uuid than the registered one"
+            run.migrationBlocker = "its domain has another uuid than the registered one"
         }
-        if let bond = run.bond { throw .preparing(name: order.name, reason: bond) }
+        if let migrationBlocker = run.migrationBlocker { throw .preparing(name: order.name, reason: migrationBlocker) }
         run.follow(order, boot: settings.boot)
-        run.bond = definition?.bond
+        run.migrationBlocker = definition?.migrationBlocker
         try enclose(run)
     }
 }
 
 extension DomainXML {
     /// What keeps the domain on its host, as a sentence; nil when nothing does.
-    var bond: String? { ties.first.map { "it has a \($0)" } }
+    var migrationBlocker: String? { ties.first.map { "it has a \($0)" } }
 }

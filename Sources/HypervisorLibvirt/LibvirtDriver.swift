@@ -7,7 +7,7 @@ import Synchronization
 
 /// The hypervisor of plain Linux hosts: QEMU/KVM guests through libvirt.
 ///
-/// A protected machine is a transient domain: libvirt forgets it when it ends and never starts it by itself,
+/// A protected VM is a transient domain: libvirt forgets it when it ends and never starts it by itself,
 /// so that nothing but an order does. A start has two steps, and `start` is called again in between: libvirt
 /// makes the domain with its processors standing still; then, with the daemon's permit and a current lease,
 /// they are let go. No call here waits longer for libvirt than `releaseLimit`. While libvirt does not answer,
@@ -22,9 +22,9 @@ public final class LibvirtDriver: HypervisorDriver {
     let clock = BootClock()
     var runs: [String: DomainRun] = [:]
     /// Starts that failed, until they are asked for again.
-    var failures: [String: (intent: String, error: HypervisorError)] = [:]
+    var failures: [String: (orderID: String, error: HypervisorError)] = [:]
     /// Handovers that failed, until they are told.
-    var lostHandovers: [FailedHandover] = []
+    var lostMigrations: [FailedMigration] = []
     /// What libvirt answered since the last turn.
     let answers = Answers()
 
@@ -72,7 +72,7 @@ public final class LibvirtDriver: HypervisorDriver {
     public var totalMiB: Int { settings.totalMiB }
 
     /// Its processors, their models, and the networks that are up.
-    public var offer: HostOffer { watch.offer }
+    public var capabilities: HostCapabilities { watch.capabilities }
 
     /// What the domain XML names.
     public func needs(of definition: String) -> GuestNeeds {
@@ -80,7 +80,7 @@ public final class LibvirtDriver: HypervisorDriver {
         guard let domain = try? DomainXML(definition) else { return needs }
         (needs.cpuCount, needs.cpuModel) = (domain.cpuCount, domain.cpuModel)
         needs.overheadMiB = domain.overheadMiB
-        (needs.storages, needs.networks, needs.bond) = (domain.disks, domain.networks, domain.bond)
+        (needs.storages, needs.networks, needs.migrationBlocker) = (domain.disks, domain.networks, domain.migrationBlocker)
         return needs
     }
 
@@ -93,8 +93,8 @@ public final class LibvirtDriver: HypervisorDriver {
     }
 
     /// Switches off that libvirt starts them by itself when the host boots.
-    public func protect(_ machines: Set<String>) -> [String] {
-        watch.guardNames(machines)
+    public func disableAutostart(_ vms: Set<String>) -> [String] {
+        watch.guardNames(vms)
         return watch.takeSentences()
     }
 
@@ -103,13 +103,13 @@ public final class LibvirtDriver: HypervisorDriver {
     /// Finds the domains of a former run by their files; those of an earlier boot went with it.
     ///
     /// Waits a moment for libvirt, and goes on without it: by its files it is known what runs.
-    public func adopt() throws(HypervisorError) -> [String] {
+    public func recoverGuests() throws(HypervisorError) -> [String] {
         try settings.prepare(
             "with systemd it is /sys/fs/cgroup/machine.slice, which is there when a first domain has run:"
                 + " 'systemctl start machine.slice' makes it"
         )
         var sentences: [String] = []
-        for name in try files.names() { if let sentence = try adopt(name) { sentences.append(sentence) } }
+        for name in try files.names() { if let sentence = try recoverGuests(name) { sentences.append(sentence) } }
         let deadline = clock.now() + .seconds(5)
         while watch.sight == nil, clock.now() < deadline {
             clock.sleep(until: clock.now() + .milliseconds(50))
@@ -118,7 +118,7 @@ public final class LibvirtDriver: HypervisorDriver {
         return sentences
     }
 
-    private func adopt(_ name: String) throws(HypervisorError) -> String? {
+    private func recoverGuests(_ name: String) throws(HypervisorError) -> String? {
         guard let record = files.read(name) else {
             throw .unusable(
                 "the file \(settings.directory)/\(name).domain is damaged, so nothing tells whether '\(name)' runs; "
@@ -134,7 +134,7 @@ public final class LibvirtDriver: HypervisorDriver {
         let run = DomainRun(record, steps[record.phase] ?? .released, now: clock.now())
         if record.phase == .incoming { run.address = address.migrationURI }
         runs[name] = run
-        return "'\(name)' may run on as domain \(record.uuid), order \(record.intent)"
+        return "'\(name)' may run on as domain \(record.uuid), order \(record.orderID)"
     }
 
     // MARK: Listing
@@ -147,7 +147,7 @@ public final class LibvirtDriver: HypervisorDriver {
         takeAnswers()
         let now = clock.now()
         let sight = watch.sight
-        meetStrangers(sight, now)
+        findUnmanaged(sight, now)
         var ends: [GuestEnd] = []
         for (name, run) in runs {
             follow(run, sight, now)
@@ -157,7 +157,7 @@ public final class LibvirtDriver: HypervisorDriver {
             }
             guard isToldOrLate(run, now) else { continue }
             runs[name] = nil
-            if !run.isStranger { files.remove(name) }
+            if !run.isUnmanaged { files.remove(name) }
             if let end = ending(of: run, now) { ends.append(end) }
         }
         return ends

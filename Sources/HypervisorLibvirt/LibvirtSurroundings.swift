@@ -12,21 +12,21 @@ struct LibvirtSurroundings {
     /// What it is at the moment; waits for libvirt.
     ///
     /// What libvirt does not tell (its test driver has no networks) is not known, and speaks against nothing.
-    mutating func offer(_ connection: LibvirtConnection) -> HostOffer {
+    mutating func capabilities(_ connection: LibvirtConnection) -> HostCapabilities {
         if !isAsked {
             isAsked = true
             let text = try? connection.domainCapabilities()
             let models = text.flatMap { try? DomainCapabilities($0) }?.cpuModels ?? []
             cpuModels = models.isEmpty ? nil : models
         }
-        var offer = HostOffer()
-        offer.cpuCount = ProcessInfo.processInfo.activeProcessorCount
-        offer.cpuModels = cpuModels
+        var capabilities = HostCapabilities()
+        capabilities.cpuCount = ProcessInfo.processInfo.activeProcessorCount
+        capabilities.cpuModels = cpuModels
         if let networks = try? connection.activeNetworks() {
             // Bridges and the interfaces of macvtap devices.
             let interfaces = (try? FileManager.default.contentsOfDirectory(atPath: "/sys/class/net")) ?? []
-            offer.networks = Set(networks).union(interfaces)
+            capabilities.networks = Set(networks).union(interfaces)
         }
-        return offer
+        return capabilities
     }
 }

@@ -17,7 +17,7 @@ struct Sight: Sendable {
 ///
 /// The list is made anew for each event that libvirt sends, and every ten seconds in case one was lost.
 final class LibvirtWatch: Sendable {
-    private struct Board {
+    private struct SharedState {
         var connection: LibvirtConnection?
         var sight: Sight?
         var endings: [String: DomainEnding.How] = [:]
@@ -27,11 +27,11 @@ final class LibvirtWatch: Sendable {
         var askedAt: MonotonicInstant?
         var guarded: Set<String> = []
         var sentences: [String] = []
-        var offer = HostOffer()
+        var capabilities = HostCapabilities()
         var isClosed = false
     }
     private let uri: String
-    private let board: Mutex<Board>
+    private let shared: Mutex<SharedState>
     private let waker: Waker
     private let clock = BootClock()
 
@@ -43,7 +43,7 @@ final class LibvirtWatch: Sendable {
 
     init(uri: String) throws(SystemError) {
         self.uri = uri
-        board = Mutex(Board(troubleSince: BootClock().now()))
+        shared = Mutex(SharedState(troubleSince: BootClock().now()))
         waker = try Waker()
         _ = try PlatformThread.start(name: "hf-virt-watch") { [self] in run() }
     }
@@ -52,48 +52,48 @@ final class LibvirtWatch: Sendable {
     func look() { waker.wake() }
 
     func close() {
-        board.withLock { $0.isClosed = true }
+        shared.withLock { $0.isClosed = true }
         waker.wake()
     }
 
     /// The connection, while there is one.
-    var connection: LibvirtConnection? { board.withLock { $0.connection } }
+    var connection: LibvirtConnection? { shared.withLock { $0.connection } }
     /// The newest list; it stays when the connection is lost.
-    var sight: Sight? { board.withLock { $0.sight } }
+    var sight: Sight? { shared.withLock { $0.sight } }
 
     /// What the host had for domains when it was asked last.
-    var offer: HostOffer { board.withLock { $0.offer } }
+    var capabilities: HostCapabilities { shared.withLock { $0.capabilities } }
 
     /// What is wrong with libvirt, and for how long; nil when it answers.
     func trouble(now: MonotonicInstant) -> (text: String, span: TimeSpan)? {
-        board.withLock { board in
-            if let text = board.trouble { return (text, now - board.troubleSince) }
-            guard let asked = board.askedAt, now - asked > LibvirtWatch.silenceLimit else { return nil }
+        shared.withLock { shared in
+            if let text = shared.trouble { return (text, now - shared.troubleSince) }
+            guard let asked = shared.askedAt, now - asked > LibvirtWatch.silenceLimit else { return nil }
             return ("it does not answer", now - asked)
         }
     }
 
     /// Whether libvirt has said how a domain ended.
-    func knowsEnding(_ uuid: String) -> Bool { board.withLock { $0.endings[uuid] != nil } }
+    func knowsEnding(_ uuid: String) -> Bool { shared.withLock { $0.endings[uuid] != nil } }
 
     /// How a domain ended, as far as libvirt said so; told once.
     func takeEnding(_ uuid: String) -> DomainEnding.How? {
-        board.withLock { $0.endings.removeValue(forKey: uuid) }
+        shared.withLock { $0.endings.removeValue(forKey: uuid) }
     }
 
     /// Sentences for the log since the last call.
     func takeSentences() -> [String] {
-        board.withLock { board in
-            defer { board.sentences = [] }
-            return board.sentences
+        shared.withLock { shared in
+            defer { shared.sentences = [] }
+            return shared.sentences
         }
     }
 
-    /// The machines that libvirt must never start by itself.
+    /// The VMs that libvirt must never start by itself.
     func guardNames(_ names: Set<String>) {
-        let isNew = board.withLock { board in
-            defer { board.guarded = names }
-            return board.guarded != names
+        let isNew = shared.withLock { shared in
+            defer { shared.guarded = names }
+            return shared.guarded != names
         }
         if isNew { look() }
     }
@@ -101,14 +101,14 @@ final class LibvirtWatch: Sendable {
     // MARK: The thread
 
     private func run() {
-        while !board.withLock({ $0.isClosed }) {
+        while !shared.withLock({ $0.isClosed }) {
             do throws(LibvirtError) {
                 let connection = try connect()
                 var surroundings = LibvirtSurroundings()
-                while connection.isAlive, !board.withLock({ $0.isClosed }) {
+                while connection.isAlive, !shared.withLock({ $0.isClosed }) {
                     try list(connection)
-                    let offer = surroundings.offer(connection)
-                    board.withLock { $0.offer = offer }
+                    let capabilities = surroundings.capabilities(connection)
+                    shared.withLock { $0.capabilities = capabilities }
                     _ = waker.wait(until: clock.now() + LibvirtWatch.resyncInterval)
                 }
                 lose("the connection to \(uri) was closed")
@@ -117,7 +117,7 @@ final class LibvirtWatch: Sendable {
             }
             _ = waker.wait(until: clock.now() + LibvirtWatch.retryInterval)
         }
-        board.withLock { $0.connection = nil }
+        shared.withLock { $0.connection = nil }
     }
 
     private func connect() throws(LibvirtError) -> LibvirtConnection {
@@ -127,14 +127,14 @@ final class LibvirtWatch: Sendable {
 
     private func ask() {
         let now = clock.now()
-        board.withLock { $0.askedAt = now }
+        shared.withLock { $0.askedAt = now }
     }
 
     private func heard(_ ending: DomainEnding?) {
         if let ending {
-            board.withLock { board in
-                if board.endings.count >= LibvirtWatch.endingLimit { board.endings = [:] }
-                board.endings[ending.uuid] = ending.how
+            shared.withLock { shared in
+                if shared.endings.count >= LibvirtWatch.endingLimit { shared.endings = [:] }
+                shared.endings[ending.uuid] = ending.how
             }
         }
         waker.wake()
@@ -144,19 +144,19 @@ final class LibvirtWatch: Sendable {
         ask()
         let begun = clock.now()
         let sight = Sight(begun: begun, domains: try connection.domains())
-        board.withLock { board in
-            (board.connection, board.sight, board.trouble, board.askedAt) = (connection, sight, nil, nil)
+        shared.withLock { shared in
+            (shared.connection, shared.sight, shared.trouble, shared.askedAt) = (connection, sight, nil, nil)
         }
         try forbidAutostart(connection)
     }
 
-    /// A host that comes back after its machines were started elsewhere must not start them by itself.
+    /// A host that comes back after its VMs were started elsewhere must not start them by itself.
     private func forbidAutostart(_ connection: LibvirtConnection) throws(LibvirtError) {
-        let guarded = board.withLock { $0.guarded }
+        let guarded = shared.withLock { $0.guarded }
         guard !guarded.isEmpty else { return }
         for domain in try connection.autostarted() where guarded.contains(domain.name) {
             try connection.forbidAutostart(domain.uuid)
-            board.withLock {
+            shared.withLock {
                 $0.sentences.append(
                     "libvirt would have started '\(domain.name)' by itself when this host boots, perhaps as a second "
                         + "one: its autostart is switched off; only the pool starts it now"
@@ -167,9 +167,9 @@ final class LibvirtWatch: Sendable {
 
     private func lose(_ text: String) {
         let now = clock.now()
-        board.withLock { board in
-            if board.trouble == nil { board.troubleSince = now }
-            (board.connection, board.trouble, board.askedAt) = (nil, text, nil)
+        shared.withLock { shared in
+            if shared.trouble == nil { shared.troubleSince = now }
+            (shared.connection, shared.trouble, shared.askedAt) = (nil, text, nil)
         }
     }
 }

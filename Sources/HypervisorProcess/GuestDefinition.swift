@@ -5,7 +5,7 @@ import HypervisorAPI
 /// {"MODE": "a"}}`.
 ///
 /// `{host}`, `{guest}` and `{intent}` in arguments and values of the environment stand for the host's and the
-/// machine's name and the order, so that one definition serves on every host.
+/// VM's name and the order, so that one definition serves on every host.
 struct GuestDefinition: Codable {
     /// The program, by its absolute path, and its arguments.
     var command: [String]
@@ -15,7 +15,7 @@ struct GuestDefinition: Codable {
     static let example = #"{"command": ["/absolute/path", "argument"]}"#
 
     /// The definition in an order, with everything filled in.
-    init(_ order: GuestOrder, host: String) throws(HypervisorError) {
+    init(_ order: GuestSpec, host: String) throws(HypervisorError) {
         func refuse(_ reason: String) -> HypervisorError { .badDefinition(name: order.name, reason: reason) }
         let parsed: GuestDefinition
         do {
@@ -32,7 +32,7 @@ struct GuestDefinition: Codable {
                 reason: "\(program) is no program that can be executed on this host"
             )
         }
-        let words = ["host": host, "guest": order.name, "intent": order.intent]
+        let words = ["host": host, "guest": order.name, "intent": order.orderID]
         command = parsed.command.map { GuestDefinition.fill($0, words) }
         environment = parsed.environment?.mapValues { GuestDefinition.fill($0, words) }
         let texts = command + (environment ?? [:]).flatMap { [$0.key, $0.value] }
@@ -45,10 +45,10 @@ struct GuestDefinition: Codable {
     }
 
     /// The guest's whole environment: `NAME=value`.
-    func variables(_ order: GuestOrder, host: String) -> [String] {
+    func variables(_ order: GuestSpec, host: String) -> [String] {
         var all = [
             "PATH": "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "HOLDFAST_HOST": host,
-            "HOLDFAST_GUEST": order.name, "HOLDFAST_INTENT": order.intent,
+            "HOLDFAST_GUEST": order.name, "HOLDFAST_INTENT": order.orderID,
         ]
         all.merge(environment ?? [:]) { _, own in own }
         return all.sorted { $0.key < $1.key }.map { "\($0.key)=\($0.value)" }

@@ -9,18 +9,18 @@ extension ProcessDriver {
     /// Parks the guest, asks for the permit, and lets it go while the lease is current.
     ///
     /// Takes some 10 ms.
-    public func start(_ order: GuestOrder, permit: () throws(StartRefusal) -> MonotonicInstant)
+    public func start(_ order: GuestSpec, permit: () throws(StartRefusal) -> MonotonicInstant)
         throws(HypervisorError)
     {
         try prepare(order) { (process) throws(HypervisorError) in
             try permitted(order.name, permit)
-            process.letGo()
+            process.resume()
         }
     }
 
     /// Parks the guest, registers it, does the last step, and clears everything away when one of these fails.
     private func prepare(
-        _ order: GuestOrder,
+        _ order: GuestSpec,
         _ lastStep: (RunningProcess) throws(HypervisorError) -> Void
     ) throws(HypervisorError) {
         if let process = running[order.name] {
@@ -41,7 +41,7 @@ extension ProcessDriver {
     }
 
     private func park(
-        _ order: GuestOrder,
+        _ order: GuestSpec,
         _ definition: GuestDefinition,
         _ cgroup: GuestCgroup?
     ) throws(HypervisorError) -> ChildProcess {
@@ -63,7 +63,7 @@ extension ProcessDriver {
 
     /// Waits until the shell has parked, and writes down who it is; from then on no manager forgets it.
     private func register(
-        _ order: GuestOrder,
+        _ order: GuestSpec,
         _ child: RunningProcess.ChildHolder
     ) throws(HypervisorError) -> RuntimeRecord {
         let begun = clock.now()
@@ -80,7 +80,7 @@ extension ProcessDriver {
             name: order.name,
             boot: settings.boot,
             identity: identity,
-            intent: order.intent,
+            orderID: order.orderID,
             incarnation: order.incarnation,
             memoryMiB: order.memoryMiB,
             startedAt: begun
@@ -124,15 +124,15 @@ extension ProcessDriver {
     /// What another host's driver is told: this host's name, for there is nothing to send.
     var ownAddress: String { ProcessDriver.addressPrefix + host }
 
-    /// Parks the guest; it executes nothing until `letGo`.
-    public func receive(_ order: GuestOrder) throws(HypervisorError) {
+    /// Parks the guest; it executes nothing until `resume`.
+    public func prepareIncoming(_ order: GuestSpec) throws(HypervisorError) {
         try prepare(order) { (_) throws(HypervisorError) in }
     }
 
     /// Ends the guest for good, so that the one parked on the other host can take over.
     ///
     /// A process has no memory that could be sent: it begins anew there, as after a quick restart.
-    public func handOver(_ name: String, to address: String) throws(HypervisorError) {
+    public func migrateOut(_ name: String, to address: String) throws(HypervisorError) {
         guard address.hasPrefix(ProcessDriver.addressPrefix), address != ownAddress else {
             throw .failed(name: name, reason: "'\(address)' is no other host with a process driver")
         }
@@ -143,10 +143,10 @@ extension ProcessDriver {
     }
 
     /// A process that was told to end for its successor ends: no handover fails once begun.
-    public func failedHandovers() -> [FailedHandover] { [] }
+    public func failedMigrations() -> [FailedMigration] { [] }
 
     /// Lets the parked guest go while the lease is current.
-    public func letGo(
+    public func resume(
         _ name: String,
         permit: () throws(StartRefusal) -> MonotonicInstant
     ) throws(HypervisorError) {
@@ -154,6 +154,6 @@ extension ProcessDriver {
             throw .failed(name: name, reason: "nothing of it is parked here any more")
         }
         try permitted(name, permit)
-        process.letGo()
+        process.resume()
     }
 }

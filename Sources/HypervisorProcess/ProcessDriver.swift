@@ -4,7 +4,7 @@ public import HypervisorAPI
 import LinuxPlatform
 public import PoolModel
 
-/// A hypervisor whose machines are processes of this host.
+/// A hypervisor whose VMs are processes of this host.
 ///
 /// A guest runs in its own session and, where `guest-cgroup` is set, in a cgroup of its own below it, so that
 /// it goes on when the manager ends and is found again by its runtime file. A start is parked first: a shell
@@ -47,10 +47,10 @@ public final class ProcessDriver: HypervisorDriver {
     public var totalMiB: Int { settings.totalMiB }
 
     /// Its processors.
-    public var offer: HostOffer {
-        var offer = HostOffer()
-        offer.cpuCount = ProcessInfo.processInfo.activeProcessorCount
-        return offer
+    public var capabilities: HostCapabilities {
+        var capabilities = HostCapabilities()
+        capabilities.cpuCount = ProcessInfo.processInfo.activeProcessorCount
+        return capabilities
     }
 
     /// The program that it runs.
@@ -64,20 +64,20 @@ public final class ProcessDriver: HypervisorDriver {
     /// The kernel always answers.
     public var trouble: String? { nil }
 
-    /// Nothing else starts processes for the machines.
-    public func protect(_ machines: Set<String>) -> [String] { [] }
+    /// Nothing else starts processes for the VMs.
+    public func disableAutostart(_ vms: Set<String>) -> [String] { [] }
 
     // MARK: Adopting
 
     /// Finds the guests of a former run; what is left of an earlier boot is killed.
-    public func adopt() throws(HypervisorError) -> [String] {
+    public func recoverGuests() throws(HypervisorError) -> [String] {
         try settings.prepare("create it, or mend [fencing] guest-cgroup")
         var sentences: [String] = []
-        for name in try files.names() { sentences.append(try adopt(name)) }
+        for name in try files.names() { sentences.append(try recoverGuests(name)) }
         return sentences
     }
 
-    private func adopt(_ name: String) throws(HypervisorError) -> String {
+    private func recoverGuests(_ name: String) throws(HypervisorError) -> String {
         let cgroup = existingCgroup(name)
         guard let record = files.read(name) else {
             guard let cgroup else {
@@ -111,7 +111,7 @@ public final class ProcessDriver: HypervisorDriver {
             process.kill()
             return "'\(name)' was parked by a former manager and never let go: it is stopped"
         }
-        return "'\(name)' runs on as process \(record.identity.pid), order \(record.intent)"
+        return "'\(name)' runs on as process \(record.identity.pid), order \(record.orderID)"
     }
 
     // MARK: Listing
@@ -123,7 +123,7 @@ public final class ProcessDriver: HypervisorDriver {
                 name: process.record.name,
                 state: process.state,
                 memoryMiB: process.record.memoryMiB,
-                intent: process.record.intent,
+                orderID: process.record.orderID,
                 incarnation: process.record.incarnation,
                 detail: "pid \(process.record.identity.pid)"
             )
@@ -146,7 +146,7 @@ public final class ProcessDriver: HypervisorDriver {
     }
 
     /// Every guest was started by an order: there is nothing to take charge of.
-    public func takeCharge(of order: GuestOrder) throws(HypervisorError) {}
+    public func adopt(of order: GuestSpec) throws(HypervisorError) {}
 
     // MARK: Stopping
 

@@ -53,7 +53,7 @@ final class RunningProcess {
     }
 
     /// Lets a parked one execute its program.
-    func letGo() {
+    func resume() {
         signalGroup(SIGCONT)
         phase = .running
     }
@@ -99,7 +99,7 @@ final class RunningProcess {
         guard let ending, isCleared() else { return nil }
         return GuestEnd(
             name: record.name,
-            intent: record.intent,
+            orderID: record.orderID,
             cause: cause(of: ending),
             ran: now - record.startedAt,
             text: ending.text
@@ -108,7 +108,7 @@ final class RunningProcess {
 
     private func cause(of ending: Ending) -> GuestEnd.Cause {
         switch phase {
-        case .leaving: .handedOver
+        case .leaving: .migratedOut
         case .stopping: .stopped
         case .parked: .crashed
         case .running: ending.isClean ? .shutDown : .crashed
@@ -131,7 +131,7 @@ final class RunningProcess {
         }
     }
 
-    /// Clears away what the leading process left behind: a machine that is started elsewhere must be gone
+    /// Clears away what the leading process left behind: a VM that is started elsewhere must be gone
     /// here.
     private func isCleared() -> Bool {
         if let cgroup {

@@ -8,7 +8,7 @@ struct RuntimeRecord: Hashable, Sendable {
     var name: String
     var boot: String
     var identity: ProcessIdentity
-    var intent: String
+    var orderID: String
     var incarnation: IncarnationNumber
     var memoryMiB: Int
     var startedAt: MonotonicInstant
@@ -37,7 +37,7 @@ struct RuntimeFiles {
     func write(_ record: RuntimeRecord) throws(OwnFileError) {
         try file(record.name).write([
             ("name", record.name), ("boot", record.boot), ("pid", "\(record.identity.pid)"),
-            ("start-ticks", "\(record.identity.startTicks)"), ("intent", record.intent),
+            ("start-ticks", "\(record.identity.startTicks)"), ("intent", record.orderID),
             ("incarnation", "\(record.incarnation.rawValue)"), ("memory-mib", "\(record.memoryMiB)"),
             ("started-ns", "\(record.startedAt.nanoseconds)"),
         ])
@@ -46,7 +46,7 @@ struct RuntimeFiles {
     /// Reads the file of `name`; nil when it is damaged or not there.
     func read(_ name: String) -> RuntimeRecord? {
         guard let pairs = try? file(name).read(), pairs["name"] == name, let boot = pairs["boot"],
-            let intent = pairs["intent"], let pid = pairs["pid"].flatMap({ Int32($0) }), pid > 1,
+            let orderID = pairs["intent"], let pid = pairs["pid"].flatMap({ Int32($0) }), pid > 1,
             let ticks = pairs["start-ticks"].flatMap({ UInt64($0) }),
             let incarnation = pairs["incarnation"].flatMap({ UInt32($0) }),
             let memory = pairs["memory-mib"].flatMap({ Int($0) }),
@@ -56,7 +56,7 @@ struct RuntimeFiles {
             name: name,
             boot: boot,
             identity: ProcessIdentity(pid: pid, startTicks: ticks),
-            intent: intent,
+            orderID: orderID,
             incarnation: IncarnationNumber(incarnation),
             memoryMiB: memory,
             startedAt: MonotonicInstant(nanoseconds: started)

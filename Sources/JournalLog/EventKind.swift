@@ -81,14 +81,14 @@ public enum EventKind: String, Sendable, CaseIterable {
     case manager
     /// A flight recording was saved, or could not be.
     case flightRecording = "flight-recording"
-    /// The master tells of a host that was lost, and what becomes of its machines.
+    /// The master tells of a host that was lost, and what becomes of its VMs.
     case hostLost = "host-lost"
     /// A protected machine does not run and could not be started.
-    case machineDown = "machine-down"
+    case vmDown = "machine-down"
     /// It is no longer down.
-    case machineBack = "machine-back"
+    case vmBack = "machine-back"
     /// A machine runs on two hosts.
-    case machineTwice = "machine-twice"
+    case vmTwice = "machine-twice"
     /// The pool cannot take the host failures that it is to take.
     case overcommitted = "over-committed"
     /// It can again.
@@ -151,9 +151,9 @@ public enum EventKind: String, Sendable, CaseIterable {
         case .manager: "40c58f2f102042ec99197ccdb4a488fe"
         case .flightRecording: "ed5bb3f6809c4232a351c9a18a74d60a"
         case .hostLost: "5d0c7a1e3f7b4c2b9a54e1f0b6c83d21"
-        case .machineDown: "8e2f64b0c9d14f6fa3d7152a7be90c44"
-        case .machineBack: "b71d9c3a52e84e0d8c06fa4e913d27f5"
-        case .machineTwice: "10ebfda990a748608da2d3fb7d268632"
+        case .vmDown: "8e2f64b0c9d14f6fa3d7152a7be90c44"
+        case .vmBack: "b71d9c3a52e84e0d8c06fa4e913d27f5"
+        case .vmTwice: "10ebfda990a748608da2d3fb7d268632"
         case .overcommitted: "2c95e8d7f1064ab1b3a8c47d60fe59b2"
         case .planHolds: "f4a6130bd78e4d9c9e21b05c8fd3a76e"
         case .hostFenced: "46e8746b2ac5459394134706fce98246"

@@ -58,7 +58,7 @@ public enum JoinSentence {
             "The host does not join: another host runs under its name [INC-2]. Give each host a name of its own"
                 + " in holdfast.toml."
         case .guestsFromBefore:
-            "The host cannot join while machines run on it from before: the pool may count them as lost and start"
+            "The host cannot join while VMs run on it from before: the pool may count them as lost and start"
                 + " them elsewhere. Stop them, or move them to another host; it then joins by itself."
         case .watchdog:
             "The host could not join the liveset because its watchdog could not be opened; it runs no"

@@ -7,7 +7,7 @@ public struct CheckReport: Codable, Sendable {
     /// Everything that is wrong; must be empty.
     public var findings: [CheckFinding]
     /// The runs of every machine in order.
-    public var runs: [MachineRun]
+    public var runs: [VMRun]
     /// How many writes were looked at.
     public var writeCount: Int
     /// Lines of the logs that could not be read; must be zero.
@@ -23,14 +23,14 @@ public struct CheckReport: Codable, Sendable {
     /// Where nothing ever wrote, nothing ran twice.
     public var isInDoubt: Bool { !findings.isEmpty || unreadableLineCount > 0 }
 
-    /// The machines that never wrote, of those that should have.
-    public func silent(of machines: [String]) -> [String] {
-        machines.filter { machine in !runs.contains { $0.machine == machine } }
+    /// The VMs that never wrote, of those that should have.
+    public func silent(of vms: [String]) -> [String] {
+        vms.filter { vm in !runs.contains { $0.vm == vm } }
     }
 
     /// The run that wrote last, and how long ago, in seconds.
-    public func latest(of machine: String) -> (run: MachineRun, ageSeconds: Double)? {
-        guard let run = runs.filter({ $0.machine == machine }).max(by: { $0.lastIssued < $1.lastIssued })
+    public func latest(of vm: String) -> (run: VMRun, ageSeconds: Double)? {
+        guard let run = runs.filter({ $0.vm == vm }).max(by: { $0.lastIssued < $1.lastIssued })
         else {
             return nil
         }
@@ -67,7 +67,7 @@ public final class Checker {
     public func report() -> CheckReport {
         let takenAt = LabClock.now
         let disks = FileTree.names(in: paths.guestDisks).map {
-            (machine: String($0.dropLast(5)), records: records(on: paths.guestDisks + "/" + $0))
+            (vm: String($0.dropLast(5)), records: records(on: paths.guestDisks + "/" + $0))
         }
         readOn()
         var strange = compare(disks, takenAt)
@@ -79,17 +79,17 @@ public final class Checker {
         }
         return CheckReport(
             findings: check.findings() + strange,
-            runs: check.machines.flatMap { check.runs(of: $0) },
+            runs: check.vms.flatMap { check.runs(of: $0) },
             writeCount: check.writeCount,
             unreadableLineCount: tail.unreadableLineCount,
             takenAt: takenAt
         )
     }
 
-    private func compare(_ disks: [(machine: String, records: [GuestRecord])], _ takenAt: Int64)
+    private func compare(_ disks: [(vm: String, records: [GuestRecord])], _ takenAt: Int64)
         -> [CheckFinding]
     {
-        disks.flatMap { check.compare(disk: $0.records, of: $0.machine, takenAt: takenAt) }
+        disks.flatMap { check.compare(disk: $0.records, of: $0.vm, takenAt: takenAt) }
     }
 
     /// Reads what is new.

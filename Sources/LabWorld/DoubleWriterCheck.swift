@@ -1,7 +1,7 @@
 /// One run of a machine: from its first write to its last.
-public struct MachineRun: Equatable, Sendable, Codable {
+public struct VMRun: Equatable, Sendable, Codable {
     /// The machine.
-    public var machine: String
+    public var vm: String
     /// The host whose path the writes took.
     public var host: String
     /// The boot of that host.
@@ -43,7 +43,7 @@ public struct CheckFinding: Equatable, Sendable, Codable {
     /// What kind it is.
     public var kind: Kind
     /// Of which machine.
-    public var machine: String
+    public var vm: String
     /// The whole story with hosts, boots and times.
     public var sentence: String
 }
@@ -52,7 +52,7 @@ public struct CheckFinding: Equatable, Sendable, Codable {
 ///
 /// Writes may be given in as many pieces as one likes: what it finds is the same as for all of them at once.
 public struct DoubleWriterCheck: Sendable {
-    private var trails: [String: MachineTrail] = [:]
+    private var trails: [String: VMTrail] = [:]
     private let hostsHaveOwnClocks: Bool
     /// How many writes it was given.
     public private(set) var writeCount = 0
@@ -73,14 +73,14 @@ public struct DoubleWriterCheck: Sendable {
     /// already: then only a check that begins anew can judge.
     public mutating func take(_ writes: [LoggedWrite]) -> Bool {
         let isInOrder = writes.allSatisfy { write in
-            write.landed >= trails[machine(of: write)]?.lastLanded ?? .min
+            write.landed >= trails[vm(of: write)]?.lastLanded ?? .min
         }
         guard isInOrder else { return false }
         for write in writes.sorted(by: DoubleWriterCheck.isEarlier) {
-            let machine = machine(of: write)
+            let vm = vm(of: write)
             trails[
-                machine,
-                default: MachineTrail(machine: machine, hostsHaveOwnClocks: hostsHaveOwnClocks)
+                vm,
+                default: VMTrail(vm: vm, hostsHaveOwnClocks: hostsHaveOwnClocks)
             ].take(write)
         }
         writeCount += writes.count
@@ -93,29 +93,29 @@ public struct DoubleWriterCheck: Sendable {
             < (other.landed, other.arrived, other.path, other.record.counter)
     }
 
-    private func machine(of write: LoggedWrite) -> String {
+    private func vm(of write: LoggedWrite) -> String {
         write.file.hasSuffix(".disk") ? String(write.file.dropLast(5)) : write.file
     }
 
-    /// The machines that wrote anything.
-    public var machines: [String] { trails.keys.sorted() }
+    /// The VMs that wrote anything.
+    public var vms: [String] { trails.keys.sorted() }
 
     /// The runs of a machine, in the order in which they began.
     ///
     /// A virtual machine that is moved while it runs keeps its run's name, and may come back: each stay on a
     /// host counts as a run. That no second copy of it writes is told by its numbers.
-    public func runs(of machine: String) -> [MachineRun] { trails[machine]?.runs ?? [] }
+    public func runs(of vm: String) -> [VMRun] { trails[vm]?.runs ?? [] }
 
     /// Everything that is wrong.
     public func findings() -> [CheckFinding] {
-        machines.flatMap { machine in
-            let trail = trails[machine]
-            return overlaps(of: machine) + (trail?.counterFindings ?? []) + (trail?.identityFindings ?? [])
+        vms.flatMap { vm in
+            let trail = trails[vm]
+            return overlaps(of: vm) + (trail?.counterFindings ?? []) + (trail?.identityFindings ?? [])
         }
     }
 
-    private func overlaps(of machine: String) -> [CheckFinding] {
-        let runs = runs(of: machine)
+    private func overlaps(of vm: String) -> [CheckFinding] {
+        let runs = runs(of: vm)
         var findings: [CheckFinding] = []
         for (index, later) in runs.enumerated() {
             for earlier in runs[..<index] {
@@ -131,25 +131,25 @@ public struct DoubleWriterCheck: Sendable {
 
     private func finding(
         _ kind: CheckFinding.Kind,
-        _ earlier: MachineRun,
-        _ later: MachineRun,
+        _ earlier: VMRun,
+        _ later: VMRun,
         until: Int64
     ) -> CheckFinding {
         let overlap = Double(until - later.firstIssued) / 1e9
         let what = kind == .twoWriters ? "issued a write" : "had a write land"
         return CheckFinding(
             kind: kind,
-            machine: later.machine,
+            vm: later.vm,
             sentence:
-                "\(later.machine): the run on \(earlier.host) (boot \(earlier.boot), pid \(earlier.pid)) "
+                "\(later.vm): the run on \(earlier.host) (boot \(earlier.boot), pid \(earlier.pid)) "
                 + "\(what) \(overlap) s after the run on \(later.host) (boot \(later.boot), pid \(later.pid)) "
                 + "had begun to write at \(Double(later.firstIssued) / 1e9) s"
         )
     }
 
     /// Compares what lay on a machine's disk at `takenAt` with the writes that had landed by then and later.
-    public func compare(disk records: [GuestRecord], of machine: String, takenAt: Int64) -> [CheckFinding] {
-        let trail = trails[machine] ?? MachineTrail(machine: machine, hostsHaveOwnClocks: hostsHaveOwnClocks)
+    public func compare(disk records: [GuestRecord], of vm: String, takenAt: Int64) -> [CheckFinding] {
+        let trail = trails[vm] ?? VMTrail(vm: vm, hostsHaveOwnClocks: hostsHaveOwnClocks)
         return trail.compare(disk: records, takenAt: takenAt).map { [$0] } ?? []
     }
 }

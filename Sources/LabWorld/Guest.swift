@@ -3,13 +3,13 @@ public import LabPlatform
 /// A guest of the lab: writes twenty records a second to its disk until it is ended.
 public struct Guest {
     /// The machine's name.
-    public let machine: String
+    public let vm: String
     /// The folder of the host it runs on.
     public let hostFolder: String
 
     /// A guest of this name on the host of this folder.
-    public init(machine: String, hostFolder: String) {
-        self.machine = machine
+    public init(vm: String, hostFolder: String) {
+        self.vm = vm
         self.hostFolder = hostFolder
     }
 
@@ -23,14 +23,14 @@ public struct Guest {
         let signals = try Signals()
         let host = line("name") ?? "unknown"
         let boot = line("boot_id") ?? "unknown"
-        let path = hostFolder + "/shared/guests/\(machine).disk"
+        let path = hostFolder + "/shared/guests/\(vm).disk"
         let disk = try GuestDisk(path: path)
         var counter = try lastCounter(disk, path: path) + 1
         let run = String(UInt64.random(in: 1...UInt64.max), radix: 16)
         var next = LabClock.now
         while true {
             let record = GuestRecord(
-                machine: machine,
+                vm: vm,
                 host: host,
                 boot: boot,
                 run: run,
@@ -54,7 +54,7 @@ public struct Guest {
         do {
             return GuestRecord.all(on: try disk.read()).map(\.counter).max() ?? 0
         } catch {
-            throw LabError("guest \(machine) cannot read its disk \(path): \(error)")
+            throw LabError("guest \(vm) cannot read its disk \(path): \(error)")
         }
     }
 }

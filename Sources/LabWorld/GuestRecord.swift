@@ -1,7 +1,7 @@
 /// What a guest of the lab writes to its disk: who it is, where, in which boot, and a rising number.
 public struct GuestRecord: Equatable, Sendable {
     /// The machine.
-    public var machine: String
+    public var vm: String
     /// The host it says it runs on.
     public var host: String
     /// The boot of that host.
@@ -17,7 +17,7 @@ public struct GuestRecord: Equatable, Sendable {
 
     /// A record with these fields.
     public init(
-        machine: String,
+        vm: String,
         host: String,
         boot: String,
         run: String,
@@ -25,7 +25,7 @@ public struct GuestRecord: Equatable, Sendable {
         counter: UInt64,
         issued: Int64
     ) {
-        self.machine = machine
+        self.vm = vm
         self.host = host
         self.boot = boot
         self.run = run
@@ -45,7 +45,7 @@ public struct GuestRecord: Equatable, Sendable {
 
     /// The record as text.
     public var text: String {
-        "holdfast-guest/1 machine=\(machine) host=\(host) boot=\(boot) run=\(run) pid=\(pid) "
+        "holdfast-guest/1 machine=\(vm) host=\(host) boot=\(boot) run=\(run) pid=\(pid) "
             + "counter=\(counter) issued=\(issued)"
     }
 
@@ -64,13 +64,13 @@ public struct GuestRecord: Equatable, Sendable {
             guard let equals = word.firstIndex(of: "=") else { return nil }
             fields[word[..<equals]] = word[word.index(after: equals)...]
         }
-        guard let machine = fields["machine"], let host = fields["host"], let boot = fields["boot"],
+        guard let vm = fields["machine"], let host = fields["host"], let boot = fields["boot"],
             let run = fields["run"], let pid = fields["pid"].flatMap({ Int32($0) }),
             let counter = fields["counter"].flatMap({ UInt64($0) }),
             let issued = fields["issued"].flatMap({ Int64($0) })
         else { return nil }
         self.init(
-            machine: String(machine),
+            vm: String(vm),
             host: String(host),
             boot: String(boot),
             run: String(run),

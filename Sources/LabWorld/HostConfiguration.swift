@@ -77,7 +77,7 @@ struct HostConfiguration {
                 name = "\(link.rawValue)"
                 bind = "\(bindAddress(on: link))"
                 \(plan.mode == .netns ? "interfaces = [\"\(link.interface)\"]" : "")
-                \(plan.hasWitness ? "witness = \"\(NetworkPlan(plan).witness(on: link))\"" : "")
+                \(plan.hasPingTarget ? "witness = \"\(NetworkPlan(plan).pingTarget(on: link))\"" : "")
                 [heartbeat.network.peers]
                 \(peers.joined(separator: "\n"))
                 """

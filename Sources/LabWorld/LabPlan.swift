@@ -23,7 +23,7 @@ public struct GuestPlan: Codable, Equatable, Sendable {
     public var name: String
     /// `restart`, `best-effort` or empty.
     public var restartPriority: String
-    /// Which of the `restart` machines starts first.
+    /// Which of the `restart` VMs starts first.
     public var order: Int
     /// How much memory it asks for.
     public var memoryMebibytes: Int
@@ -61,7 +61,7 @@ public struct LabPlan: Codable, Equatable, Sendable {
     /// Heartbeats over IPv6 (netns mode).
     public var usesIPv6 = false
     /// The switch answers pings as each host's witness (netns mode).
-    public var hasWitness = false
+    public var hasPingTarget = false
     /// From a reset to the start of the next boot.
     public var bootDelayMilliseconds = 1000
     /// `stay` or `fence`.
@@ -82,7 +82,7 @@ public struct LabPlan: Codable, Equatable, Sendable {
     public var directory: String
     /// The cgroup v2 folder of the lab; nil in loopback mode.
     public var cgroup: String?
-    /// The machines.
+    /// The VMs.
     public var guests = GuestPlan.demonstration
 
     /// On what the statefile is; the guests' disks are always the lab's own.
@@ -123,7 +123,7 @@ public struct LabPlan: Codable, Equatable, Sendable {
             }
             if let obstacle = LibvirtHome.obstacle { throw LabError("--driver libvirt: \(obstacle)") }
         }
-        guard mode == .netns || !(usesIPv6 || hasWitness) else {
+        guard mode == .netns || !(usesIPv6 || hasPingTarget) else {
             throw LabError("--ipv6 and --witness need cables and a switch of their own: --mode netns")
         }
         guard mode == .netns || statefile == .file else {

@@ -57,7 +57,7 @@ public struct NetworkPlan: Sendable {
     }
 
     /// The address of the switch on a network: a witness that answers pings.
-    public func witness(on link: LabLink) -> String { address(254, on: link) }
+    public func pingTarget(on link: LabLink) -> String { address(254, on: link) }
 
     /// Stays the same over boots, or the others would send to a forgotten card for many seconds.
     private func hardwareAddress(_ host: Int, on link: LabLink) -> String {

@@ -4,7 +4,7 @@ internal import LabPlatform
 /// Hosts that run under another one's name.
 extension Supervisor {
     /// The hosts, and the clones that were ever made.
-    var machines: [LabHost] { hosts + clones }
+    var vms: [LabHost] { hosts + clones }
 
     /// Boots a clone of this host from a copy of what the host has on its own disk now.
     func startClone(of original: LabHost, _ kind: LabClone) throws(LabError) {

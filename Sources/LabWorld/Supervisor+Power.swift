@@ -5,7 +5,7 @@ internal import LabPlatform
 extension Supervisor {
     /// Boots every host whose time has come.
     func bootDue() {
-        for host in machines {
+        for host in vms {
             guard case .booting(let due) = host.power, due <= LabClock.now else { continue }
             do {
                 try boot(host)

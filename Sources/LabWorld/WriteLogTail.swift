@@ -40,8 +40,8 @@ public final class WriteLogTail {
                 }
             }
         }
-        for write in writes where write.landed > (newest[write.record.machine]?.landed ?? 0) {
-            newest[write.record.machine] = write
+        for write in writes where write.landed > (newest[write.record.vm]?.landed ?? 0) {
+            newest[write.record.vm] = write
         }
         return writes
     }

@@ -172,7 +172,7 @@ public struct UDPTransport: HeartbeatTransport, ~Copyable {
         if result == bytes.count { return count(.sent, network, code: 0) }
         if hf_is_again(result) { return count(.full, network, code: Int32(-result)) }
         let code = result < 0 ? Int32(truncatingIfNeeded: -result) : 0
-        guard UDPTransport.isNoWay(code) else { return count(.failed, network, code: code) }
+        guard UDPTransport.isNoRoute(code) else { return count(.failed, network, code: code) }
         reopenIfPortIsNew(network)
         return count(.unreachable, network, code: code)
     }
@@ -277,7 +277,7 @@ public struct UDPTransport: HeartbeatTransport, ~Copyable {
 
     /// ENETUNREACH, EHOSTUNREACH, ENETDOWN, EADDRNOTAVAIL, ENODEV, ENONET, ECONNREFUSED, and EINVAL, which
     /// IPv4 gives for a source address that is not configured at the moment.
-    private static func isNoWay(_ code: Int32) -> Bool {
+    private static func isNoRoute(_ code: Int32) -> Bool {
         switch code {
         case 101, 113, 100, 99, 19, 64, 111, 22: true
         default: false

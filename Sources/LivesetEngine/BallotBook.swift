@@ -103,15 +103,15 @@ struct BallotBook: BitwiseCopyable {
     }
 }
 
-extension BallotBook: WordCarried {
-    mutating func carry(in words: inout StateWords) {
-        words.carry(&record)
-        words.carry(&subBlock)
-        words.carry(&isCertain)
-        words.carry(&isSigned)
-        words.carry(&isLost)
-        words.carry(&highestSequence, .ballots)
+extension BallotBook: StateCodable {
+    mutating func code(in coder: inout StateCoder) {
+        coder.code(&record)
+        coder.code(&subBlock)
+        coder.code(&isCertain)
+        coder.code(&isSigned)
+        coder.code(&isLost)
+        coder.code(&highestSequence, .ballots)
         let blank = BallotRecord(formattedFor: HostIndex(0))
-        words.carry(&inFlight, blank: BallotWrite(subBlock: 0, record: blank))
+        coder.code(&inFlight, blank: BallotWrite(subBlock: 0, record: blank))
     }
 }

@@ -59,9 +59,9 @@ struct DepartureBook: Sendable {
     }
 }
 
-extension DepartureBook: WordCarried {
-    mutating func carry(in words: inout StateWords) {
-        for index in terms.indices { words.carry(&terms[index]) }
+extension DepartureBook: StateCodable {
+    mutating func code(in coder: inout StateCoder) {
+        for index in terms.indices { coder.code(&terms[index]) }
     }
 }
 

@@ -237,7 +237,7 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case dead1WentBack
     /// A host that published unguarded was not certified by time.
     case dead1Unguarded
-    /// A host that ran machines without an armed watchdog was not certified by time.
+    /// A host that ran VMs without an armed watchdog was not certified by time.
     case dead1Unarmed
     /// A later view no longer carries a removed host.
     case dead1Carried
@@ -302,11 +302,11 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case join3LeftBehind
     /// A disabled host takes a new number to be enabled.
     case join3Anew
-    /// A disabled host that runs machines comes back under its number.
+    /// A disabled host that runs VMs comes back under its number.
     case join3Back
-    /// It was not waited for, or its watchdog did not open: it stays disabled, and its machines run on.
+    /// It was not waited for, or its watchdog did not open: it stays disabled, and its VMs run on.
     case join3StaysDisabled
-    /// It may not come back before its machines are stopped.
+    /// It may not come back before its VMs are stopped.
     case join3GuestsFromBefore
     /// A joiner waits for certificates of the last members.
     case join4NotCertified

@@ -77,20 +77,20 @@ struct CopyRule: BitwiseCopyable {
     }
 }
 
-extension CopyRule: WordCarried {
-    mutating func carry(in words: inout StateWords) {
-        stated.carry(in: &words, of: peer)
-        statedBefore.carry(in: &words, of: peer)
-        used.carry(in: &words, of: peer)
-        words.carry(&count)
-        words.carry(&isDoubtful)
+extension CopyRule: StateCodable {
+    mutating func code(in coder: inout StateCoder) {
+        stated.code(in: &coder, of: peer)
+        statedBefore.code(in: &coder, of: peer)
+        used.code(in: &coder, of: peer)
+        coder.code(&count)
+        coder.code(&isDoubtful)
     }
 }
 
 extension CopyRule.Mark {
-    fileprivate mutating func carry(in words: inout StateWords, of host: HostIndex) {
-        words.carry(&number)
-        words.carry(&sequence, .slots, of: host)
+    fileprivate mutating func code(in coder: inout StateCoder, of host: HostIndex) {
+        coder.code(&number)
+        coder.code(&sequence, .slots, of: host)
     }
 }
 
@@ -117,9 +117,9 @@ struct SlotHistory: BitwiseCopyable {
     }
 }
 
-extension SlotHistory: WordCarried {
-    mutating func carry(in words: inout StateWords) {
-        words.carry(&recent)
-        words.carry(&hasOlder)
+extension SlotHistory: StateCodable {
+    mutating func code(in coder: inout StateCoder) {
+        coder.code(&recent)
+        coder.code(&hasOlder)
     }
 }

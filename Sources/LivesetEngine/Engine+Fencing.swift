@@ -199,7 +199,7 @@ extension Engine {
         partition.reset()
     }
 
-    /// [JOIN-3]: enabled anew with its machines running, under the number that it has (docs/decisions/0039).
+    /// [JOIN-3]: enabled anew with its VMs running, under the number that it has (docs/decisions/0039).
     ///
     /// It is a member in what others see once its watchdog is open, which needs a lease ([LEASE-2]).
     mutating func comeBack(now: MonotonicInstant, into orders: inout Orders) {
@@ -210,7 +210,7 @@ extension Engine {
         adopt(known, now: now, into: &orders)
     }
 
-    /// The pool did not wait for this host, or its watchdog did not open: its machines go on as they did.
+    /// The pool did not wait for this host, or its watchdog did not open: its VMs go on as they did.
     ///
     /// Nobody counts it dead by time: its slot never said otherwise than *disabled*.
     mutating func stayDisabled(into orders: inout Orders) {

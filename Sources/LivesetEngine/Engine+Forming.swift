@@ -2,7 +2,7 @@ import PoolModel
 
 // Forming the first view of a pool, and the next one after a full outage ([JOIN-3], [JOIN-4]).
 extension Engine {
-    /// Whether this host runs machines without a watchdog in a pool that is not enabled yet, and waits under
+    /// Whether this host runs VMs without a watchdog in a pool that is not enabled yet, and waits under
     /// its number to be let in (docs/decisions/0039).
     var isWaitingToComeBack: Bool {
         life == .disabled && hasGuests && !fence.isSpent && !fence.isSpendPending && known.state != .active
@@ -19,7 +19,7 @@ extension Engine {
     /// Whether the next view has to have every host in it ([JOIN-3]).
     ///
     /// So it is while the pool has never been enabled, and while it is disabled. An enabling at which hosts
-    /// stayed behind with their machines begins anew: no certificate ever tells that these are dead.
+    /// stayed behind with their VMs begins anew: no certificate ever tells that these are dead.
     private func needsEveryHost(now: MonotonicInstant) -> Bool {
         if known.epoch == .zero { return true }
         switch known.state {

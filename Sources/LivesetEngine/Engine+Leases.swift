@@ -78,7 +78,7 @@ extension Engine {
     mutating func noticeExpiry(now: MonotonicInstant, into orders: inout Orders) {
         guard life == .member, lease.hasEnded(at: now) else { return }
         if adopted.state == .enabling {
-            // [JOIN-3]: without machines it protects nothing yet; with some, others count from here.
+            // [JOIN-3]: without VMs it protects nothing yet; with some, others count from here.
             if hasGuests && !isReturning { return beginFence(.leaseExpired, now: now, into: &orders) }
             mark(.join3LeaseEnded)
             isLeaving = false

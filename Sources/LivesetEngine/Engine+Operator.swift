@@ -107,7 +107,7 @@ extension Engine {
     {
         switch life {
         case .member, .resuming:
-            // It stays a member with a lease until others know: before that nobody would spare its machines.
+            // It stays a member with a lease until others know: before that nobody would spare its VMs.
             if !fence.isUnguarding { fence.startedAt = now }
             fence.isUnguarding = true
             return .accepted

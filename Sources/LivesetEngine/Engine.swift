@@ -25,7 +25,7 @@ public struct Engine: ~Copyable {
     var incarnation: Incarnation
     var isLeaving = false
     var hasGuests = false
-    /// The pool is being enabled while this host runs machines, and its watchdog was not open since (0039).
+    /// The pool is being enabled while this host runs VMs, and its watchdog was not open since (0039).
     var isReturning = false
     var isHeldOut: Bool
     /// Since when no member of the pool has lived, for a host that is held out ([FAULT-8]).
@@ -83,7 +83,7 @@ public struct Engine: ~Copyable {
     var wantsHeartbeat = false
     var published = PublishedRow()
     var fence = FenceProgress()
-    var told = Told()
+    var told = LastAnnounced()
     /// Has an address of its own, and so has the engine: methods that only read get that address, where they
     /// would else get a copy of all 12 KiB.
     private let anchor = Atomic<Bool>(false)
@@ -270,7 +270,7 @@ struct PublishedRow: BitwiseCopyable, Equatable {
 }
 
 /// What has been announced, so that it is said once.
-struct Told: BitwiseCopyable {
+struct LastAnnounced: BitwiseCopyable {
     var phase = HostPhase.empty
     var storageLive = false
     var hadStorage = false

@@ -61,23 +61,23 @@ struct FormerLifeWatch: BitwiseCopyable {
     }
 }
 
-extension FormerLifeWatch: WordCarried {
-    mutating func carry(in words: inout StateWords) {
-        words.carry(&wasRead)
-        words.carry(&fingerprint, .slots)
-        words.carry(&quietSince)
-        words.carry(&changeCount)
-        words.carry(&metOther)
-        words.carry(&isAlone)
-        words.carry(&waitsForGuests)
-        words.carry(&writer, blank: OtherLife(incarnation: .none, origin: .unknown))
+extension FormerLifeWatch: StateCodable {
+    mutating func code(in coder: inout StateCoder) {
+        coder.code(&wasRead)
+        coder.code(&fingerprint, .slots)
+        coder.code(&quietSince)
+        coder.code(&changeCount)
+        coder.code(&metOther)
+        coder.code(&isAlone)
+        coder.code(&waitsForGuests)
+        coder.code(&writer, blank: OtherLife(incarnation: .none, origin: .unknown))
     }
 }
 
-extension OtherLife: WordCarried {
+extension OtherLife: StateCodable {
     /// Carries life and origin.
-    public mutating func carry(in words: inout StateWords) {
-        words.carry(&incarnation)
-        words.carry(&origin)
+    public mutating func code(in coder: inout StateCoder) {
+        coder.code(&incarnation)
+        coder.code(&origin)
     }
 }

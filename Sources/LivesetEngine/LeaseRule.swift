@@ -128,12 +128,12 @@ struct LeaseRule: BitwiseCopyable {
     }
 }
 
-extension LeaseRule: WordCarried {
-    mutating func carry(in words: inout StateWords) {
-        words.carry(&until)
-        words.carry(&ground)
-        words.carry(&allLostHeldAt)
-        words.carry(&largestView)
-        words.carry(&seenMembers)
+extension LeaseRule: StateCodable {
+    mutating func code(in coder: inout StateCoder) {
+        coder.code(&until)
+        coder.code(&ground)
+        coder.code(&allLostHeldAt)
+        coder.code(&largestView)
+        coder.code(&seenMembers)
     }
 }

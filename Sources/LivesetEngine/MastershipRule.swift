@@ -95,11 +95,11 @@ struct MastershipRule: BitwiseCopyable {
     }
 }
 
-extension MastershipRule: WordCarried {
-    mutating func carry(in words: inout StateWords) {
-        words.carry(&publishedAt)
-        words.carry(&publishedEpoch)
-        words.carry(&lastGoodRound)
-        words.carry(&isActing)
+extension MastershipRule: StateCodable {
+    mutating func code(in coder: inout StateCoder) {
+        coder.code(&publishedAt)
+        coder.code(&publishedEpoch)
+        coder.code(&lastGoodRound)
+        coder.code(&isActing)
     }
 }

@@ -60,7 +60,7 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case tornSlotNoNews
         /// [LEAVE-2] A host that published unguarded is certified by time.
         case unguardedExpires
-        /// [DEAD-1] A host that runs machines without an armed watchdog is certified by time (0039).
+        /// [DEAD-1] A host that runs VMs without an armed watchdog is certified by time (0039).
         case unarmedExpires
         /// [DEAD-3] Another boot id certifies, where a higher number is needed (hole H6).
         case newBootByBootID

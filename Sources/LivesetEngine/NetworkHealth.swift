@@ -34,10 +34,10 @@ struct NetworkHealth: BitwiseCopyable {
     }
 }
 
-extension NetworkHealth: WordCarried {
-    mutating func carry(in words: inout StateWords) {
-        words.carry(&isUp)
-        words.carry(&upSince)
-        words.carry(&isPublishedOK)
+extension NetworkHealth: StateCodable {
+    mutating func code(in coder: inout StateCoder) {
+        coder.code(&isUp)
+        coder.code(&upSince)
+        coder.code(&isPublishedOK)
     }
 }

@@ -119,7 +119,7 @@ public enum JoinObstacle: UInt8, BitwiseCopyable, Sendable, CaseIterable {
     case poolDisabled = 7
     /// The watchdog could not be opened.
     case watchdog = 8
-    /// Machines run here under a number that others may count dead: they have to be stopped first.
+    /// VMs run here under a number that others may count dead: they have to be stopped first.
     case guestsFromBefore = 9
     /// This host runs an older version, which cannot do what the pool asks of its members ([VIEW-7]).
     case olderVersion = 10

@@ -155,11 +155,11 @@ struct PartitionRule: BitwiseCopyable {
     }
 }
 
-extension PartitionRule: WordCarried {
-    mutating func carry(in words: inout StateWords) {
-        words.carry(&isHolding)
-        words.carry(&graph)
-        words.carry(&changedAt)
-        words.carry(&firstLossAt, blank: .distantPast)
+extension PartitionRule: StateCodable {
+    mutating func code(in coder: inout StateCoder) {
+        coder.code(&isHolding)
+        coder.code(&graph)
+        coder.code(&changedAt)
+        coder.code(&firstLossAt, blank: .distantPast)
     }
 }

@@ -118,7 +118,7 @@ struct PeerRecord: BitwiseCopyable {
         return verdict == .valid ? nil : 1
     }
 
-    /// Whether it runs machines under `number` and no watchdog is armed: silence proves nothing then (0039).
+    /// Whether it runs VMs under `number` and no watchdog is armed: silence proves nothing then (0039).
     func runsGuestsUnarmed(_ number: IncarnationNumber) -> Bool {
         slot.incarnation.number == number && slot.runsGuestsUnarmed
     }
@@ -203,50 +203,50 @@ struct PeerRecord: BitwiseCopyable {
     }
 }
 
-extension PeerRecord: WordCarried {
-    mutating func carry(in words: inout StateWords) {
-        words.carry(&newest)
-        words.carry(&onlyLife)
-        words.carry(&olderLifeAt)
-        words.carry(&largestD)
-        words.carry(&largestG)
-        carryStatefile(in: &words)
-        words.carry(&heardAt)
-        words.carry(&lastSequence, .heartbeats, of: slot.owner)
-        words.carry(&heartbeatPhase)
-        words.carry(&heartbeatEpoch)
-        words.carry(&isRoundOld)
-        words.carry(&wantsGrant)
-        words.carry(&saysStorageLost)
-        words.carry(&netOK)
-        words.carry(&wasReportedUnheard)
-        words.carry(&newestEcho)
-        words.carry(&newestGrant)
-        words.carry(&newestAllLost)
-        words.carry(&allLostEpoch)
-        words.carry(&promisedAt)
-        words.carry(&grantedSequence, .heartbeats, of: slot.owner)
-        words.carry(&tombstone)
-        words.carry(&unguarded)
-        words.carry(&confirmed)
-        words.carry(&confirmedBy)
-        words.carry(&certificate, blank: .blank)
-        words.carry(&removalLearntAt)
+extension PeerRecord: StateCodable {
+    mutating func code(in coder: inout StateCoder) {
+        coder.code(&newest)
+        coder.code(&onlyLife)
+        coder.code(&olderLifeAt)
+        coder.code(&largestD)
+        coder.code(&largestG)
+        codeStatefile(in: &coder)
+        coder.code(&heardAt)
+        coder.code(&lastSequence, .heartbeats, of: slot.owner)
+        coder.code(&heartbeatPhase)
+        coder.code(&heartbeatEpoch)
+        coder.code(&isRoundOld)
+        coder.code(&wantsGrant)
+        coder.code(&saysStorageLost)
+        coder.code(&netOK)
+        coder.code(&wasReportedUnheard)
+        coder.code(&newestEcho)
+        coder.code(&newestGrant)
+        coder.code(&newestAllLost)
+        coder.code(&allLostEpoch)
+        coder.code(&promisedAt)
+        coder.code(&grantedSequence, .heartbeats, of: slot.owner)
+        coder.code(&tombstone)
+        coder.code(&unguarded)
+        coder.code(&confirmed)
+        coder.code(&confirmedBy)
+        coder.code(&certificate, blank: .blank)
+        coder.code(&removalLearntAt)
     }
 
-    private mutating func carryStatefile(in words: inout StateWords) {
-        words.carry(&slot)
-        words.carry(&verdict)
-        words.carry(&fingerprint, .slots, of: slot.owner)
-        words.carry(&wasRead)
-        words.carry(&seenAt)
-        words.carry(&freshAt)
-        words.carry(&freshSince)
-        words.carry(&armed)
-        words.carry(&formAroundSeenAt, blank: .distantPast)
-        words.carry(&joiningSince)
-        words.carry(&wasReportedStale)
-        words.carry(&copy)
+    private mutating func codeStatefile(in coder: inout StateCoder) {
+        coder.code(&slot)
+        coder.code(&verdict)
+        coder.code(&fingerprint, .slots, of: slot.owner)
+        coder.code(&wasRead)
+        coder.code(&seenAt)
+        coder.code(&freshAt)
+        coder.code(&freshSince)
+        coder.code(&armed)
+        coder.code(&formAroundSeenAt, blank: .distantPast)
+        coder.code(&joiningSince)
+        coder.code(&wasReportedStale)
+        coder.code(&copy)
     }
 }
 

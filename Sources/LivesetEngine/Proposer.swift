@@ -151,14 +151,14 @@ struct Proposer: BitwiseCopyable {
     }
 }
 
-extension Proposer: WordCarried {
-    mutating func carry(in words: inout StateWords) {
-        words.carry(&stage)
-        words.carry(&instance)
-        words.carry(&ballot)
-        words.carry(&value)
-        words.carry(&notBefore)
-        words.carry(&highestSeen)
-        words.carry(&losses)
+extension Proposer: StateCodable {
+    mutating func code(in coder: inout StateCoder) {
+        coder.code(&stage)
+        coder.code(&instance)
+        coder.code(&ballot)
+        coder.code(&value)
+        coder.code(&notBefore)
+        coder.code(&highestSeen)
+        coder.code(&losses)
     }
 }

@@ -28,20 +28,20 @@ struct SendLog: BitwiseCopyable {
     }
 }
 
-extension SendLog: WordCarried {
-    mutating func carry(in words: inout StateWords) {
-        if words.isRelative {
+extension SendLog: StateCodable {
+    mutating func code(in coder: inout StateCoder) {
+        if coder.isRelative {
             // Back from the newest one, wherever in the ring that stands, as far as an echo can still matter.
             for back in 0..<SendLog.capacity {
                 let place = Int((newest &- back) % SendLog.capacity)
-                if words.isBeyondHorizon(instants[place]) { break }
-                words.carry(&instants[place])
+                if coder.isBeyondHorizon(instants[place]) { break }
+                coder.code(&instants[place])
                 var sequence = newest - back
-                words.carry(&sequence, .heartbeats)
+                coder.code(&sequence, .heartbeats)
             }
         } else {
-            for place in 0..<Int(SendLog.capacity) { words.carry(&instants[place]) }
+            for place in 0..<Int(SendLog.capacity) { coder.code(&instants[place]) }
         }
-        words.carry(&newest, .heartbeats)
+        coder.code(&newest, .heartbeats)
     }
 }

@@ -10,7 +10,7 @@ public enum EngineInput: BitwiseCopyable, Sendable {
     /// Whether every physical port below a heartbeat network has carrier ([FAULT-3]).
     case carriersObserved(allUp: Bool)
     /// Whether every configured witness answers ([FAULT-3]).
-    case witnessesObserved(allAnswer: Bool)
+    case pingTargetsObserved(allAnswer: Bool)
     /// Whether any guest runs on this host.
     case guestsObserved(running: Bool)
     /// How the stopping of the guests in a self-fence ended.

@@ -11,7 +11,7 @@ public enum EngineProducer: UInt8, BitwiseCopyable, Sendable, CaseIterable {
     /// The thread that stops guests in a self-fence.
     case guestStopper = 2
     /// The thread that asks the witnesses.
-    case witness = 3
+    case pingTarget = 3
 
     /// How many producers there are.
     static let count = 4
@@ -45,7 +45,7 @@ public final class EngineLink: Sendable {
     private let bridgeInbox = Ring<EngineInput>(capacity: 64)
     private let persisterInbox = Ring<EngineInput>(capacity: 64)
     private let stopperInbox = Ring<EngineInput>(capacity: 64)
-    private let witnessInbox = Ring<EngineInput>(capacity: 64)
+    private let pingTargetInbox = Ring<EngineInput>(capacity: 64)
     private let engineWaker: any LoopWaker
     private let bridgeWaker: any LoopWaker
     private let persisterWaker: any LoopWaker
@@ -84,7 +84,7 @@ public final class EngineLink: Sendable {
             case .bridge: bridgeInbox.push(input)
             case .persister: persisterInbox.push(input)
             case .guestStopper: stopperInbox.push(input)
-            case .witness: witnessInbox.push(input)
+            case .pingTarget: pingTargetInbox.push(input)
             }
         engineWaker.wake()
         return isQueued
@@ -96,7 +96,7 @@ public final class EngineLink: Sendable {
         case .bridge: bridgeInbox.pop()
         case .persister: persisterInbox.pop()
         case .guestStopper: stopperInbox.pop()
-        case .witness: witnessInbox.pop()
+        case .pingTarget: pingTargetInbox.pop()
         }
     }
 

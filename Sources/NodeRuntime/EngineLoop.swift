@@ -88,7 +88,7 @@ public struct EngineLoop<
         sink: consuming Sink,
         link: EngineLink,
         fenceAnswers: Ring<EngineInput>,
-        hasWitnesses: Bool,
+        hasPingTargets: Bool,
         publicationInterval: TimeSpan = .milliseconds(200),
         publishesStatus: Bool = true,
         recorder: consuming FlightRecorder? = nil
@@ -99,7 +99,7 @@ public struct EngineLoop<
         // One byte more than the largest heartbeat, so that a longer datagram is seen to be longer.
         receiveBuffer = AlignedBuffer(minimumByteCount: gate.codec.largestBytes + 1)
         sendBuffer = AlignedBuffer(minimumByteCount: gate.codec.largestBytes)
-        linkState = LinkState(carriers: nil, witnesses: hasWitnesses ? nil : true, told: nil)
+        linkState = LinkState(carriers: nil, pingTargets: hasPingTargets ? nil : true, told: nil)
         self.engine = engine
         self.gate = gate
         self.authenticator = authenticator
@@ -326,8 +326,8 @@ public struct EngineLoop<
             engine.watchdogOpened(outcome, now: now, into: &orders)
         case .carriersObserved(let allUp):
             linkState.carriers = allUp
-        case .witnessesObserved(let allAnswer):
-            linkState.witnesses = allAnswer
+        case .pingTargetsObserved(let allAnswer):
+            linkState.pingTargets = allAnswer
         case .guestsObserved(let running):
             engine.guestsObserved(running: running, now: now, into: &orders)
         case .guestsStopped(let proven):

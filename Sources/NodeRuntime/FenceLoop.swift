@@ -28,7 +28,7 @@ public struct FenceLoop<
     private var watchdog: Watchdog
     private var trigger: Trigger
     private var timing: Timing
-    private var ladderEnd: MonotonicInstant?
+    private var sequenceEnd: MonotonicInstant?
     private var lastGoodFeed: MonotonicInstant?
     private var plannedTurn: MonotonicInstant?
     /// Disarmed by permit, but the device does not stop: fed without a lease until it is opened anew.
@@ -146,7 +146,7 @@ public struct FenceLoop<
     }
 
     private mutating func idle(at now: MonotonicInstant) -> MonotonicInstant {
-        ladderEnd = nil
+        sequenceEnd = nil
         lastGoodFeed = nil
         guard isUnstoppable else {
             link.show(watchdog.isOpen ? .waiting : .disarmed)
@@ -161,13 +161,13 @@ public struct FenceLoop<
 
     private mutating func climb(at now: MonotonicInstant) -> MonotonicInstant {
         // Everything stood still, the watchdog too: the host slept. Others may count it dead at any moment.
-        if ladderEnd == nil, let end = lastLeaseEnd, now - end > timing.watchdog, !mutation.longOverUnnoticed
+        if sequenceEnd == nil, let end = lastLeaseEnd, now - end > timing.watchdog, !mutation.longOverUnnoticed
         {
             link.latchFire(.leaseExpired)
             return fire(at: now)
         }
-        let end = ladderEnd ?? now + timing.fenceLimit
-        ladderEnd = end
+        let end = sequenceEnd ?? now + timing.fenceLimit
+        sequenceEnd = end
         guard now < end else { return fire(at: now) }
         link.show(.fencing)
         return end
@@ -221,7 +221,7 @@ public struct FenceLoop<
         case .disarmed: isUnstoppable = false
         case .staysArmed: isUnstoppable = true
         }
-        (ladderEnd, lastGoodFeed, lastLeaseEnd) = (nil, nil, nil)
+        (sequenceEnd, lastGoodFeed, lastLeaseEnd) = (nil, nil, nil)
         link.unlatch()
     }
 

@@ -14,7 +14,7 @@ public struct FlightRecorder: ~Copyable {
     private let ring: FlightRing
     private var encoder: FlightEncoder
     private var hash: OrderHash
-    private var state: StateWords
+    private var state: StateCoder
     private var buffer: AlignedBuffer
     private var place = FlightRing.placeCount - 1
     private var number: UInt64 = 0
@@ -28,7 +28,7 @@ public struct FlightRecorder: ~Copyable {
         encoder = FlightEncoder(rowCount: ring.hostCount)
         hash = OrderHash(rowCount: ring.hostCount)
         let checkpoint = FlightCheckpoint.wordCount(rowCount: ring.hostCount)
-        state = StateWords(rowCount: ring.hostCount, capacity: checkpoint)
+        state = StateCoder(rowCount: ring.hostCount, capacity: checkpoint)
         let bytes = max(FlightCheckpoint.largestBytes(rowCount: ring.hostCount), encoder.largestStepBytes)
         buffer = AlignedBuffer(minimumByteCount: bytes)
     }
@@ -70,7 +70,7 @@ public struct FlightRecorder: ~Copyable {
     /// Another thread's input is about to be taken; one that makes no step of the engine is passed over.
     public mutating func take(_ input: EngineInput, at now: MonotonicInstant, before engine: inout Engine) {
         switch input {
-        case .carriersObserved, .witnessesObserved, .statusWanted: return
+        case .carriersObserved, .pingTargetsObserved, .statusWanted: return
         case .incarnationPersisted, .watchdogOpened, .guestsObserved, .guestsStopped, .requested: break
         }
         record(now, before: &engine) { encoder, writer, bytes in
@@ -83,7 +83,7 @@ public struct FlightRecorder: ~Copyable {
             case .guestsStopped(let proven):
                 encoder.writeGuestsStopped(proven: proven, now, &writer, to: &bytes)
             case .requested(let request, _): encoder.write(request, now, &writer, to: &bytes)
-            case .carriersObserved, .witnessesObserved, .statusWanted: break
+            case .carriersObserved, .pingTargetsObserved, .statusWanted: break
             }
         }
     }

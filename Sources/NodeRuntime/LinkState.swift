@@ -2,13 +2,13 @@
 /// changes.
 struct LinkState: BitwiseCopyable {
     var carriers: Bool?
-    var witnesses: Bool?
+    var pingTargets: Bool?
     var told: Bool?
 
     /// The state of both when it is to be told; nil when it is not known or not new.
     mutating func news() -> Bool? {
-        guard let carriers, let witnesses else { return nil }
-        let all = carriers && witnesses
+        guard let carriers, let pingTargets else { return nil }
+        let all = carriers && pingTargets
         guard all != told else { return nil }
         told = all
         return all

@@ -41,7 +41,7 @@ public struct FailureTimeline: Sendable {
     public let kind: FailureKind
     /// The steps, in the order in which they begin.
     public let steps: [FailureStep]
-    /// From the failure until the order to restart B's machines; nil where B lives on.
+    /// From the failure until the order to restart B's VMs; nil where B lives on.
     public var restart: FailureStep? { kind == .vouched ? nil : steps.last }
 
     /// The time line of `kind` under `timing`, where a round of the statefile takes at most `roundTime`.
@@ -90,7 +90,7 @@ private struct StepTimes {
         let proposedLatest =
             max(unheard.latest + seen, firstSight.latest + timing.networkTimeout + tick) + tick
         let certified = FailureStep(
-            "B is certified dead, and its machines are ordered elsewhere",
+            "B is certified dead, and its VMs are ordered elsewhere",
             "DEAD-1",
             firstSight.earliest + timing.certainlyDead,
             firstSight.latest + timing.certainlyDead + interval + round * 2 + tick
@@ -133,7 +133,7 @@ private struct StepTimes {
                     * Timing.clockStretch
             ),
             FailureStep(
-                "B is certified dead (by its last words, else by time), and its machines are ordered elsewhere",
+                "B is certified dead (by its last words, else by time), and its VMs are ordered elsewhere",
                 "DEAD-2",
                 end.earliest,
                 interval + round + timing.certainlyDead + interval + round * 2 + tick
@@ -190,7 +190,7 @@ private struct StepTimes {
             ),
             FailureStep("B is reset by sysrq", "SAFE-4", settledEarliest, known + timing.fenceLimit + tick),
             FailureStep(
-                "B is certified dead by its own last record, and its machines are ordered elsewhere",
+                "B is certified dead by its own last record, and its VMs are ordered elsewhere",
                 "DEAD-2",
                 settledEarliest,
                 known + timing.fenceLimit + seen

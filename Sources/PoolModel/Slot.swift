@@ -64,16 +64,16 @@ public struct SlotOrigin: BitwiseCopyable, Hashable, Sendable {
     /// A hash of the host's machine-id; 0 for unknown.
     ///
     /// Two hosts with the same one are clones.
-    public var machine: UInt64
+    public var vm: UInt64
 
     /// The origin with these two.
-    public init(address: UInt128, machine: UInt64) {
+    public init(address: UInt128, vm: UInt64) {
         self.address = address
-        self.machine = machine
+        self.vm = vm
     }
 
     /// Nothing is known.
-    public static let unknown = SlotOrigin(address: 0, machine: 0)
+    public static let unknown = SlotOrigin(address: 0, vm: 0)
 }
 
 /// The text that a host leaves behind, at most 216 bytes of UTF-8, stored in place.

@@ -23,7 +23,7 @@ public struct Epoch: BitwiseCopyable, Hashable, Comparable, Sendable, CustomStri
 public enum PoolState: UInt8, BitwiseCopyable, Sendable {
     /// Armed for the first time; no restarts yet, an expiry disarms.
     case enabling = 1
-    /// Armed: hosts fence, machines are restarted.
+    /// Armed: hosts fence, VMs are restarted.
     case active = 2
     /// Disarmed everywhere.
     case disabled = 3
@@ -94,7 +94,7 @@ public struct View: BitwiseCopyable, Equatable, Sendable {
     public var configurationEpoch: UInt32
     /// The protocol feature level that every member speaks.
     public var featureLevel: UInt16
-    /// Who restarts machines; nil in view 0.
+    /// Who restarts VMs; nil in view 0.
     public var master: HostIndex?
     /// One row for each host of the table.
     public var entries: PerHost<ViewEntry>

@@ -64,7 +64,7 @@ public final class LoopHost<Authenticator: MessageAuthenticator & ~Copyable> {
             sink: ThreadedOrderSink(fence: fenceLink, engine: engineLink),
             link: engineLink,
             fenceAnswers: fenceLink.answers,
-            hasWitnesses: false,
+            hasPingTargets: false,
             recorder: recorder
         )
         fenceLoop = FenceLoop(

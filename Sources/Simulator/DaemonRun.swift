@@ -7,7 +7,7 @@ import StatefileLayout
 
 /// One run of a host's daemon: the shipped loops with their links, and where its threads stand.
 final class DaemonRun {
-    let board: RunBoard
+    let shared: RunSharedState
     /// The newest protocol feature level that it speaks ([VIEW-7]).
     let featureLevel: UInt16
     /// The times that it was started with; the host's configuration may say others by now.
@@ -48,10 +48,10 @@ final class DaemonRun {
         let settings = host.settings
         featureLevel = settings.featureLevel
         timing = settings.timing
-        board = RunBoard(hostCount: settings.hostCount)
-        board.carriersUp = host.linksUp
-        board.isDeviceOpen = start.inheritedWatchdog != nil || hasDisarmedWatchdog
-        let woken = board.woken
+        shared = RunSharedState(hostCount: settings.hostCount)
+        shared.carriersUp = host.linksUp
+        shared.isDeviceOpen = start.inheritedWatchdog != nil || hasDisarmedWatchdog
+        let woken = shared.woken
         engineLink = EngineLink(
             engine: ThreadWaker(.engine, of: woken),
             bridge: ThreadWaker(.bridge, of: woken),
@@ -69,9 +69,9 @@ final class DaemonRun {
             gate: HeartbeatGate(codec: world.heartbeatCodec, own: host.index, nonce: start.nonce),
             authenticator: authenticator,
             clock: clock,
-            transport: SimulatedTransport(world: world, host: host, board: board),
-            links: SimulatedLinks(board: board),
-            rounds: SimulatedRounds(world: world, host: host, board: board),
+            transport: SimulatedTransport(world: world, host: host, shared: shared),
+            links: SimulatedLinks(shared: shared),
+            rounds: SimulatedRounds(world: world, host: host, shared: shared),
             sink: SimulatedSink(
                 world: world,
                 host: host,
@@ -79,7 +79,7 @@ final class DaemonRun {
             ),
             link: engineLink,
             fenceAnswers: fenceLink.answers,
-            hasWitnesses: false,
+            hasPingTargets: false,
             publicationInterval: .seconds(60),
             publishesStatus: false
         )
@@ -87,8 +87,8 @@ final class DaemonRun {
         fenceLoop = FenceLoop(
             link: fenceLink,
             clock: clock,
-            watchdog: SimulatedWatchdogPort(world: world, host: host, board: board),
-            trigger: SimulatedTrigger(host: host, board: board),
+            watchdog: SimulatedWatchdogPort(world: world, host: host, shared: shared),
+            trigger: SimulatedTrigger(host: host, shared: shared),
             timing: timing.withWatchdog(readBack: inherited),
             isUnstoppable: hasDisarmedWatchdog,
             mutation: settings.mutation

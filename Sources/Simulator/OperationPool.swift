@@ -9,7 +9,7 @@ struct StorageOperation: BitwiseCopyable, Sendable {
     /// Whose blocks it reads or writes.
     var host: UInt8
     /// The machine that issued it: the host itself, or a clone of it.
-    var machine: UInt8
+    var vm: UInt8
     /// The daemon run that issued it.
     var run: UInt32
     var kind: Kind

@@ -16,7 +16,7 @@ struct SimulatedTransport: HeartbeatTransport {
     // Counted references took a twentieth of a swarm's time.
     unowned(unsafe) let world: World
     unowned(unsafe) let host: SimulatedHost
-    let board: RunBoard
+    let shared: RunSharedState
 
     var networkCount: Int { unsafe world.settings.network.count }
 
@@ -25,21 +25,21 @@ struct SimulatedTransport: HeartbeatTransport {
     }
 
     mutating func receive(into bytes: inout MutableSpan<UInt8>) -> ReceivedDatagram? {
-        guard let datagram = board.takeDatagram() else { return nil }
+        guard let datagram = shared.takeDatagram() else { return nil }
         return unsafe world.take(datagram, at: host, into: &bytes)
     }
 }
 
 /// What a host sees of the carriers of its networks.
 struct SimulatedLinks: LinkPort {
-    let board: RunBoard
+    let shared: RunSharedState
     private var told: Bool?
 
-    init(board: RunBoard) { self.board = board }
+    init(shared: RunSharedState) { self.shared = shared }
 
     mutating func observe() -> Bool? {
-        guard board.carriersUp != told else { return nil }
-        told = board.carriersUp
+        guard shared.carriersUp != told else { return nil }
+        told = shared.carriersUp
         return told
     }
 }
@@ -49,15 +49,15 @@ struct SimulatedLinks: LinkPort {
 struct SimulatedRounds: RoundPort {
     unowned(unsafe) let world: World
     unowned(unsafe) let host: SimulatedHost
-    let board: RunBoard
+    let shared: RunSharedState
 
-    mutating func start(_ request: RoundRequest) { unsafe world.handOver(request, of: host, board) }
+    mutating func start(_ request: RoundRequest) { unsafe world.handOver(request, of: host, shared) }
 
-    mutating func completed() -> RoundResult? { board.round == .ended ? board.result : nil }
+    mutating func completed() -> RoundResult? { shared.round == .ended ? shared.result : nil }
 
     mutating func release() {
-        board.round = .idle
-        unsafe world.noteRoundTaken(host, board.result)
+        shared.round = .idle
+        unsafe world.noteRoundTaken(host, shared.result)
     }
 }
 

@@ -9,18 +9,18 @@ struct SimulatedWatchdogPort: WatchdogPort {
     // Counted references took a twentieth of a swarm's time.
     unowned(unsafe) let world: World
     unowned(unsafe) let host: SimulatedHost
-    let board: RunBoard
+    let shared: RunSharedState
 
-    var isOpen: Bool { board.isDeviceOpen }
+    var isOpen: Bool { shared.isDeviceOpen }
 
     mutating func open(timeout: TimeSpan) -> WatchdogOutcome {
-        unsafe world.openDevice(of: host, board, timeout: timeout)
+        unsafe world.openDevice(of: host, shared, timeout: timeout)
     }
 
     mutating func feed() -> Bool { unsafe world.feedDevice(of: host) }
 
     mutating func disarm(_ permit: consuming DisarmPermit) -> DisarmOutcome {
-        unsafe world.disarmDevice(of: host, board, permit)
+        unsafe world.disarmDevice(of: host, shared, permit)
     }
 }
 
@@ -28,10 +28,10 @@ struct SimulatedWatchdogPort: WatchdogPort {
 @safe
 struct SimulatedTrigger: FirePort {
     unowned(unsafe) let host: SimulatedHost
-    let board: RunBoard
+    let shared: RunSharedState
 
     /// The world resets the host when the fence loop's turn is over; a broken sysrq does nothing.
-    mutating func fire(guestsStopped: Bool) { if unsafe !host.sysrqBroken { board.hasFired = true } }
+    mutating func fire(guestsStopped: Bool) { if unsafe !host.sysrqBroken { shared.hasFired = true } }
 
     /// The worst that an orderly reboot can do is to hang for ever, so that is what it does here.
     mutating func reboot() {}

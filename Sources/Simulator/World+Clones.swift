@@ -1,6 +1,6 @@
 public import PoolModel
 
-/// Machines that were given the name of a host: a cloned disk, a copied configuration, a restored image.
+/// VMs that were given the name of a host: a cloned disk, a copied configuration, a restored image.
 extension World {
     /// A machine starts under the name of `host`, which may live.
     ///
@@ -39,12 +39,12 @@ extension World {
     }
 
     /// The machine at this place.
-    func machine(_ place: UInt8) -> SimulatedHost {
+    func vm(_ place: UInt8) -> SimulatedHost {
         Int(place) < hosts.count ? hosts[Int(place)] : clones[Int(place) - hosts.count]
     }
 
     /// The machine of this name whose daemon runs under `number`; the host itself where none does.
-    func machine(running number: IncarnationNumber, of host: HostIndex) -> SimulatedHost {
+    func vm(running number: IncarnationNumber, of host: HostIndex) -> SimulatedHost {
         clones.first { $0.index == host && $0.number == number && $0.daemonRuns } ?? hosts[host.row]
     }
 

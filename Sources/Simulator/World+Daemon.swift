@@ -27,7 +27,7 @@ extension World {
         host.run = run
         tellGuests(host)
         run.engineLoop.begin()
-        run.board.woken.insert([.engine, .fence])
+        run.shared.woken.insert([.engine, .fence])
         if settings.hosts.guests > 0 {
             queue.schedule(
                 .managerLooks,
@@ -56,9 +56,9 @@ extension World {
         leaveOperationsBehind(host, run)
         settlePersists(host, run)
         keepReached(of: run)
-        while let datagram = run.board.takeDatagram() { datagrams.drop(datagram) }
+        while let datagram = run.shared.takeDatagram() { datagrams.drop(datagram) }
         host.runNumber &+= 1
-        host.descriptorKept = settings.hosts.keepsDescriptor && run.board.isDeviceOpen
+        host.descriptorKept = settings.hosts.keepsDescriptor && run.shared.isDeviceOpen
         host.wasDisarmed = run.fenceLink.phase == .unstoppable
         host.run = nil
         forgetRun(host)
@@ -79,9 +79,9 @@ extension World {
 
     /// What the daemon sees of its carriers changes.
     func seeLinks(_ host: SimulatedHost) {
-        guard let board = host.run?.board else { return }
-        board.carriersUp = host.linksUp
-        board.woken.insert(.engine)
+        guard let shared = host.run?.shared else { return }
+        shared.carriersUp = host.linksUp
+        shared.woken.insert(.engine)
     }
 
     // MARK: Persister

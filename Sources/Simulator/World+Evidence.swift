@@ -15,16 +15,16 @@ extension World {
     }
 
     /// [DEAD-1]: the read that a certificate rests on was issued at or after E + D ([TIME-2]).
-    func checkRead(behind certificate: DeathCertificate, of witness: SimulatedHost) {
-        guard certificate.clause == .leaseExpiry, let result = witness.run?.board.result else { return }
+    func checkRead(behind certificate: DeathCertificate, of pingTarget: SimulatedHost) {
+        guard certificate.clause == .leaseExpiry, let result = pingTarget.run?.shared.result else { return }
         let due = certificate.evidenceFrom + certificate.bound
         guard result.readIssuedAt < due else { return }
-        broken("DEAD-1", "\(witness.index) certified \(certificate.host) on a read issued before \(due)")
+        broken("DEAD-1", "\(pingTarget.index) certified \(certificate.host) on a read issued before \(due)")
     }
 
     /// [LEASE-S]: a round that shows a newer view than the adopted one gives no lease.
     func checkNewestView(_ host: SimulatedHost, until end: MonotonicInstant) {
-        guard let result = host.run?.board.result, result.slotsRead, result.slotWrite == .succeeded,
+        guard let result = host.run?.shared.result, result.slotsRead, result.slotWrite == .succeeded,
             end == result.issuedAt + host.timing.grace
         else { return }
         for row in 0..<settings.hostCount where row != host.index.row {

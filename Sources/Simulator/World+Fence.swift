@@ -5,15 +5,15 @@ import PoolModel
 /// The watchdog device of a host ([TIME-1], [LEASE-2], [SAFE-4]).
 extension World {
     /// Opening arms the device and feeds it, whoever opened it.
-    func openDevice(of host: SimulatedHost, _ board: RunBoard, timeout: TimeSpan) -> WatchdogOutcome {
+    func openDevice(of host: SimulatedHost, _ shared: RunSharedState, timeout: TimeSpan) -> WatchdogOutcome {
         if host.watchdogFails {
             note(.watchdogOpened(false), on: host)
             return .failed
         }
-        if !board.isDeviceOpen { checkOpening(host) }
+        if !shared.isDeviceOpen { checkOpening(host) }
         host.watchdog.timeout = host.watchdogReadBack ?? timeout
         host.watchdog.isArmed = true
-        board.isDeviceOpen = true
+        shared.isDeviceOpen = true
         restartCountdown(host)
         note(.watchdogOpened(true), on: host)
         return .opened(readBack: host.watchdog.timeout)
@@ -29,11 +29,11 @@ extension World {
         return true
     }
 
-    func disarmDevice(of host: SimulatedHost, _ board: RunBoard, _ permit: DisarmPermit) -> DisarmOutcome {
-        checkDisarmed(host, board)
+    func disarmDevice(of host: SimulatedHost, _ shared: RunSharedState, _ permit: DisarmPermit) -> DisarmOutcome {
+        checkDisarmed(host, shared)
         if host.hasNoWayOut { return .staysArmed }
         host.watchdog.isArmed = false
-        board.isDeviceOpen = false
+        shared.isDeviceOpen = false
         note(.disarmed(permit.ground), on: host)
         return .disarmed
     }

@@ -25,7 +25,7 @@ extension World {
                 || (entry.standing == .removed && !master.certified.contains(place)))
         guard mayLive || entry.number < placement.number else { return start(guest, master) }
         // [ACT-3] Only what the host itself reports in this epoch counts, of an intent as of an end.
-        let target = machine(running: placement.number, of: place)
+        let target = vm(running: placement.number, of: place)
         guard target.daemonRuns, target.view.epoch == master.view.epoch, target.number == placement.number
         else { return }
         if target.guests & (1 << UInt64(guest)) != 0 {
@@ -60,8 +60,8 @@ extension World {
         let order = guests.add(StartOrder(guest: guest, epoch: master.view.epoch, master: master.number))
         let longest: TimeSpan = random.oneIn(8) ? settings.timing.certainlyDead : .seconds(0.2)
         let delay = random.span(.zero, longest)
-        let machine = machine(running: master.view.entries[target].number, of: target)
-        queue.schedule(.startOrderArrives, at: time + delay.nanoseconds, host: machine.place, item: order)
+        let vm = vm(running: master.view.entries[target].number, of: target)
+        queue.schedule(.startOrderArrives, at: time + delay.nanoseconds, host: vm.place, item: order)
     }
 
     /// [ACT-1]: the epoch must be the newest known here and the lease current, both in this step.

@@ -14,7 +14,7 @@ extension World {
     }
 
     private func release(held index: Int) {
-        machine(operations[index].machine).held.removeAll { $0 == index }
+        vm(operations[index].vm).held.removeAll { $0 == index }
         operations.remove(index)
     }
 
@@ -26,7 +26,7 @@ extension World {
         }
         for index in operations.indices {
             let operation = operations[index]
-            guard operation.isInUse, Int(operation.machine) == host.place, !operation.isAbandoned else {
+            guard operation.isInUse, Int(operation.vm) == host.place, !operation.isAbandoned else {
                 continue
             }
             abandon(index)
@@ -38,7 +38,7 @@ extension World {
         let manners = settings.storage
         for index in operations.indices {
             let operation = operations[index]
-            guard Int(operation.machine) == host.place, operation.mayLand else { continue }
+            guard Int(operation.vm) == host.place, operation.mayLand else { continue }
             if random.oneIn(manners.tearsOneIn) { operations[index].tears = true }
         }
     }

@@ -114,9 +114,9 @@ extension World {
     /// A datagram arrives at a host, whatever that host is by now.
     func deliver(_ datagram: Int, to host: SimulatedHost) {
         let host = owner(ofAddressOf: host)
-        guard let board = host.run?.board, !board.inbox.isFull else { return datagrams.drop(datagram) }
-        board.receive(datagram)
-        board.woken.insert(.engine)
+        guard let shared = host.run?.shared, !shared.inbox.isFull else { return datagrams.drop(datagram) }
+        shared.receive(datagram)
+        shared.woken.insert(.engine)
     }
 
     /// The engine loop takes a datagram out of its socket's buffer.

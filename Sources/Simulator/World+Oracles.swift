@@ -10,7 +10,7 @@ extension World {
     private func checkDead(
         _ host: HostIndex,
         upTo number: IncarnationNumber,
-        says witness: SimulatedHost,
+        says pingTarget: SimulatedHost,
         _ why: String
     ) {
         guard number != .none, !oracle.claimedDead[host.row] else { return }
@@ -18,19 +18,19 @@ extension World {
         guard let alive = livingNumber(of: host, upTo: number) else { return }
         broken(
             "SAFE-1",
-            "\(witness.index) \(why) \(host) number \(number), which runs as \(alive) and may run guests"
+            "\(pingTarget.index) \(why) \(host) number \(number), which runs as \(alive) and may run guests"
         )
     }
 
-    func checkCertificate(_ certificate: DeathCertificate, of witness: SimulatedHost) {
+    func checkCertificate(_ certificate: DeathCertificate, of pingTarget: SimulatedHost) {
         certificates.append(certificate)
-        checkRead(behind: certificate, of: witness)
+        checkRead(behind: certificate, of: pingTarget)
         if certificate.clause == .operatorConfirmed { oracle.claimedDead[certificate.host.row] = true }
-        witness.certified.insert(certificate.host)
+        pingTarget.certified.insert(certificate.host)
         checkDead(
             certificate.host,
             upTo: certificate.number,
-            says: witness,
+            says: pingTarget,
             "certified (\(certificate.clause)) dead"
         )
     }
@@ -102,7 +102,7 @@ extension World {
     func noteRoundTaken(_ host: SimulatedHost, _ result: RoundResult) {
         let good = result.slotWrite == .succeeded && result.slotsRead
         if settings.tracesChatter { note(.roundEnded(id: result.id, good: good), on: host) }
-        if result.slotWrite == .succeeded, let slot = host.run?.board.request.slot {
+        if result.slotWrite == .succeeded, let slot = host.run?.shared.request.slot {
             host.acknowledged = AcknowledgedSlot(vouches: slot.vouches, ballotInstance: slot.ballotInstance)
         }
         guard good else { return }
@@ -142,7 +142,7 @@ extension World {
 
     /// The engine permits a disarm: whether the ground is true.
     func checkDisarm(_ host: SimulatedHost, _ permit: DisarmPermit) {
-        host.run?.board.permits += 1
+        host.run?.shared.permits += 1
         switch permit.ground {
         case .left:
             if host.guests != 0 { broken("LEAVE-1", "\(host.index) disarmed as left while guests run") }
@@ -164,9 +164,9 @@ extension World {
     }
 
     /// The device is disarmed: only ever by a permit of the engine.
-    func checkDisarmed(_ host: SimulatedHost, _ board: RunBoard) {
-        board.permits -= 1
-        if board.permits < 0 { broken("SAFE-4", "\(host.index) disarms its watchdog without a permit") }
+    func checkDisarmed(_ host: SimulatedHost, _ shared: RunSharedState) {
+        shared.permits -= 1
+        if shared.permits < 0 { broken("SAFE-4", "\(host.index) disarms its watchdog without a permit") }
     }
 
     // MARK: SAFE-2

@@ -13,7 +13,7 @@ extension World {
         if let view = oracle.heartbeat.view { checkTold(view, by: host) }
         if oracle.heartbeat.phase.isTombstone { checkTombstone(host, oracle.heartbeat.incarnation.number) }
         let now = host.now
-        let areLate = host.run?.board.ordersAreLate ?? false
+        let areLate = host.run?.shared.ordersAreLate ?? false
         noteEvidence(of: host, at: now)
         if !areLate { checkCarriedMaster(host, at: now) }
         for row in 0..<settings.hostCount where oracle.heartbeat.echoes[HostIndex(row)].kind == .grant {

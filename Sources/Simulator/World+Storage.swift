@@ -7,39 +7,39 @@ extension World {
     // MARK: Rounds
 
     /// The engine loop hands a round over; the storage loop must be idle.
-    func handOver(_ request: RoundRequest, of host: SimulatedHost, _ board: RunBoard) {
-        guard board.round == .idle else {
+    func handOver(_ request: RoundRequest, of host: SimulatedHost, _ shared: RunSharedState) {
+        guard shared.round == .idle else {
             return broken("ORDERS", "startRound while a round is under way on \(host.index)")
         }
-        board.request = request
-        board.round = .waiting
+        shared.request = request
+        shared.round = .waiting
         if settings.tracesChatter {
             note(.roundStarted(id: request.id, ballot: request.ballot != nil), on: host)
         }
         checkRound(host, request)
-        board.woken.insert(.storage)
+        shared.woken.insert(.storage)
     }
 
     /// The storage thread looks for a round.
     func storageIsWoken(_ host: SimulatedHost) {
-        guard let run = host.run, run.board.round == .waiting else { return }
+        guard let run = host.run, run.shared.round == .waiting else { return }
         if run.storage.frozenUntil > time {
             run.storage.isDue = true
             return
         }
-        run.board.round = .underWay
+        run.shared.round = .underWay
         if settings.storage.givesUp {
             queue.schedule(
                 .roundDeadline,
                 at: time + host.clock.worldLength(of: host.timing.ioDeadline),
                 host: host.place,
                 run: host.runNumber,
-                item: Int(run.board.request.id & 0x7FFF_FFFF)
+                item: Int(run.shared.request.id & 0x7FFF_FFFF)
             )
         }
         let step = run.round.begin(
-            run.board.request,
-            into: run.board.result,
+            run.shared.request,
+            into: run.shared.result,
             startedAt: host.now,
             unsettled: unsettled(of: host).subBlocks
         )
@@ -72,9 +72,9 @@ extension World {
 
     /// Takes no time: what it finds was there before the round, and the round's own steps take theirs.
     private func readOwnSlot(_ host: SimulatedHost, _ run: DaemonRun) -> StatefileStep {
-        guard host.path == .healthy else { return run.round.didRead(false, into: run.board.result) }
+        guard host.path == .healthy else { return run.round.didRead(false, into: run.shared.result) }
         run.round.withReadArea { record, _ in disk(of: host).readSlot(of: host.index, into: &record) }
-        return run.round.didRead(true, into: run.board.result)
+        return run.round.didRead(true, into: run.shared.result)
     }
 
     private func issueWrite(
@@ -86,7 +86,7 @@ extension World {
         let index = operations.add(
             StorageOperation(
                 host: host.index.rawValue,
-                machine: UInt8(host.place),
+                vm: UInt8(host.place),
                 run: host.runNumber,
                 kind: kind,
                 subBlock: UInt8(subBlock)
@@ -103,7 +103,7 @@ extension World {
         let index = operations.add(
             StorageOperation(
                 host: host.index.rawValue,
-                machine: UInt8(host.place),
+                vm: UInt8(host.place),
                 run: host.runNumber,
                 kind: kind
             )
@@ -132,32 +132,32 @@ extension World {
     private func endRound(_ host: SimulatedHost, _ run: DaemonRun) {
         let unsettled = unsettled(of: host)
         run.round.conclude(
-            into: run.board.result,
+            into: run.shared.result,
             unsettled: unsettled.subBlocks,
-            formerLivesSettled: unsettled.formerLives == 0
+            formerLivesSettled: unsettled.staleWrites == 0
         )
-        run.board.round = .ended
-        run.board.woken.insert(.engine)
+        run.shared.round = .ended
+        run.shared.woken.insert(.engine)
     }
 
     /// The writes of a host that may still land: its sub-blocks, as bits, and how many are of former runs.
-    private func unsettled(of host: SimulatedHost) -> (subBlocks: UInt8, formerLives: Int) {
+    private func unsettled(of host: SimulatedHost) -> (subBlocks: UInt8, staleWrites: Int) {
         var subBlocks: UInt8 = 0
-        var formerLives = 0
+        var staleWrites = 0
         for operation in operations.operations
         where operation.host == host.index.rawValue && operation.mayLand {
-            let isOfThisRun = operation.run == host.runNumber && Int(operation.machine) == host.place
-            if !isOfThisRun { formerLives += 1 }
+            let isOfThisRun = operation.run == host.runNumber && Int(operation.vm) == host.place
+            if !isOfThisRun { staleWrites += 1 }
             if operation.kind == .ballotWrite { subBlocks |= 1 << operation.subBlock }
         }
-        return (subBlocks, formerLives)
+        return (subBlocks, staleWrites)
     }
 
     // MARK: At the disk
 
     /// An I/O reaches the disk, if its path still leads there.
     func reachDisk(_ index: Int) {
-        let host = machine(operations[index].machine)
+        let host = vm(operations[index].vm)
         let isLate = operations[index].isAbandoned
         if isLate, !operations[index].isDelayed, operations[index].mayLand, random.oneIn(2) {
             return delay(index)
@@ -194,7 +194,7 @@ extension World {
         queue.schedule(
             .ioReachesDisk,
             at: time + delay.nanoseconds,
-            host: Int(operations[index].machine),
+            host: Int(operations[index].vm),
             item: index
         )
     }
@@ -209,7 +209,7 @@ extension World {
                 queue.schedule(
                     .tearMends,
                     at: time + delay.nanoseconds,
-                    host: Int(operation.machine),
+                    host: Int(operation.vm),
                     item: index
                 )
             } else {
@@ -225,7 +225,7 @@ extension World {
 
     private func write(_ index: Int, _ part: Range<Int>) {
         let operation = operations[index]
-        let host = machine(operation.machine)
+        let host = vm(operation.vm)
         operations.land(index, part, on: disk(of: host))
         if operation.kind == .slotWrite {
             noteSlotLanding(host, isLate: operation.isAbandoned)
@@ -247,7 +247,7 @@ extension World {
         let place = operations.add(copy)
         operations.copyRecord(from: index, to: place)
         let delay = random.span(.zero, settings.storage.latestRepeat)
-        queue.schedule(.ioReachesDisk, at: time + delay.nanoseconds, host: Int(copy.machine), item: place)
+        queue.schedule(.ioReachesDisk, at: time + delay.nanoseconds, host: Int(copy.vm), item: place)
     }
 
     /// A read takes what stands on the medium now, if anyone still waits for it.
@@ -264,7 +264,7 @@ extension World {
     /// The answer of an I/O reaches its host.
     func completeOperation(_ index: Int) {
         let operation = operations[index]
-        let host = machine(operation.machine)
+        let host = vm(operation.vm)
         guard let run = host.run, run.storage.current == index, !operation.isAbandoned else {
             // An error was under way, or the answer to something done: it can land no more.
             return operations.remove(index)
@@ -285,7 +285,7 @@ extension World {
         operations.remove(index)
         guard operation.isWrite else {
             return take(
-                run.round.didRead(succeeded, into: run.board.result),
+                run.round.didRead(succeeded, into: run.shared.result),
                 host,
                 run
             )
@@ -295,13 +295,13 @@ extension World {
             setPath(host, .stalled)
         }
         let outcome: WriteOutcome = succeeded ? .succeeded : (operation.hasLanded ? .unknown : .failed)
-        take(run.round.wrote(outcome, into: run.board.result), host, run)
+        take(run.round.wrote(outcome, into: run.shared.result), host, run)
     }
 
     /// The deadline of a round: a loop that gives up does so now.
     func roundDeadline(_ host: SimulatedHost, round: Int32) {
-        guard let run = host.run, run.board.round == .underWay else { return }
-        guard Int32(run.board.request.id & 0x7FFF_FFFF) == round else { return }
+        guard let run = host.run, run.shared.round == .underWay else { return }
+        guard Int32(run.shared.request.id & 0x7FFF_FFFF) == round else { return }
         if run.storage.frozenUntil > time {
             run.storage.hasWaitingDeadline = run.storage.waitingAnswer == nil
             return
@@ -316,8 +316,8 @@ extension World {
         abandon(index)
         let step =
             isWrite
-            ? run.round.wrote(.unknown, into: run.board.result)
-            : run.round.didRead(false, into: run.board.result)
+            ? run.round.wrote(.unknown, into: run.shared.result)
+            : run.round.didRead(false, into: run.shared.result)
         take(step, host, run)
     }
 

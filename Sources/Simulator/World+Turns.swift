@@ -8,7 +8,7 @@ extension World {
     /// Lets the woken threads of `host` run until none is left, or at their moments where waking takes time.
     func settle(_ host: SimulatedHost) {
         while violation == nil, let run = host.run {
-            let woken = run.board.woken.takeAll()
+            let woken = run.shared.woken.takeAll()
             if woken.isEmpty { return }
             if settings.hosts.wakeTime.upperBound > .zero {
                 runLater(woken, of: host)
@@ -67,7 +67,7 @@ extension World {
     ///
     /// Nil when it stopped on the way.
     private func carefulTurn(_ host: SimulatedHost, _ run: DaemonRun) -> MonotonicInstant? {
-        run.board.ordersAreLate = run.isStoppedAtOrder
+        run.shared.ordersAreLate = run.isStoppedAtOrder
         var mayStrike = !run.isStoppedAtOrder
         run.isStoppedAtOrder = false
         while violation == nil {
@@ -81,7 +81,7 @@ extension World {
             mayStrike = true
             if let next = run.engineLoop.act() { return next }
             let isStepOver = run.engineLoop.withOrderAtHand { _, _ in false } ?? true
-            if isStepOver { run.board.ordersAreLate = false }
+            if isStepOver { run.shared.ordersAreLate = false }
         }
         return nil
     }
@@ -121,7 +121,7 @@ extension World {
         run.hasLooked = false
         let next = run.fenceLoop.act()
         noteLatch(host, run)
-        if run.board.hasFired { return reset(host, .sysrq) }
+        if run.shared.hasFired { return reset(host, .sysrq) }
         schedule(.fenceTurn, &run.fence, at: next, of: host)
     }
 

@@ -21,7 +21,7 @@ public final class World {
     var random: SeededRandom
     var queue = EventQueue()
     let hosts: [SimulatedHost]
-    /// Machines that run under the name of a host that is another one (World+Clones.swift).
+    /// VMs that run under the name of a host that is another one (World+Clones.swift).
     var clones: [SimulatedHost] = []
     let disk: SharedDisk
     /// The statefile as it once was.
@@ -150,7 +150,7 @@ public final class World {
     private func carryOut(_ event: WorldEvent) {
         time = event.time
         eventCount += 1
-        let host = machine(event.host)
+        let host = vm(event.host)
         switch event.kind {
         case .script:
             scripts[Int(event.item)](self)

@@ -52,7 +52,7 @@ public struct BlockDevice: FlatStatefileDevice, ~Copyable, Sendable {
     /// A second descriptor harms nobody.
     public var endsFormerSession: Bool { false }
     /// A former process is told by its lock, a former boot by its waiting time.
-    public var wayOfFormerWrites: String? { nil }
+    public var pathOfFormerWrites: String? { nil }
 
     /// Opens the path where it is not open, or failed since.
     public mutating func open(until deadline: MonotonicInstant) throws(StatefileError) -> Bool {

@@ -81,7 +81,7 @@ public struct ISCSIDevice: FlatStatefileDevice, ~Copyable {
     public var endsFormerSession: Bool { login.purpose != nil }
 
     /// The first portal that no login of this run has taken over.
-    public var wayOfFormerWrites: String? {
+    public var pathOfFormerWrites: String? {
         guard endsFormerSession else { return nil }
         return portals.first { !$0.isTakenOver }?.figures.name
     }

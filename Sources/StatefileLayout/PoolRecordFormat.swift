@@ -46,7 +46,7 @@ public struct PoolRecordTooLarge: Error, BitwiseCopyable, Hashable, CustomString
     /// The whole sentence, with what to do.
     public var description: String {
         "the pool record has \(payloadBytes) bytes, and one copy on this statefile holds \(limitBytes); "
-            + "it was not written and the former record stays; protect fewer machines or "
+            + "it was not written and the former record stays; protect fewer VMs or "
             + "move to a larger statefile"
     }
 }

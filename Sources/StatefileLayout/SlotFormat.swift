@@ -89,7 +89,7 @@ enum SlotFormat {
         writer.write(slot.featureLevel, to: &bytes)
         for index in 0..<LastWords.groupCount { writer.write(slot.lastWords[group: index], to: &bytes) }
         writer.writeBigEndian(slot.origin.address, to: &bytes)
-        writer.write(slot.origin.machine, to: &bytes)
+        writer.write(slot.origin.vm, to: &bytes)
         for row in 0..<hostCount {
             let host = HostIndex(row)
             writer.write(slot.hears[host].rawValue, to: &bytes)
@@ -149,8 +149,8 @@ enum SlotFormat {
             slot.lastWords.append(group: group, byteCount: min(max(words - index * 8, 0), 8))
         }
         let address = reader.readBigEndianUInt128(from: bytes)
-        let machine = reader.readUInt64(from: bytes)
-        slot.origin = words <= LastWords.limit ? SlotOrigin(address: address, machine: machine) : .unknown
+        let vm = reader.readUInt64(from: bytes)
+        slot.origin = words <= LastWords.limit ? SlotOrigin(address: address, vm: vm) : .unknown
         slot.hears = PerHost(repeating: .none)
         slot.vouches = PerHost(repeating: .none)
         slot.grantAges = PerHost(repeating: .none)

@@ -15,7 +15,7 @@ public enum CarryingTrouble: Error, Hashable, Sendable, CustomStringConvertible 
     /// The host table leaves no room for a note about the move.
     case noRoomForNote
     /// This host cannot say that it has stopped: a former run may still write.
-    case formerWrites(FormerLives.Obstacle)
+    case formerWrites(StaleWriteGuard.Obstacle)
     /// The pool has moved to a place that this version cannot reach.
     case unknownAddress(String)
 

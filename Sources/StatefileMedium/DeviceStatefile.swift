@@ -18,13 +18,13 @@ public struct DeviceStatefile<Device: StatefileDevice & ~Copyable>: StatefilePor
     private let ioDeadline: TimeSpan
     private let report: StatefileReport
     private let clock = BootClock()
-    private var formerLives: FormerLives
+    private var staleWrites: StaleWriteGuard
     private var deadline = MonotonicInstant(nanoseconds: 0)
     private var isUsable = false
     private var hasFailed = false
     private var hadTrouble = false
     private var isQuarantineTold = false
-    private var isWayTold = false
+    private var isPathReported = false
 
     private var latePlaces = LatePlaces(count: StatefileShape.ballotSubBlocks)
     /// Own sub-blocks, as bits, with a write that may still land.
@@ -38,7 +38,7 @@ public struct DeviceStatefile<Device: StatefileDevice & ~Copyable>: StatefilePor
         own: HostIndex,
         codec: StatefileCodec,
         ioDeadline: TimeSpan,
-        formerLives: consuming FormerLives,
+        staleWrites: consuming StaleWriteGuard,
         report: StatefileReport
     ) {
         precondition(own.row < codec.geometry.hostCount, "a host of the statefile is in its host table")
@@ -46,7 +46,7 @@ public struct DeviceStatefile<Device: StatefileDevice & ~Copyable>: StatefilePor
         self.own = own
         self.codec = codec
         self.ioDeadline = ioDeadline
-        self.formerLives = formerLives
+        self.staleWrites = staleWrites
         self.report = report
     }
 
@@ -91,13 +91,13 @@ public struct DeviceStatefile<Device: StatefileDevice & ~Copyable>: StatefilePor
         guard isUsable else { return .failed }
         precondition(byteCount == codec.geometry.ballotBytes, "a ballot record fills its sub-block")
         report.begin(.writingBallot, at: clock.now())
-        guard formerLives.noteWriteUnderWay() else { return .failed }
+        guard staleWrites.noteWriteUnderWay() else { return .failed }
         let before = device.lateWrites.givenUpCount
         defer {
             if device.lateWrites.givenUpCount != before {
                 latePlaces.add(subBlock, now: clock.now(), wait: device.lateWrites.wait)
             }
-            formerLives.noteWrites(mayLandUntil: latePlaces.latestEnd)
+            staleWrites.noteWrites(mayLandUntil: latePlaces.latestEnd)
         }
         do throws(StatefileError) {
             try device.writeBallot(record, codec.geometry, owner: own, subBlock: subBlock, until: deadline)
@@ -151,13 +151,13 @@ public struct DeviceStatefile<Device: StatefileDevice & ~Copyable>: StatefilePor
     /// Whether VIEW-3's quarantine is over.
     public mutating func formerLivesSettled(now: MonotonicInstant) -> Bool {
         report.begin(.idle, at: now)
-        let isOver = formerLives.isOver(now: now, openWay: device.wayOfFormerWrites)
+        let isOver = staleWrites.isOver(now: now, openPath: device.pathOfFormerWrites)
         if !isOver || !isQuarantineTold {
-            let obstacle = formerLives.obstacle
+            let obstacle = staleWrites.obstacle
             report.update { $0.quarantine = obstacle }
             isQuarantineTold = isOver
         }
-        noteOpenWay(isQuarantineOver: isOver)
+        noteOpenPath(isQuarantineOver: isOver)
         noteEndOfRound()
         return isOver
     }
@@ -167,7 +167,7 @@ public struct DeviceStatefile<Device: StatefileDevice & ~Copyable>: StatefilePor
     private mutating func reopen(until deadline: MonotonicInstant) {
         hasFailed = false
         do throws(StatefileError) {
-            if device.endsFormerSession, !formerLives.isAlone(now: clock.now()) {
+            if device.endsFormerSession, !staleWrites.isAlone(now: clock.now()) {
                 throw .formerProcess(path: device.place)
             }
             guard try device.open(until: deadline) || !isUsable else { return }
@@ -197,11 +197,11 @@ public struct DeviceStatefile<Device: StatefileDevice & ~Copyable>: StatefilePor
     }
 
     /// After the quarantine: a device that lost its way to write ballots again says so.
-    private mutating func noteOpenWay(isQuarantineOver: Bool) {
-        let way = isQuarantineOver ? device.wayOfFormerWrites : nil
-        guard way != nil || isWayTold else { return }
-        isWayTold = way != nil
-        report.update { $0.openWay = way }
+    private mutating func noteOpenPath(isQuarantineOver: Bool) {
+        let path = isQuarantineOver ? device.pathOfFormerWrites : nil
+        guard path != nil || isPathReported else { return }
+        isPathReported = path != nil
+        report.update { $0.openPath = path }
     }
 
     private mutating func noteEndOfRound() {

@@ -46,7 +46,7 @@ public enum StatefileProblem: Hashable, Sendable, CustomStringConvertible {
         case .poolRecord(let host, let copy, let cause):
             "pool-record copy \(copy) of \(host) is not readable (\(cause)): its other copies carry it"
         case .noPoolRecords(let bytes):
-            "\(bytes) bytes leave no room for pool records: machines cannot be protected; use a larger device"
+            "\(bytes) bytes leave no room for pool records: VMs cannot be protected; use a larger device"
         case .cached:
             "this filesystem refuses O_DIRECT: reads go through this host's page cache; on storage that several hosts "
                 + "mount, use one that allows it"

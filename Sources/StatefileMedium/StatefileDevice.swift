@@ -25,7 +25,7 @@ public protocol StatefileDevice: ~Copyable {
     var endsFormerSession: Bool { get }
     /// The way by which a write of a former process or boot may still come; nil when there is none
     /// ([VIEW-3]).
-    var wayOfFormerWrites: String? { get }
+    var pathOfFormerWrites: String? { get }
 
     /// Makes the way to the medium ready; true when it was made anew, so that its content is to be looked at.
     mutating func open(until deadline: MonotonicInstant) throws(StatefileError) -> Bool

@@ -79,7 +79,7 @@ public struct NFSDevice: StatefileDevice, ~Copyable {
     /// A new run's file takes the former one's place.
     public var endsFormerSession: Bool { writer != nil }
     /// Until this run has a file of its own.
-    public var wayOfFormerWrites: String? {
+    public var pathOfFormerWrites: String? {
         guard let writer, writer.own == nil else { return nil }
         return
             "the file that a former run wrote in \(writer.part.folderName) (the file of this run could not be made: "

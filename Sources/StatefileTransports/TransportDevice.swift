@@ -57,8 +57,8 @@ public struct TransportDevice: StatefileDevice, ~Copyable {
         ask(block: { $0.endsFormerSession }, iscsi: { $0.endsFormerSession }, nfs: { $0.endsFormerSession })
     }
     /// The way by which a former write may still come.
-    public var wayOfFormerWrites: String? {
-        ask(block: { $0.wayOfFormerWrites }, iscsi: { $0.wayOfFormerWrites }, nfs: { $0.wayOfFormerWrites })
+    public var pathOfFormerWrites: String? {
+        ask(block: { $0.pathOfFormerWrites }, iscsi: { $0.pathOfFormerWrites }, nfs: { $0.pathOfFormerWrites })
     }
 
     /// Makes the way to the medium ready.

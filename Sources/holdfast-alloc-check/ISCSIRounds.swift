@@ -35,7 +35,7 @@ struct ISCSIRounds: ~Copyable {
                 own: HostIndex(0),
                 codec: header.codec,
                 ioDeadline: .seconds(1),
-                formerLives: FormerLives(
+                staleWrites: StaleWriteGuard(
                     lockPath: directory + "/lock",
                     bound: .untilTakenOver(orAfter: nil)
                 ),

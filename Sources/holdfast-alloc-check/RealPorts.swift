@@ -55,7 +55,7 @@ struct RealPorts: ~Copyable {
         var authenticator = HMACAuthenticator(current: key)
         var device = BlockDevice(path: path, access: .exclusive, createByteCount: 1 << 20)
         let header = try StatefileFormatter.format(plan, on: &device, authenticator: &authenticator)
-        let lives = FormerLives(lockPath: directory + "/lock", lateWriteWait: .zero)
+        let lives = StaleWriteGuard(lockPath: directory + "/lock", lateWriteWait: .zero)
         return StatefileLoop(
             codec: header.codec,
             ioDeadline: .seconds(30),
@@ -65,7 +65,7 @@ struct RealPorts: ~Copyable {
                 own: HostIndex(0),
                 codec: header.codec,
                 ioDeadline: .seconds(30),
-                formerLives: lives,
+                staleWrites: lives,
                 report: StatefileReport()
             ),
             authenticator: HMACAuthenticator(current: key)

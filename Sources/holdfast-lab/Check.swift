@@ -32,11 +32,11 @@ enum CheckText {
         guard report.writeCount > 0 else {
             return ["checker: no guest ever wrote, so there is nothing to judge"]
         }
-        let machines = Set(report.runs.map(\.machine)).sorted()
-        var lines = machines.map { machine in
-            let runs = report.runs.filter { $0.machine == machine }
+        let vms = Set(report.runs.map(\.vm)).sorted()
+        var lines = vms.map { vm in
+            let runs = report.runs.filter { $0.vm == vm }
             let way = runs.map { "\($0.host) (\($0.writeCount))" }.joined(separator: " -> ")
-            return "checker: \(machine): \(way)"
+            return "checker: \(vm): \(way)"
         }
         lines += report.findings.map { "checker: \($0.kind.rawValue): \($0.sentence)" }
         if report.unreadableLineCount > 0 {
@@ -46,7 +46,7 @@ enum CheckText {
         }
         if report.isClean {
             lines.append(
-                "checker: \(report.writeCount) writes of \(machines.count) machines: never two writers"
+                "checker: \(report.writeCount) writes of \(vms.count) VMs: never two writers"
             )
         }
         return lines

@@ -107,8 +107,8 @@ struct Crashes: ParsableCommand {
             } else {
                 try drill.session.apply(.kill(hosts: [host], program: "holdfastd"))
             }
-            guard try drill.waitUntilWhole(seconds: 30, machines: drill.plan.guests) else {
-                let missing = drill.watch.obstacles(machines: drill.plan.guests).joined(separator: "; ")
+            guard try drill.waitUntilWhole(seconds: 30, vms: drill.plan.guests) else {
+                let missing = drill.watch.obstacles(vms: drill.plan.guests).joined(separator: "; ")
                 return "crash \(number) (lab\(host)): not whole after 30 s: \(missing)"
             }
             let after = standing(drill)

@@ -77,7 +77,7 @@ struct Demo: ParsableCommand {
         let drill = Drill(session, interrupt: interrupt, style: json ? .json : .text)
         try drill.judged { () throws(LabError) in
             try drill.form(home: ["vm-db": "lab1", "vm-web": "lab1", "vm-batch": "lab2"])
-            try drill.askMachines()
+            try drill.askVMs()
             let usual = more ? Scenario.Kind.allCases : Scenario.Kind.usual
             let kinds = scenario.map { [$0] } ?? usual
             for (index, kind) in kinds.enumerated() {
@@ -91,7 +91,7 @@ struct Demo: ParsableCommand {
 
 extension Drill {
     /// Tells what runs where.
-    func askMachines() throws(LabError) {
+    func askVMs() throws(LabError) {
         timeline.flush()
         let list = watch.running.sorted { $0.key < $1.key }.map { "\($0.key) on \($0.value)" }
         timeline.note(

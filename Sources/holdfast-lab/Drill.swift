@@ -65,10 +65,10 @@ final class Drill {
     }
 
     /// Waits until the pool is whole again; what was missing is told when it does not get so in time.
-    func waitUntilWhole(seconds: Double, machines: [GuestPlan]) throws(LabError) -> Bool {
+    func waitUntilWhole(seconds: Double, vms: [GuestPlan]) throws(LabError) -> Bool {
         var calm: Int64?
         return try wait(seconds: seconds) {
-            guard watch.obstacles(machines: machines).isEmpty else {
+            guard watch.obstacles(vms: vms).isEmpty else {
                 calm = nil
                 return false
             }
@@ -79,22 +79,22 @@ final class Drill {
         }
     }
 
-    /// Waits for the first view and puts the machines under the pool's care.
+    /// Waits for the first view and puts the VMs under the pool's care.
     func form(home: [String: String]) throws(LabError) {
         timeline.told = [.decision, .master, .running]
-        let isFormed = try waitUntilWhole(seconds: Drill.patienceSeconds, machines: [])
+        let isFormed = try waitUntilWhole(seconds: Drill.patienceSeconds, vms: [])
         guard isFormed else {
             throw LabError(
                 "the pool did not form within \(Timeline.short(Drill.patienceSeconds)): "
-                    + "\(watch.obstacles(machines: []).joined(separator: "; "))"
+                    + "\(watch.obstacles(vms: []).joined(separator: "; "))"
             )
         }
         for guest in plan.guests { try register(guest, host: home[guest.name]) }
-        let isRunning = try waitUntilWhole(seconds: Drill.patienceSeconds, machines: plan.guests)
+        let isRunning = try waitUntilWhole(seconds: Drill.patienceSeconds, vms: plan.guests)
         guard isRunning else {
             throw LabError(
-                "the machines did not start: "
-                    + "\(watch.obstacles(machines: plan.guests).joined(separator: "; "))"
+                "the VMs did not start: "
+                    + "\(watch.obstacles(vms: plan.guests).joined(separator: "; "))"
             )
         }
         timeline.flush()
@@ -117,7 +117,7 @@ final class Drill {
         } catch {
             // The answer to a request that was carried out may have been lost on a busy machine.
             let isKnown = try wait(seconds: 2) {
-                watch.actingMaster?.machines?.machines.contains { $0.name == guest.name } ?? false
+                watch.actingMaster?.vms?.vms.contains { $0.name == guest.name } ?? false
             }
             guard isKnown else { throw error }
         }
@@ -147,20 +147,20 @@ final class Drill {
     }
 
     /// Stops a machine and starts it on another host: there is no migration in a lab of processes.
-    func move(_ machine: String, to host: String) throws(LabError) {
-        guard watch.running[machine] != host else { return }
-        var stop = VMStopCommand(vm: machine)
+    func move(_ vm: String, to host: String) throws(LabError) {
+        guard watch.running[vm] != host else { return }
+        var stop = VMStopCommand(vm: vm)
         stop.by = "holdfast-lab"
         try request(stop)
         _ = try wait(seconds: plan.guestSeconds + 20) {
-            watch.actingMaster?.machines?.machines.first { $0.name == machine }?.state == "off"
+            watch.actingMaster?.vms?.vms.first { $0.name == vm }?.state == "off"
         }
-        var start = VMStartCommand(vm: machine)
+        var start = VMStartCommand(vm: vm)
         start.host = host
         start.by = "holdfast-lab"
         try request(start)
-        guard try wait(seconds: plan.guestSeconds + 20, until: { watch.running[machine] == host }) else {
-            throw LabError("\(machine) did not move to \(host) for the next scenario")
+        guard try wait(seconds: plan.guestSeconds + 20, until: { watch.running[vm] == host }) else {
+            throw LabError("\(vm) did not move to \(host) for the next scenario")
         }
     }
 

@@ -164,7 +164,7 @@ struct Suspend: ParsableCommand {
     static let configuration = CommandConfiguration(
         abstract: "Let a host sleep: its processes and its watchdog stand still, its clock counts on.",
         discussion: """
-            Wake it with 'thaw'. A host that sleeps for longer than D has its machines started elsewhere, and wakes up \
+            Wake it with 'thaw'. A host that sleeps for longer than D has its VMs started elsewhere, and wakes up \
             with them running: no host of a pool may do that.
 
             Example: holdfast-lab fault suspend lab1

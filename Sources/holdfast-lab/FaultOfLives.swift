@@ -20,7 +20,7 @@ struct StopDaemon: ParsableCommand {
 
 struct StopManager: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Let holdfast-manager stand still for a while (SIGSTOP): nobody stops the host's machines."
+        abstract: "Let holdfast-manager stand still for a while (SIGSTOP): nobody stops the host's VMs."
     )
     @OptionGroup var host: HostChoice
     @Option(help: "For how long.") var seconds = 8.0
@@ -43,7 +43,7 @@ struct StartClone: ParsableCommand {
             "Boot another host under a host's name, from a copy of its configuration and state directory.",
         discussion: """
             The clone has a boot, an address, cables and a watchdog of its own, and reaches the same storage. Its \
-            folder is LAB/lab1-clone; what its machines would write is in the logs that the checker reads. \
+            folder is LAB/lab1-clone; what its VMs would write is in the logs that the checker reads. \
             'end-clone' and 'heal' switch it off.
 
             Example: holdfast-lab fault clone lab1 --storage-only

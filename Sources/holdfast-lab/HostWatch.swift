@@ -15,8 +15,8 @@ final class HostWatch {
     private var seen: Set<String> = []
     /// The newest status; nil when the daemon does not answer.
     private(set) var status: StatusReport?
-    /// The newest list of machines; nil when the manager does not answer.
-    private(set) var machines: VMListReport?
+    /// The newest list of VMs; nil when the manager does not answer.
+    private(set) var vms: VMListReport?
     /// Why the daemon or the manager does not answer.
     private(set) var trouble: String?
 
@@ -45,13 +45,13 @@ final class HostWatch {
         }
     }
 
-    /// Asks the manager for the machines.
+    /// Asks the manager for the VMs.
     func lookAtManager() {
         guard LabClock.now >= managerRestsUntil else { return }
         do throws(AdminClientError) {
-            machines = try manager.call(VMListCommand())
+            vms = try manager.call(VMListCommand())
         } catch {
-            machines = nil
+            vms = nil
             managerRestsUntil = LabClock.now + pause(after: error)
         }
     }

@@ -25,7 +25,7 @@ struct LabOptions: ParsableArguments {
     @Option(help: "netns (namespaces and cgroups; root) or loopback (127.0.x.y, plain processes).")
     var mode: LabMode = .netns
 
-    @Option(help: "What runs the machines: process, or libvirt (QEMU guests; a libvirtd on each host).")
+    @Option(help: "What runs the VMs: process, or libvirt (QEMU guests; a libvirtd on each host).")
     var driver: GuestDriver = .process
 
     @Option(
@@ -43,7 +43,7 @@ struct LabOptions: ParsableArguments {
     var usesIPv6 = false
 
     @Flag(help: "The switch is each host's witness: it answers pings.")
-    var witness = false
+    var pingTarget = false
 
     @Option(help: "What a host does that alone lost its storage: stay or fence.")
     var onStorageLoss = "stay"
@@ -81,7 +81,7 @@ struct LabOptions: ParsableArguments {
         plan.onStorageLoss = onStorageLoss
         plan.onEvenPartition = onEvenPartition
         plan.usesIPv6 = usesIPv6
-        plan.hasWitness = witness
+        plan.hasPingTarget = pingTarget
         plan.bootDelayMilliseconds = bootDelay
         plan.lateWriteMilliseconds = lateWrites
         plan.weights = weights.split(separator: ",").compactMap { Int($0) }
@@ -98,7 +98,7 @@ struct LabOptions: ParsableArguments {
         if statefile != .file { words += " --statefile \(statefile.rawValue)" }
         if heartbeatNetworks != 1 { words += " --heartbeat-networks \(heartbeatNetworks)" }
         if usesIPv6 { words += " --ipv6" }
-        if witness { words += " --witness" }
+        if pingTarget { words += " --witness" }
         if onStorageLoss != "stay" { words += " --on-storage-loss \(onStorageLoss)" }
         if onEvenPartition != "hold" { words += " --on-even-partition \(onEvenPartition)" }
         if bootDelay != 1000 { words += " --boot-delay \(bootDelay)" }

@@ -61,10 +61,10 @@ struct Outage {
 
     /// Plays it on a pool that is whole; afterwards it is whole again, and nobody was reset.
     func play(_ drill: Drill) throws(LabError) {
-        let machines = drill.plan.guests
-        guard try drill.waitUntilWhole(seconds: Drill.patienceSeconds, machines: machines) else {
+        let vms = drill.plan.guests
+        guard try drill.waitUntilWhole(seconds: Drill.patienceSeconds, vms: vms) else {
             throw LabError(
-                "not whole before it: \(drill.watch.obstacles(machines: machines).joined(separator: "; "))"
+                "not whole before it: \(drill.watch.obstacles(vms: vms).joined(separator: "; "))"
             )
         }
         drill.timeline.begin(title)
@@ -75,13 +75,13 @@ struct Outage {
         judgeOutage(drill)
         let mended = drill.timeline.elapsed
         try end(drill)
-        let isWhole = try drill.waitUntilWhole(seconds: Drill.patienceSeconds, machines: machines)
+        let isWhole = try drill.waitUntilWhole(seconds: Drill.patienceSeconds, vms: vms)
         drill.timeline.flush()
         let took = Timeline.short(drill.timeline.elapsed - mended)
         drill.expect(
             isWhole,
             "everything goes on \(took) after the end of it",
-            else: drill.watch.obstacles(machines: machines).joined(separator: "; ")
+            else: drill.watch.obstacles(vms: vms).joined(separator: "; ")
         )
         let after = Standing(drill)
         drill.expect(
@@ -90,9 +90,9 @@ struct Outage {
             else: "\(before.boots) became \(after.boots)"
         )
         drill.expect(
-            after.machines == before.machines,
+            after.vms == before.vms,
             "no machine was restarted",
-            else: "\(before.machines) became \(after.machines)"
+            else: "\(before.vms) became \(after.vms)"
         )
         _ = drill.askChecker()
     }
@@ -138,11 +138,11 @@ struct Outage {
     /// What an outage may not change.
     private struct Standing {
         let boots: [Int]
-        let machines: [String: String]
+        let vms: [String: String]
 
         init(_ drill: Drill) {
             boots = drill.watch.hardware?.hosts.map(\.bootCount) ?? []
-            machines = drill.watch.running
+            vms = drill.watch.running
         }
     }
 }

@@ -57,7 +57,7 @@ struct Outages: ParsableCommand {
             let wanted = kind.map { Outage(kind: $0, seconds: seconds, apart: apart) }
             try drill.judged { () throws(LabError) in
                 try drill.form(home: ["vm-db": "lab1", "vm-web": "lab2", "vm-batch": "lab\(plan.hostCount)"])
-                try drill.askMachines()
+                try drill.askVMs()
                 for outage in wanted.isEmpty ? Outage.usual(on: plan.statefile) : wanted {
                     try outage.play(drill)
                 }

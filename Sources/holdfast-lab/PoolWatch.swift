@@ -63,7 +63,7 @@ final class PoolWatch {
     }
 
     private func lookAtLedger(at now: Int64) {
-        guard let report = (actingMaster ?? hosts.first { $0.machines != nil })?.ledger(since: ledgerNumber)
+        guard let report = (actingMaster ?? hosts.first { $0.vms != nil })?.ledger(since: ledgerNumber)
         else { return }
         for entry in report.entries where entry.number > ledgerNumber {
             ledgerNumber = entry.number
@@ -76,16 +76,16 @@ final class PoolWatch {
         for write in writes.more() {
             let record = write.record
             let key = write.path + record.boot + record.run
-            guard lastRun[record.machine] != key else { continue }
-            lastRun[record.machine] = key
+            guard lastRun[record.vm] != key else { continue }
+            lastRun[record.vm] = key
             told.append(
                 TimelineEntry(
                     // A guest whose clock is its own does not say when it wrote.
                     at: record.issued == 0 ? write.arrived : record.issued,
                     host: write.path,
                     kind: .running,
-                    text: "\(record.machine) writes to its disk, number \(record.counter)",
-                    machine: record.machine
+                    text: "\(record.vm) writes to its disk, number \(record.counter)",
+                    vm: record.vm
                 )
             )
         }
@@ -103,11 +103,11 @@ final class PoolWatch {
     func host(_ name: String) -> HostWatch? { hosts.first { $0.name == name } }
 
     /// Where a machine wrote last, and how long ago.
-    func writer(of machine: String) -> (host: String, age: Int64)? {
-        writes.newest[machine].map { ($0.path, LabClock.now - $0.landed) }
+    func writer(of vm: String) -> (host: String, age: Int64)? {
+        writes.newest[vm].map { ($0.path, LabClock.now - $0.landed) }
     }
 
-    /// The machines that wrote within the last second, or three of an emulated one, on which host.
+    /// The VMs that wrote within the last second, or three of an emulated one, on which host.
     var running: [String: String] {
         var running: [String: String] = [:]
         let limit = LabClock.second * (session.plan.driver == .libvirt ? 3 : 1)
@@ -130,7 +130,7 @@ final class PoolWatch {
     /// acting master, every machine running and writing.
     ///
     /// Empty: it is whole.
-    func obstacles(machines: [GuestPlan]) -> [String] {
+    func obstacles(vms: [GuestPlan]) -> [String] {
         var obstacles: [String] = []
         let names = session.plan.hostNames
         for host in hosts {
@@ -146,7 +146,7 @@ final class PoolWatch {
         if Set(hosts.compactMap { $0.status?.epoch }).count > 1 {
             obstacles.append("hosts show different epochs")
         }
-        return obstacles + machineObstacles(machines)
+        return obstacles + vmObstacles(vms)
     }
 
     private func hostObstacles(_ name: String, _ status: StatusReport, _ names: [String]) -> [String] {
@@ -175,20 +175,20 @@ final class PoolWatch {
         return obstacles
     }
 
-    private func machineObstacles(_ machines: [GuestPlan]) -> [String] {
-        guard let list = actingMaster?.machines else {
-            return machines.isEmpty ? [] : ["the master's manager does not answer"]
+    private func vmObstacles(_ vms: [GuestPlan]) -> [String] {
+        guard let list = actingMaster?.vms else {
+            return vms.isEmpty ? [] : ["the master's manager does not answer"]
         }
-        return machines.compactMap { machine in
-            guard let report = list.machines.first(where: { $0.name == machine.name }) else {
-                return "\(machine.name): is not on record"
+        return vms.compactMap { vm in
+            guard let report = list.vms.first(where: { $0.name == vm.name }) else {
+                return "\(vm.name): is not on record"
             }
             guard report.state == "running" else {
-                return "\(machine.name): is \(report.state) (\(report.note))"
+                return "\(vm.name): is \(report.state) (\(report.note))"
             }
-            guard let host = running[machine.name] else { return "\(machine.name): does not write" }
+            guard let host = running[vm.name] else { return "\(vm.name): does not write" }
             return host == report.host
-                ? nil : "\(machine.name): writes on \(host), on record on \(report.host ?? "none")"
+                ? nil : "\(vm.name): writes on \(host), on record on \(report.host ?? "none")"
         }
     }
 }

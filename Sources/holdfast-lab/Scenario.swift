@@ -35,7 +35,7 @@ struct Scenario {
 
     /// What has to come of it.
     private enum Outcome {
-        /// The machines of lab1 run elsewhere; lab1 fenced itself unless its plug was pulled.
+        /// The VMs of lab1 run elsewhere; lab1 fenced itself unless its plug was pulled.
         case restarted
         /// Three hosts keep one alive that alone lost its storage.
         case vouched
@@ -84,15 +84,15 @@ struct Scenario {
         _ = drill.askChecker()
     }
 
-    /// The machines go back to lab1, and the master with them where the harder case asks for it.
+    /// The VMs go back to lab1, and the master with them where the harder case asks for it.
     private func prepare() throws(LabError) {
-        for machine in ["vm-db", "vm-web"] { try drill.move(machine, to: "lab1") }
+        for vm in ["vm-db", "vm-web"] { try drill.move(vm, to: "lab1") }
         guard kind == .network, plan.hostCount == 2, watch.actingMaster?.name != "lab1"
         else { return }
         // The harder case: the host that loses its network is master and has the lower index.
         guard let master = watch.actingMaster else { return }
         _ = try master.askDaemon(MoveMasterCommand(host: "lab1", by: "holdfast-lab"))
-        _ = try drill.waitUntilWhole(seconds: 20, machines: plan.guests)
+        _ = try drill.waitUntilWhole(seconds: 20, vms: plan.guests)
         _ = try drill.wait(seconds: 20) { watch.actingMaster?.name == "lab1" }
     }
 
@@ -129,12 +129,12 @@ struct Scenario {
 
     private func restartElsewhere(_ lost: [String]) throws(LabError) {
         let isBack = try drill.wait(seconds: Drill.patienceSeconds) {
-            lost.allSatisfy { machine in (watch.running[machine] ?? "lab1") != "lab1" }
+            lost.allSatisfy { vm in (watch.running[vm] ?? "lab1") != "lab1" }
         }
         timeline.flush()
-        let times = lost.compactMap { machine in
+        let times = lost.compactMap { vm in
             timeline.first([.running]) {
-                $0.machine == machine && $0.host != "lab1" && $0.text.contains("writes")
+                $0.vm == vm && $0.host != "lab1" && $0.text.contains("writes")
             }
         }
         let slowest = times.max() ?? timeline.elapsed
@@ -142,7 +142,7 @@ struct Scenario {
             drill.expect(
                 isBack && times.count == lost.count,
                 "\(lost.joined(separator: " and ")) run elsewhere",
-                else: watch.obstacles(machines: plan.guests).joined(separator: "; ")
+                else: watch.obstacles(vms: plan.guests).joined(separator: "; ")
             )
         else { return }
         timeline.note("·", account(of: lost, until: slowest))
@@ -159,9 +159,9 @@ struct Scenario {
         )
     }
 
-    /// Within how many seconds machines run elsewhere, and why.
+    /// Within how many seconds VMs run elsewhere, and why.
     ///
-    /// Machines of a later order wait until the earlier ones run, which takes an emulated PC its time. Over
+    /// VMs of a later order wait until the earlier ones run, which takes an emulated PC its time. Over
     /// two portals a write may be carried out twice; then D counts from the removal only ([DEAD-1]).
     private func promise(for lost: [String]) -> (seconds: Double, words: String) {
         let orders = Set(plan.guests.filter { lost.contains($0.name) }.map(\.order)).count
@@ -174,7 +174,7 @@ struct Scenario {
     }
 
     /// Where each second went.
-    private func account(of machines: [String], until end: Double) -> String {
+    private func account(of vms: [String], until end: Double) -> String {
         var marks: [(String, Double)] = []
         func mark(_ words: String, _ time: Double?) {
             guard let time, time <= end, time >= (marks.last?.1 ?? 0) else { return }
@@ -185,7 +185,7 @@ struct Scenario {
             "until a view without lab1 was proposed",
             timeline.first([.decision]) { $0.text.contains("without lab1") || $0.text.contains("left out") }
         )
-        mark("until lab1 was certified dead", timeline.first([.certificate]) { $0.machine == "lab1" })
+        mark("until lab1 was certified dead", timeline.first([.certificate]) { $0.vm == "lab1" })
         mark("until the first restart was ordered", timeline.first([.restart]))
         mark("until the last machine wrote", end)
         var before = 0.0
@@ -228,7 +228,7 @@ struct Scenario {
         drill.expect(watch.hosts.allSatisfy { $0.status?.phase == .member }, "every host is still a member")
     }
 
-    private func liveOn(_ machines: [String], bootCounts: [Int]) throws(LabError) {
+    private func liveOn(_ vms: [String], bootCounts: [Int]) throws(LabError) {
         let isVouched = try drill.wait(seconds: Drill.patienceSeconds) {
             watch.host("lab1")?.status?.lease.ground == .vouched
         }
@@ -240,10 +240,10 @@ struct Scenario {
             "lab1 is reported as storage-lost"
         )
         drill.expect(
-            machines.allSatisfy { machine in
-                watch.actingMaster?.machines?.machines.first { $0.name == machine }?.host == "lab1"
+            vms.allSatisfy { vm in
+                watch.actingMaster?.vms?.vms.first { $0.name == vm }?.host == "lab1"
             },
-            "nothing is restarted: \(machines.joined(separator: ", ")) on lab1 go on when their disk does"
+            "nothing is restarted: \(vms.joined(separator: ", ")) on lab1 go on when their disk does"
         )
     }
 
@@ -270,13 +270,13 @@ struct Scenario {
     private func mend() throws(LabError) {
         let before = timeline.elapsed
         try drill.session.apply(mending)
-        let isWhole = try drill.waitUntilWhole(seconds: Drill.patienceSeconds, machines: plan.guests)
+        let isWhole = try drill.waitUntilWhole(seconds: Drill.patienceSeconds, vms: plan.guests)
         timeline.flush()
         let took = timeline.elapsed - before
         drill.expect(
             isWhole,
             "the pool is whole again \(Timeline.short(took)) after plugging in",
-            else: watch.obstacles(machines: plan.guests).joined(separator: "; ")
+            else: watch.obstacles(vms: plan.guests).joined(separator: "; ")
         )
         guard outcome == .restarted else { return }
         let left = watch.running.filter { $0.value == "lab1" }.keys.sorted()

@@ -26,14 +26,14 @@ struct Storm: ParsableCommand {
     @Option(help: "Seconds within which the pool has to be whole after each fault was mended.")
     var patience = 90.0
 
-    @Option(help: "So many machines, priorities and orders mixed, instead of the demonstration's three.")
-    var machines: Int?
+    @Option(help: "So many VMs, priorities and orders mixed, instead of the demonstration's three.")
+    var vms: Int?
 
-    @Flag(help: "Move machines and take hosts into maintenance while the faults strike.")
+    @Flag(help: "Move VMs and take hosts into maintenance while the faults strike.")
     var moves = false
 
-    @Flag(help: "The daemons alone: no machines, so nothing for the checker to judge.")
-    var withoutMachines = false
+    @Flag(help: "The daemons alone: no VMs, so nothing for the checker to judge.")
+    var withoutVMs = false
 
     @Flag(help: "Print every event of the hosts as well.")
     var verbose = false
@@ -50,8 +50,8 @@ struct Storm: ParsableCommand {
         var isInDoubt = false
         try LabRun.guarded { interrupt throws(LabError) in
             var plan = try options.plan()
-            if withoutMachines { plan.guests = [] }
-            if let machines { plan.guests = StormMoves.guests(machines) }
+            if withoutVMs { plan.guests = [] }
+            if let vms { plan.guests = StormMoves.guests(vms) }
             Terminal.say("seed \(seed): \(command(seed))")
             Terminal.say(LabWords.limits(plan))
             let session = try LabSession.up(plan, isLeashed: true)
@@ -60,7 +60,7 @@ struct Storm: ParsableCommand {
             let drill = Drill(session, interrupt: interrupt, style: verbose ? .text : .quiet)
             let usual = ["vm-db": "lab1", "vm-web": "lab2", "vm-batch": "lab\(plan.hostCount)"]
             try drill.judged { () throws(LabError) in
-                try drill.form(home: machines == nil ? usual : [:])
+                try drill.form(home: vms == nil ? usual : [:])
                 try play(drill, StormFaults(seed: seed, plan: plan))
             }
             (failures, isInDoubt) = (drill.failures, drill.isInDoubt)
@@ -78,7 +78,7 @@ struct Storm: ParsableCommand {
     /// The command line that does the same again.
     private func command(_ seed: UInt64) -> String {
         "holdfast-lab storm --faults \(faults) --seed \(seed) \(options.words)"
-            + (withoutMachines ? " --without-machines" : "") + (machines.map { " --machines \($0)" } ?? "")
+            + (withoutVMs ? " --without-machines" : "") + (vms.map { " --machines \($0)" } ?? "")
             + (moves ? " --moves" : "")
     }
 
@@ -108,17 +108,17 @@ struct Storm: ParsableCommand {
             let mended = drill.timeline.elapsed
             try drill.session.apply(.heal)
             try stirring.end(drill)
-            let isWhole = try drill.waitUntilWhole(seconds: patience, machines: drill.plan.guests)
+            let isWhole = try drill.waitUntilWhole(seconds: patience, vms: drill.plan.guests)
             let took = drill.timeline.elapsed - mended
             if !isWhole {
-                let missing = drill.watch.obstacles(machines: drill.plan.guests).joined(separator: "; ")
+                let missing = drill.watch.obstacles(vms: drill.plan.guests).joined(separator: "; ")
                 drill.fail(
                     "fault \(number) (\(blow.sentence)): not whole \(Timeline.short(patience)) after "
                         + "mending: \(missing)"
                 )
             }
             judgeEnds(of: blow, number, before: before, drill)
-            if isWhole, !withoutMachines { try judgeLedger(number, drill) }
+            if isWhole, !withoutVMs { try judgeLedger(number, drill) }
             let report = drill.askChecker(says: false)
             tell(
                 Line(

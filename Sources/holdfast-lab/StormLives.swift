@@ -23,7 +23,7 @@ struct StormLives {
         case 0, 1: return Blow(faults: [manager], seconds: seconds, mayEndOnly: [])
         case 2, 3:
             let state = LabFault.loseState(hosts: [host], withReset: false)
-            // Its machines run on, and nobody stops them.
+            // Its VMs run on, and nobody stops them.
             return Blow(faults: kind == 2 ? [manager, state] : [state], seconds: seconds, mayEndOnly: [host])
         case 4:
             return Blow(

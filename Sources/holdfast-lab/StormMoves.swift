@@ -2,7 +2,7 @@ internal import ControlPlane
 internal import LabPlatform
 internal import LabWorld
 
-/// What operators do while a storm blows: machines move, hosts go into maintenance.
+/// What operators do while a storm blows: VMs move, hosts go into maintenance.
 struct StormMoves {
     private var random: SeededGenerator
     private let plan: LabPlan
@@ -14,7 +14,7 @@ struct StormMoves {
         self.plan = plan
     }
 
-    /// Machines with every mixture of priority, order and size.
+    /// VMs with every mixture of priority, order and size.
     static func guests(_ count: Int) -> [GuestPlan] {
         (1...max(1, count)).map { number in
             GuestPlan(

@@ -19,15 +19,15 @@ struct TimelineEntry {
     /// Entries with the same topic are told once in a scenario: several hosts see the same thing.
     var topic: String
     /// The machine or host that it is about.
-    var machine: String?
+    var vm: String?
 
-    init(at: Int64, host: String, kind: Kind, text: String, topic: String? = nil, machine: String? = nil) {
+    init(at: Int64, host: String, kind: Kind, text: String, topic: String? = nil, vm: String? = nil) {
         self.at = at
         self.host = host
         self.kind = kind
         self.text = text
         self.topic = topic ?? "\(kind.rawValue) \(host) \(text)"
-        self.machine = machine
+        self.vm = vm
     }
 
     /// What a daemon told.
@@ -42,7 +42,7 @@ struct TimelineEntry {
             epoch: epoch,
             host: host
         )
-        self.init(at: event.atNanoseconds, host: host, kind: kind, text: text, topic: topic, machine: peer)
+        self.init(at: event.atNanoseconds, host: host, kind: kind, text: text, topic: topic, vm: peer)
     }
 
     private static func words(
@@ -107,16 +107,16 @@ struct TimelineEntry {
                 at: at,
                 host: host,
                 kind: .restart,
-                text: "\(entry.machine) is ordered to start here\(proof)",
-                machine: entry.machine
+                text: "\(entry.vm) is ordered to start here\(proof)",
+                vm: entry.vm
             )
         case .running:
             self.init(
                 at: at,
                 host: host,
                 kind: .other,
-                text: "\(entry.machine) is reported running",
-                machine: entry.machine
+                text: "\(entry.vm) is reported running",
+                vm: entry.vm
             )
         case .failed, .lapsed, .leftOff, .ended, .stopped, .found, .hostLost, .request, .moving, .moved,
             .moveFailed, .saved:
@@ -124,8 +124,8 @@ struct TimelineEntry {
                 at: at,
                 host: host,
                 kind: .other,
-                text: "\(entry.machine) \(entry.kind.rawValue): \(entry.text)",
-                machine: entry.machine
+                text: "\(entry.vm) \(entry.kind.rawValue): \(entry.text)",
+                vm: entry.vm
             )
         }
     }

@@ -10,7 +10,7 @@ struct Up: ParsableCommand {
 
     @OptionGroup var options: LabOptions
 
-    @Flag(inversion: .prefixedNo, help: "Wait until the pool has formed, and let it run the three machines.")
+    @Flag(inversion: .prefixedNo, help: "Wait until the pool has formed, and let it run the three VMs.")
     var guests = true
 
     func run() throws {

@@ -12,7 +12,7 @@ struct VMCommand: ParsableCommand {
             statefile on a shared disk or on a real iSCSI or NFS server, and a watchdog: softdog with the cloud \
             kernel, an i6300esb card with the full one. After each trial the pool has to become whole again, and the \
             guests' disks are checked. scripts/install-vm-deps.sh fetches what is needed. Exit status 75: something \
-            was late, and this computer is too busy to emulate machines in time.
+            was late, and this computer is too busy to emulate VMs in time.
 
             Example: sudo holdfast-lab vm --trial sysrq --trial daemon-killed
             """
@@ -44,7 +44,7 @@ struct VMCommand: ParsableCommand {
     @Option(help: "The folder with holdfastd, holdfast-manager and the others (usual: this program's own).")
     var binaries: String?
 
-    @Flag(help: "The machines count time by what they executed: for figures on a busy computer.")
+    @Flag(help: "The VMs count time by what they executed: for figures on a busy computer.")
     var steadyClocks = false
 
     @Flag(help: "The watchdog cannot be stopped once it counts, as drivers do with nowayout=1.")
@@ -95,7 +95,7 @@ struct VMCommand: ParsableCommand {
         if isInDoubt { throw BadEnd.code(isInDoubt: true) }
         if isWell { return }
         guard isSlow else { throw BadEnd.code(isInDoubt: false) }
-        Terminal.complain("holdfast-lab: this computer is too slow to emulate machines in time: no verdict")
+        Terminal.complain("holdfast-lab: this computer is too slow to emulate VMs in time: no verdict")
         throw ExitCode(75)
     }
 
@@ -104,11 +104,11 @@ struct VMCommand: ParsableCommand {
         let began = LabClock.now
         let boots = steadyClocks ? true : try drill.boots(within: VMCommand.longestBoot)
         guard boots else {
-            throw LabError("the machines did not boot within \(Int(VMCommand.longestBoot)) s")
+            throw LabError("the VMs did not boot within \(Int(VMCommand.longestBoot)) s")
         }
         try drill.form()
         drill.formedAfter = Double(LabClock.now - began) / 1e9
-        say("pool of \(hosts) machines (\(kernel.rawValue) kernel) formed after \(seconds(since: began))")
+        say("pool of \(hosts) VMs (\(kernel.rawValue) kernel) formed after \(seconds(since: began))")
         var isWell = true
         for (index, trial) in chosen.enumerated() {
             let waits = !hurry || index == chosen.count - 1
@@ -117,10 +117,10 @@ struct VMCommand: ParsableCommand {
         return isWell
     }
 
-    /// Whether the machines boot slowly, or others want more than this computer has, the machines' own demand
+    /// Whether the VMs boot slowly, or others want more than this computer has, the VMs' own demand
     /// aside.
     ///
-    /// Emulated machines are then late by seconds, and hosts that are late by seconds have to fence
+    /// Emulated VMs are then late by seconds, and hosts that are late by seconds have to fence
     /// themselves.
     private func isTooSlow(_ drill: VMDrill) -> Bool {
         if drill.formedAfter > VMCommand.longestForming * Double(hosts) { return true }
@@ -137,7 +137,7 @@ struct VMCommand: ParsableCommand {
         return trials.isEmpty ? known : trials.compactMap { name in known.first { $0.name == name } }
     }
 
-    /// Three machines on two idle cores boot in less than 15 s.
+    /// Three VMs on two idle cores boot in less than 15 s.
     private static let longestBoot = 75.0
     /// For each machine; one that needs more also needs seconds to start a program.
     private static let longestForming = 15.0

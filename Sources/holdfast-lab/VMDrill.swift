@@ -9,7 +9,7 @@ final class VMDrill {
     let timing: Timing
     private let writes: WriteLogTail
     private let interrupt: Interrupt
-    /// Seconds from power on to a whole pool with its machines; 0 before.
+    /// Seconds from power on to a whole pool with its VMs; 0 before.
     var formedAfter = 0.0
 
     init(_ plan: VMPlan, interrupt: Interrupt) throws(LabError) {
@@ -29,7 +29,7 @@ final class VMDrill {
 
     private var plan: LabPlan { pool.plan.lab }
 
-    /// How much longer all may take: machines with clocks of their own are late, not slow.
+    /// How much longer all may take: VMs with clocks of their own are late, not slow.
     private var patience: Double { pool.plan.hasSteadyClocks ? 4 : 1 }
 
     /// The lab's time so many seconds from now.
@@ -56,7 +56,7 @@ final class VMDrill {
     }
 
     /// What keeps the pool from being whole; empty when nothing does.
-    private func obstacle(machines: [String]) -> String? {
+    private func obstacle(vms: [String]) -> String? {
         for host in pool.hosts {
             guard let status = status(of: host) else { return "\(host.name) does not answer" }
             guard status.members == plan.hostNames, status.poolState == .active else {
@@ -68,15 +68,15 @@ final class VMDrill {
             }
         }
         _ = writes.more()
-        let silent = machines.filter { (writes.newest[$0]?.landed ?? 0) < LabClock.now - LabClock.second }
+        let silent = vms.filter { (writes.newest[$0]?.landed ?? 0) < LabClock.now - LabClock.second }
         return silent.isEmpty ? nil : "not running: \(silent.joined(separator: ", "))"
     }
 
     /// Waits until every host is a member and every machine runs; what is missing at the end, nil
     /// when nothing is.
-    func obstacleAfterWaiting(seconds: Double, machines: [String]? = nil) throws(LabError) -> String? {
+    func obstacleAfterWaiting(seconds: Double, vms: [String]? = nil) throws(LabError) -> String? {
         let deadline = deadline(seconds)
-        while let obstacle = obstacle(machines: machines ?? self.machines) {
+        while let obstacle = obstacle(vms: vms ?? self.vms) {
             try interrupt.check()
             try checkPrograms()
             guard LabClock.now < deadline else { return obstacle }
@@ -98,13 +98,13 @@ final class VMDrill {
     }
 
     /// Waits until every host is a member and every machine runs.
-    func waitUntilWhole(seconds: Double, machines: [String]) throws(LabError) {
-        guard let obstacle = try obstacleAfterWaiting(seconds: seconds, machines: machines) else { return }
+    func waitUntilWhole(seconds: Double, vms: [String]) throws(LabError) {
+        guard let obstacle = try obstacleAfterWaiting(seconds: seconds, vms: vms) else { return }
         throw LabError("the pool is not whole after \(Int(seconds)) s: \(obstacle)")
     }
 
-    /// The machines that the pool cares for.
-    var machines: [String] { plan.guests.map(\.name) }
+    /// The VMs that the pool cares for.
+    var vms: [String] { plan.guests.map(\.name) }
 
     /// Whether every machine's kernel and first program started in this time.
     func boots(within seconds: Double) throws(LabError) -> Bool {
@@ -117,9 +117,9 @@ final class VMDrill {
         }
     }
 
-    /// Waits for the first view and starts the machines.
+    /// Waits for the first view and starts the VMs.
     func form() throws(LabError) {
-        try waitUntilWhole(seconds: 300, machines: [])
+        try waitUntilWhole(seconds: 300, vms: [])
         for (index, guest) in plan.guests.enumerated() {
             let home = "lab\(index % plan.hostCount + 1)"
             let command =
@@ -130,19 +130,19 @@ final class VMDrill {
                 throw LabError("\(guest.name) could not be registered")
             }
         }
-        try waitUntilWhole(seconds: 180, machines: machines)
+        try waitUntilWhole(seconds: 180, vms: vms)
     }
 
     /// On which host a machine wrote last.
-    func writer(of machine: String) -> String? {
+    func writer(of vm: String) -> String? {
         _ = writes.more()
-        return writes.newest[machine]?.path
+        return writes.newest[vm]?.path
     }
 
     /// Resets every host, for the next trial, after one that went wrong.
     func powerCycle() throws(LabError) {
         for host in pool.hosts { host.powerCycle() }
-        try waitUntilWhole(seconds: 300, machines: machines)
+        try waitUntilWhole(seconds: 300, vms: vms)
     }
 
     // MARK: what trials do

@@ -52,11 +52,11 @@ enum VMTrials {
         case fence
     }
 
-    /// Emulated machines on a busy computer are late by this much.
+    /// Emulated VMs on a busy computer are late by this much.
     static let slack = 1.0
 
     /// The longest that the fence ladder may take, and what emulation adds.
-    static func ladder(_ drill: VMDrill) -> Double {
+    static func fenceSequence(_ drill: VMDrill) -> Double {
         drill.timing.fenceLimit.inSeconds + slack
     }
 

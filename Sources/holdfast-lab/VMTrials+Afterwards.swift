@@ -70,14 +70,14 @@ extension VMTrials {
             guard let refused, refused.status != 0 else {
                 return VMTrial.Outcome(seen: "a member was tested", seconds: 0, isAsExpected: false)
             }
-            let moved = drill.machines.filter { drill.writer(of: $0)?.contains(host.name) == true }
+            let moved = drill.vms.filter { drill.writer(of: $0)?.contains(host.name) == true }
             try drill.order(
                 host,
                 "holdfast host leave --stop-machines --wait 90 --by holdfast-lab",
                 seconds: 120
             )
-            for machine in moved {
-                try drill.order(drill.host(1), "holdfast vm start \(machine) --by holdfast-lab")
+            for vm in moved {
+                try drill.order(drill.host(1), "holdfast vm start \(vm) --by holdfast-lab")
             }
             let since = LabClock.now
             try drill.launch(

@@ -6,7 +6,7 @@ internal import PoolModel
 // What ends in a fence by the daemon itself.
 extension VMTrials {
     static func sysrq(_ drill: VMDrill) -> VMTrial {
-        let bound = ladder(drill)
+        let bound = fenceSequence(drill)
         return VMTrial(name: "sysrq", expected: "reset by sysrq within \(words(bound)) of its end of lease") {
             drill throws(LabError) in
             let host = drill.host(victim)
@@ -35,7 +35,7 @@ extension VMTrials {
     }
 
     static func storageOfOne(_ drill: VMDrill) -> VMTrial {
-        let bound = drill.timing.grace.inSeconds + ladder(drill)
+        let bound = drill.timing.grace.inSeconds + fenceSequence(drill)
         return VMTrial(
             name: "storage-of-one",
             expected: "its statefile hangs: reset by sysrq within \(words(bound))"
@@ -64,7 +64,7 @@ extension VMTrials {
     }
 
     static func hungFileSystem(_ drill: VMDrill) -> VMTrial {
-        let bound = ladder(drill)
+        let bound = fenceSequence(drill)
         let quiet = drill.timing.grace.inSeconds * 2
         return VMTrial(
             name: "file-system-hung",
@@ -92,7 +92,7 @@ extension VMTrials {
 
     static func crashLimit(_ drill: VMDrill) -> VMTrial {
         let limit = VMPlan.crashLimit
-        let bound = ladder(drill)
+        let bound = fenceSequence(drill)
         return VMTrial(
             name: "crash-limit",
             expected: "\(limit) crashes in a row: a fence with that reason, by sysrq within \(words(bound))"

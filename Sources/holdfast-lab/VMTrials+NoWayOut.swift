@@ -14,7 +14,7 @@ extension VMTrials {
         ) { drill throws(LabError) in
             let host = drill.host(victim)
             let since = LabClock.now
-            let machines = drill.machines.filter { drill.writer(of: $0)?.contains(host.name) == true }
+            let vms = drill.vms.filter { drill.writer(of: $0)?.contains(host.name) == true }
             var seen: [String] = []
             for step in LeaveStep.allCases {
                 try step.carryOut(drill, host)
@@ -25,8 +25,8 @@ extension VMTrials {
                 }
             }
             if seen.isEmpty {
-                for machine in machines {
-                    try drill.order(drill.host(1), "holdfast vm start \(machine) --by holdfast-lab")
+                for vm in vms {
+                    try drill.order(drill.host(1), "holdfast vm start \(vm) --by holdfast-lab")
                 }
                 if host.line(with: "feeds it until the daemon is started anew", since: since) == nil {
                     seen.append("nothing was left behind to feed it")

@@ -3,12 +3,12 @@ import ControlPlane
 import DaemonConfig
 import LocalServices
 
-/// `holdfast-manager`: the pool record, the restart of lost machines, the hypervisor driver.
+/// `holdfast-manager`: the pool record, the restart of lost VMs, the hypervisor driver.
 @main
 struct HoldfastManager: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "holdfast-manager",
-        abstract: "Keep the pool's machines running: start, stop and restart them as the pool record says.",
+        abstract: "Keep the pool's VMs running: start, stop and restart them as the pool record says.",
         discussion: """
             Needs the daemon, holdfastd, which says who is alive; may be stopped and started again at any time, the \
             guests go on. Exit status: 0 stopped on request; 69 another manager runs on this host; 70 a bug; 71 the \

@@ -22,7 +22,7 @@ final class ManagerService {
     private let signals: StopSignals
     private let log: ManagerLog
     private let boot: String
-    private var guestLock: FormerLives
+    private var guestLock: StaleWriteGuard
 
     /// Why the control socket's thread ended, for the main thread.
     private final class SocketTrouble: Sendable {
@@ -55,7 +55,7 @@ final class ManagerService {
                 )
             }
         }
-        guestLock = FormerLives(lockPath: ManagerService.guestLockPath(settings), lateWriteWait: .zero)
+        guestLock = StaleWriteGuard(lockPath: ManagerService.guestLockPath(settings), lateWriteWait: .zero)
     }
 
     /// The lock beside the guests, that says whose they are.
@@ -128,13 +128,13 @@ final class ManagerService {
     private func begin(_ waker: Waker, _ trouble: SocketTrouble) throws(ManagerFailure) -> ManagerLoop {
         do {
             let store = try RecordStore(loopWaker: waker)
-            let board = ManagerBoard(host: settings.host.name, waker: waker)
+            let shared = ManagerSharedState(host: settings.host.name, waker: waker)
             let probe = try StatefileProbe(source: settings.statefile.source, keys: keys)
-            let loop = makeLoop(store, try StorageProbe(), probe, board, try makeDriver())
+            let loop = makeLoop(store, try StorageProbe(), probe, shared, try makeDriver())
             try loop.begin()
             try startStore(store)
-            let lookout = try startLookout(board)
-            try serve(board, lookout.0, lookout.1, trouble, waker)
+            let monitor = try startMonitor(shared)
+            try serve(shared, monitor.0, monitor.1, trouble, waker)
             return loop
         } catch let error as HypervisorError {
             throw ManagerFailure(.cannotCreate, error.description)
@@ -183,7 +183,7 @@ final class ManagerService {
         _ store: RecordStore,
         _ storages: StorageProbe,
         _ probe: StatefileProbe,
-        _ board: ManagerBoard,
+        _ shared: ManagerSharedState,
         _ driver: any HypervisorDriver
     ) -> ManagerLoop {
         // Half a round: an order is read about as soon as the liveset that it follows.
@@ -195,7 +195,7 @@ final class ManagerService {
             store: store,
             storages: storages,
             probe: probe,
-            board: board,
+            shared: shared,
             log: log.logger
         )
     }
@@ -217,31 +217,31 @@ final class ManagerService {
         return (parts + ["hooks.d"]).joined(separator: "/")
     }
 
-    private func startLookout(_ board: ManagerBoard) throws(SystemError) -> (Lookout, Rearming) {
+    private func startMonitor(_ shared: ManagerSharedState) throws(SystemError) -> (PoolMonitor, Rearming) {
         let hooks = try HookRunner(directory: hookDirectory, log: log.logger)
         try hooks.start()
         let rearming = Rearming(directory: settings.paths.stateDirectory)
-        let lookout = Lookout(
+        let monitor = PoolMonitor(
             settings: settings,
-            board: board,
+            shared: shared,
             log: log,
             hooks: hooks,
             rearming: rearming
         )
-        try lookout.start()
-        return (lookout, rearming)
+        try monitor.start()
+        return (monitor, rearming)
     }
 
     private func serve(
-        _ board: ManagerBoard,
-        _ lookout: Lookout,
+        _ shared: ManagerSharedState,
+        _ monitor: PoolMonitor,
         _ rearming: Rearming,
         _ trouble: SocketTrouble,
         _ waker: Waker
     ) throws(SystemError) {
-        var router = ManagerRouter.make(board)
+        var router = ManagerRouter.make(shared)
         router.on(EventsCommand.self) { command, _ throws(AdminFailure) in
-            lookout.history.report(since: command.since, limit: command.limit)
+            monitor.history.report(since: command.since, limit: command.limit)
         }
         router.on(RearmCommand.self) { command, peer throws(AdminFailure) in
             guard let seconds = command.afterSeconds else {

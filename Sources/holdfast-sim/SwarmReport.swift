@@ -26,7 +26,7 @@ struct SwarmReport {
         let poolHoursPerSecond: Double
         let events: Int
         let views: UInt64
-        let restartedMachines: Int
+        let restartedVMs: Int
         let fences: [String: Int]
         let certificates: [String: Int]
         /// These two with `--coverage` only.
@@ -62,7 +62,7 @@ struct SwarmReport {
             views          \(tally.views)
             fences         \(list(tally.fencesInWords.map { ($0.reason, $0.count) }))
             certificates   \(list(tally.certificatesInWords.map { ($0.clause, $0.count) }))
-            machines       \(tally.restarts) restarted
+            VMs       \(tally.restarts) restarted
 
             """
     }
@@ -80,7 +80,7 @@ struct SwarmReport {
                 poolHoursPerSecond: rate,
                 events: tally.events,
                 views: tally.views,
-                restartedMachines: tally.restarts,
+                restartedVMs: tally.restarts,
                 fences: Dictionary(uniqueKeysWithValues: tally.fencesInWords.map { ($0.reason, $0.count) }),
                 certificates: Dictionary(
                     uniqueKeysWithValues: tally.certificatesInWords.map { ($0.clause, $0.count) }

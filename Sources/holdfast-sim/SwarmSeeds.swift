@@ -87,18 +87,18 @@ struct SwarmSeeds: ParsableCommand {
         let sizes = Int(hosts.numbers.lowerBound)...Int(hosts.numbers.upperBound)
         let timing = Swarm.Plan.profiles[profile]
         let length = TimeSpan.seconds((hours ?? 0) * 3600)
-        let board = SwarmBoard(
+        let shared = SwarmSharedState(
             seeds.numbers,
             stopsAtFailure: !keepGoing,
             showsProgress: !json,
             hashed: hashes
         )
-        board.work(jobs: jobs) { seed in
+        shared.work(jobs: jobs) { seed in
             var plan = Swarm.Plan(seed: seed, hosts: sizes, timing: timing)
             plan.length = length
             return Swarm.scenario(of: plan)
         }
-        var report = board.report
+        var report = shared.report
         for failure in report.failures {
             let path = "\(found)/swarm-\(failure.seed).scenario"
             try ScenarioFile.write(failure.scenario.text, to: path)

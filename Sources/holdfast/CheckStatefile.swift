@@ -124,7 +124,7 @@ struct WritePermit: ~Copyable {
     /// Why not.
     let refusal: String?
     /// Kept for its lock.
-    private let lock: FormerLives?
+    private let lock: StaleWriteGuard?
 
     /// Tries to take the lock of the daemon whose statefile `source` is.
     init(to source: StatefileSource, settings: DaemonSettings?) {
@@ -134,7 +134,7 @@ struct WritePermit: ~Copyable {
             lock = nil
             return
         }
-        var lives = FormerLives(
+        var lives = StaleWriteGuard(
             lockPath: settings.paths.runDirectory + "/holdfastd.lock",
             lateWriteWait: .zero
         )

@@ -54,7 +54,7 @@ extension ExitStatus {
     init(refusal code: AdminErrorCode) {
         switch code {
         case .forbidden: self = .forbidden
-        case .unknownHost, .unknownMachine, .unknownRequest: self = .missing
+        case .unknownHost, .unknownVM, .unknownRequest: self = .missing
         case .timedOut: self = .timedOut
         case .notConfirmed: self = .usage
         case .malformedRequest: self = .badData

@@ -8,7 +8,7 @@ struct Events: ParsableCommand {
         abstract: "Show what this host noticed and decided, and the alerts of its pool.",
         discussion: """
             The daemon tells what happens to this host and its liveset; the manager adds what the pool's operators \
-            have to know: hosts lost or fenced, machines that cannot be started and why, a plan that does not hold. \
+            have to know: hosts lost or fenced, VMs that cannot be started and why, a plan that does not hold. \
             Both keep a bounded history of their present run; the journal has the rest ('journalctl -u holdfastd \
             -u holdfast-manager'; alerts are in the master's).
 

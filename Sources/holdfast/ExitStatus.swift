@@ -10,7 +10,7 @@ enum ExitStatus: Int32, CaseIterable {
     case usage = 64
     /// The statefile, a key or a configuration holds something that it must not.
     case badData = 65
-    /// No such file, host or machine.
+    /// No such file, host or VM.
     case missing = 66
     /// The daemon or the manager cannot be reached.
     case unreachable = 69
@@ -29,7 +29,7 @@ enum ExitStatus: Int32, CaseIterable {
         case .reduced: "'status', 'statefile check', 'plan --check': protection is reduced"
         case .usage: "wrong arguments, or a confirmation was not given"
         case .badData: "the statefile, a key or a configuration cannot be used"
-        case .missing: "no such file, host or machine"
+        case .missing: "no such file, host or VM"
         case .unreachable: "the daemon or the manager cannot be reached"
         case .notWritten: "a file or device could not be written"
         case .timedOut: "no answer in time; trying again may help"

@@ -81,7 +81,7 @@ struct FormatTarget {
                         + "pool. Run 'holdfast pool ha-disable' there, stop its daemons, then try again"
                 )
             }
-            try confirmation.ask("\(path) is \(name). Its liveset, machines and ledger will be gone.")
+            try confirmation.ask("\(path) is \(name). Its liveset, VMs and ledger will be gone.")
         case .unfinishedFormat:
             try confirmation.ask("\(path) is a statefile whose format was interrupted.")
         case .damaged(let cause):

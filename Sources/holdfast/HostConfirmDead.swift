@@ -5,10 +5,10 @@ import ArgumentParser
 struct HostConfirmDead: DaemonOrder {
     static let configuration = CommandConfiguration(
         commandName: "confirm-dead",
-        abstract: "Answer with your name for it that a host is dead, so that its machines may be restarted.",
+        abstract: "Answer with your name for it that a host is dead, so that its VMs may be restarted.",
         discussion: """
             Only ever needed where nothing else can prove it, such as after an emergency disable or a full \
-            outage. If the host is not dead its machines will run twice and their disks will be destroyed: \
+            outage. If the host is not dead its VMs will run twice and their disks will be destroyed: \
             pull its power cord first. Your name and the time are kept with every restart that rests on it.
 
             On a host that waits because it may have a clone, its own name says that no other host has that name, and \
@@ -32,7 +32,7 @@ struct HostConfirmDead: DaemonOrder {
             """
             You say that \(host) has no power, runs nothing and writes to no disk. If it is this host: that no other
             host has its name, and that no earlier life of it runs anything.
-            If that is wrong its machines run twice and their disks are destroyed. On record: \(name).
+            If that is wrong its VMs run twice and their disks are destroyed. On record: \(name).
             """
         )
         try order(ConfirmDeadCommand(host: host, by: name))

@@ -26,7 +26,7 @@ struct HostConfirmOff: DaemonOrder {
 
     func run() throws {
         try confirmation.ask(
-            "You say that \(host) is confirmed to be off; its machines are restarted at once."
+            "You say that \(host) is confirmed to be off; its VMs are restarted at once."
         )
         try order(ConfirmOffCommand(host: host, by: asker.name))
     }

@@ -9,9 +9,9 @@ struct HostEmergencyDisable: DaemonOrder {
         discussion: """
             The last resort when the statefile is gone for good and guests must not be reset. The host says \
             that it is unguarded, and disarms once that stands on the statefile or every other host has heard \
-            it: from then on nobody restarts its machines until it is seen to boot anew or 'holdfast host \
+            it: from then on nobody restarts its VMs until it is seen to boot anew or 'holdfast host \
             confirm-dead' says so. A host that can tell nobody stays armed, for the others would restart its \
-            machines; its lease ends as it would have. To turn high availability off for the pool while the \
+            VMs; its lease ends as it would have. To turn high availability off for the pool while the \
             statefile works, use 'holdfast pool ha-disable'.
 
             EXAMPLE: holdfast host emergency-ha-disable --by "Ada Lovelace"
@@ -28,7 +28,7 @@ struct HostEmergencyDisable: DaemonOrder {
         try confirmation.ask(
             """
             This host will run without its watchdog. If it hangs or loses its disks, nothing stops it and nobody
-            restarts its machines. On record: \(name).
+            restarts its VMs. On record: \(name).
             """
         )
         try order(EmergencyDisableCommand(isConfirmed: true, by: name))

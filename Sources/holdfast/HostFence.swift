@@ -5,11 +5,11 @@ import ArgumentParser
 struct HostFence: DaemonOrder {
     static let configuration = CommandConfiguration(
         commandName: "fence",
-        abstract: "Have the pool stop a host and restart its protected machines elsewhere.",
+        abstract: "Have the pool stop a host and restart its protected VMs elsewhere.",
         discussion: """
             The pool decides a view without the host. The host resets itself when it reads that view, or \
             when its lease runs out; nothing of it is restarted before it is certified dead. To take a host \
-            out while its machines run on elsewhere, use 'holdfast host maintenance on' instead.
+            out while its VMs run on elsewhere, use 'holdfast host maintenance on' instead.
 
             EXAMPLE: holdfast host fence lab2
             """

@@ -15,9 +15,9 @@ struct HostLeave: DaemonOrder {
             the watchdog is disarmed, nothing is restarted and nothing is alarmed. 'holdfast host stay' \
             takes it back.
 
-            With --stop-machines the machines that run here are stopped first, and stay off. With --wait the \
+            With --stop-machines the VMs that run here are stopped first, and stay off. With --wait the \
             command ends only once the host has left. With --or-fence a host that has not left by then stops \
-            itself: its machines are killed and it resets, so that they can be restarted elsewhere at once; a \
+            itself: its VMs are killed and it resets, so that they can be restarted elsewhere at once; a \
             shutdown of the system does it so.
 
             EXAMPLE: holdfast host leave
@@ -25,8 +25,8 @@ struct HostLeave: DaemonOrder {
             """
     )
 
-    @Flag(help: "Stop the machines that run on this host first; they stay off.")
-    var stopMachines = false
+    @Flag(help: "Stop the VMs that run on this host first; they stay off.")
+    var stopVMs = false
 
     @Option(help: ArgumentHelp("Seconds to wait until this host has left.", valueName: "seconds"))
     var wait = 0.0
@@ -58,8 +58,8 @@ struct HostLeave: DaemonOrder {
         var hasStopped = false
         while true {
             do {
-                if stopMachines { try stopAll(on: status.host, deadline: wait > 0 ? deadline : now + 60) }
-                // Its machines may have taken all the time.
+                if stopVMs { try stopAll(on: status.host, deadline: wait > 0 ? deadline : now + 60) }
+                // Its VMs may have taken all the time.
                 if !hasStopped { deadline = max(deadline, now + min(wait, 30)) }
                 hasStopped = true
                 try order(LeaveCommand(by: asker.name))
@@ -85,7 +85,7 @@ struct HostLeave: DaemonOrder {
             let mayRun = try connection.ask(.daemon, StatusCommand()).hasGuests
             do {
                 let list = try connection.ask(.manager, VMListCommand())
-                let here = list.machines.filter { $0.host == host && $0.state != "off" }
+                let here = list.vms.filter { $0.host == host && $0.state != "off" }
                 if here.isEmpty, !mayRun { return }
                 // A guest that was asked to stop has its time, however long this command was to wait.
                 if here.contains(where: { !asked.contains($0.name) }) {
@@ -95,7 +95,7 @@ struct HostLeave: DaemonOrder {
                 guard now < deadline else {
                     throw CommandFailure(
                         .timedOut,
-                        "machines still run on \(host): \(here.map(\.name)); nothing was left"
+                        "VMs still run on \(host): \(here.map(\.name)); nothing was left"
                     )
                 }
             } catch {
@@ -107,15 +107,15 @@ struct HostLeave: DaemonOrder {
         }
     }
 
-    private func stop(_ machines: [VMReport], _ asked: inout Set<String>) throws {
+    private func stop(_ vms: [VMReport], _ asked: inout Set<String>) throws {
         var failure: (any Error)?
-        for machine in machines where !asked.contains(machine.name) {
-            var command = VMStopCommand(vm: machine.name)
+        for vm in vms where !asked.contains(vm.name) {
+            var command = VMStopCommand(vm: vm.name)
             command.by = asker.name ?? "holdfast host leave"
             do {
                 _ = try connection.ask(.manager, command)
-                asked.insert(machine.name)
-                print("\(machine.name) is being stopped")
+                asked.insert(vm.name)
+                print("\(vm.name) is being stopped")
             } catch {
                 // The others are stopped all the same.
                 failure = failure ?? error

@@ -6,7 +6,7 @@ struct HostList: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "list",
         abstract:
-            "List every host of the pool: what it does, what it has for machines, and what is wrong there.",
+            "List every host of the pool: what it does, what it has for VMs, and what is wrong there.",
         discussion: """
             Each host's manager describes its own host on the statefile, so the list is the same on all of them. \
             How this host sees the others just now: 'holdfast status'.
@@ -37,7 +37,7 @@ enum HostListText {
         return [
             .init(host.name) { $0.strong },
             .init(state) { ink in { paint($0, host, ink) } },
-            .init("\(host.machineCount)"),
+            .init("\(host.vmCount)"),
             .init("\(host.totalMiB) MiB"),
             .init("\(host.freeMiB) MiB"),
             .init(host.facts?.version ?? "-"),
@@ -53,7 +53,7 @@ enum HostListText {
         }
     }
 
-    /// What is wrong there; else why it takes no machines.
+    /// What is wrong there; else why it takes no VMs.
     private static func note(of host: HostSummary, among hosts: [HostSummary]) -> String {
         if host.isInMaintenance { return "is in maintenance" }
         let check = EnableCheck.Host(host, among: hosts)

@@ -9,11 +9,11 @@ struct HostMaintenance: VMRequest {
         commandName: "maintenance",
         abstract: "Empty a host and take it out of the liveset, or bring it back.",
         discussion: """
-            on: the machines of the host move to the others, unprotected ones as well; then it leaves, its watchdog \
+            on: the VMs of the host move to the others, unprotected ones as well; then it leaves, its watchdog \
             is disarmed, and it may reboot as often as it likes: nothing is restarted and nothing alarmed. It is \
-            refused, and every machine named, when one cannot leave or the pool could not take its failures; a host \
+            refused, and every VM named, when one cannot leave or the pool could not take its failures; a host \
             that is away so is one of them. --dry-run says the same, and changes nothing.
-            off: the host joins again; with --move-back its machines return.
+            off: the host joins again; with --move-back its VMs return.
 
             EXAMPLE: holdfast host maintenance on lab2 --dry-run
             EXAMPLE: holdfast host maintenance on lab2 --until-left 600 && systemctl reboot
@@ -32,10 +32,10 @@ struct HostMaintenance: VMRequest {
     @Argument(help: "The host. (default: this one)")
     var host: String?
 
-    @Flag(help: "Show where each machine would go, and change nothing.")
+    @Flag(help: "Show where each VM would go, and change nothing.")
     var dryRun = false
 
-    @Flag(help: "off: the machines that were moved away come back.")
+    @Flag(help: "off: the VMs that were moved away come back.")
     var moveBack = false
 
     @Option(
@@ -104,25 +104,25 @@ struct HostMaintenance: VMRequest {
 enum EvacuationText {
     static func of(_ report: EvacuationReport, _ ink: Ink) -> String {
         var lines = report.steps.map { step in
-            if let target = step.target { return "\(ink.strong(step.machine)) goes to \(target)" }
-            return ink.bad("! ") + "\(step.machine) cannot leave: \(step.reason ?? "no host takes it")"
+            if let target = step.target { return "\(ink.strong(step.vm)) goes to \(target)" }
+            return ink.bad("! ") + "\(step.vm) cannot leave: \(step.reason ?? "no host takes it")"
         }
-        if lines.isEmpty { lines.append("no machine runs on \(report.host)") }
+        if lines.isEmpty { lines.append("no VM runs on \(report.host)") }
         if let refusal = report.refusal { lines.append(ink.bad("! ") + "it would be refused: \(refusal)") }
         return lines.joined(separator: "\n")
     }
 
-    /// `[######----]  3 of 5 machines moved; moving: a, b`.
+    /// `[######----]  3 of 5 VMs moved; moving: a, b`.
     static func progress(_ report: EvacuationReport, of most: Int) -> String {
         let done = most - report.steps.count
         let width = 20
         let filled = most == 0 ? width : done * width / most
         let bar = String(repeating: "#", count: filled) + String(repeating: "-", count: width - filled)
-        let moving = report.steps.filter(\.isMoving).map(\.machine)
+        let moving = report.steps.filter(\.isMoving).map(\.vm)
         let stuck = report.steps.filter { $0.target == nil }.map {
-            "\($0.machine): \($0.reason ?? "no place")"
+            "\($0.vm): \($0.reason ?? "no place")"
         }
-        var line = "[\(bar)]  \(done) of \(most) machines moved"
+        var line = "[\(bar)]  \(done) of \(most) VMs moved"
         if !moving.isEmpty { line += "; moving: \(moving.joined(separator: ", "))" }
         if !stuck.isEmpty { line += "; cannot move: \(stuck.joined(separator: "; "))" }
         if report.steps.isEmpty { line += "; leaving the liveset" }

@@ -11,9 +11,9 @@ import StatefileMedium
 struct MoveStatefile: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "move",
-        abstract: "Move the pool to another statefile while its machines run.",
+        abstract: "Move the pool to another statefile while its VMs run.",
         discussion: """
-            Only the statefile moves: the machines' disks stay where they are, and the machines run on.
+            Only the statefile moves: the VMs' disks stay where they are, and the VMs run on.
 
             First the new place is made a statefile, and every host tries it; what speaks against it is told for \
             all hosts at once, and nothing is changed. Then high availability is off for some seconds: every \

@@ -45,7 +45,7 @@ struct MovingPool {
                     + " \(missing.map(\.name).joined(separator: ", ")) is not ('holdfast host list')"
             )
         }
-        // A host without machines knows no view of its own yet when its daemon has just started.
+        // A host without VMs knows no view of its own yet when its daemon has just started.
         let isOff = status.poolState == .disabled || status.joinObstacle?.obstacle == .poolDisabled
         guard isOn || isOff else {
             throw CommandFailure(.refused, "the pool is still enabling; try again when it is active")
@@ -79,7 +79,7 @@ struct MovingPool {
 
     /// High availability off, and on again by itself should this command not come to its end.
     func switchOff() throws(CommandFailure) {
-        teller.tell("high availability is switched off; the machines run on")
+        teller.tell("high availability is switched off; the VMs run on")
         _ = try connection.ask(
             .manager,
             RearmCommand(afterSeconds: MovingPool.rearmSeconds, by: asker.name)

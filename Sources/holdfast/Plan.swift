@@ -9,10 +9,10 @@ struct Plan: ParsableCommand {
         abstract: "Say how many host failures a pool can take, what breaks it beyond, and what would help.",
         discussion: """
             Needs no root and no daemon: it asks the planner about a saved pool. n failures hold when n hosts \
-            can fail one after the other, whichever they are and in whatever order, restarted machines stay \
-            where they were put, and every protected machine finds a place each time.
+            can fail one after the other, whichever they are and in whatever order, restarted VMs stay \
+            where they were put, and every protected VM finds a place each time.
 
-            Machines that are bound to one host are named and do not spoil the plan of the others.
+            VMs that are bound to one host are named and do not spoil the plan of the others.
 
             --save writes the pool that runs as such a file; it asks the manager of this host.
 

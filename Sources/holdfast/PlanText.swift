@@ -15,7 +15,7 @@ struct PlanText {
         let gone = failed.isEmpty ? "" : " once \(failed.joined(separator: ", ")) failed"
         let words =
             switch answer.failures {
-            case 0: "every protected machine has a place\(gone)"
+            case 0: "every protected VM has a place\(gone)"
             case 1: "the pool takes 1 more host failure\(gone)"
             default: "the pool takes \(answer.failures) more host failures\(gone)"
             }
@@ -41,11 +41,11 @@ struct PlanText {
     }
 
     private var refusals: [String] {
-        let lost = answer.notRestartable.map { machine in
-            ink.bad("  ! ") + "no place for \(machine): \(answer.reasons[machine] ?? "no reason is known")"
+        let lost = answer.notRestartable.map { vm in
+            ink.bad("  ! ") + "no place for \(vm): \(answer.reasons[vm] ?? "no reason is known")"
         }
-        let bound = answer.notAgile.filter { !answer.notRestartable.contains($0) }.map { machine in
-            ink.warning("  ~ ") + "\(machine): \(answer.reasons[machine] ?? "it is not agile")"
+        let bound = answer.notAgile.filter { !answer.notRestartable.contains($0) }.map { vm in
+            ink.warning("  ~ ") + "\(vm): \(answer.reasons[vm] ?? "it is not agile")"
         }
         return lost + bound
     }
@@ -68,7 +68,7 @@ struct PlanText {
             return "only \(answer.maxFailuresAfter ?? answer.maxFailures) hosts are left that could fail"
         }
         return answer.notAgile.isEmpty
-            ? "nothing breaks it: no machine is protected"
-            : "nothing breaks it: every protected machine is bound to one host, and down as long as that is"
+            ? "nothing breaks it: no VM is protected"
+            : "nothing breaks it: every protected VM is bound to one host, and down as long as that is"
     }
 }

@@ -6,10 +6,10 @@ import FoundationEssentials
 struct PoolExport: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "export",
-        abstract: "Write the pool's machines, their definitions and all settings to a text file.",
+        abstract: "Write the pool's VMs, their definitions and all settings to a text file.",
         discussion: """
             The pool keeps its record on the statefile, in a copy for each host. This is for the day on which the \
-            statefile is lost or formatted anew. Where machines run is not in it: that is asked of the hosts.
+            statefile is lost or formatted anew. Where VMs run is not in it: that is asked of the hosts.
 
             EXAMPLE: holdfast pool export /root/pool.json
             """
@@ -30,9 +30,9 @@ struct PoolExport: ParsableCommand {
 struct PoolImport: VMRequest {
     static let configuration = CommandConfiguration(
         commandName: "import",
-        abstract: "Bring in machines and settings that 'pool export' has written.",
+        abstract: "Bring in VMs and settings that 'pool export' has written.",
         discussion: """
-            Machines that the pool has already stay as they are, so it may be run again. The others are started, where \
+            VMs that the pool has already stay as they are, so it may be run again. The others are started, where \
             they ought to run, once every host has said that it does not run them. A wish for a host that the pool no \
             longer has is dropped.
 
@@ -62,8 +62,8 @@ struct PoolImport: VMRequest {
             )
             guard !isLast else { return try conclude(status) }
             guard status.state == .accepted else { throw failure(.timedOut, status.message, after: count) }
-            count += portion.machines.count
-            if !output.json { print("\(count) of \(backup.machines.count) machines") }
+            count += portion.vms.count
+            if !output.json { print("\(count) of \(backup.vms.count) VMs") }
         }
     }
 
@@ -82,7 +82,7 @@ struct PoolImport: VMRequest {
     /// The failure of one part, with what became of those before it.
     private func failure(_ status: ExitStatus, _ message: String, after count: Int) -> CommandFailure {
         guard count > 0 else { return CommandFailure(status, message) }
-        let standing = "the first \(count) machines of the file are in; the same command goes on from there"
+        let standing = "the first \(count) VMs of the file are in; the same command goes on from there"
         return CommandFailure(status, "\(message) (\(standing))")
     }
 

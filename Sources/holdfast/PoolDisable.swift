@@ -30,7 +30,7 @@ struct PoolDisable: DaemonOrder {
     @OptionGroup var output: Output
 
     func run() throws {
-        try confirmation.ask("No machine of this pool will be restarted until high availability is on again.")
+        try confirmation.ask("No VM of this pool will be restarted until high availability is on again.")
         // Written down first, so that the pool is never left off by a command that was cut short.
         let rearming = try planRearming()
         try order(DisableCommand(by: asker.name))

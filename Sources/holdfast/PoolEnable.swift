@@ -12,7 +12,7 @@ struct PoolEnable: ParsableCommand {
         discussion: """
             First every host is looked at: whether it reaches the statefile, hears the others, could arm its \
             watchdog, and whether its times fit. What speaks against it is told for all hosts at once, and nothing \
-            is changed. Then all hosts are armed, while their machines run on; as soon as one says that it cannot, \
+            is changed. Then all hosts are armed, while their VMs run on; as soon as one says that it cannot, \
             all are disarmed again and its reason is told. A pool that is on already stays as it is.
 
             EXAMPLE: holdfast pool ha-enable
@@ -101,7 +101,7 @@ struct PoolEnable: ParsableCommand {
         let after = EnableCheck(try connection.ask(.manager, HostListCommand()), statefile: address)
         let reasons = arming.isRefused ? nil : after.reasons(of: arming.missing).map { ": \($0)" }
         let message =
-            "\(arming.obstacle)\(reasons ?? ""). All hosts are disarmed again, and their machines run on; once that "
+            "\(arming.obstacle)\(reasons ?? ""). All hosts are disarmed again, and their VMs run on; once that "
             + "is mended, run 'holdfast pool ha-enable' again"
         try fail(.disabled, message, after)
     }

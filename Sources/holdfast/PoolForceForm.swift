@@ -26,7 +26,7 @@ struct PoolForceForm: DaemonOrder {
         try confirmation.ask(
             """
             You say that no other member of the last liveset has power or runs anything.
-            If that is wrong machines run twice and their disks are destroyed. On record: \(name).
+            If that is wrong VMs run twice and their disks are destroyed. On record: \(name).
             """
         )
         try order(ForceFormCommand(isConfirmed: true, by: name))

@@ -8,7 +8,7 @@ struct PoolSet: VMRequest {
         abstract: "Change what the pool promises, and how it restarts.",
         discussion: """
             Settings: ha-host-failures-to-tolerate (a number, or none: while it is set, what would break the \
-            promise is refused), ha-allow-overcommit (true or false), parallel-moves (how many machines move \
+            promise is refused), ha-allow-overcommit (true or false), parallel-moves (how many VMs move \
             at once), stop-grace (how long 'vm stop' gives a guest to shut down before it is stopped; 60s unless set). \
             What is not named stays as it is.
 
@@ -27,7 +27,7 @@ struct PoolSet: VMRequest {
     @OptionGroup var output: Output
 
     func run() throws {
-        var wish = PoolWish()
+        var wish = PoolSettingsChange()
         for setting in settings {
             switch setting {
             case .failures(let count): wish.failuresToTolerate = count

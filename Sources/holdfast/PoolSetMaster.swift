@@ -5,7 +5,7 @@ import ArgumentParser
 struct PoolSetMaster: DaemonOrder {
     static let configuration = CommandConfiguration(
         commandName: "set-master",
-        abstract: "Let another host be the one that restarts machines.",
+        abstract: "Let another host be the one that restarts VMs.",
         discussion: """
             The host has to be a member whose statefile is live. Nothing stops while the master moves.
 

@@ -30,13 +30,13 @@ struct PoolStatusText {
 
     var text: String {
         var lines = [promise, possible]
-        lines += report.answer.notRestartable.map { machine in
+        lines += report.answer.notRestartable.map { vm in
             ink.bad("! ")
-                + "no place for \(machine): \(report.answer.reasons[machine] ?? "no reason is known")"
+                + "no place for \(vm): \(report.answer.reasons[vm] ?? "no reason is known")"
         }
         let bound = report.answer.notAgile.filter { !report.answer.notRestartable.contains($0) }
-        lines += bound.map { machine in
-            ink.warning("~ ") + "\(machine): \(report.answer.reasons[machine] ?? "it is not agile")"
+        lines += bound.map { vm in
+            ink.warning("~ ") + "\(vm): \(report.answer.reasons[vm] ?? "it is not agile")"
         }
         if let breach = report.answer.breach {
             lines.append("what breaks it \(breach.occasion): \(breach.sentence)")
@@ -75,7 +75,7 @@ struct PoolComputeMax: ParsableCommand {
         commandName: "ha-compute-max-host-failures-to-tolerate",
         abstract: "Print the most host failures that the pool can take as it is.",
         discussion: """
-            Prints a number. 0 may mean that a protected machine has no place even now: the command then ends with 3 \
+            Prints a number. 0 may mean that a protected VM has no place even now: the command then ends with 3 \
             and says so.
 
             EXAMPLE: holdfast pool ha-compute-max-host-failures-to-tolerate
@@ -90,10 +90,10 @@ struct PoolComputeMax: ParsableCommand {
         let answer = report.answer
         try output.show(answer) { _ in "\(answer.maxFailures)" }
         guard !answer.holdsNow else { return }
-        let machines = answer.notRestartable.filter { !answer.notAgile.contains($0) }.joined(separator: ", ")
+        let vms = answer.notRestartable.filter { !answer.notAgile.contains($0) }.joined(separator: ", ")
         throw CommandFailure(
             .reduced,
-            "not even now: there is no place for \(machines); see 'holdfast pool status'"
+            "not even now: there is no place for \(vms); see 'holdfast pool status'"
         )
     }
 }

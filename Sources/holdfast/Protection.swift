@@ -16,7 +16,7 @@ struct Protection {
         // A host that adopted no view knows nothing of the pool's state.
         case .enabling where report.isOutsideOfThePool: break
         case .enabling:
-            found.append("the pool is still enabling: no machine is restarted before every host has joined")
+            found.append("the pool is still enabling: no VM is restarted before every host has joined")
         case .disabled:
             found.append("high availability is off for the pool; 'holdfast pool ha-enable' turns it on")
         }
@@ -39,8 +39,8 @@ struct Protection {
             if trouble.hasPrefix(place + ": ") { trouble.removeFirst(place.count + 2) }
             found.append("the \(place) cannot be used: \(trouble)")
         }
-        for way in report.statefile.ways where report.statefile.isLive && way.state == "failed" {
-            found.append("the way to the statefile over \(way.name) has failed; the others carry it")
+        for path in report.statefile.paths where report.statefile.isLive && path.state == "failed" {
+            found.append("the way to the statefile over \(path.name) has failed; the others carry it")
         }
         if report.statefile.isLive, report.statefile.isHanging, let trouble = report.statefile.trouble {
             found.append(trouble)

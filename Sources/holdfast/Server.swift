@@ -20,7 +20,7 @@ enum Server: String {
             switch self {
             case .daemon:
                 "While it does not run, this host is in no liveset and its guests are not protected."
-            case .manager: "While it does not run, no machine is restarted or placed by this host."
+            case .manager: "While it does not run, no VM is restarted or placed by this host."
             }
         return """
             \(rawValue) does not answer at \(path) (\(reason)). \(consequence)

@@ -75,7 +75,7 @@ struct StatefileMoving: ~Copyable {
                 authenticator: &authenticator
             )
             try confirmation.ask(
-                "The pool's statefile moves to \(target). High availability is off for some seconds; the machines"
+                "The pool's statefile moves to \(target). High availability is off for some seconds; the VMs"
                     + " run on."
             )
             let bytes = try formatting.sizeOfNewFile(target, plan, wanted: size)

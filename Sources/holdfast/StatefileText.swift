@@ -17,7 +17,7 @@ struct StatefileText {
     private var notes: String {
         guard contents.poolRecords.isEmpty else { return "" }
         return "\n  " + ink.warning("~ ")
-            + "it is too small for pool records: machines cannot be protected with it"
+            + "it is too small for pool records: VMs cannot be protected with it"
     }
 
     /// Everything.
@@ -81,7 +81,7 @@ struct StatefileText {
     private var slots: String {
         var table = TextTable([
             "SLOT", "RECORD", "SEQUENCE", "LIFE", "PHASE", "VIEW", "LINKS", "GUESTS", "HEARS", "VOUCHES FOR",
-            "LAST WORDS",
+            "LAST words",
         ])
         for slot in contents.slots {
             table.add([

@@ -31,7 +31,7 @@ struct StatusText {
             line("host", "\(report.phase.rawValue), incarnation \(report.incarnation.number)" + guests),
             line("lease", lease), line("fencing", fencing), line("statefile", statefile),
         ]
-        lines += ways.map { line("way", $0) }
+        lines += paths.map { line("way", $0) }
         lines += report.networks.map { line("network", network($0)) }
         lines.append(line("timing", timing))
         return lines.joined(separator: "\n")
@@ -80,17 +80,17 @@ struct StatusText {
     }
 
     /// The ways to the statefile, where there are several or one has failed.
-    private var ways: [String] {
-        let ways = report.statefile.ways
-        guard ways.count > 1 || ways.contains(where: { $0.failureCount > 0 }) else { return [] }
-        return ways.map { way in
-            let isWell = way.state == "active" || way.state == "standby"
-            var parts = ["\(way.name) " + ink.verdict(isWell, way.state)]
-            if let age = way.stateAgeMilliseconds { parts[0] += " for \(TimeText.span(age))" }
-            if let last = way.lastLatencyMicroseconds, let longest = way.longestLatencyMicroseconds {
+    private var paths: [String] {
+        let paths = report.statefile.paths
+        guard paths.count > 1 || paths.contains(where: { $0.failureCount > 0 }) else { return [] }
+        return paths.map { path in
+            let isWell = path.state == "active" || path.state == "standby"
+            var parts = ["\(path.name) " + ink.verdict(isWell, path.state)]
+            if let age = path.stateAgeMilliseconds { parts[0] += " for \(TimeText.span(age))" }
+            if let last = path.lastLatencyMicroseconds, let longest = path.longestLatencyMicroseconds {
                 parts.append("newest request \(milliseconds(last)), longest \(milliseconds(longest))")
             }
-            if way.failureCount > 0 { parts.append("failed \(way.failureCount) times") }
+            if path.failureCount > 0 { parts.append("failed \(path.failureCount) times") }
             return parts.joined(separator: ", ")
         }
     }
@@ -102,10 +102,10 @@ struct StatusText {
         for (name, hasCarrier) in network.interfaces.sorted(by: { $0.key < $1.key }) {
             parts.append("\(name) " + ink.verdict(hasCarrier, hasCarrier ? "up" : "no carrier"))
         }
-        if let witness = network.witness {
-            let answers = network.witnessAnswers ?? false
+        if let pingTarget = network.pingTarget {
+            let answers = network.pingTargetAnswers ?? false
             parts.append(
-                "witness \(witness) " + ink.verdict(answers, answers ? "answers" : "does not answer")
+                "witness \(pingTarget) " + ink.verdict(answers, answers ? "answers" : "does not answer")
             )
         }
         if let trouble = network.trouble { parts.append(ink.bad(trouble)) }

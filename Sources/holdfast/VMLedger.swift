@@ -32,7 +32,7 @@ enum LedgerText {
         let host = entry.host.flatMap { hosts.indices.contains($0) ? hosts[$0] : nil }
         let time = ink.faint(TimeText.instant(wallMilliseconds: entry.wallSeconds * 1000))
         let place = host.map { " on \($0)" } ?? ""
-        let head = "\(time)  \(ink.strong(entry.machine)) \(entry.kind.rawValue)\(place): \(entry.text)"
+        let head = "\(time)  \(ink.strong(entry.vm)) \(entry.kind.rawValue)\(place): \(entry.text)"
         // The text of a restart tells its proof already; what it does not tell stands below it.
         let proofs = entry.proofs.map(\.sentence).filter { !entry.text.contains($0) }
         return [head] + proofs.map { "    proof: \($0)" }

@@ -6,7 +6,7 @@ struct VMList: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "list",
         abstract:
-            "List every machine of the pool: where it runs, how it is protected, and why it does not run.",
+            "List every VM of the pool: where it runs, how it is protected, and why it does not run.",
         discussion: "EXAMPLE: holdfast vm list --json | jq -r '.machines[].name'"
     )
 
@@ -19,35 +19,35 @@ struct VMList: ParsableCommand {
     }
 }
 
-/// The machines as a table.
+/// The VMs as a table.
 enum VMListText {
     static func of(_ report: VMListReport, _ ink: Ink) -> String {
         var table = TextTable(["MACHINE", "STATE", "HOST", "PRIORITY", "ORDER", "DELAY", "MEMORY", "NOTE"])
-        for machine in report.machines { table.add(row(of: machine)) }
+        for vm in report.vms { table.add(row(of: vm)) }
         let warnings = report.warnings.map { ink.warning("! ") + $0 }
         let body =
-            report.machines.isEmpty
-            ? "no machine is registered; 'holdfast vm register' adds one" : table.text(ink)
+            report.vms.isEmpty
+            ? "no VM is registered; 'holdfast vm register' adds one" : table.text(ink)
         return ([body] + warnings).joined(separator: "\n")
     }
 
-    private static func row(of machine: VMReport) -> [TextTable.Cell] {
+    private static func row(of vm: VMReport) -> [TextTable.Cell] {
         [
-            .init(machine.name) { $0.strong },
-            .init(machine.state) { ink in { paint($0, machine, ink) } },
-            .init(machine.host ?? "-"),
-            .init(machine.haRestartPriority.isEmpty ? "not protected" : machine.haRestartPriority),
-            .init("\(machine.order)"),
-            .init("\(machine.startDelaySeconds) s"),
-            .init("\(machine.memoryMiB) MiB"),
-            .init(machine.note),
+            .init(vm.name) { $0.strong },
+            .init(vm.state) { ink in { paint($0, vm, ink) } },
+            .init(vm.host ?? "-"),
+            .init(vm.haRestartPriority.isEmpty ? "not protected" : vm.haRestartPriority),
+            .init("\(vm.order)"),
+            .init("\(vm.startDelaySeconds) s"),
+            .init("\(vm.memoryMiB) MiB"),
+            .init(vm.note),
         ]
     }
 
-    private static func paint(_ text: String, _ machine: VMReport, _ ink: Ink) -> String {
-        switch machine.state {
+    private static func paint(_ text: String, _ vm: VMReport, _ ink: Ink) -> String {
+        switch vm.state {
         case "running": ink.good(text)
-        case "off": machine.isWantedOn ? ink.bad(text) : ink.faint(text)
+        case "off": vm.isWantedOn ? ink.bad(text) : ink.faint(text)
         default: ink.warning(text)
         }
     }

@@ -5,16 +5,16 @@ import ControlPlane
 struct VMMove: VMRequest {
     static let configuration = CommandConfiguration(
         commandName: "migrate",
-        abstract: "Move a running machine to another host.",
+        abstract: "Move a running VM to another host.",
         discussion: """
-            The master picks the host unless one is named. The machine runs on until its new host has everything; \
+            The master picks the host unless one is named. The VM runs on until its new host has everything; \
             a move that is cut off leaves it where it is.
 
             EXAMPLE: holdfast vm migrate database --host lab2
             """
     )
 
-    @Argument(help: "The machine.")
+    @Argument(help: "The VM.")
     var name: String
 
     @Option(help: "The host to move it to.")

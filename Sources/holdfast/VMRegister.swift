@@ -7,12 +7,12 @@ import FoundationEssentials
 struct VMRegister: VMRequest {
     static let configuration = CommandConfiguration(
         commandName: "register",
-        abstract: "Put a machine under the pool's care, and start it.",
+        abstract: "Put a VM under the pool's care, and start it.",
         discussion: """
-            With the process driver a machine is a program of the host; what it needs stands after '--'. The \
+            With the process driver a VM is a program of the host; what it needs stands after '--'. The \
             program has to be there on every host under the same path, and its disk has to be shared.
 
-            With the libvirt driver a machine is a domain, and its XML the definition; a domain that runs already \
+            With the libvirt driver a VM is a domain, and its XML the definition; a domain that runs already \
             runs on, and libvirt no longer starts it by itself.
 
             EXAMPLES:
@@ -21,7 +21,7 @@ struct VMRegister: VMRequest {
             """
     )
 
-    @Argument(help: "The machine's name, unique in the pool.")
+    @Argument(help: "The VM's name, unique in the pool.")
     var name: String
 
     @Option(
@@ -97,13 +97,13 @@ struct VMRegister: VMRequest {
         do throws(DomainXMLError) {
             let domain = try DomainXML(definition)
             guard domain.name == name else {
-                throw DomainXMLError.badValue("name", "\(domain.name), and the machine is to be '\(name)'")
+                throw DomainXMLError.badValue("name", "\(domain.name), and the VM is to be '\(name)'")
             }
             return domain.memoryMiB
         } catch {
             throw CommandFailure(
                 .usage,
-                "the definition does not tell the machine's memory (\(error)); nothing was registered. Give --memory"
+                "the definition does not tell the VM's memory (\(error)); nothing was registered. Give --memory"
             )
         }
     }

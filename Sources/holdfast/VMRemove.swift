@@ -5,7 +5,7 @@ import ControlPlane
 struct VMRemove: VMRequest {
     static let configuration = CommandConfiguration(
         commandName: "remove",
-        abstract: "Let the pool forget a machine that is off.",
+        abstract: "Let the pool forget a VM that is off.",
         discussion: """
             Its disks are not touched; its definition is forgotten.
 
@@ -13,7 +13,7 @@ struct VMRemove: VMRequest {
             """
     )
 
-    @Argument(help: "The machine.")
+    @Argument(help: "The VM.")
     var name: String
 
     @OptionGroup var confirmation: Confirmation

@@ -5,12 +5,12 @@ import ControlPlane
 struct VMSet: VMRequest {
     static let configuration = CommandConfiguration(
         commandName: "set",
-        abstract: "Change how a machine is protected.",
+        abstract: "Change how a VM is protected.",
         discussion: """
             Settings: ha-restart-priority (restart, best-effort, or nothing for not protected), order \
             (groups of the restart, 0 first, -1 last), start-delay (how long the next order waits after this \
-            machine runs), on-guest-shutdown (restart or stay-off: what follows when the guest shuts itself down), \
-            anti-affinity-group (machines of one group are kept on different hosts where that is possible), affinity \
+            VM runs), on-guest-shutdown (restart or stay-off: what follows when the guest shuts itself down), \
+            anti-affinity-group (VMs of one group are kept on different hosts where that is possible), affinity \
             (the host that it is put on wherever there is a choice and nothing is lost by it, or nothing for none), \
             agile (false for one that is bound to its host), memory (from its next start on). What is not named stays \
             as it is.
@@ -20,7 +20,7 @@ struct VMSet: VMRequest {
             """
     )
 
-    @Argument(help: "The machine.")
+    @Argument(help: "The VM.")
     var name: String
 
     @Argument(help: ArgumentHelp("One or more settings.", valueName: "key=value"))
@@ -50,7 +50,7 @@ struct VMSet: VMRequest {
     }
 }
 
-/// One setting of a machine: `key=value`.
+/// One setting of a VM: `key=value`.
 enum Setting: ExpressibleByArgument {
     case priority(Priority)
     case order(Int)

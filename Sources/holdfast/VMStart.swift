@@ -5,11 +5,11 @@ import ControlPlane
 struct VMStart: VMRequest {
     static let configuration = CommandConfiguration(
         commandName: "start",
-        abstract: "Let a machine run; the master picks the host unless one is named.",
+        abstract: "Let a VM run; the master picks the host unless one is named.",
         discussion: "EXAMPLE: holdfast vm start database --host lab2"
     )
 
-    @Argument(help: "The machine.")
+    @Argument(help: "The VM.")
     var name: String
 
     @Option(help: "The host to run it on.")

@@ -5,7 +5,7 @@ import ControlPlane
 struct VMStop: VMRequest {
     static let configuration = CommandConfiguration(
         commandName: "stop",
-        abstract: "Stop a machine ('vm shutdown' is the same); it stays off until it is started again.",
+        abstract: "Stop a VM ('vm shutdown' is the same); it stays off until it is started again.",
         discussion: """
             Its guest is asked to shut down, and stopped when it has not done so within the pool's stop-grace: a \
             minute, unless 'holdfast pool set stop-grace=10min' says otherwise.
@@ -15,7 +15,7 @@ struct VMStop: VMRequest {
         aliases: ["shutdown"]
     )
 
-    @Argument(help: "The machine.")
+    @Argument(help: "The VM.")
     var name: String
 
     @Flag(help: "Without asking the guest to shut down.")

@@ -1,24 +1,24 @@
 import AdminProtocol
 import ArgumentParser
 
-/// `holdfast why`: the story behind a host or a machine.
+/// `holdfast why`: the story behind a host or a VM.
 struct Why: ParsableCommand {
     static let configuration = CommandConfiguration(
         abstract:
-            "Say why a host is in or out of the liveset, or why a machine runs where it does or not at all.",
+            "Say why a host is in or out of the liveset, or why a VM runs where it does or not at all.",
         discussion: """
             EXAMPLE: holdfast why lab1
             EXAMPLE: holdfast why database
             """
     )
 
-    @Argument(help: "A host of the pool or a machine.")
+    @Argument(help: "A host of the pool or a VM.")
     var name: String
 
-    @Flag(help: "The name is a host, even if a machine has it as well.")
+    @Flag(help: "The name is a host, even if a VM has it as well.")
     var host = false
 
-    @Flag(help: "The name is a machine, even if a host has it as well.")
+    @Flag(help: "The name is a VM, even if a host has it as well.")
     var vm = false
 
     @OptionGroup var connection: Connection

@@ -2,18 +2,18 @@ import AdminProtocol
 import ControlPlane
 
 /// The story of one host, from what the daemon here knows and noticed, and what its manager knows of its
-/// machines.
+/// VMs.
 struct WhyHost {
     let report: StatusReport
     let host: HostReport
 
     /// The story for programs.
-    struct Story: Encodable {
+    struct Explanation: Encodable {
         let host: HostReport
         let joinObstacle: JoinObstacleReport?
         let shortcomings: [String]
         let events: [EventReport]
-        let machines: HostWhyReport?
+        let vms: HostWhyReport?
         let managerTrouble: String?
     }
 
@@ -21,23 +21,23 @@ struct WhyHost {
     func show(_ connection: Connection, _ output: Output) throws(CommandFailure) {
         let all = try connection.ask(.daemon, EventsCommand(since: 0)).events
         let events = Array(all.filter(isAboutHost).suffix(20))
-        var machines: HostWhyReport?
+        var vms: HostWhyReport?
         var trouble: String?
         do throws(CommandFailure) {
-            machines = try connection.ask(.manager, HostWhyCommand(host: host.name))
+            vms = try connection.ask(.manager, HostWhyCommand(host: host.name))
         } catch {
             // The daemon's part of the story is worth telling without the manager's.
             trouble = error.message
         }
-        let story = Story(
+        let explanation = Explanation(
             host: host,
             joinObstacle: host.isOwn ? report.joinObstacle : nil,
             shortcomings: host.isOwn ? Protection(of: report).shortcomings : [],
             events: events,
-            machines: machines,
+            vms: vms,
             managerTrouble: trouble
         )
-        try output.show(story) { ink in text(story, ink) }
+        try output.show(explanation) { ink in text(explanation, ink) }
     }
 
     /// Of the own host all that is not about a peer; of another one what is about it or names it.
@@ -50,13 +50,13 @@ struct WhyHost {
     }
 
     /// The story as text.
-    func text(_ story: Story, _ ink: Ink) -> String {
-        let events = story.events
+    func text(_ explanation: Explanation, _ ink: Ink) -> String {
+        let events = explanation.events
         var lines = [ink.strong(standing)] + certificate + present + history
         if host.isOwn {
             lines += Protection(of: report).shortcomings.map { "  now: " + ink.bad($0) }
         }
-        lines += machines(story, ink)
+        lines += vms(explanation, ink)
         if !events.isEmpty {
             lines.append("")
             lines.append(ink.faint("What the daemon of \(report.host) noticed, oldest first:"))
@@ -65,14 +65,14 @@ struct WhyHost {
         return lines.joined(separator: "\n")
     }
 
-    private func machines(_ story: Story, _ ink: Ink) -> [String] {
-        guard let found = story.machines else {
-            guard let line = story.managerTrouble?.split(separator: "\n").first else { return [] }
-            return ["", ink.warning("Its machines are not known: ") + line]
+    private func vms(_ explanation: Explanation, _ ink: Ink) -> [String] {
+        guard let found = explanation.vms else {
+            guard let line = explanation.managerTrouble?.split(separator: "\n").first else { return [] }
+            return ["", ink.warning("Its VMs are not known: ") + line]
         }
         var lines = found.sentences.map { "  " + $0 }
-        lines += found.machines.map {
-            "  machine \($0.name): \($0.state)" + ($0.note.isEmpty ? "" : ", \($0.note)")
+        lines += found.vms.map {
+            "  VM \($0.name): \($0.state)" + ($0.note.isEmpty ? "" : ", \($0.note)")
         }
         if !found.ledger.isEmpty {
             lines += ["", ink.faint("The ledger, oldest first:")]
@@ -112,7 +112,7 @@ struct WhyHost {
         guard let certificate = host.certificate else {
             guard host.standing == .removed, host.isInLiveset else { return [] }
             return [
-                "  It is not certified dead yet: its machines are not restarted before it is, at the latest"
+                "  It is not certified dead yet: its VMs are not restarted before it is, at the latest"
                     + " \(TimeText.span(report.timing.largestCertainlyDeadMilliseconds)) after its last sign of life."
             ]
         }

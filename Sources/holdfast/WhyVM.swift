@@ -1,6 +1,6 @@
 import ControlPlane
 
-/// The story of one machine, as the manager of this host tells it.
+/// The story of one VM, as the manager of this host tells it.
 struct WhyVM {
     let name: String
 
@@ -12,11 +12,11 @@ struct WhyVM {
 
     /// The story as text.
     static func text(_ report: VMWhyReport, _ ink: Ink) -> String {
-        let machine = report.machine
-        let place = machine.host.map { " on \($0)" } ?? ""
-        let priority = machine.haRestartPriority.isEmpty ? "not protected" : machine.haRestartPriority
+        let vm = report.vm
+        let place = vm.host.map { " on \($0)" } ?? ""
+        let priority = vm.haRestartPriority.isEmpty ? "not protected" : vm.haRestartPriority
         var lines = [
-            ink.strong("\(machine.name) is \(machine.state)\(place) (\(priority), order \(machine.order)).")
+            ink.strong("\(vm.name) is \(vm.state)\(place) (\(priority), order \(vm.order)).")
         ]
         lines += report.sentences.map { "  " + $0 }
         let proofs = report.proofs.map(\.sentence).filter { proof in

@@ -25,14 +25,14 @@ struct RunStart: Sendable {
 /// Puts the running parts together once the header is there: links first, then loops, then the threads beside
 /// them.
 struct Assembly {
-    let board: DaemonBoard
+    let shared: DaemonSharedState
     let log: DaemonLog
     let keys: PoolKeyPair
     let bridgeWaker: Waker
 
     /// Builds everything and starts the threads.
     func start(_ found: HeaderFound, run: RunStart) throws(StartFailure) {
-        let settings = board.settings
+        let settings = shared.settings
         var engineSettings: EngineSettings
         do throws(ConfigError) {
             engineSettings = try settings.engineSettings(
@@ -101,7 +101,7 @@ struct Assembly {
         try threads.startFence(
             link: parts.fence,
             waker: wakers.fence,
-            settings: board.settings,
+            settings: shared.settings,
             inherited: run.disarmedWatchdog ?? run.inheritedWatchdog,
             isDisarmed: run.disarmedWatchdog != nil,
             report: parts.watchdog,
@@ -117,8 +117,8 @@ struct Assembly {
             authenticator: HMACAuthenticator(current: keys.current, previous: keys.previous),
             statistics: parts.storage
         )
-        let witnesses = witnesses()
-        try startServices(parts, wakers, witnesses, engineSettings.timing, run.binding)
+        let pingTargets = pingTargets()
+        try startServices(parts, wakers, pingTargets, engineSettings.timing, run.binding)
         let fence = parts.fence
         try parts.flight?.keeper.start { fence.isGuestStopOrdered || fence.fenceReason != nil }
         let engineParts = EngineParts(
@@ -127,17 +127,17 @@ struct Assembly {
             codec: HeartbeatCodec(generation: found.header.generation, hostCount: engineSettings.hostCount),
             authenticator: HMACAuthenticator(current: keys.current, previous: keys.previous),
             transport: transport,
-            links: try CarrierWatch(networks: board.settings.heartbeat.networks.map(\.interfaces)),
+            links: try CarrierWatch(networks: shared.settings.heartbeat.networks.map(\.interfaces)),
             exchange: exchange,
             fence: parts.fence,
             engine: parts.engine,
-            hasWitnesses: !witnesses.isEmpty,
+            hasPingTargets: !pingTargets.isEmpty,
             flight: parts.flight?.ring
         )
-        _ = parts.door.post(.guestsObserved(running: board.guests.mayRun))
-        board.begin(parts)
+        _ = parts.engineClient.post(.guestsObserved(running: shared.guests.mayRun))
+        shared.begin(parts)
         try threads.startEngine(engineParts, waker: wakers.engine)
-        try MoveWatch(board: board, log: log, keys: keys).start(parts, switchesOn: found.switchesOn)
+        try MoveWatch(shared: shared, log: log, keys: keys).start(parts, switchesOn: found.switchesOn)
         tellGrants(threads)
         tellSendRoom(parts.counters)
         tellStatefile(found)
@@ -160,7 +160,7 @@ struct Assembly {
                 engine: wakers.engine,
                 guestStopper: WakerPair(wakers.guestStopper, wakers.flight)
             ),
-            door: try EngineDoor(link: link),
+            engineClient: try EngineClient(link: link),
             storage: Snapshot(),
             statefile: StatefileMedium.StatefileReport(bridge: bridgeWaker, paths: paths),
             watchdog: WatchdogReport(bridge: bridgeWaker),
@@ -175,11 +175,11 @@ struct Assembly {
         _ wakers: Wakers,
         _ own: HostIndex
     ) throws(SystemError) -> FlightParts? {
-        guard let bytes = board.settings.flight.memoryBytes else { return nil }
+        guard let bytes = shared.settings.flight.memoryBytes else { return nil }
         let ring = FlightRing(byteCount: bytes, hostCount: header.hostNames.count)
         let folder = FlightFolder(
-            directory: board.settings.paths.flightDirectory,
-            limit: board.settings.flight.fileLimit
+            directory: shared.settings.paths.flightDirectory,
+            limit: shared.settings.flight.fileLimit
         )
         let keeper = try FlightKeeper(
             ring: ring,
@@ -195,11 +195,11 @@ struct Assembly {
     private func startServices(
         _ parts: RunningParts,
         _ wakers: Wakers,
-        _ witnesses: [(network: Int, witness: SocketAddress, source: SocketAddress)],
+        _ pingTargets: [(network: Int, pingTarget: SocketAddress, source: SocketAddress)],
         _ timing: Timing,
         _ binding: IncarnationBinding
     ) throws(SystemError) {
-        let file = IncarnationFile(directory: board.settings.paths.stateDirectory, binding: binding)
+        let file = IncarnationFile(directory: shared.settings.paths.stateDirectory, binding: binding)
         _ = try ServiceThreads.startPersister(
             link: parts.engine,
             waker: wakers.persister,
@@ -208,14 +208,14 @@ struct Assembly {
         )
         _ = try ServiceThreads.startGuestStopper(
             parts: parts,
-            board: board,
+            shared: shared,
             waker: wakers.guestStopper,
             log: log
         )
-        try ServiceThreads.startWitnesses(
-            witnesses,
+        try ServiceThreads.startPingTargets(
+            pingTargets,
             link: parts.engine,
-            board: board,
+            shared: shared,
             networkTimeout: timing.networkTimeout
         )
     }
@@ -236,9 +236,9 @@ struct Assembly {
             own: engineSettings.own,
             codec: found.header.codec,
             ioDeadline: engineSettings.timing.ioDeadline,
-            formerLives: FormerLives(
-                lockPath: board.settings.paths.runDirectory + "/holdfastd.lock",
-                bound: board.settings.statefile.source.formerWritesBound(found.facts)
+            staleWrites: StaleWriteGuard(
+                lockPath: shared.settings.paths.runDirectory + "/holdfastd.lock",
+                bound: shared.settings.statefile.source.formerWritesBound(found.facts)
             ),
             report: report
         )
@@ -247,7 +247,7 @@ struct Assembly {
     // MARK: networks
 
     private func endpoints(_ header: StatefileHeader) -> [LinuxPlatform.NetworkEndpoint] {
-        board.settings.heartbeat.networks.compactMap { network in
+        shared.settings.heartbeat.networks.compactMap { network in
             guard let bind = SocketAddress(network.bind) else { return nil }
             var peers: [HostIndex: SocketAddress] = [:]
             for (name, endpoint) in network.peers {
@@ -260,10 +260,10 @@ struct Assembly {
         }
     }
 
-    private func witnesses() -> [(network: Int, witness: SocketAddress, source: SocketAddress)] {
-        board.settings.heartbeat.networks.enumerated().compactMap { index, network in
-            guard let witness = network.witness, let source = SocketAddress(network.bind) else { return nil }
-            guard let address = SocketAddress(bytes: witness.bytes, port: 0, zone: witness.zone) else {
+    private func pingTargets() -> [(network: Int, pingTarget: SocketAddress, source: SocketAddress)] {
+        shared.settings.heartbeat.networks.enumerated().compactMap { index, network in
+            guard let pingTarget = network.pingTarget, let source = SocketAddress(network.bind) else { return nil }
+            guard let address = SocketAddress(bytes: pingTarget.bytes, port: 0, zone: pingTarget.zone) else {
                 return nil
             }
             return (index, address, source)
@@ -273,8 +273,8 @@ struct Assembly {
     // MARK: warnings
 
     private func makeTrigger() -> sending SystemFire {
-        let path = board.settings.fencing.sysrq
-        let end = board.settings.fencing.end
+        let path = shared.settings.fencing.sysrq
+        let end = shared.settings.fencing.end
         let trigger = SystemFire(sysrqPath: path, end: end)
         if !trigger.hasSysrq { warn(SafetyWarnings.noSysrq(path)) }
         if end == .crashDump, !SystemFire.hasCrashKernel { warn(SafetyWarnings.noCrashKernel) }
@@ -288,7 +288,7 @@ struct Assembly {
     }
 
     private func tellSendRoom(_ counters: [NetworkCounters]) {
-        for (network, counters) in zip(board.settings.heartbeat.networks, counters) {
+        for (network, counters) in zip(shared.settings.heartbeat.networks, counters) {
             let figures = counters.figures
             let peers = network.peers.count
             guard figures.openError == 0,
@@ -307,21 +307,21 @@ struct Assembly {
         log.note(
             .statefileTrouble,
             .info,
-            "statefile \(board.settings.statefile.path) read: hosts"
+            "statefile \(shared.settings.statefile.path) read: hosts"
                 + " \(header.hostNames.joined(separator: ", ")),"
                 + " largest D = \(header.largestD)"
         )
-        if let warning = SafetyWarnings.otherTimes(board.settings.timing, pool: header.timing) {
+        if let warning = SafetyWarnings.otherTimes(shared.settings.timing, pool: header.timing) {
             warn(warning)
         }
-        if let warning = SafetyWarnings.moved(board.settings) { warn(warning) }
-        if let warning = SafetyWarnings.repeatsDenied(board.settings.statefile, found.facts) { warn(warning) }
+        if let warning = SafetyWarnings.moved(shared.settings) { warn(warning) }
+        if let warning = SafetyWarnings.repeatsDenied(shared.settings.statefile, found.facts) { warn(warning) }
         guard !found.facts.isDirect else { return }
         warn(
             WarningReport(
                 code: "no-direct-io",
                 message:
-                    "statefile \(board.settings.statefile.path): its filesystem refuses O_DIRECT, so reads"
+                    "statefile \(shared.settings.statefile.path): its filesystem refuses O_DIRECT, so reads"
                     + " go through"
                     + " the page cache, which is dropped before each; use a block device or another"
                     + " filesystem"
@@ -329,7 +329,7 @@ struct Assembly {
         )
     }
 
-    private func warn(_ warning: WarningReport) { if board.warn(warning) { log.weakened(warning) } }
+    private func warn(_ warning: WarningReport) { if shared.warn(warning) { log.weakened(warning) } }
 }
 
 extension SocketAddress {

@@ -14,7 +14,7 @@ import StatefileMedium
 ///
 /// Runs on the main thread; nothing waits for it. One turn is bounded: rings are drained up to their size.
 struct Bridge {
-    let board: DaemonBoard
+    let shared: DaemonSharedState
     let parts: RunningParts
     let log: DaemonLog
     let returns: ReturnKeeper
@@ -41,7 +41,7 @@ struct Bridge {
     private var rejections = RejectionWatch()
     private var stop = StopRequest()
     /// A newer run was asked for.
-    private var succession: Succession?
+    private var gracefulRestart: GracefulRestart?
 
     /// What becomes of the daemon after a turn.
     enum Next {
@@ -50,7 +50,7 @@ struct Bridge {
         /// Nothing here needs it any more.
         case stop
         /// A newer run takes over.
-        case makeWay
+        case restartGracefully
     }
 
     /// A stop that was asked for.
@@ -62,7 +62,7 @@ struct Bridge {
 
     /// A bridge over the running parts.
     init(
-        board: DaemonBoard,
+        shared: DaemonSharedState,
         parts: RunningParts,
         log: DaemonLog,
         returns: ReturnKeeper,
@@ -71,7 +71,7 @@ struct Bridge {
         formerEnd: FormerEnd?,
         notice: @escaping @Sendable (String, Int32?) -> Void
     ) {
-        self.board = board
+        self.shared = shared
         self.parts = parts
         self.log = log
         self.returns = returns
@@ -81,18 +81,18 @@ struct Bridge {
         self.notice = notice
         storedName = parts.wasWatchdogInherited ? "watchdog" : nil
         let hosts = parts.header.hostNames
-        let own = HostIndex(hosts.firstIndex(of: board.settings.host.name) ?? 0)
+        let own = HostIndex(hosts.firstIndex(of: shared.settings.host.name) ?? 0)
         context = AnnouncementContext(
             hosts: hosts,
             own: own,
             now: BootClock().now(),
-            timing: board.settings.timing.derived
+            timing: shared.settings.timing.derived
         )
     }
 
     /// One turn.
     mutating func turn(now: MonotonicInstant) -> Next {
-        parts.door.deliver()
+        parts.engineClient.deliver()
         tellAnnouncements()
         watchWatchdog()
         watchStatefile()
@@ -104,46 +104,46 @@ struct Bridge {
             watchGuests()
             watchStability(status, now: now)
             tellFormerEnd(status)
-            if let sentence = rejections.news(RejectionReport.all(board.facts(now: now)), now: now) {
+            if let sentence = rejections.news(RejectionReport.all(shared.facts(now: now)), now: now) {
                 log.note(.rejections, .warning, sentence)
             }
             tellService(status, now: now)
         }
-        if mayMakeWay(now: now) { return .makeWay }
+        if mayRestartGracefully(now: now) { return .restartGracefully }
         return stop.isWanted && mayExit(status) ? .stop : .goOn
     }
 
     /// SIGHUP came.
-    mutating func askToMakeWay() {
-        guard succession == nil else { return }
-        succession = Succession(settings: board.settings)
+    mutating func askForGracefulRestart() {
+        guard gracefulRestart == nil else { return }
+        gracefulRestart = GracefulRestart(settings: shared.settings)
     }
 
-    private mutating func mayMakeWay(now: MonotonicInstant) -> Bool {
-        let before = succession?.obstacle
+    private mutating func mayRestartGracefully(now: MonotonicInstant) -> Bool {
+        let before = gracefulRestart?.obstacle
         let isArmed = !parts.fence.phase.isDisarmed
         let engine = parts.engine
-        let verdict = succession?.look(isArmed: isArmed, now: now) { engine.status.read() }
+        let verdict = gracefulRestart?.look(isArmed: isArmed, now: now) { engine.status.read() }
         if verdict == .takenBack {
             askToStop(signal: "the restart that waited was taken back")
             return false
         }
-        if let obstacle = succession?.obstacle, obstacle != before {
+        if let obstacle = gracefulRestart?.obstacle, obstacle != before {
             log.note(
                 .daemonStopping,
                 .error,
                 "the daemon is to be restarted, and goes on until that is safe: \(obstacle)",
                 ["REASON": "restart-waits"]
             )
-            _ = board.replacePassing([SafetyWarnings.restartWaits(obstacle)], of: .restart)
+            _ = shared.replacePassing([SafetyWarnings.restartWaits(obstacle)], of: .restart)
         }
         return verdict == .begin
     }
 
     /// SIGTERM or SIGINT came.
     mutating func askToStop(signal: String) {
-        succession = nil
-        _ = board.replacePassing([], of: .restart)
+        gracefulRestart = nil
+        _ = shared.replacePassing([], of: .restart)
         guard !stop.isWanted else { return }
         stop.isWanted = true
         log.note(.daemonStopping, .notice, "the daemon was asked to stop (\(signal))")
@@ -162,7 +162,7 @@ struct Bridge {
                 // Told first: the host's own files may hang, and then nothing comes after them.
                 log.record(EventRecord(announcement, in: context))
                 act(on: announcement, status)
-                board.noteFenceRecorded()
+                shared.noteFenceRecorded()
             } else {
                 act(on: announcement, status)
                 log.record(EventRecord(announcement, in: context))
@@ -193,7 +193,7 @@ struct Bridge {
             returns.clear()
             isHeldOut = false
         case .readBackMismatch(let doubt):
-            if let warning = SafetyWarnings.doubt(doubt, context) { _ = board.warn(warning) }
+            if let warning = SafetyWarnings.doubt(doubt, context) { _ = shared.warn(warning) }
         case .started, .proposing, .ballotLost, .certified, .peerUnheard, .peerHeard,
             .peerSlotStale,
             .peerSlotFresh, .storageLost, .storageBack, .livingOnVouches, .livingOnAllLost, .holdChanged,
@@ -223,7 +223,7 @@ struct Bridge {
     }
 
     private func tellFencePhase(from: FencePhase, to: FencePhase, _ facts: WatchdogFacts?) {
-        let path = board.settings.fencing.watchdog
+        let path = shared.settings.fencing.watchdog
         switch to {
         case .waiting, .feeding:
             guard from.isDisarmed else { return }
@@ -265,10 +265,10 @@ struct Bridge {
         warnings.append(SafetyWarnings.panicStandsStill(facts, kernelPanic: panic))
         warnings.append(SafetyWarnings.noWayOut(facts))
         warnings.append(SafetyWarnings.resetsNothing(facts, facts.findLimit()))
-        if board.settings.fencing.watchdogPretimeout > .zero, facts.pretimeoutSeconds ?? 0 == 0 {
+        if shared.settings.fencing.watchdogPretimeout > .zero, facts.pretimeoutSeconds ?? 0 == 0 {
             warnings.append(SafetyWarnings.noPretimeout(facts))
         }
-        for warning in warnings.compactMap({ $0 }) where board.warn(warning) { log.weakened(warning) }
+        for warning in warnings.compactMap({ $0 }) where shared.warn(warning) { log.weakened(warning) }
     }
 
     /// The descriptor outlives a restart of the daemon while this host is a member of an armed pool, or, by
@@ -287,7 +287,7 @@ struct Bridge {
         // The store takes one descriptor.
         if let storedName { notice("FDSTOREREMOVE=1\nFDNAME=\(storedName)", nil) }
         storedName = nil
-        guard let wanted, let number = OpenDescriptors.number(of: board.settings.fencing.watchdog) else {
+        guard let wanted, let number = OpenDescriptors.number(of: shared.settings.fencing.watchdog) else {
             return
         }
         notice("FDSTORE=1\nFDNAME=\(wanted)", number)
@@ -299,7 +299,7 @@ struct Bridge {
             try sleepBan?.follow(parts.fence.phase, phase: status?.phase)
         } catch {
             let warning = SafetyWarnings.maySleep(error)
-            if board.warn(warning) { log.weakened(warning) }
+            if shared.warn(warning) { log.weakened(warning) }
         }
     }
 
@@ -315,12 +315,12 @@ struct Bridge {
     // MARK: guests, returns, service manager
 
     private mutating func watchGuests() {
-        if let path = board.settings.fencing.guestCgroup {
+        if let path = shared.settings.fencing.guestCgroup {
             let populated = try? GuestCgroup(path: path).isPopulated()
-            board.withGuests { $0.isCgroupPopulated = populated }
+            shared.withGuests { $0.isCgroupPopulated = populated }
         }
-        let mayRun = board.guests.mayRun
-        guard mayRun != toldGuests, parts.door.post(.guestsObserved(running: mayRun)) else { return }
+        let mayRun = shared.guests.mayRun
+        guard mayRun != toldGuests, parts.engineClient.post(.guestsObserved(running: mayRun)) else { return }
         toldGuests = mayRun
     }
 
@@ -338,9 +338,9 @@ struct Bridge {
         if let status, status.phase == .member, status.isStorageLive, !hasStableMinute,
             parts.fence.fenceReason == nil, runs.isCrashLoop
         {
-            _ = parts.door.request(.giveUp)
+            _ = parts.engineClient.request(.giveUp)
         }
-        guard isHeldOut, returns.decide().holdOut == nil, parts.door.request(.clearHoldOut) else { return }
+        guard isHeldOut, returns.decide().holdOut == nil, parts.engineClient.request(.clearHoldOut) else { return }
         isHeldOut = false
         log.note(.heldOut, .notice, "the hold-out is over: this host joins as soon as it can")
     }
@@ -361,7 +361,7 @@ struct Bridge {
             stop: stop.lastTold,
             leastLease: leastLease.note(status, now: now)
         )
-        if let obstacle = succession?.obstacle { text += "; the restart waits: \(obstacle)" }
+        if let obstacle = gracefulRestart?.obstacle { text += "; the restart waits: \(obstacle)" }
         guard text != statusText else { return }
         statusText = text
         notice("STATUS=\(text)", nil)
@@ -375,12 +375,12 @@ struct Bridge {
         let step = StopRule.step(
             status: status,
             isArmed: isArmed,
-            hasGuests: board.guests.mayRun,
+            hasGuests: shared.guests.mayRun,
             hasAskedToLeave: stop.hasAskedToLeave
         )
         switch step {
         case .exit: return true
-        case .askToLeave: stop.hasAskedToLeave = parts.door.request(.leave)
+        case .askToLeave: stop.hasAskedToLeave = parts.engineClient.request(.leave)
         case .wait, .refuse: break
         }
         guard step != stop.lastTold else { return false }

@@ -10,21 +10,21 @@ struct CarrierDisplay: ~Copyable {
     private let file: String
     private var watch: CarrierWatch?
     /// A witness that has not answered by then is warned of.
-    private let witnessesDue: MonotonicInstant
+    private let pingTargetsDue: MonotonicInstant
 
     /// A display of the ports of these networks; empty where netlink is not to be had.
     init(_ settings: DaemonSettings, now: MonotonicInstant) {
         networks = settings.heartbeat.networks
         file = settings.file
         watch = try? CarrierWatch(networks: networks.map(\.interfaces))
-        witnessesDue = now + settings.timing.derived.networkTimeout * 2
+        pingTargetsDue = now + settings.timing.derived.networkTimeout * 2
     }
 
     /// Puts the present state on the board, and tells the log of each link that says nothing any more.
-    mutating func show(on board: DaemonBoard, _ log: DaemonLog, now: MonotonicInstant) {
+    mutating func show(on shared: DaemonSharedState, _ log: DaemonLog, now: MonotonicInstant) {
         _ = watch?.observe()
         let states = watch?.states
-        let answers = board.witnessAnswers
+        let answers = shared.pingTargetAnswers
         var place = 0
         var warnings: [WarningReport] = []
         for (index, network) in networks.enumerated() {
@@ -35,12 +35,12 @@ struct CarrierDisplay: ~Copyable {
                 carriers[port] = state == .up
                 if let state, let warning = warning(port, state, network) { warnings.append(warning) }
             }
-            board.note(carriers: carriers, of: index)
-            if let witness = network.witness, answers[index] == nil, now > witnessesDue {
-                warnings.append(SafetyWarnings.witnessUnheard(witness, network, file))
+            shared.note(carriers: carriers, of: index)
+            if let pingTarget = network.pingTarget, answers[index] == nil, now > pingTargetsDue {
+                warnings.append(SafetyWarnings.pingTargetUnheard(pingTarget, network, file))
             }
         }
-        for warning in board.replacePassing(warnings, of: .links) { log.weakened(warning) }
+        for warning in shared.replacePassing(warnings, of: .links) { log.weakened(warning) }
     }
 
     private func warning(_ port: String, _ state: PortState, _ network: HeartbeatNetwork) -> WarningReport? {

@@ -85,16 +85,16 @@ struct Daemon {
         )
         let former = FormerLife(reading: settings.paths.stateDirectory, log)
         let resumes = former.resumes(in: boot)
-        let board = DaemonBoard(
+        let shared = DaemonSharedState(
             settings: settings,
             startedAt: startedAt,
             guests: GuestLedger(mayHaveInherited: resumes)
         )
-        tellStart(board)
+        tellStart(shared)
         if let record = former.found?.record, record.mark == .held, record.boot != boot {
             returns.noteUncleanEnd(record.number)
         }
-        let (server, serverThread) = try startServer(board, returns)
+        let (server, serverThread) = try startServer(shared, returns)
         defer {
             server.stop()
             serverThread.join()
@@ -108,15 +108,15 @@ struct Daemon {
             log: log
         )
         defer { runs.noteEnd() }  // Whatever ends this run by itself is no crash.
-        if !resumes, try !hasPorts(board) { return .stopped }
+        if !resumes, try !hasPorts(shared) { return .stopped }
         notice("READY=1\nSTATUS=reading the statefile's header", nil)
         let disarmed = DisarmedWatchdog(settings: settings, log: log)
         let stored = stored(DisarmedWatchdog.storedName)
         try disarmed.takeOver(stored: stored, isResuming: resumes || former.found == nil)
-        var makesWay = false
-        defer { if !makesWay { disarmed.leaveFeeder(ifHeldBy: board.parts?.fence) } }
+        var restartsGracefully = false
+        defer { if !restartsGracefully { disarmed.leaveFeeder(ifHeldBy: shared.parts?.fence) } }
         let bridgeWaker = try waker()
-        guard let found = try waitForHeader(board, bridgeWaker, disarmed) else { return .stopped }
+        guard let found = try waitForHeader(shared, bridgeWaker, disarmed) else { return .stopped }
         let recordings = FlightFolder(
             directory: settings.paths.flightDirectory,
             limit: settings.flight.fileLimit
@@ -128,23 +128,23 @@ struct Daemon {
             recordings: recordings
         )
         let run = runStart(boot, former, pool: found.header.generation.uuid, returns, disarmed)
-        board.use(found.statefile)
-        try Assembly(board: board, log: log, keys: keys, bridgeWaker: bridgeWaker).start(found, run: run)
+        shared.use(found.statefile)
+        try Assembly(shared: shared, log: log, keys: keys, bridgeWaker: bridgeWaker).start(found, run: run)
         let isHeldOut = run.engine.holdOut != nil
-        makesWay = try bridge(board, returns, runs, bridgeWaker, isHeldOut: isHeldOut, formerEnd)
+        restartsGracefully = try bridge(shared, returns, runs, bridgeWaker, isHeldOut: isHeldOut, formerEnd)
         return .stopped
     }
 
     /// Locks the memory, and tells what starts and what weakens it.
-    private func tellStart(_ board: DaemonBoard) {
+    private func tellStart(_ shared: DaemonSharedState) {
         log.note(
             .daemonStarted,
             .info,
             "holdfastd \(HoldfastVersion.text) starts on \(settings.host.name), \(settings.timing.words), D ="
                 + " \(settings.timing.derived.certainlyDead), configuration \(settings.file)"
         )
-        if let error = MemoryLock.lockAll() { board.warn(SafetyWarnings.notLocked(error)) }
-        for warning in board.warnings { log.weakened(warning) }
+        if let error = MemoryLock.lockAll() { shared.warn(SafetyWarnings.notLocked(error)) }
+        for warning in shared.warnings { log.weakened(warning) }
     }
 
     // MARK: former lives
@@ -231,10 +231,10 @@ struct Daemon {
 
     // MARK: socket
 
-    private func startServer(_ board: DaemonBoard, _ returns: ReturnKeeper) throws(StartFailure)
+    private func startServer(_ shared: DaemonSharedState, _ returns: ReturnKeeper) throws(StartFailure)
         -> (AdminServer, PlatformThread)
     {
-        let requests = OperatorRequests(board: board, log: log)
+        let requests = OperatorRequests(shared: shared, log: log)
         let router = DaemonRouter.make(requests: requests) { returns.clear() }
         let server = AdminServer(
             path: settings.paths.daemonSocket,
@@ -268,8 +268,8 @@ struct Daemon {
     // MARK: the main thread's waits
 
     /// Waits for the ports that the configuration names; false when the daemon was asked to stop meanwhile.
-    private func hasPorts(_ board: DaemonBoard) throws(StartFailure) -> Bool {
-        let ports = NamedPorts(board: board, log: log, notice: notice)
+    private func hasPorts(_ shared: DaemonSharedState) throws(StartFailure) -> Bool {
+        let ports = NamedPorts(shared: shared, log: log, notice: notice)
         return try ports.wait(signals, try poller(try waker()))
     }
 
@@ -285,7 +285,7 @@ struct Daemon {
 
     /// Waits for the statefile's header; nil when the daemon was asked to stop meanwhile.
     private func waitForHeader(
-        _ board: DaemonBoard,
+        _ shared: DaemonSharedState,
         _ waker: Waker,
         _ disarmed: DisarmedWatchdog
     ) throws(StartFailure) -> HeaderFound? {
@@ -301,12 +301,12 @@ struct Daemon {
             switch reading.current {
             case .found(let found): return found
             case .moving(let words):
-                board.note(statefileTrouble: words)
+                shared.note(statefileTrouble: words)
                 guard told != words else { break }
                 told = words
                 notice("STATUS=\(words)", nil)
             case .waiting(let trouble):
-                board.note(statefileTrouble: trouble)
+                shared.note(statefileTrouble: trouble)
                 guard told != trouble, told != nil || trouble != HeaderReading.notYet else { break }
                 told = trouble
                 log.note(
@@ -319,7 +319,7 @@ struct Daemon {
             }
             if let signal = signals.next() {
                 let state =
-                    board.guests.mayHaveInherited
+                    shared.guests.mayHaveInherited
                     ? "it could not resume; a watchdog that a former daemon armed resets this host"
                     : "it was no member"
                 log.note(.daemonStopping, .notice, "the daemon stops (\(signal)): \(state)")
@@ -332,18 +332,18 @@ struct Daemon {
 
     /// Runs the bridge until the daemon may end; whether it makes way for a newer run.
     private func bridge(
-        _ board: DaemonBoard,
+        _ shared: DaemonSharedState,
         _ returns: ReturnKeeper,
         _ runs: RunKeeper,
         _ waker: Waker,
         isHeldOut: Bool,
         _ formerEnd: FormerEnd?
     ) throws(StartFailure) -> Bool {
-        guard let parts = board.parts else {
+        guard let parts = shared.parts else {
             preconditionFailure("the assembly has put the parts on the board")
         }
         var bridge = Bridge(
-            board: board,
+            shared: shared,
             parts: parts,
             log: log,
             returns: returns,
@@ -360,7 +360,7 @@ struct Daemon {
             case .stop:
                 log.note(.daemonStopping, .info, "the daemon stops: nothing here needs it")
                 return false
-            case .makeWay:
+            case .restartGracefully:
                 log.note(
                     .daemonStopping,
                     .notice,
@@ -369,11 +369,11 @@ struct Daemon {
                 )
                 return true
             }
-            carriers.show(on: board, log, now: BootClock().now())
-            MachineTwins.show(parts.engine.status.read(), parts.header.hostNames, on: board, log)
+            carriers.show(on: shared, log, now: BootClock().now())
+            MachineTwins.show(parts.engine.status.read(), parts.header.hostNames, on: shared, log)
             if let signal = signals.next() {
                 if signal == StopSignals.handOver {
-                    bridge.askToMakeWay()
+                    bridge.askForGracefulRestart()
                 } else {
                     bridge.askToStop(signal: signal)
                 }

@@ -19,7 +19,7 @@ struct NetworkFacts: Sendable {
     /// Each physical port and whether it has carrier.
     var carriers: [String: Bool] = [:]
     /// Whether its witness answers; nil without one, or before the first answer.
-    var witnessAnswers: Bool?
+    var pingTargetAnswers: Bool?
 }
 
 /// What is known of the watchdog on this host.
@@ -52,7 +52,7 @@ struct DaemonFacts: Sendable {
     /// What is known of the statefile's device; nil before it was opened.
     var device: DeviceFacts?
     /// The ways to it.
-    var ways: [PathFigures] = []
+    var paths: [PathFigures] = []
     /// What the storage thread does now, and since when.
     var activity: (doing: StatefileMedium.StatefileReport.Activity, since: MonotonicInstant)?
     /// In the order of the configuration.

@@ -15,7 +15,7 @@ enum DaemonRouter {
         clearReturns: @escaping @Sendable () -> Void
     ) -> AdminRouter {
         var router = AdminRouter()
-        addReports(&router, requests.board, requests.log)
+        addReports(&router, requests.shared, requests.log)
         addFlight(&router, requests)
         addManager(&router, requests)
         addHostRequests(&router, requests)
@@ -25,8 +25,8 @@ enum DaemonRouter {
         return router
     }
 
-    private static func addReports(_ router: inout AdminRouter, _ board: DaemonBoard, _ log: DaemonLog) {
-        router.on(StatusCommand.self) { _, _ throws(AdminFailure) in StatusReport(board.facts()) }
+    private static func addReports(_ router: inout AdminRouter, _ shared: DaemonSharedState, _ log: DaemonLog) {
+        router.on(StatusCommand.self) { _, _ throws(AdminFailure) in StatusReport(shared.facts()) }
         router.on(EventsCommand.self) { command, _ throws(AdminFailure) in
             log.history.report(since: command.since, limit: command.limit)
         }
@@ -51,21 +51,21 @@ enum DaemonRouter {
     }
 
     private static func addManager(_ router: inout AdminRouter, _ requests: OperatorRequests) {
-        let board = requests.board
+        let shared = requests.shared
         router.on(LivesetCommand.self) { _, _ throws(AdminFailure) in
             let parts = try requests.parts()
             let isFencing = parts.fence.isGuestStopOrdered || parts.fence.fenceReason != nil
-            guard let report = LivesetReport(board.facts(), isFencing: isFencing) else {
+            guard let report = LivesetReport(shared.facts(), isFencing: isFencing) else {
                 throw AdminFailure(.notReady, "the engine has not published its first status yet; ask again")
             }
             return report
         }
         router.on(GuestsCommand.self) { command, _ throws(AdminFailure) in
-            let mayRun = board.withGuests { guests in
+            let mayRun = shared.withGuests { guests in
                 guests.managerReported(running: command.running)
                 return guests.mayRun
             }
-            if let parts = board.parts, !parts.door.post(.guestsObserved(running: mayRun)) {
+            if let parts = shared.parts, !parts.engineClient.post(.guestsObserved(running: mayRun)) {
                 throw AdminFailure(.timedOut, "the engine's inbox is full; report again")
             }
             return Accepted(message: mayRun ? "guests run here" : "no guest runs here")
@@ -85,7 +85,7 @@ enum DaemonRouter {
         _ requests: OperatorRequests
     ) throws(AdminFailure) -> StartPermit {
         let parts = try requests.parts()
-        let before = requests.board.withGuests { guests in
+        let before = requests.shared.withGuests { guests in
             let before = guests
             guests.permitted(until: parts.engine.status.read()?.leaseUntil ?? .distantPast)
             return before
@@ -93,26 +93,26 @@ enum DaemonRouter {
         do throws(AdminFailure) {
             _ = try decide(command, parts)
         } catch {
-            requests.board.withGuests { $0.refused(since: before) }
+            requests.shared.withGuests { $0.refused(since: before) }
             throw error
         }
         do throws(AdminFailure) {
-            guard parts.door.post(.guestsObserved(running: true)) else {
+            guard parts.engineClient.post(.guestsObserved(running: true)) else {
                 throw AdminFailure(.timedOut, "the engine's inbox is full; ask again")
             }
-            guard parts.door.refreshStatus() else {
+            guard parts.engineClient.refreshStatus() else {
                 throw AdminFailure(
                     .timedOut,
-                    "the engine gave no answer within \(EngineDoor.patience); ask again"
+                    "the engine gave no answer within \(EngineClient.patience); ask again"
                 )
             }
             return try decide(command, parts)
         } catch {
-            let mayRun = requests.board.withGuests { guests in
+            let mayRun = requests.shared.withGuests { guests in
                 guests.refused(since: before)
                 return guests.mayRun
             }
-            _ = parts.door.post(.guestsObserved(running: mayRun))
+            _ = parts.engineClient.post(.guestsObserved(running: mayRun))
             throw error
         }
     }
@@ -145,13 +145,13 @@ enum DaemonRouter {
                 "confirm that \(command.host) is off",
                 by: command.by,
                 peer: peer,
-                message: "\(command.host) counts as dead now [DEAD-4]; its machines are restarted"
+                message: "\(command.host) counts as dead now [DEAD-4]; its VMs are restarted"
             )
         }
         router.on(ConfirmDeadCommand.self) { command, peer throws(AdminFailure) in
             try requests.mustConfirm(true, by: command.by, "")
             let host = try requests.host(command.host, try requests.parts())
-            let isOwn = command.host == requests.board.settings.host.name
+            let isOwn = command.host == requests.shared.settings.host.name
             return try requests.ask(
                 .confirmDead(host),
                 "confirm that \(command.host) is dead",
@@ -160,7 +160,7 @@ enum DaemonRouter {
                 message: isOwn
                     ? "on the word of \(command.by) no other host is called \(command.host), and no earlier life of it"
                         + " runs [INC-2]; this host joins"
-                    : "\(command.host) counts as dead on the word of \(command.by) [DEAD-5]; its machines are"
+                    : "\(command.host) counts as dead on the word of \(command.by) [DEAD-5]; its VMs are"
                         + " restarted"
             )
         }
@@ -212,7 +212,7 @@ enum DaemonRouter {
             try requests.mustConfirm(
                 command.isConfirmed,
                 by: command.by,
-                "this host would run without a watchdog, and nobody restarts its machines until it is"
+                "this host would run without a watchdog, and nobody restarts its VMs until it is"
                     + " confirmed dead"
             )
             return try requests.ask(
@@ -248,7 +248,7 @@ enum DaemonRouter {
                 by: command.by,
                 "you answer for it that no other member of the last view runs anything: a member that does"
                     + " would run"
-                    + " machines that are started here as well"
+                    + " VMs that are started here as well"
             )
             return try requests.ask(
                 .forceForm,

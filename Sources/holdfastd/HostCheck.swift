@@ -11,7 +11,7 @@ import StatefileMedium
 /// and the daemon that runs here.
 ///
 /// Changes nothing, and disturbs no running daemon. An operator asks by `--check-config`, and so does a
-/// daemon before it makes way for a newer run (`Succession`): nobody feeds the watchdog in between.
+/// daemon before it makes way for a newer run (`GracefulRestart`): nobody feeds the watchdog in between.
 struct HostCheck {
     private let settings: DaemonSettings
     private let keys: PoolKeyPair

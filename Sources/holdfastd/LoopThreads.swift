@@ -148,7 +148,7 @@ struct EngineParts: ~Copyable {
     let exchange: RoundExchange
     let fence: FenceLink
     let engine: EngineLink
-    let hasWitnesses: Bool
+    let hasPingTargets: Bool
     let flight: FlightRing?
 
     /// The loop, around an engine that has done nothing yet.
@@ -170,7 +170,7 @@ struct EngineParts: ~Copyable {
             sink: ThreadedOrderSink(fence: fence, engine: engine),
             link: engine,
             fenceAnswers: fence.answers,
-            hasWitnesses: hasWitnesses,
+            hasPingTargets: hasPingTargets,
             recorder: recorder
         )
     }

@@ -16,7 +16,7 @@ import StatefileTransports
 /// Looks only while this host is disarmed, which it is in a disabled pool; on a thread of its own, for the
 /// storage may hang.
 struct MoveWatch: Sendable {
-    let board: DaemonBoard
+    let shared: DaemonSharedState
     let log: DaemonLog
     let keys: PoolKeyPair
 
@@ -38,7 +38,7 @@ struct MoveWatch: Sendable {
         let deadline = clock.now() + .seconds(60)
         while clock.now() < deadline {
             // Refused before this run has its number.
-            if parts.door.ask(.enable) == .accepted { return }
+            if parts.engineClient.ask(.enable) == .accepted { return }
             clock.sleep(until: clock.now() + MoveWatch.interval)
         }
     }
@@ -61,7 +61,7 @@ struct MoveWatch: Sendable {
     private func watch(_ parts: RunningParts, _ clock: BootClock) {
         var authenticator = HMACAuthenticator(current: keys.current, previous: keys.previous)
         do throws(StatefileError) {
-            var device = try board.settings.statefile.source.device(for: StatefileUse(.read, .tool))
+            var device = try shared.settings.statefile.source.device(for: StatefileUse(.read, .tool))
             while isDisarmed(parts) {
                 _ = try device.open(until: ToolPatience.deadline)
                 let reading = try device.readMoveNote(
@@ -71,7 +71,7 @@ struct MoveWatch: Sendable {
                 )
                 if case .note = reading {
                     let look = try MoveLook.read(&device, parts.header, authenticator: &authenticator)
-                    if look.standing != .stay { return makeWay(look, clock) }
+                    if look.standing != .stay { return restartGracefully(look, clock) }
                 }
                 clock.sleep(until: clock.now() + MoveWatch.interval)
             }
@@ -81,7 +81,7 @@ struct MoveWatch: Sendable {
         }
     }
 
-    private func makeWay(_ look: MoveLook, _ clock: BootClock) {
+    private func restartGracefully(_ look: MoveLook, _ clock: BootClock) {
         log.note(
             .statefileMove,
             .notice,

@@ -11,7 +11,7 @@ import PoolModel
 /// driver may need some seconds. Whoever may still be a member starts without it, warned, for the watchdog
 /// counts.
 struct NamedPorts {
-    let board: DaemonBoard
+    let shared: DaemonSharedState
     let log: DaemonLog
     let notice: @Sendable (String, Int32?) -> Void
 
@@ -20,7 +20,7 @@ struct NamedPorts {
 
     /// Waits; false when the daemon was asked to stop meanwhile.
     func wait(_ signals: StopSignals, _ poller: consuming Poller) throws(StartFailure) -> Bool {
-        let settings = board.settings
+        let settings = shared.settings
         let end = BootClock().now() + NamedPorts.patience
         var isTold = false
         while true {
@@ -39,7 +39,7 @@ struct NamedPorts {
                 let warnings = missing.map {
                     WarningReport(code: "port-missing", message: "\(settings.file): \($0)")
                 }
-                _ = board.replacePassing(warnings, of: .links)
+                _ = shared.replacePassing(warnings, of: .links)
                 notice("STATUS=waits for a port: \(missing[0])", nil)
                 isTold = true
             }

@@ -7,13 +7,13 @@ import StatefileLayout
 
 /// Carries operators' requests to the engine and says what becomes of them.
 struct OperatorRequests: Sendable {
-    let board: DaemonBoard
+    let shared: DaemonSharedState
     let log: DaemonLog
 
     /// The running parts, or a refusal that says why there are none.
     func parts() throws(AdminFailure) -> RunningParts {
-        if let parts = board.parts { return parts }
-        let why = board.facts().statefileTrouble.map { " (\($0))" } ?? ""
+        if let parts = shared.parts { return parts }
+        let why = shared.facts().statefileTrouble.map { " (\($0))" } ?? ""
         throw AdminFailure(.notReady, "\(JoinSentence.noStatefile)\(why)")
     }
 
@@ -37,11 +37,11 @@ struct OperatorRequests: Sendable {
     ) throws(AdminFailure) -> Accepted {
         let parts = try parts()
         let who = by.map { "'\($0)' (user \(peer.userID))" } ?? "user \(peer.userID)"
-        guard let answer = parts.door.ask(request) else {
+        guard let answer = parts.engineClient.ask(request) else {
             log.note(.operatorRequest, .error, "\(who) asks: \(what): the engine gave no answer")
             throw AdminFailure(
                 .timedOut,
-                "the engine gave no answer within \(EngineDoor.patience); look at 'status' before asking"
+                "the engine gave no answer within \(EngineClient.patience); look at 'status' before asking"
                     + " again"
             )
         }

@@ -51,11 +51,11 @@ enum ServiceThreads {
     /// Stops every guest when a fence begins, and tells the engine whether that is proved.
     static func startGuestStopper(
         parts: RunningParts,
-        board: DaemonBoard,
+        shared: DaemonSharedState,
         waker: Waker,
         log: DaemonLog
     ) throws(SystemError) -> PlatformThread {
-        let cgroup = board.settings.fencing.guestCgroup.map { GuestCgroup(path: $0) }
+        let cgroup = shared.settings.fencing.guestCgroup.map { GuestCgroup(path: $0) }
         return try PlatformThread.start(name: "hf-guests") {
             var hasAnswered = false
             while true {
@@ -71,9 +71,9 @@ enum ServiceThreads {
                 hasAnswered = true
                 let start = BootClock().now()
                 let bound = parts.fence.fenceLimit * 0.8
-                let proven = stop(cgroup, board, deadline: start + bound, log)
+                let proven = stop(cgroup, shared, deadline: start + bound, log)
                 if proven { parts.fence.noteGuestsStopped() }
-                waitForRecord(board, isProven: proven, start: start, bound: bound)
+                waitForRecord(shared, isProven: proven, start: start, bound: bound)
                 while !parts.engine.post(.guestsStopped(proven: proven), by: .guestStopper) {
                     BootClock().sleep(until: BootClock().now() + .milliseconds(1))
                 }
@@ -90,7 +90,7 @@ enum ServiceThreads {
     /// Within the fence loop's own bound, which waits for nobody. The host's own disk, which may be slow or
     /// hang, is given a moment and no more: the reason is in the last words as well.
     private static func waitForRecord(
-        _ board: DaemonBoard,
+        _ shared: DaemonSharedState,
         isProven: Bool,
         start: MonotonicInstant,
         bound: TimeSpan
@@ -101,7 +101,7 @@ enum ServiceThreads {
         }
         while true {
             let now = BootClock().now()
-            guard now < end, now < least || !board.isFenceRecorded else { return }
+            guard now < end, now < least || !shared.isFenceRecorded else { return }
             BootClock().sleep(until: now + .milliseconds(2))
         }
     }
@@ -110,12 +110,12 @@ enum ServiceThreads {
     /// guest.
     private static func stop(
         _ cgroup: GuestCgroup?,
-        _ board: DaemonBoard,
+        _ shared: DaemonSharedState,
         deadline: MonotonicInstant,
         _ log: DaemonLog
     ) -> Bool {
         guard let cgroup else {
-            let hasNone = board.guests.hasProvablyNone(at: BootClock().now())
+            let hasNone = shared.guests.hasProvablyNone(at: BootClock().now())
             let sentence =
                 hasNone
                 ? "no guest runs on this host"
@@ -126,7 +126,7 @@ enum ServiceThreads {
         }
         let wasPopulated = (try? cgroup.isPopulated()) == true
         let proof = cgroup.stopAll(deadline: deadline)
-        let (guests, now) = (board.guests, BootClock().now())
+        let (guests, now) = (shared.guests, BootClock().now())
         let isProven = guests.isProvenStopped(by: proof, wasPopulated: wasPopulated, at: now)
         let extra =
             if guests.mayStillStart(at: now) {
@@ -148,17 +148,17 @@ enum ServiceThreads {
     /// Asks the witnesses and tells the engine when *all answer* changes.
     ///
     /// Nothing to start without witnesses.
-    static func startWitnesses(
-        _ list: [(network: Int, witness: SocketAddress, source: SocketAddress)],
+    static func startPingTargets(
+        _ list: [(network: Int, pingTarget: SocketAddress, source: SocketAddress)],
         link: EngineLink,
-        board: DaemonBoard,
+        shared: DaemonSharedState,
         networkTimeout: TimeSpan
     ) throws(SystemError) {
         guard !list.isEmpty else { return }
         _ = try PlatformThread.start(name: "hf-witness") {
             let clock = BootClock()
-            let pairs = list.map { (witness: $0.witness, source: Optional($0.source)) }
-            var probe = WitnessProbe(pairs, networkTimeout: networkTimeout, now: clock.now())
+            let pairs = list.map { (pingTarget: $0.pingTarget, source: Optional($0.source)) }
+            var probe = PingProbe(pairs, networkTimeout: networkTimeout, now: clock.now())
             var untold: Bool?
             while true {
                 let now = clock.now()
@@ -167,9 +167,9 @@ enum ServiceThreads {
                     let last = probe.lastAnswer(of: place)
                     // Never yet: it is not counted, and a warning says so (`LinkDisplay`).
                     let answers = last == .distantPast ? nil : now - last < networkTimeout * 3 / 4
-                    board.note(witnessAnswers: answers, of: entry.network)
+                    shared.note(pingTargetAnswers: answers, of: entry.network)
                 }
-                if let allAnswer = untold, link.post(.witnessesObserved(allAnswer: allAnswer), by: .witness) {
+                if let allAnswer = untold, link.post(.pingTargetsObserved(allAnswer: allAnswer), by: .pingTarget) {
                     untold = nil
                 }
                 probe.waitForWork(limit: .milliseconds(200))

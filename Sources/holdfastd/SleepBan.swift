@@ -5,8 +5,8 @@ import PoolModel
 
 /// Has systemd refuse to suspend or hibernate this host while its watchdog is armed.
 ///
-/// A host that sleeps renews no lease, and its watchdog stands still. The others start its machines, and it
-/// wakes up with the same machines running. The ban is a settings file for systemd-logind and systemd-sleep,
+/// A host that sleeps renews no lease, and its watchdog stands still. The others start its VMs, and it
+/// wakes up with the same VMs running. The ban is a settings file for systemd-logind and systemd-sleep,
 /// in a folder that a boot empties. It outlives a crash of the daemon, as the armed watchdog does. Main
 /// thread only.
 struct SleepBan {

@@ -117,7 +117,7 @@ struct StatefileSearch {
                 .statefileMove,
                 .notice,
                 "the pool's statefile moves from \(statefile.path) to \(note.address): this host stands by, and its"
-                    + " machines run on"
+                    + " VMs run on"
             )
         }
         if let own = header.host(named: hostName), missing.contains(own) {
@@ -148,14 +148,14 @@ struct StatefileSearch {
     ) throws(StatefileError) {
         let clock = BootClock()
         var device = try statefile.source.device(for: StatefileUse(.readWrite, .rounds))
-        var lives = FormerLives(
+        var lives = StaleWriteGuard(
             lockPath: paths.runDirectory + "/holdfastd.lock",
             bound: statefile.source.formerWritesBound(device.facts)
         )
         guard lives.isAlone(now: clock.now()) else { throw .formerProcess(path: statefile.path) }
         let deadline = ToolPatience.deadline
         _ = try device.open(until: deadline)
-        while !lives.isOver(now: clock.now(), openWay: device.wayOfFormerWrites) {
+        while !lives.isOver(now: clock.now(), openPath: device.pathOfFormerWrites) {
             if let obstacle = lives.obstacle, clock.now() >= deadline {
                 throw .notCarried(.formerWrites(obstacle), path: statefile.path)
             }

@@ -12,7 +12,7 @@ extension AdminProtocol.StatefileReport {
         isLive = facts.engine?.isStorageLive ?? false
         lastGoodRoundAgeMilliseconds = facts.age(facts.engine?.lastGoodRound)
         transport = facts.device?.kind.rawValue
-        ways = facts.ways.map { StatefileWayReport($0, facts) }
+        paths = facts.paths.map { StatefilePathReport($0, facts) }
         trouble = facts.statefileTrouble
         guard let (doing, since) = facts.activity, let words = doing.words else { return }
         let age = max(facts.now - since, .zero)
@@ -27,15 +27,15 @@ extension AdminProtocol.StatefileReport {
     }
 }
 
-extension StatefileWayReport {
-    fileprivate init(_ way: PathFigures, _ facts: DaemonFacts) {
+extension StatefilePathReport {
+    fileprivate init(_ path: PathFigures, _ facts: DaemonFacts) {
         self.init()
-        name = way.name
-        state = way.state.word
-        stateAgeMilliseconds = way.state == .untried ? nil : facts.age(way.stateSince)
-        lastLatencyMicroseconds = way.lastLatency.map { Int($0.nanoseconds / 1_000) }
-        longestLatencyMicroseconds = way.longestLatency.map { Int($0.nanoseconds / 1_000) }
-        failureCount = way.failureCount
+        name = path.name
+        state = path.state.word
+        stateAgeMilliseconds = path.state == .untried ? nil : facts.age(path.stateSince)
+        lastLatencyMicroseconds = path.lastLatency.map { Int($0.nanoseconds / 1_000) }
+        longestLatencyMicroseconds = path.longestLatency.map { Int($0.nanoseconds / 1_000) }
+        failureCount = path.failureCount
     }
 }
 

@@ -80,13 +80,13 @@ extension NetworkReport {
             var report = NetworkReport()
             report.name = network.name
             report.bind = network.bind.description
-            report.witness = network.witness?.description
+            report.pingTarget = network.pingTarget?.description
             report.peers = network.peers.mapValues(\.description)
             guard index < facts.networks.count else { return report }
             let found = facts.networks[index]
             report.isOpen = found.openError == 0
             report.interfaces = found.carriers
-            report.witnessAnswers = network.witness == nil ? nil : found.witnessAnswers ?? false
+            report.pingTargetAnswers = network.pingTarget == nil ? nil : found.pingTargetAnswers ?? false
             report.heartbeatAgesMilliseconds = ages(index, facts)
             report.trouble = trouble(network, found, report.heartbeatAgesMilliseconds, facts)
             report.notSent = found.notSent == NotSentReport() ? nil : found.notSent

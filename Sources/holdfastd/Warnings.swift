@@ -18,7 +18,7 @@ enum SafetyWarnings {
         if settings.policy.removalLimit == 0 {
             warn(
                 "removal-limit-off",
-                "policy.removal-limit = 0: a host that flaps is let in again and again, and its machines are"
+                "policy.removal-limit = 0: a host that flaps is let in again and again, and its VMs are"
                     + " restarted"
                     + " each time [FAULT-7]"
             )
@@ -41,7 +41,7 @@ enum SafetyWarnings {
                 "softdog-allowed",
                 "fencing.allow-softdog = true: the software watchdog does not reset a host whose kernel"
                     + " hangs, and its"
-                    + " machines may then run twice"
+                    + " VMs may then run twice"
             )
         }
         if settings.fencing.guestCgroup == nil {
@@ -59,7 +59,7 @@ enum SafetyWarnings {
                     + " one"
             )
         }
-        if settings.heartbeat.networks.allSatisfy({ $0.interfaces.isEmpty && $0.witness == nil }) {
+        if settings.heartbeat.networks.allSatisfy({ $0.interfaces.isEmpty && $0.pingTarget == nil }) {
             warn(
                 "no-link-evidence",
                 "no network has interfaces or a witness: a broken cable here cannot be told from one at a"
@@ -100,15 +100,15 @@ enum SafetyWarnings {
     }
 
     /// A witness has not answered since the daemon's start.
-    static func witnessUnheard(
-        _ witness: NetworkAddress,
+    static func pingTargetUnheard(
+        _ pingTarget: NetworkAddress,
         _ network: HeartbeatNetwork,
         _ file: String
     ) -> WarningReport {
         WarningReport(
             code: "witness-unheard",
             message:
-                "heartbeat network \(network.name): witness \(witness) has not answered since the daemon's start, so"
+                "heartbeat network \(network.name): witness \(pingTarget) has not answered since the daemon's start, so"
                 + " it does not count in a partition; look whether it answers 'ping', or correct 'witness' in \(file)"
         )
     }
@@ -150,7 +150,7 @@ enum SafetyWarnings {
             message:
                 "this host is itself a virtual machine: \(evidence). Do not pause it, do not restore it from a snapshot"
                 + " with memory, and do not migrate it with a stop of more than \(watchdog): its clock does not count"
-                + " that time, and its machines may run twice (docs/OPERATING.md)"
+                + " that time, and its VMs may run twice (docs/OPERATING.md)"
         )
     }
 
@@ -159,7 +159,7 @@ enum SafetyWarnings {
         WarningReport(
             code: "may-sleep",
             message:
-                "\(error): systemd may suspend this host while it is armed, and its machines may then run twice; run"
+                "\(error): systemd may suspend this host while it is armed, and its VMs may then run twice; run"
                 + " 'systemctl mask sleep.target'"
         )
     }
@@ -254,7 +254,7 @@ enum SafetyWarnings {
         return WarningReport(
             code: "resets-nothing",
             message:
-                "watchdog \(facts.path) does not protect this host: \(limit); its machines may run twice. Move them"
+                "watchdog \(facts.path) does not protect this host: \(limit); its VMs may run twice. Move them"
                 + " away, leave the pool ('holdfast host leave') and load \(limit.found.module) without that"
                 + " parameter"
         )

@@ -4,7 +4,7 @@ import Testing
 
 @Suite("The pool keeps the failures that it promised")
 struct AdmissionTests {
-    /// Three hosts of 1000 MiB with one machine of 600 MiB each on two of them: one failure holds.
+    /// Three hosts of 1000 MiB with one VM of 600 MiB each on two of them: one failure holds.
     private func pool() -> (PoolFixture, RestartDecider) {
         var pool = PoolFixture()
         var decider = RestartDecider()
@@ -17,7 +17,7 @@ struct AdmissionTests {
     }
 
     private func promise(_ failures: Int) -> ManagerRequest.Kind {
-        var wish = PoolWish()
+        var wish = PoolSettingsChange()
         wish.failuresToTolerate = failures
         return .pool(wish)
     }
@@ -47,7 +47,7 @@ struct AdmissionTests {
         }
         wish.memoryMiB = 100
         #expect(pool.ask(.register(wish), with: &decider)?.isAccepted == true)
-        var settings = PoolWish()
+        var settings = PoolSettingsChange()
         settings.allowsOvercommit = true
         pool.ask(.pool(settings), with: &decider)
         (wish.name, wish.memoryMiB) = ("d", 600)
@@ -77,7 +77,7 @@ struct AdmissionTests {
     }
 
     private func maintenance(_ host: Int) -> ManagerRequest.Kind {
-        .maintenance(MaintenanceWish(host: host, isOn: true))
+        .maintenance(MaintenanceRequest(host: host, isOn: true))
     }
 
     @Test(
@@ -87,10 +87,10 @@ struct AdmissionTests {
         var (pool, decider) = pool()
         pool.ask(promise(1), with: &decider)
         #expect(pool.ask(maintenance(0), with: &decider)?.isAccepted == true)
-        #expect(pool.record.machine("a")?.claims.map(\.host) == [0, 2])
-        #expect(isOvercommitted(pool) == false, "while its machine moves")
+        #expect(pool.record.vm("a")?.startOrders.map(\.host) == [0, 2])
+        #expect(isOvercommitted(pool) == false, "while its VM moves")
         pool.prepare("a")
-        pool.tell(.handedOver, of: "a")
+        pool.tell(.migratedOut, of: "a")
         pool.decide(&decider)
         #expect(pool.place("a") == 2)
         #expect(isOvercommitted(pool) == false, "once it is empty")
@@ -114,9 +114,9 @@ struct AdmissionTests {
         #expect(pool.ask(maintenance(2), with: &decider)?.isAccepted == true)
     }
 
-    @Test("machines that nobody protects take memory where maintenance sends them")
+    @Test("VMs that nobody protects take memory where maintenance sends them")
     func unprotectedMoves() {
-        // Once two machines of 500 MiB have left lab2, no host has 600 MiB left for p.
+        // Once two VMs of 500 MiB have left lab2, no host has 600 MiB left for p.
         var pool = PoolFixture(hostCount: 4)
         var decider = RestartDecider()
         pool.register("p", memoryMiB: 600, host: 0, with: &decider)
@@ -130,7 +130,7 @@ struct AdmissionTests {
         #expect(answer?.text.contains("could no longer take 1 host failure: lab1 fails") == true)
     }
 
-    @Test("a lost machine goes where the pool can still take the next failure")
+    @Test("a lost VM goes where the pool can still take the next failure")
     func placedByPlan() {
         // The emptiest host is the one whose room the next failure needs.
         var pool = PoolFixture(hostCount: 4)
@@ -158,13 +158,13 @@ struct AdmissionTests {
         #expect(pool.place("a") == 0)
         pool.obey()
         pool.decide(&decider)
-        var settings = MachineSettings(name: "a")
+        var settings = VMSettingsChange(name: "a")
         settings.onGuestShutdown = .stayOff
         pool.ask(.set(settings), with: &decider)
         pool.end("a", outcome: .shutDown)
         pool.decide(&decider)
         #expect(pool.place("a") == nil)
-        #expect(pool.record.machine("a")?.isWantedOn == false)
+        #expect(pool.record.vm("a")?.isWantedOn == false)
         pool.end("b", outcome: .saved)
         pool.decide(&decider)
         pool.decide(&decider)

@@ -4,7 +4,7 @@ import Testing
 
 @testable import ControlPlane
 
-@Suite("Where machines should run, and where they start")
+@Suite("Where VMs should run, and where they start")
 struct AffinityTests {
     /// Four hosts of 1000 MiB; `db` runs on lab2.
     private func running(memoryMiB: Int = 100) -> (PoolFixture, RestartDecider) {
@@ -16,13 +16,13 @@ struct AffinityTests {
         return (pool, decider)
     }
 
-    private func affinity(_ machine: String, _ host: Int) -> ManagerRequest.Kind {
-        var settings = MachineSettings(name: machine)
+    private func affinity(_ vm: String, _ host: Int) -> ManagerRequest.Kind {
+        var settings = VMSettingsChange(name: vm)
         settings.affinity = host
         return .set(settings)
     }
 
-    @Test("a lost machine is restarted on the host of its affinity, not on the emptiest")
+    @Test("a lost VM is restarted on the host of its affinity, not on the emptiest")
     func afterLoss() {
         var (pool, decider) = running()
         pool.reports[3]?.totalMiB = 5000
@@ -41,7 +41,7 @@ struct AffinityTests {
         pool.register("big", memoryMiB: 600, host: 0, with: &decider)
         pool.obey()
         pool.decide(&decider)
-        var promise = PoolWish()
+        var promise = PoolSettingsChange()
         promise.failuresToTolerate = 1
         #expect(pool.ask(.pool(promise), with: &decider)?.isAccepted == true)
         pool.ask(affinity("db", 2), with: &decider)
@@ -51,7 +51,7 @@ struct AffinityTests {
         #expect(pool.place("db") == 3)
     }
 
-    @Test("a host that is named for one start counts once; the next start goes where the machine belongs")
+    @Test("a host that is named for one start counts once; the next start goes where the VM belongs")
     func starts() {
         var (pool, decider) = running()
         pool.ask(affinity("db", 2), with: &decider)
@@ -68,7 +68,7 @@ struct AffinityTests {
         #expect(restart(on: 0) == 0)
         #expect(restart(on: nil) == 2)
         pool.ask(affinity("db", -1), with: &decider)
-        #expect(pool.record.machine("db")?.affinity == nil)
+        #expect(pool.record.vm("db")?.affinity == nil)
     }
 
     @Test("a backup brings the affinity along, by the host's name")
@@ -76,22 +76,22 @@ struct AffinityTests {
         var (pool, decider) = running()
         pool.ask(affinity("db", 2), with: &decider)
         let backup = PoolBackup(pool.record, hosts: pool.liveset.hosts)
-        #expect(backup.matched(to: ["lab3", "lab1"]).machines.map(\.affinity) == [0])
-        #expect(backup.matched(to: ["lab1", "lab2"]).machines.map(\.affinity) == [nil])
+        #expect(backup.matched(to: ["lab3", "lab1"]).vms.map(\.affinity) == [0])
+        #expect(backup.matched(to: ["lab1", "lab2"]).vms.map(\.affinity) == [nil])
     }
 
-    @Test("a start that would break the promise is refused, also of a machine that is bound to its host")
+    @Test("a start that would break the promise is refused, also of a VM that is bound to its host")
     func boundStart() {
         var pool = PoolFixture(hostCount: 2)
         var decider = RestartDecider()
         pool.register("db", memoryMiB: 800, host: 0, with: &decider)
         pool.obey()
         pool.decide(&decider)
-        var promise = PoolWish()
+        var promise = PoolSettingsChange()
         promise.failuresToTolerate = 1
         #expect(pool.ask(.pool(promise), with: &decider)?.isAccepted == true)
         var wish = Registration(name: "local", memoryMiB: 500, definition: "x")
-        (wish.priority, wish.isStarted, wish.bond) = (.restart, false, "its disk is on this host")
+        (wish.priority, wish.isStarted, wish.migrationBlocker) = (.restart, false, "its disk is on this host")
         #expect(pool.ask(.register(wish), with: &decider)?.isAccepted == true)
         let answer = pool.ask(.start(name: "local", host: nil), with: &decider)
         #expect(answer?.isAccepted == false)

@@ -36,7 +36,7 @@ struct FitnessTests {
         return gaps
     }
 
-    @Test("a machine is restarted where its disk is, not where most memory is free")
+    @Test("a VM is restarted where its disk is, not where most memory is free")
     func storage() {
         var (fixture, decider) = pool(
             needs { $0.storages = ["/srv/db.img"] },
@@ -50,7 +50,7 @@ struct FitnessTests {
         #expect(fixture.place("db") == 2)
     }
 
-    @Test("a disk that was on the lost host alone keeps its machine down, with the reason of each host")
+    @Test("a disk that was on the lost host alone keeps its VM down, with the reason of each host")
     func localDisk() {
         let missing = without(storage: "/srv/db.img")
         var (fixture, decider) = pool(
@@ -61,7 +61,7 @@ struct FitnessTests {
         fixture.certify(0)
         fixture.decide(&decider)
         #expect(fixture.place("db") == nil)
-        let note = fixture.record.machine("db")?.note ?? ""
+        let note = fixture.record.vm("db")?.note ?? ""
         #expect(note.contains("lab2: does not reach /srv/db.img"), Comment(rawValue: note))
     }
 
@@ -87,7 +87,7 @@ struct FitnessTests {
         #expect(fitness.objection(needs { $0.cpuCount = 4 }, on: 0) == nil)
     }
 
-    @Test("a machine that one host alone could run is named, and does not spoil the plan of the others")
+    @Test("a VM that one host alone could run is named, and does not spoil the plan of the others")
     func boundByStorage() throws {
         var file = SavedPool(hosts: [], vms: [])
         file.hosts = ["a", "b", "c"].map {
@@ -102,7 +102,7 @@ struct FitnessTests {
         file.hosts[1].storages = ["shared"]
         file.hosts[2].storages = ["shared"]
         file.vms = [("web", "shared"), ("local", "disk-of-a")].map { name, storage in
-            SavedPool.Machine(
+            SavedPool.VM(
                 id: name,
                 memoryBytes: gib,
                 overheadBytes: 0,

@@ -58,7 +58,7 @@ struct HostFactsTests {
         fixture.liveset.liveset = [0, 1]
         fixture.reports[1]?.facts = HostFacts(status { $0.phase = .member }, watchdogObstacles: [])
         fixture.reports[1]?.beatWallSeconds = 5030
-        var core = ManagerCore(host: 0, boot: "boot-0", content: .blank, budgetBytes: 1 << 18)
+        var core = ManagerState(host: 0, boot: "boot-0", content: .blank, budgetBytes: 1 << 18)
         core.learn(fixture.liveset)
         let areas = (0..<3).map { row -> AreaContent in
             let report = fixture.reports[row] ?? PoolFixture.report(row)
@@ -71,11 +71,11 @@ struct HostFactsTests {
         )
         var view = ManagerView(host: "lab1")
         (view.core, view.liveset, view.hosts) = (core, fixture.liveset, fixture.liveset.hosts)
-        let report = Story(view).hosts(now: MonotonicInstant(nanoseconds: 10_000_000_000), wallSeconds: 5000)
+        let report = ReportBuilder(view).hosts(now: MonotonicInstant(nanoseconds: 10_000_000_000), wallSeconds: 5000)
         #expect(report.hosts.map(\.state) == ["member", "member", "lost"])
         #expect(report.hosts[1].clockAheadSeconds == 40)
         #expect(report.hosts[0].isMaster)
-        let late = Story(view).hosts(now: MonotonicInstant(nanoseconds: 60_000_000_000), wallSeconds: 5050)
+        let late = ReportBuilder(view).hosts(now: MonotonicInstant(nanoseconds: 60_000_000_000), wallSeconds: 5050)
         #expect(late.hosts[1].state == "silent")
     }
 }

@@ -3,9 +3,9 @@ import Testing
 
 @testable import ControlPlane
 
-@Suite("Best-effort machines leave room for the failures that are still to come")
+@Suite("Best-effort VMs leave room for the failures that are still to come")
 struct KeptRoomTests {
-    /// Four hosts of 1000 MiB: lab2 and lab3 run a protected machine of 600 MiB each, lab4 a best-effort one.
+    /// Four hosts of 1000 MiB: lab2 and lab3 run a protected VM of 600 MiB each, lab4 a best-effort one.
     ///
     /// lab4 is lost. lab1 is empty, and the only place for what lab2 or lab3 runs.
     private func afterLoss(promised: Int, bestEffortMiB: Int = 600) -> PoolFixture {
@@ -33,7 +33,7 @@ struct KeptRoomTests {
     func isHeld() {
         let pool = afterLoss(promised: 2)
         #expect(pool.place("batch") == nil)
-        #expect(pool.record.machine("batch")?.note.contains("kept for the next host failure") == true)
+        #expect(pool.record.vm("batch")?.note.contains("kept for the next host failure") == true)
     }
 
     @Test("a small one fits beside what would have to be restarted")

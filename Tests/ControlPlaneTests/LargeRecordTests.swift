@@ -13,7 +13,7 @@ struct LargeRecordTests {
             + "<mac address='\(id.prefix(12))'/><source file='/srv/\(id).qcow2'/></domain>"
     }
 
-    @Test("a thousand machines with definitions come in from a backup and fit into one copy of an area")
+    @Test("a thousand VMs with definitions come in from a backup and fit into one copy of an area")
     func thousand() throws {
         var pool = PoolFixture()
         var decider = RestartDecider()
@@ -22,7 +22,7 @@ struct LargeRecordTests {
         for index in 0..<1000 {
             var wish = Registration(name: "vm\(index)", memoryMiB: 1, definition: definition(index))
             (wish.priority, wish.order) = (.restart, index % 7)
-            backup.machines.append(wish)
+            backup.vms.append(wish)
         }
         pool.budgetBytes = 768 << 10
         #expect(pool.ask(.restore(backup), with: &decider)?.isAccepted == true)
@@ -32,7 +32,7 @@ struct LargeRecordTests {
             pool.decide(&decider)
             pool.obey()
         }
-        #expect(pool.record.machines.filter { $0.claims.first?.isRunning == true }.count == 1001)
+        #expect(pool.record.vms.filter { $0.startOrders.first?.isRunning == true }.count == 1001)
         let payload = RecordPayload(report: pool.reports[0] ?? PoolFixture.report(0), master: pool.record)
         let bytes = try payload.encoded()
         #expect(bytes.count < 1 << 20, "\(bytes.count) bytes")
@@ -42,7 +42,7 @@ struct LargeRecordTests {
         }
     }
 
-    @Test("machines of a backup are not started before every live host has said what it runs")
+    @Test("VMs of a backup are not started before every live host has said what it runs")
     func restoredCarefully() {
         var pool = PoolFixture()
         var decider = RestartDecider()
@@ -57,11 +57,11 @@ struct LargeRecordTests {
         fresh.reports[2]?.seen = fresh.record.version
         fresh.decide(&next)
         #expect(fresh.place("db") == nil)
-        #expect(fresh.record.machine("db")?.note.contains("waiting for lab2") == true)
-        fresh.run("db", on: 1, by: IntentID(epoch: 3, number: 9))
+        #expect(fresh.record.vm("db")?.note.contains("waiting for lab2") == true)
+        fresh.run("db", on: 1, by: StartOrderID(epoch: 3, number: 9))
         fresh.decide(&next)
         #expect(fresh.place("db") == 1)
-        #expect(fresh.claim("db")?.cause == .found)
+        #expect(fresh.startOrder("db")?.cause == .found)
         #expect(fresh.record.restoredIn == nil)
     }
 }

@@ -37,7 +37,7 @@ private final class AgreedPool: Sendable {
         (snapshot.master, snapshot.masterNumber) = (view.master, view.members[view.master] ?? 0)
         snapshot.isActingMaster = view.master == own
         snapshot.certificates = view.certified.map {
-            DeathProof(
+            CertificateReport(
                 host: $0.key,
                 hostName: "lab\($0.key + 1)",
                 number: $0.value,
@@ -73,7 +73,7 @@ private final class AgreedDaemon: DaemonPort {
 private final class TestHost {
     let daemon: AgreedDaemon
     let driver: ProcessDriver
-    let board: ManagerBoard
+    let shared: ManagerSharedState
     let loop: ManagerLoop
     let store: RecordStore
 
@@ -91,13 +91,13 @@ private final class TestHost {
         )
         let waker = try Waker()
         store = try RecordStore(loopWaker: waker)
-        board = ManagerBoard(host: name, waker: waker)
+        shared = ManagerSharedState(host: name, waker: waker)
         loop = ManagerLoop(
             settings: ManagerLoop.Settings(host: name, boot: "b", readInterval: .milliseconds(50)),
             daemon: daemon,
             driver: driver,
             store: store,
-            board: board,
+            shared: shared,
             log: Logger(label: name) { _ in SwiftLogNoOpLogHandler() }
         )
         try loop.begin()
@@ -143,7 +143,7 @@ struct ManagerLoopTests {
     }
 
     @Test(
-        "a registered machine runs once, is restarted elsewhere under a certificate, and is stopped on request"
+        "a registered VM runs once, is restarted elsewhere under a certificate, and is stopped on request"
     )
     func wholeWay() throws {
         let directory = FileManager.default.temporaryDirectory.path + "/holdfast-loop-\(UUID().uuidString)"
@@ -162,11 +162,11 @@ struct ManagerLoopTests {
         )
         (wish.priority, wish.host) = (.restart, 0)
         // Asked on a host that is not master.
-        let id = hosts[2].board.ask(.register(wish), by: "test")
+        let id = hosts[2].shared.ask(.register(wish), by: "test")
         #expect(eventually(hosts) { hosts[0].guests == ["db"] })
         #expect(
             eventually(hosts) {
-                if case .answered(let answer) = hosts[2].board.progress(of: id) {
+                if case .answered(let answer) = hosts[2].shared.progress(of: id) {
                     answer.isAccepted
                 } else {
                     false
@@ -174,9 +174,9 @@ struct ManagerLoopTests {
             }
         )
         let list = { (host: TestHost) in
-            host.board.view.core?.newestRecord?.machine("db")
+            host.shared.view.core?.newestRecord?.vm("db")
         }
-        #expect(eventually(hosts) { list(hosts[1])?.claims.first?.isRunning == true })
+        #expect(eventually(hosts) { list(hosts[1])?.startOrders.first?.isRunning == true })
         #expect(hosts[0].daemon.saysRunning == true)
         #expect(hosts[1].daemon.saysRunning == false)
 
@@ -185,7 +185,7 @@ struct ManagerLoopTests {
         let former = hosts[0]
         hosts[0] = try TestHost(pool, 0, statefile: statefile, directory: directory, run: 1)
         #expect(hosts[0].guests == ["db"])
-        #expect(eventually(hosts) { hosts[0].board.view.core?.role == .acting(epoch: 1) })
+        #expect(eventually(hosts) { hosts[0].shared.view.core?.role == .acting(epoch: 1) })
         #expect(permits == 1)
         #expect(hosts[0].daemon.permits == 0)
 
@@ -199,19 +199,19 @@ struct ManagerLoopTests {
         #expect(eventually(survivors) { survivors.flatMap(\.guests) == ["db"] })
         #expect(
             eventually(survivors) {
-                list(survivors[1])?.claims.first.map { $0.host > 0 && $0.isRunning } == true
+                list(survivors[1])?.startOrders.first.map { $0.host > 0 && $0.isRunning } == true
             }
         )
-        let ordered = survivors[1].board.view.core?.newestRecord?.ledger.entries.last { $0.kind == .ordered }
+        let ordered = survivors[1].shared.view.core?.newestRecord?.ledger.entries.last { $0.kind == .ordered }
         #expect(ordered?.proofs.map(\.clause) == [.tombstone])
         #expect(ordered?.proofs.first?.hostName == "lab1")
 
         // Stopped on request, and forgotten.
-        _ = survivors[0].board.ask(.stop(name: "db", isForced: false), by: "test")
+        _ = survivors[0].shared.ask(.stop(name: "db", isForced: false), by: "test")
         #expect(eventually(survivors) { survivors.flatMap(\.guests).isEmpty })
-        #expect(eventually(survivors) { list(survivors[0])?.claims.isEmpty == true })
+        #expect(eventually(survivors) { list(survivors[0])?.startOrders.isEmpty == true })
         #expect(survivors.allSatisfy { $0.daemon.saysRunning == false })
-        _ = survivors[1].board.ask(.remove(name: "db"), by: "test")
+        _ = survivors[1].shared.ask(.remove(name: "db"), by: "test")
         #expect(eventually(survivors) { list(survivors[0]) == nil })
     }
 
@@ -261,14 +261,14 @@ struct ManagerLoopTests {
             try TestHost(pool, $0, statefile: statefile, directory: directory)
         }
         defer { for host in hosts { host.endGuests() } }
-        let board = hosts[0].board
-        #expect(eventually(hosts) { board.view.core?.role == .acting(epoch: 1) })
+        let shared = hosts[0].shared
+        #expect(eventually(hosts) { shared.view.core?.role == .acting(epoch: 1) })
         #expect(
             eventually(hosts) {
-                board.view.core?.payloads.values.filter { $0.report.epoch == 1 }.count == hostCount
+                shared.view.core?.payloads.values.filter { $0.report.epoch == 1 }.count == hostCount
             }
         )
-        let server = AdminServer(path: directory + "/manager.sock", router: ManagerRouter.make(board))
+        let server = AdminServer(path: directory + "/manager.sock", router: ManagerRouter.make(shared))
         let opened = Box<Bool>()
         let thread = try PlatformThread.start(name: "socket") {
             try? server.run(opened: { opened.put(true) })
@@ -292,7 +292,7 @@ struct ManagerLoopTests {
                 let status = try request(PoolImportCommand(portion), at: path, hosts)?.get()
                 #expect(status?.state == .accepted, "\(status?.message ?? "no answer")")
             }
-            #expect(hosts[0].board.view.core?.newestRecord?.machines.count == 200)
+            #expect(hosts[0].shared.view.core?.newestRecord?.vms.count == 200)
         }
     }
 
@@ -300,7 +300,7 @@ struct ManagerLoopTests {
     func socket() throws { try withSocket(hostCount: 3, talk) }
 
     private func talk(_ path: String, _ hosts: [TestHost]) throws {
-        let board = hosts[0].board
+        let shared = hosts[0].shared
         func call<Command: AdminCommand>(_ command: Command) -> Result<Command.Reply, AdminClientError>? {
             self.call(command, at: path, hosts)
         }
@@ -312,22 +312,22 @@ struct ManagerLoopTests {
         #expect(eventually(hosts) { hosts[1].guests == ["web"] })
         #expect(
             eventually(hosts) {
-                board.view.core?.newestRecord?.machine("web")?.claims.first?.isRunning == true
+                shared.view.core?.newestRecord?.vm("web")?.startOrders.first?.isRunning == true
             }
         )
-        let machine = try call(VMListCommand())?.get().machines.first
-        #expect(machine?.state == "running")
-        #expect(machine?.host == "lab2")
+        let vm = try call(VMListCommand())?.get().vms.first
+        #expect(vm?.state == "running")
+        #expect(vm?.host == "lab2")
         let why = try call(VMWhyCommand(vm: "web"))?.get()
         #expect(why?.hosts["lab2"] == "runs it")
         #expect(why?.hosts["lab1"] == "could take it: 1000 MiB free")
         #expect(why?.sentences.first == "web runs on lab2")
         #expect(try call(LedgerCommand())?.get().entries.map(\.kind) == [.request, .ordered, .running])
-        #expect(try call(HostWhyCommand(host: "lab2"))?.get().machines.map(\.name) == ["web"])
+        #expect(try call(HostWhyCommand(host: "lab2"))?.get().vms.map(\.name) == ["web"])
         #expect(try call(ManagerStatusCommand())?.get().role == "acting")
         guard case .failure(.refused(let failure))? = request(VMRemoveCommand(vm: "web"), at: path, hosts)
         else {
-            Issue.record("a running machine was removed")
+            Issue.record("a running VM was removed")
             return
         }
         #expect(failure.code == .refusedByMaster)
@@ -335,10 +335,10 @@ struct ManagerLoopTests {
         guard case .failure(.refused(let unknown))? = call(VMWhyCommand(vm: "none")),
             case .failure(.refused(let missing))? = request(VMStartCommand(vm: "none"), at: path, hosts)
         else {
-            Issue.record("an unknown machine was explained or started")
+            Issue.record("an unknown VM was explained or started")
             return
         }
-        #expect(unknown.code == .unknownMachine && missing.code == .unknownMachine)
+        #expect(unknown.code == .unknownVM && missing.code == .unknownVM)
     }
 }
 

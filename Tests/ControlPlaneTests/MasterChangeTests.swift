@@ -12,16 +12,16 @@ struct MasterChangeTests {
         var pool = PoolFixture()
         var decider = RestartDecider()
         pool.register("db", host: 1, with: &decider)
-        let old = pool.claim("db")
+        let old = pool.startOrder("db")
         pool.nextEpoch()
         pool.reports[1]?.epoch -= 1
         var next = RestartDecider()
         pool.decide(&next)
-        #expect(pool.claim("db") == old)
+        #expect(pool.startOrder("db") == old)
         pool.reports[1]?.epoch += 1
         pool.decide(&next)
-        #expect(pool.claim("db")?.cause == .orderVoid)
-        #expect(pool.claim("db")?.intent.epoch == pool.liveset.epoch)
+        #expect(pool.startOrder("db")?.cause == .orderVoid)
+        #expect(pool.startOrder("db")?.orderID.epoch == pool.liveset.epoch)
     }
 
     @Test("an intent that was carried out before the master changed is running for the next one")
@@ -34,12 +34,12 @@ struct MasterChangeTests {
         pool.reports[1]?.epoch -= 1
         var next = RestartDecider()
         pool.decide(&next)
-        #expect(pool.claim("db")?.isRunning == true)
+        #expect(pool.startOrder("db")?.isRunning == true)
         #expect(pool.place("db") == 1)
     }
 
     @Test(
-        "a host that runs a machine which the record thinks nowhere gets the claim, and nobody else starts it"
+        "a host that runs a VM which the record thinks nowhere gets the claim, and nobody else starts it"
     )
     func found() {
         var pool = PoolFixture()
@@ -47,10 +47,10 @@ struct MasterChangeTests {
         pool.liveset.poolState = .enabling
         pool.register("db", with: &decider)
         pool.liveset.poolState = .active
-        pool.run("db", on: 2, by: IntentID(epoch: 6, number: 9))
+        pool.run("db", on: 2, by: StartOrderID(epoch: 6, number: 9))
         pool.decide(&decider)
-        #expect(pool.claim("db")?.host == 2)
-        #expect(pool.claim("db")?.cause == .found)
+        #expect(pool.startOrder("db")?.host == 2)
+        #expect(pool.startOrder("db")?.cause == .found)
         #expect(pool.record.ledger.entries.contains { $0.kind == .found })
     }
 
@@ -62,7 +62,7 @@ struct MasterChangeTests {
         pool.reports[2]?.seen = .zero
         pool.register("db", with: &decider)
         #expect(pool.place("db") == nil)
-        #expect(pool.record.machine("db")?.note.contains("waiting for lab3") == true)
+        #expect(pool.record.vm("db")?.note.contains("waiting for lab3") == true)
         pool.reports[2] = PoolFixture.report(2)
         pool.decide(&decider)
         #expect(pool.place("db") != nil)

@@ -4,24 +4,24 @@ import Testing
 
 @Suite("Three managers over lost, late and torn writes")
 struct NeverTwiceTests {
-    private static func machine(_ index: Int) -> Registration {
+    private static func vm(_ index: Int) -> Registration {
         var wish = Registration(name: "m\(index)", memoryMiB: 100, definition: "d\(index)")
         wish.priority = index == 4 ? .bestEffort : .restart
         wish.order = index % 2
         return wish
     }
 
-    /// A healthy pool that runs five machines.
+    /// A healthy pool that runs five VMs.
     private static func pool(seed: UInt64) -> PoolWorld {
         var world = PoolWorld(seed: seed, hostCount: 3)
         for host in 0..<3 { world.startManager(host) }
-        for index in 0..<5 { world.ask(index % 3, .register(machine(index))) }
+        for index in 0..<5 { world.ask(index % 3, .register(vm(index))) }
         for _ in 0..<2500 { world.step(faults: false) }
         return world
     }
 
-    /// One step: faults without end leave no time for a machine to move, so there are calm spells, and faults
-    /// that come while machines are on their way.
+    /// One step: faults without end leave no time for a VM to move, so there are calm spells, and faults
+    /// that come while VMs are on their way.
     private static func stir(_ world: inout PoolWorld, _ step: Int) {
         let phase = step % 2500
         if phase == 1200 || phase == 1350 {
@@ -33,7 +33,7 @@ struct NeverTwiceTests {
     }
 
     @Test(
-        "no machine ever runs on two live hosts, and after the faults every one runs once",
+        "no VM ever runs on two live hosts, and after the faults every one runs once",
         arguments: 1...24
     )
     func neverTwice(seed: Int) {
@@ -48,12 +48,12 @@ struct NeverTwiceTests {
         }
         #expect(world.corruptions.isEmpty, "seed \(seed)")
         world.heal()
-        for host in 0..<3 { world.ask(0, .maintenance(MaintenanceWish(host: host, isOn: false))) }
+        for host in 0..<3 { world.ask(0, .maintenance(MaintenanceRequest(host: host, isOn: false))) }
         for name in names { world.ask(0, .start(name: name, host: nil)) }
         for step in 0..<6000 {
             world.step(faults: false)
             if step == 3000 {
-                for host in 0..<3 { world.ask(1, .maintenance(MaintenanceWish(host: host, isOn: false))) }
+                for host in 0..<3 { world.ask(1, .maintenance(MaintenanceRequest(host: host, isOn: false))) }
                 for name in names { world.ask(1, .start(name: name, host: nil)) }
             }
             for name in names where world.runners(name).count > 1 {
@@ -62,24 +62,24 @@ struct NeverTwiceTests {
             }
         }
         for name in names where world.runners(name).count != 1 {
-            let note = world.hosts[world.newest.master].core?.newestRecord?.machine(name)?.note ?? "no record"
+            let note = world.hosts[world.newest.master].core?.newestRecord?.vm(name)?.note ?? "no record"
             Issue.record("seed \(seed): \(name) runs on \(world.runners(name)) after the faults: \(note)")
         }
     }
 
-    @Test("in a calm pool a machine moves to the host that was asked for")
+    @Test("in a calm pool a VM moves to the host that was asked for")
     func movesInCalm() {
         var world = NeverTwiceTests.pool(seed: 1)
         let from = world.runners("m0").first ?? 0
         let to = (from + 1) % 3
         world.ask(world.newest.master, .move(name: "m0", host: to))
         for _ in 0..<3000 { world.step(faults: false) }
-        let machine = world.hosts[world.newest.master].core?.newestRecord?.machine("m0")
-        #expect(world.runners("m0") == [to], "\(String(describing: machine))")
+        let vm = world.hosts[world.newest.master].core?.newestRecord?.vm("m0")
+        #expect(world.runners("m0") == [to], "\(String(describing: vm))")
         #expect(world.moves == 1)
     }
 
-    @Test("the faults really happen: machines are restarted often")
+    @Test("the faults really happen: VMs are restarted often")
     func worldIsAlive() {
         var restarts = 0
         var views = 0

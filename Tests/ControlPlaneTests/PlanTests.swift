@@ -5,7 +5,7 @@ import Testing
 
 @Suite("Plans of saved pools")
 struct PlanTests {
-    /// Two hosts of 10 GiB, `db` with 8 GiB, which is protected and runs on a, and `more` machines.
+    /// Two hosts of 10 GiB, `db` with 8 GiB, which is protected and runs on a, and `more` VMs.
     private func pool(_ more: String, hosts: String = "") throws -> SavedPool {
         let text = """
             {"hosts":[{"id":"a","memory_total_bytes":10737418240},{"id":"b","memory_total_bytes":10737418240}\(hosts)],
@@ -14,7 +14,7 @@ struct PlanTests {
         return try JSONDecoder().decode(SavedPool.self, from: Data(text.utf8))
     }
 
-    @Test("a machine that is bound to a host takes memory where it is to be started")
+    @Test("a VM that is bound to a host takes memory where it is to be started")
     func boundStart() throws {
         #expect(try PoolQuestion(pool("")).answer(failures: 1).planExists)
         let bound = #","ha_restart_priority":"restart","agile":false}"#
@@ -36,7 +36,7 @@ struct PlanTests {
         #expect(answer.breach?.failures == 1 && answer.witness == ["a"])
     }
 
-    @Test("protected machines get their place before others that are to be started")
+    @Test("protected VMs get their place before others that are to be started")
     func protectedFirst() throws {
         // c has room for either; d for the smaller one only.
         let hosts =
@@ -47,28 +47,28 @@ struct PlanTests {
         #expect(answer.planExists && answer.assignments == ["db": "c", "u": "d"])
     }
 
-    @Test("a machine goes to the host of its affinity where nothing is lost by it")
+    @Test("a VM goes to the host of its affinity where nothing is lost by it")
     func affinity() throws {
         let hosts = #",{"id":"c","memory_total_bytes":99999999999}"#
-        let machine = #",{"id":"x","memory_bytes":1048576,"ha_restart_priority":"restart","affinity":"b"}"#
-        let answer = try PoolQuestion(pool(machine, hosts: hosts)).answer(failures: 1)
+        let vm = #",{"id":"x","memory_bytes":1048576,"ha_restart_priority":"restart","affinity":"b"}"#
+        let answer = try PoolQuestion(pool(vm, hosts: hosts)).answer(failures: 1)
         #expect(answer.assignments == ["x": "b"])
     }
 
-    @Test("machines that are too large to be added up are refused, and the largest that are not are planned")
+    @Test("VMs that are too large to be added up are refused, and the largest that are not are planned")
     func giants() throws {
         let most = 1 << 53
         func giants(_ count: Int) throws -> SavedPool {
             var saved = try pool("")
             let giant = saved.vms[0]
             saved.vms = (0..<count).map { number in
-                var machine = giant
-                (machine.id, machine.memoryBytes, machine.overheadBytes) = ("m\(number)", most, most)
-                return machine
+                var vm = giant
+                (vm.id, vm.memoryBytes, vm.overheadBytes) = ("m\(number)", most, most)
+                return vm
             }
             return saved
         }
-        #expect(throws: SavedPoolError.memoryInTotal(machine: "m64")) { try PoolQuestion(giants(600)) }
+        #expect(throws: SavedPoolError.memoryInTotal(vm: "m64")) { try PoolQuestion(giants(600)) }
         let answer = try PoolQuestion(giants(64)).answer(failures: 1)
         #expect(!answer.planExists && answer.breach?.hosts == ["a"])
     }

@@ -6,7 +6,7 @@ import Testing
 
 @Suite("Alerts of the pool")
 struct PoolAlertsTests {
-    /// lab1's view of a pool of three with a protected machine on lab2.
+    /// lab1's view of a pool of three with a protected VM on lab2.
     private final class Watch {
         var fixture = PoolFixture()
         var decider = RestartDecider()
@@ -32,7 +32,7 @@ struct PoolAlertsTests {
         /// What is new after so many seconds.
         func look(after span: Int64 = 1, isDaemonMute: Bool = false) -> [PoolAlert] {
             seconds += span
-            var core = ManagerCore(host: 0, boot: "boot-0", content: .blank, budgetBytes: 1 << 18)
+            var core = ManagerState(host: 0, boot: "boot-0", content: .blank, budgetBytes: 1 << 18)
             core.learn(fixture.liveset)
             let payload = RecordPayload(
                 report: fixture.reports[0] ?? PoolFixture.report(0),
@@ -72,8 +72,8 @@ struct PoolAlertsTests {
         #expect(watch.look().map(\.kind) == [.hostLost])
     }
 
-    @Test("a protected machine that is down for half a minute is told with the reason, and when it is back")
-    func downMachine() {
+    @Test("a protected VM that is down for half a minute is told with the reason, and when it is back")
+    func downVM() {
         let watch = Watch()
         watch.fixture.remove(1)
         watch.fixture.certify(1)
@@ -82,23 +82,23 @@ struct PoolAlertsTests {
         _ = watch.look()
         #expect(watch.look(after: 20).isEmpty)
         let found = watch.look(after: 11)
-        #expect(found.map(\.kind) == [.machineDown])
+        #expect(found.map(\.kind) == [.vmDown])
         #expect(found.first?.sentence.contains("needs 100 MiB") == true)
         watch.fixture.reports[2]?.totalMiB = 1000
         watch.fixture.decide(&watch.decider)
         watch.fixture.obey()
         watch.fixture.decide(&watch.decider)
-        #expect(watch.look().map(\.kind) == [.machineBack])
+        #expect(watch.look().map(\.kind) == [.vmBack])
     }
 
-    @Test("a machine that runs on two hosts is told once, when it is not just being moved by hand")
+    @Test("a VM that runs on two hosts is told once, when it is not just being moved by hand")
     func twice() {
         let watch = Watch()
         watch.fixture.run("db", on: 2, by: nil)
         for _ in 0..<2 { watch.fixture.decide(&watch.decider) }
         #expect(watch.look().isEmpty)
         let found = watch.look(after: 6)
-        #expect(found.map(\.kind) == [.machineTwice])
+        #expect(found.map(\.kind) == [.vmTwice])
         #expect(found.first?.sentence.hasPrefix("db runs on lab2 and on lab3, ") == true)
         #expect(watch.look(after: 60).isEmpty)
         watch.fixture.end("db")

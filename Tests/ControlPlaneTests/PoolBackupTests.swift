@@ -7,11 +7,11 @@ import Testing
 
 @Suite("A backup of the pool's record")
 struct PoolBackupTests {
-    /// A backup with machines of 6 KiB each, as libvirt's definitions have.
+    /// A backup with VMs of 6 KiB each, as libvirt's definitions have.
     static func large(_ count: Int) -> PoolBackup {
         var backup = PoolBackup(PoolFixture().record)
         backup.settings.parallelMoves = 5
-        backup.machines = (0..<count).map { index in
+        backup.vms = (0..<count).map { index in
             let text = String(repeating: "<feature policy=\"require\" name=\"flag\"/>\n", count: 150)
             var wish = Registration(
                 name: "vm\(index)",
@@ -24,21 +24,21 @@ struct PoolBackupTests {
         return backup
     }
 
-    @Test("a thousand machines come in pieces that the control socket takes, each machine once")
+    @Test("a thousand VMs come in pieces that the control socket takes, each VM once")
     func portions() throws {
         let backup = PoolBackupTests.large(1000)
         let portions = backup.portions()
-        #expect(portions.flatMap(\.machines) == backup.machines)
+        #expect(portions.flatMap(\.vms) == backup.vms)
         for portion in portions {
             let bytes = try JSONEncoder().encode(PoolImportCommand(portion)).count
             #expect(bytes < AdminFraming.requestLimitBytes / 2, "\(bytes) bytes")
         }
         #expect(portions.first?.settings.parallelMoves == 5)
-        #expect(portions.dropFirst().allSatisfy { $0.settings == PoolWish() })
+        #expect(portions.dropFirst().allSatisfy { $0.settings == PoolSettingsChange() })
         #expect(PoolBackupTests.large(0).portions().map(\.settings.parallelMoves) == [5])
     }
 
-    @Test("a machine's host is known by its name, in a pool with fewer hosts or in another order")
+    @Test("a VM's host is known by its name, in a pool with fewer hosts or in another order")
     func hosts() throws {
         var pool = PoolFixture()
         var decider = RestartDecider()
@@ -48,8 +48,8 @@ struct PoolBackupTests {
         let file = try JSONEncoder().encode(PoolBackup(pool.record, hosts: pool.liveset.hosts))
         let backup = try JSONDecoder().decode(PoolBackup.self, from: file)
         let matched = backup.matched(to: ["lab3", "lab1"])
-        #expect(matched.machines.map(\.name) == ["a", "anywhere", "b", "c"])
-        #expect(matched.machines.map(\.host) == [1, nil, nil, 0])
+        #expect(matched.vms.map(\.name) == ["a", "anywhere", "b", "c"])
+        #expect(matched.vms.map(\.host) == [1, nil, nil, 0])
         #expect(matched.settings.failuresToTolerate == 1)
 
         var smaller = PoolFixture(hostCount: 2)
@@ -63,6 +63,6 @@ struct PoolBackupTests {
         var decider = RestartDecider()
         for (name, host) in [("a", 0), ("c", 2)] { pool.register(name, host: host, with: &decider) }
         let matched = PoolBackup(pool.record).matched(to: ["lab1", "lab2"])
-        #expect(matched.machines.map(\.host) == [0, nil])
+        #expect(matched.vms.map(\.host) == [0, nil])
     }
 }

@@ -6,7 +6,7 @@ import PoolModel
 /// A hand-made situation of a pool: three hosts, lab1 acts as master in epoch 7 unless changed.
 struct PoolFixture {
     var liveset: LivesetSnapshot
-    var record: MasterPart
+    var record: PoolRecord
     var reports: [Int: AgentReport] = [:]
     var silent: Set<Int> = []
     var doubtedBefore: RecordVersion?
@@ -27,7 +27,7 @@ struct PoolFixture {
         liveset.liveset = Set(0..<hostCount)
         liveset.storageLive = Set(0..<hostCount)
         (liveset.master, liveset.masterNumber, liveset.isActingMaster) = (0, 1, true)
-        record = MasterPart(
+        record = PoolRecord(
             version: RecordVersion(epoch: PoolFixture.epoch, sequence: 1),
             master: 0,
             masterNumber: 1
@@ -42,7 +42,7 @@ struct PoolFixture {
         return report
     }
 
-    /// Registers a machine through the decider itself.
+    /// Registers a VM through the decider itself.
     mutating func register(
         _ name: String,
         memoryMiB: Int = 100,
@@ -87,27 +87,27 @@ struct PoolFixture {
         return changes
     }
 
-    /// The host of the machine's order, nil when it has none.
-    func place(_ machine: String) -> Int? { record.machine(machine)?.claims.first?.host }
+    /// The host of the VM's order, nil when it has none.
+    func place(_ vm: String) -> Int? { record.vm(vm)?.startOrders.first?.host }
 
-    /// The order of a machine.
-    func claim(_ machine: String) -> Claim? { record.machine(machine)?.claims.first }
+    /// The order of a VM.
+    func startOrder(_ vm: String) -> StartOrder? { record.vm(vm)?.startOrders.first }
 
-    /// Lets the host of each open order report that it runs the machine.
+    /// Lets the host of each open order report that it runs the VM.
     mutating func obey() {
-        for machine in record.machines {
-            guard let claim = machine.claims.first, reports[claim.host]?.number == claim.number else {
+        for vm in record.vms {
+            guard let startOrder = vm.startOrders.first, reports[startOrder.host]?.number == startOrder.number else {
                 continue
             }
-            guard reports[claim.host]?.runs(machine.name) == false else { continue }
-            run(machine.name, on: claim.host, by: claim.intent, memoryMiB: machine.memoryMiB)
+            guard reports[startOrder.host]?.runs(vm.name) == false else { continue }
+            run(vm.name, on: startOrder.host, by: startOrder.orderID, memoryMiB: vm.memoryMiB)
         }
     }
 
-    mutating func run(_ machine: String, on host: Int, by intent: IntentID?, memoryMiB: Int = 100) {
+    mutating func run(_ vm: String, on host: Int, by orderID: StartOrderID?, memoryMiB: Int = 100) {
         let guest = RunningGuest(
-            name: machine,
-            intent: intent,
+            name: vm,
+            orderID: orderID,
             state: .running,
             memoryMiB: memoryMiB,
             detail: "pid 1"
@@ -116,18 +116,18 @@ struct PoolFixture {
         reports[host]?.seen = record.version
     }
 
-    /// The machine ends on its host, which reports that.
-    mutating func end(_ machine: String, ranSeconds: Int64 = 1000, outcome: IntentResult.Outcome = .ended) {
-        guard let claim = claim(machine) else { return }
-        reports[claim.host]?.running.removeAll { $0.name == machine }
-        let result = IntentResult(
-            intent: claim.intent,
-            machine: machine,
+    /// The VM ends on its host, which reports that.
+    mutating func end(_ vm: String, ranSeconds: Int64 = 1000, outcome: StartOrderResult.Outcome = .ended) {
+        guard let startOrder = startOrder(vm) else { return }
+        reports[startOrder.host]?.running.removeAll { $0.name == vm }
+        let result = StartOrderResult(
+            orderID: startOrder.orderID,
+            vm: vm,
             outcome: outcome,
             ranSeconds: ranSeconds,
             text: "exit status 1"
         )
-        reports[claim.host]?.results.append(result)
+        reports[startOrder.host]?.results.append(result)
     }
 
     /// The next view leaves `host` out; it is not certified dead yet.
@@ -140,7 +140,7 @@ struct PoolFixture {
     /// This host certifies a removed one.
     mutating func certify(_ host: Int, number: UInt32 = 1) {
         liveset.liveset.remove(host)
-        var proof = DeathProof(
+        var proof = CertificateReport(
             host: host,
             hostName: "lab\(host + 1)",
             number: number,

@@ -19,7 +19,7 @@ extension PoolWorld {
         case .blank: break
         }
         let boot = "\(hosts[host].boot)"
-        hosts[host].core = ManagerCore(host: host, boot: boot, content: content, budgetBytes: 1 << 20)
+        hosts[host].core = ManagerState(host: host, boot: boot, content: content, budgetBytes: 1 << 20)
         (hosts[host].snapshot, hosts[host].reading, hosts[host].write) = (nil, nil, nil)
     }
 
@@ -83,10 +83,10 @@ extension PoolWorld {
         guard var core = hosts[host].core, hosts[host].isUp else { return }
         if chance.happens(70) { poll(host) }
         if let snapshot = hosts[host].snapshot { core.learn(snapshot) }
-        for (name, intent, outcome) in hosts[host].ends {
-            core.ended(name, intent, outcome, ranSeconds: 100, "ended")
+        for (name, orderID, outcome) in hosts[host].ends {
+            core.ended(name, orderID, outcome, ranSeconds: 100, "ended")
         }
-        for name in hosts[host].failedTransfers { core.notHandedOver(name, "the connection broke") }
+        for name in hosts[host].failedTransfers { core.notMigrated(name, "the connection broke") }
         (hosts[host].ends, hosts[host].failedTransfers) = ([], [])
         for action in core.actions(listed(host)) { carryOut(action, host, &core) }
         core.turn(listed(host), totalMiB: 1000, now: now, wallSeconds: Int64(seconds))
@@ -110,74 +110,74 @@ extension PoolWorld {
         hosts[host].guests.values.sorted { $0.guest.name < $1.guest.name }
     }
 
-    private mutating func carryOut(_ action: AgentAction, _ host: Int, _ core: inout ManagerCore) {
+    private mutating func carryOut(_ action: AgentAction, _ host: Int, _ core: inout ManagerState) {
         switch action {
         case .start(let task):
             // Views may go on while the start is prepared.
-            if chance.happens(20) { adopt(host) }
+            if chance.happens(20) { recoverGuests(host) }
             guard hosts[host].isUp else { return }
-            guard permits(host, task), hosts[host].guests[task.machine] == nil else {
-                core.refused(task.machine, "refused")
+            guard permits(host, task), hosts[host].guests[task.vm] == nil else {
+                core.refused(task.vm, "refused")
                 return
             }
             if chance.happens(15) {
-                core.failed(task.machine, task.intent, "did not start")
+                core.failed(task.vm, task.orderID, "did not start")
             } else {
                 let guest = RunningGuest(
-                    name: task.machine,
-                    intent: task.intent,
+                    name: task.vm,
+                    orderID: task.orderID,
                     state: .running,
                     memoryMiB: task.memoryMiB,
                     detail: "pid"
                 )
-                hosts[host].guests[task.machine] = ListedGuest(guest: guest, number: task.number)
+                hosts[host].guests[task.vm] = ListedGuest(guest: guest, number: task.number)
             }
-        case .stop(let machine, _, _), .kill(let machine, _): end(machine, host, .stopped)
-        case .receive(let task): receive(task, host, &core)
-        case .letGo(let task): letGo(task, host, &core)
-        case .handOver(let machine, let address, let to):
-            guard hosts[host].guests[machine] != nil, let intent = IntentID(address) else { return }
-            hosts[host].guests[machine]?.guest.state = .leaving
-            hosts[host].transfers[machine] = (to, intent)
+        case .stop(let vm, _, _), .kill(let vm, _): end(vm, host, .stopped)
+        case .prepareIncoming(let task): prepareIncoming(task, host, &core)
+        case .resume(let task): resume(task, host, &core)
+        case .migrateOut(let vm, let address, let to):
+            guard hosts[host].guests[vm] != nil, let orderID = StartOrderID(address) else { return }
+            hosts[host].guests[vm]?.guest.state = .leaving
+            hosts[host].transfers[vm] = (to, orderID)
         // Every guest of this world was started by an order.
-        case .takeCharge, .leave, .rejoin: break
+        case .adopt, .leave, .rejoin: break
         }
     }
 
-    mutating func end(_ machine: String, _ host: Int, _ outcome: IntentResult.Outcome) {
-        hosts[host].transfers[machine] = nil
-        hosts[host].arrived.remove(machine)
-        guard let listed = hosts[host].guests.removeValue(forKey: machine) else { return }
-        hosts[host].ends.append((machine, listed.guest.intent, outcome))
+    mutating func end(_ vm: String, _ host: Int, _ outcome: StartOrderResult.Outcome) {
+        hosts[host].transfers[vm] = nil
+        hosts[host].arrived.remove(vm)
+        guard let listed = hosts[host].guests.removeValue(forKey: vm) else { return }
+        hosts[host].ends.append((vm, listed.guest.orderID, outcome))
     }
 
     // MARK: Moves
 
-    private mutating func receive(_ task: StartTask, _ host: Int, _ core: inout ManagerCore) {
-        guard hosts[host].guests[task.machine] == nil else {
-            return core.refused(task.machine, "still there")
+    private mutating func prepareIncoming(_ task: StartTask, _ host: Int, _ core: inout ManagerState) {
+        guard hosts[host].guests[task.vm] == nil else {
+            return core.refused(task.vm, "still there")
         }
-        guard !chance.happens(10) else { return core.failed(task.machine, task.intent, "cannot prepare") }
+        guard !chance.happens(10) else { return core.failed(task.vm, task.orderID, "cannot prepare") }
         var guest = RunningGuest(
-            name: task.machine,
-            intent: task.intent,
+            name: task.vm,
+            orderID: task.orderID,
             state: .incoming,
             memoryMiB: task.memoryMiB,
             detail: "pid"
         )
-        guest.address = "\(task.intent)"
-        hosts[host].guests[task.machine] = ListedGuest(guest: guest, number: task.number)
-        hosts[host].arrived.remove(task.machine)
+        guest.address = "\(task.orderID)"
+        hosts[host].guests[task.vm] = ListedGuest(guest: guest, number: task.number)
+        hosts[host].arrived.remove(task.vm)
     }
 
-    private mutating func letGo(_ task: StartTask, _ host: Int, _ core: inout ManagerCore) {
-        if chance.happens(20) { adopt(host) }
-        guard hosts[host].isUp, hosts[host].guests[task.machine]?.guest.state == .incoming else { return }
-        guard permits(host, task) else { return core.refused(task.machine, "refused") }
-        if !hosts[host].arrived.contains(task.machine) {
-            corruptions.append("\(task.machine) was let go on lab\(host + 1) with stale or missing memory")
+    private mutating func resume(_ task: StartTask, _ host: Int, _ core: inout ManagerState) {
+        if chance.happens(20) { recoverGuests(host) }
+        guard hosts[host].isUp, hosts[host].guests[task.vm]?.guest.state == .incoming else { return }
+        guard permits(host, task) else { return core.refused(task.vm, "refused") }
+        if !hosts[host].arrived.contains(task.vm) {
+            corruptions.append("\(task.vm) was let go on lab\(host + 1) with stale or missing memory")
         }
-        hosts[host].guests[task.machine]?.guest.state = .running
+        hosts[host].guests[task.vm]?.guest.state = .running
         moves += 1
     }
 
@@ -186,17 +186,17 @@ extension PoolWorld {
     /// Or the connection broke, perhaps at the last step, when the other side has everything and this one
     /// runs on.
     mutating func transfer(_ host: Int) {
-        guard hosts[host].isUp, let machine = chance.pick(hosts[host].transfers.keys.sorted()),
-            let (to, intent) = hosts[host].transfers.removeValue(forKey: machine)
+        guard hosts[host].isUp, let vm = chance.pick(hosts[host].transfers.keys.sorted()),
+            let (to, orderID) = hosts[host].transfers.removeValue(forKey: vm)
         else { return }
-        let other = hosts[to].guests[machine]?.guest
-        let isReady = hosts[to].isUp && other?.intent == intent && other?.state == .incoming
+        let other = hosts[to].guests[vm]?.guest
+        let isReady = hosts[to].isUp && other?.orderID == orderID && other?.state == .incoming
         if isReady, !chance.happens(25) {
-            end(machine, host, .handedOver)
-            hosts[to].arrived.insert(machine)
+            end(vm, host, .migratedOut)
+            hosts[to].arrived.insert(vm)
         } else {
-            hosts[host].guests[machine]?.guest.state = .running
-            hosts[host].failedTransfers.append(machine)
+            hosts[host].guests[vm]?.guest.state = .running
+            hosts[host].failedTransfers.append(vm)
         }
     }
 
@@ -207,10 +207,10 @@ extension PoolWorld {
 
     // MARK: Time
 
-    /// Hosts that are up and run the machine: more than one is the catastrophe.
-    func runners(_ machine: String) -> [Int] {
+    /// Hosts that are up and run the VM: more than one is the catastrophe.
+    func runners(_ vm: String) -> [Int] {
         hosts.indices.filter { host in
-            guard hosts[host].isUp, let guest = hosts[host].guests[machine] else { return false }
+            guard hosts[host].isUp, let guest = hosts[host].guests[vm] else { return false }
             return guest.guest.state != .incoming
         }
     }
@@ -227,7 +227,7 @@ extension PoolWorld {
             read(host)
             if !hosts[host].isSlow, chance.happens(60) { read(host) }
         case .endWrite: endWrite(host)
-        case .adopt: adopt(host)
+        case .recoverGuests: recoverGuests(host)
         case .startManager: startManager(host)
         case .certify: certify()
         case .changeView: if faults { changeView() } else { changeViewIfDead() }
@@ -263,7 +263,7 @@ extension PoolWorld {
             return ask(host, .move(name: name, host: chance.pick([nil, 0, 1, 2]) ?? nil))
         }
         if chance.happens(20) {
-            let wish = MaintenanceWish(host: host, isOn: chance.happens(40))
+            let wish = MaintenanceRequest(host: host, isOn: chance.happens(40))
             return ask(Int.random(in: hosts.indices, using: &chance), .maintenance(wish))
         }
         ask(
@@ -281,7 +281,7 @@ extension PoolWorld {
             if !isMember(host) || newest.members[host] != hosts[host].number,
                 newest.epoch != hosts[host].epoch
             {
-                adopt(host)
+                recoverGuests(host)
             }
             boot(host)
         }
@@ -289,6 +289,6 @@ extension PoolWorld {
         for host in hosts.indices { certified[host] = hosts[host].number - 1 }
         let master = newest.members[newest.master] == members[newest.master] ? newest.master : 0
         views.append(WorldView(epoch: newest.epoch + 1, members: members, removed: [:], master: master))
-        for host in hosts.indices { adopt(host) }
+        for host in hosts.indices { recoverGuests(host) }
     }
 }

@@ -2,7 +2,7 @@ import AdminProtocol
 import ControlPlane
 import PoolModel
 
-/// Random numbers from one seed, the same on every machine.
+/// Random numbers from one seed, the same on every VM.
 struct Chance: RandomNumberGenerator {
     private var state: UInt64
     init(seed: UInt64) { state = seed &* 0x9E37_79B9_7F4A_7C15 &+ 1 }
@@ -19,7 +19,7 @@ struct Chance: RandomNumberGenerator {
 
 /// What can happen next.
 enum WorldEvent: CaseIterable {
-    case turn, read, endWrite, adopt, startManager, certify, changeView, die, boot, stopManager, storage,
+    case turn, read, endWrite, recoverGuests, startManager, certify, changeView, die, boot, stopManager, storage,
         guestEnds
     case lateWrite, poll, operate, deafen, slow, rot, transfer
 }
@@ -32,7 +32,7 @@ struct Temper {
     init(_ chance: inout Chance) {
         var calm: [WorldEvent] = []
         calm += Array(repeating: .turn, count: 80) + Array(repeating: .read, count: 60)
-        calm += Array(repeating: .endWrite, count: 30) + Array(repeating: .adopt, count: 25)
+        calm += Array(repeating: .endWrite, count: 30) + Array(repeating: .recoverGuests, count: 25)
         calm += Array(repeating: .startManager, count: 5) + Array(repeating: .certify, count: 3)
         calm += Array(repeating: .transfer, count: 12)
         calm += [.boot, .boot, .storage, .storage, .poll, .poll, .lateWrite, .changeView, .deafen, .slow]
@@ -44,7 +44,7 @@ struct Temper {
             calm + some(.changeView, upTo: 3) + some(.die, upTo: 2) + some(.stopManager, upTo: 6)
             + some(.startManager, upTo: 20) + some(.guestEnds, upTo: 8) + some(.operate, upTo: 3)
             + some(.deafen, upTo: 3) + some(.slow, upTo: 3) + some(.rot, upTo: 1)
-            + some(.storage, upTo: 2) + some(.adopt, upTo: 30) + some(.read, upTo: 40)
+            + some(.storage, upTo: 2) + some(.recoverGuests, upTo: 30) + some(.read, upTo: 40)
             + some(.certify, upTo: 5)
     }
 
@@ -82,13 +82,13 @@ struct WorldHost {
     /// Its readings take long.
     var isSlow = false
     var guests: [String: ListedGuest] = [:]
-    var ends: [(String, IntentID?, IntentResult.Outcome)] = []
+    var ends: [(String, StartOrderID?, StartOrderResult.Outcome)] = []
     /// Guests that are being handed over, each with the host that receives it and the order there.
-    var transfers: [String: (to: Int, intent: IntentID)] = [:]
+    var transfers: [String: (to: Int, orderID: StartOrderID)] = [:]
     var failedTransfers: [String] = []
     /// What came in whole, and was not run on by its old host since.
     var arrived: Set<String> = []
-    var core: ManagerCore?
+    var core: ManagerState?
     var snapshot: LivesetSnapshot?
     var reading: AreaReading?
     var write: WorldWrite?
@@ -176,7 +176,7 @@ struct PoolWorld {
         (snapshot.master, snapshot.masterNumber) = (view.master, view.members[view.master] ?? 0)
         snapshot.isActingMaster = isActing(host)
         snapshot.certificates = certified.map {
-            DeathProof(
+            CertificateReport(
                 host: $0.key,
                 hostName: "lab\($0.key + 1)",
                 number: $0.value,
@@ -216,7 +216,7 @@ struct PoolWorld {
     }
 
     /// Adopts the newest view, or learns that it is left out and fences itself ([VIEW-5]).
-    mutating func adopt(_ host: Int) {
+    mutating func recoverGuests(_ host: Int) {
         guard hosts[host].isUp, !hosts[host].isDeaf else { return }
         let view = newest
         if view.members[host] == hosts[host].number {

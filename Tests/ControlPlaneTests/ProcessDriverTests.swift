@@ -44,13 +44,13 @@ private final class Ground {
 /// The process driver with real processes: `sleep` and `sh`, which this test starts and ends itself.
 @Suite("The process driver", .serialized)
 struct ProcessDriverTests {
-    private func order(_ name: String, _ command: [String], incarnation: UInt32 = 3) -> GuestOrder {
+    private func order(_ name: String, _ command: [String], incarnation: UInt32 = 3) -> GuestSpec {
         let quoted = command.map { "\"\($0)\"" }.joined(separator: ", ")
-        return GuestOrder(
+        return GuestSpec(
             name: name,
             memoryMiB: 10,
             definition: "{\"command\": [\(quoted)]}",
-            intent: "e1-1",
+            orderID: "e1-1",
             incarnation: IncarnationNumber(incarnation)
         )
     }
@@ -78,7 +78,7 @@ struct ProcessDriverTests {
     func start() throws {
         let ground = try Ground()
         let driver = ground.driver()
-        #expect(try driver.adopt().isEmpty)
+        #expect(try driver.recoverGuests().isEmpty)
         var parked = ""
         try driver.start(order("a", sleep)) {
             let file = try? String(contentsOfFile: ground.directory + "/a.guest", encoding: .utf8)
@@ -88,7 +88,7 @@ struct ProcessDriverTests {
         }
         #expect(parked.contains("holdfast-parked-guest"))
         let guest = driver.guests().first
-        #expect(guest?.intent == "e1-1")
+        #expect(guest?.orderID == "e1-1")
         #expect(guest?.incarnation == IncarnationNumber(3))
         #expect(guest?.state == .running)
         #expect(eventually { commandLine(pid(guest)).hasPrefix("/bin/sleep") })
@@ -130,7 +130,7 @@ struct ProcessDriverTests {
         )
         #expect(ends.first?.text == "ended with exit status 7")
         #expect(ends.first?.cause == .crashed)
-        #expect(ends.first?.intent == "e1-1")
+        #expect(ends.first?.orderID == "e1-1")
         #expect(driver.guests().isEmpty)
     }
 
@@ -175,7 +175,7 @@ struct ProcessDriverTests {
         try first.start(order("a", sleep)) { self.lease() }
         let guest = first.guests().first
         let second = ground.driver()
-        let sentences = try second.adopt()
+        let sentences = try second.recoverGuests()
         #expect(sentences.count == 1)
         #expect(sentences.first?.contains("runs on as process \(pid(guest)), order e1-1") == true)
         #expect(second.guests() == first.guests())
@@ -200,12 +200,12 @@ struct ProcessDriverTests {
         var sentences: [String] = []
         // While the first driver waits for its permit, a second one looks around as after a crash.
         try? first.start(order("a", ["/usr/bin/touch", touched])) { () throws(StartRefusal) in
-            do { sentences = try second.adopt() } catch { throw StartRefusal("\(error)") }
+            do { sentences = try second.recoverGuests() } catch { throw StartRefusal("\(error)") }
             return self.lease()
         }
         #expect(sentences.first?.contains("was parked by a former manager and never let go") == true)
         #expect(eventually { !first.ended().isEmpty })
-        #expect(eventually { second.ended().first?.intent == "e1-1" })
+        #expect(eventually { second.ended().first?.orderID == "e1-1" })
         #expect(!FileManager.default.fileExists(atPath: touched))
     }
 
@@ -221,8 +221,8 @@ struct ProcessDriverTests {
             }
         )
         let second = ground.driver()
-        #expect(try second.adopt().first?.contains("ended while no manager watched") == true)
-        #expect(eventually { second.ended().first?.intent == "e1-1" })
+        #expect(try second.recoverGuests().first?.contains("ended while no manager watched") == true)
+        #expect(eventually { second.ended().first?.orderID == "e1-1" })
         #expect(first.guests().count == 1)
         #expect(eventually { !first.ended().isEmpty })
     }
@@ -234,7 +234,7 @@ struct ProcessDriverTests {
         try first.start(order("a", sleep)) { self.lease() }
         #expect(eventually { commandLine(pid(first.guests().first)).hasPrefix("/bin/sleep") })
         let second = ground.driver(boot: "boot-2")
-        #expect(try second.adopt().first?.contains("is stopped") == true)
+        #expect(try second.recoverGuests().first?.contains("is stopped") == true)
         #expect(second.guests().isEmpty)
         #expect(eventually { !first.ended().isEmpty })
         #expect(!FileManager.default.fileExists(atPath: ground.directory + "/a.guest"))
@@ -245,11 +245,11 @@ struct ProcessDriverTests {
         let ground = try Ground()
         let driver = ground.driver()
         func reason(_ definition: String) -> String {
-            let bad = GuestOrder(
+            let bad = GuestSpec(
                 name: "a",
                 memoryMiB: 1,
                 definition: definition,
-                intent: "i",
+                orderID: "i",
                 incarnation: .none
             )
             do { try driver.start(bad) { self.lease() } } catch { return error.description }
@@ -272,11 +272,11 @@ struct ProcessDriverTests {
         let definition = """
             {"command": ["/bin/sh", "-c", "\(script)", "x", "a b"], "environment": {"MODE": "on-{host}"}}
             """
-        let order = GuestOrder(
+        let order = GuestSpec(
             name: "a",
             memoryMiB: 1,
             definition: definition,
-            intent: "e2-9",
+            orderID: "e2-9",
             incarnation: .none
         )
         try driver.start(order) { self.lease() }

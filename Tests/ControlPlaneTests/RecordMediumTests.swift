@@ -54,16 +54,16 @@ final class TemporaryStatefile {
 
 @Suite("The pool record on a statefile")
 struct RecordMediumTests {
-    private func payload(_ row: Int, beat: UInt64, machines: Int = 0) -> RecordPayload {
+    private func payload(_ row: Int, beat: UInt64, vms: Int = 0) -> RecordPayload {
         var report = AgentReport(host: row, boot: "b")
         report.beat = beat
-        guard machines > 0 else { return RecordPayload(report: report, master: nil) }
+        guard vms > 0 else { return RecordPayload(report: report, master: nil) }
         var pool = PoolFixture()
         var decider = RestartDecider()
         // Chance does not compress.
         var chance = Chance(seed: 1)
         let letters = Array("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789")
-        for index in 0..<machines {
+        for index in 0..<vms {
             let text = String((0..<400).map { _ in letters.randomElement(using: &chance) ?? "a" })
             pool.ask(
                 .register(Registration(name: "m\(index)", memoryMiB: 10, definition: text)),
@@ -82,7 +82,7 @@ struct RecordMediumTests {
         let statefile = try TemporaryStatefile()
         let (first, second) = (try statefile.medium("lab1"), try statefile.medium("lab2"))
         #expect(try first.readAreas() == [.blank, .blank, .blank])
-        let written = payload(0, beat: 1, machines: 5)
+        let written = payload(0, beat: 1, vms: 5)
         try first.write(written)
         let read = try second.readAreas()
         #expect(read == [.payload(sequence: 1, written), .blank, .blank])
@@ -143,14 +143,14 @@ struct RecordMediumTests {
         let medium = try statefile.medium("lab1")
         _ = try medium.readAreas()
         var count = 10
-        while try payload(0, beat: 1, machines: count).encoded().count <= medium.payloadLimit { count += 1 }
-        let large = payload(0, beat: 1, machines: count)
+        while try payload(0, beat: 1, vms: count).encoded().count <= medium.payloadLimit { count += 1 }
+        let large = payload(0, beat: 1, vms: count)
         try medium.write(large)
         guard case .payload(_, let read) = try medium.readAreas()[0] else { Issue.record("not read"); return }
-        #expect(read.master?.machines == large.master?.machines)
+        #expect(read.master?.vms == large.master?.vms)
         #expect((read.master?.ledger.entries.count ?? 99) < (large.master?.ledger.entries.count ?? 0))
         do {
-            try medium.write(payload(0, beat: 2, machines: 80))
+            try medium.write(payload(0, beat: 2, vms: 80))
             Issue.record("written")
         } catch {
             #expect(error.description.contains("record area holds"))
@@ -184,8 +184,8 @@ struct RecordMediumTests {
         #expect(throws: RecordPayloadError.newerFormat(2)) {
             try RecordPayload(decoding: newerBytes, of: 0, hostCount: 3)
         }
-        let claims = try payload(0, beat: 1, machines: 3).encoded()
-        #expect(throws: RecordPayloadError.self) { try RecordPayload(decoding: claims, of: 0, hostCount: 1) }
+        let startOrders = try payload(0, beat: 1, vms: 3).encoded()
+        #expect(throws: RecordPayloadError.self) { try RecordPayload(decoding: startOrders, of: 0, hostCount: 1) }
         #expect(throws: RecordPayloadError.self) {
             try RecordPayload(decoding: [1, 2, 3], of: 0, hostCount: 1)
         }
@@ -195,7 +195,7 @@ struct RecordMediumTests {
     func hashes() {
         #expect(ContentHash.of("") == "6c62272e07bb014262b821756295c58d")
         #expect(ContentHash.of("a") == "d228cb696f1a8caf78912b704e4a8964")
-        #expect(IntentID("e7-12") == IntentID(epoch: 7, number: 12))
-        #expect(IntentID("e7") == nil)
+        #expect(StartOrderID("e7-12") == StartOrderID(epoch: 7, number: 12))
+        #expect(StartOrderID("e7") == nil)
     }
 }

@@ -56,7 +56,7 @@ struct RecordStoreTests {
 
         first.write(1)
         guard case .written = first.events().first else { Issue.record("not written"); return }
-        var lives = FormerLives(lockPath: lockPath, lateWriteWait: .zero)
+        var lives = StaleWriteGuard(lockPath: lockPath, lateWriteWait: .zero)
         let isAlone = lives.isAlone(now: BootClock().now())
         #expect(!isAlone)
     }

@@ -4,7 +4,7 @@ import Testing
 
 @Suite("Operators' requests")
 struct RequestTests {
-    @Test("a stopped machine stays off, and starts again when asked")
+    @Test("a stopped VM stays off, and starts again when asked")
     func stopAndStart() {
         var pool = PoolFixture()
         var decider = RestartDecider()
@@ -16,10 +16,10 @@ struct RequestTests {
         pool.decide(&decider)
         pool.decide(&decider)
         #expect(pool.place("db") == nil)
-        #expect(pool.record.machine("db")?.note == "is off")
+        #expect(pool.record.vm("db")?.note == "is off")
         #expect(pool.ask(.start(name: "db", host: 2), with: &decider)?.isAccepted == true)
         #expect(pool.place("db") == 2)
-        #expect(pool.claim("db")?.cause == .requested)
+        #expect(pool.startOrder("db")?.cause == .requested)
     }
 
     @Test("a start that is taken back before it began ends once its host has seen that")
@@ -61,7 +61,7 @@ struct RequestTests {
         #expect(pool.record.answers.count == 1)
     }
 
-    @Test("the answer to a start or a stop tells what the machine does already")
+    @Test("the answer to a start or a stop tells what the VM does already")
     func alreadySo() {
         var pool = PoolFixture()
         var decider = RestartDecider()
@@ -74,7 +74,7 @@ struct RequestTests {
             text(.start(name: "db", host: 2))
                 == "it runs on lab2 already; 'holdfast vm migrate db --host lab3' moves it"
         )
-        var settings = PoolWish()
+        var settings = PoolSettingsChange()
         settings.stopGraceSeconds = 0
         #expect(text(.pool(settings)) == "stop-grace = 0 s is not in 1 s ... 20 min")
         settings.stopGraceSeconds = 600
@@ -98,26 +98,26 @@ struct RequestTests {
             return answer.text
         }
         var bad = Registration(name: "db", memoryMiB: 10, definition: "x")
-        #expect(text(.register(bad)).contains("there is a machine 'db' already"))
+        #expect(text(.register(bad)).contains("there is a VM 'db' already"))
         bad.name = "a b"
-        #expect(text(.register(bad)).contains("is no name for a machine"))
+        #expect(text(.register(bad)).contains("is no name for a VM"))
         bad.name = "../etc"
-        #expect(text(.register(bad)).contains("is no name for a machine"))
+        #expect(text(.register(bad)).contains("is no name for a VM"))
         (bad.name, bad.memoryMiB) = ("ok", 0)
         #expect(text(.register(bad)).contains("memory = 0 MiB is not in"))
         (bad.memoryMiB, bad.definition) = (1, String(repeating: "x", count: 70_000))
         #expect(text(.register(bad)).contains("at most 65536"))
         #expect(text(.remove(name: "db")).contains("is on; stop it first"))
-        #expect(text(.start(name: "none", host: nil)).contains("there is no machine 'none'"))
-        #expect(pool.ask(.remove(name: "none"), with: &decider)?.isUnknownMachine == true)
-        #expect(pool.ask(.remove(name: "db"), with: &decider)?.isUnknownMachine == nil)
+        #expect(text(.start(name: "none", host: nil)).contains("there is no VM 'none'"))
+        #expect(pool.ask(.remove(name: "none"), with: &decider)?.isUnknownVM == true)
+        #expect(pool.ask(.remove(name: "db"), with: &decider)?.isUnknownVM == nil)
         #expect(text(.start(name: "db", host: 9)).contains("there is no host in row 9"))
-        var settings = MachineSettings(name: "db")
+        var settings = VMSettingsChange(name: "db")
         settings.startDelaySeconds = -1
         #expect(text(.set(settings)).contains("start-delay = -1 s is not in 0 ... 3600 s"))
     }
 
-    @Test("a full record refuses further machines and says so")
+    @Test("a full record refuses further VMs and says so")
     func full() {
         var pool = PoolFixture()
         var decider = RestartDecider()
@@ -137,24 +137,24 @@ struct RequestTests {
         #expect(refused?.contains("the pool record is full") == true)
     }
 
-    @Test("settings change alone, and a removed machine is forgotten with its definition")
+    @Test("settings change alone, and a removed VM is forgotten with its definition")
     func setAndRemove() {
         var pool = PoolFixture()
         var decider = RestartDecider()
         pool.register("db", host: 1, with: &decider)
         pool.obey()
         pool.decide(&decider)
-        var settings = MachineSettings(name: "db")
+        var settings = VMSettingsChange(name: "db")
         (settings.priority, settings.order) = (.bestEffort, 3)
         pool.ask(.set(settings), with: &decider)
-        #expect(pool.record.machine("db")?.priority == .bestEffort)
-        #expect(pool.record.machine("db")?.order == 3)
-        #expect(pool.record.machine("db")?.memoryMiB == 100)
+        #expect(pool.record.vm("db")?.priority == .bestEffort)
+        #expect(pool.record.vm("db")?.order == 3)
+        #expect(pool.record.vm("db")?.memoryMiB == 100)
         pool.ask(.stop(name: "db", isForced: true), with: &decider)
         pool.end("db", outcome: .stopped)
         pool.decide(&decider)
         #expect(pool.ask(.remove(name: "db"), with: &decider)?.isAccepted == true)
-        #expect(pool.record.machines.isEmpty)
+        #expect(pool.record.vms.isEmpty)
         #expect(pool.record.definitions.isEmpty)
     }
 }

@@ -17,7 +17,7 @@ struct RestartDeciderTests {
     }
 
     @Test(
-        "a registered machine is ordered to the host with the most memory and is done when it is seen running"
+        "a registered VM is ordered to the host with the most memory and is done when it is seen running"
     )
     func firstStart() {
         var pool = PoolFixture()
@@ -25,12 +25,12 @@ struct RestartDeciderTests {
         pool.reports[1]?.totalMiB = 2000
         pool.register("db", with: &decider)
         #expect(pool.place("db") == 1)
-        #expect(pool.claim("db")?.isRunning == false)
-        #expect(pool.decide(&decider).isEmpty || pool.claim("db")?.isRunning == false)
+        #expect(pool.startOrder("db")?.isRunning == false)
+        #expect(pool.decide(&decider).isEmpty || pool.startOrder("db")?.isRunning == false)
         pool.obey()
         pool.decide(&decider)
-        #expect(pool.claim("db")?.isRunning == true)
-        #expect(pool.record.machine("db")?.note == "runs on lab2")
+        #expect(pool.startOrder("db")?.isRunning == true)
+        #expect(pool.record.vm("db")?.note == "runs on lab2")
         #expect(pool.record.ledger.entries.map(\.kind) == [.request, .ordered, .running])
     }
 
@@ -43,7 +43,7 @@ struct RestartDeciderTests {
         #expect(pool.place("db") == 2)
     }
 
-    @Test("a removed host's machine is not restarted before the host is certified dead")
+    @Test("a removed host's VM is not restarted before the host is certified dead")
     func noCertificate() {
         var (pool, decider) = running { $0.register("db", host: 1, with: &$1) }
         pool.remove(1)
@@ -52,7 +52,7 @@ struct RestartDeciderTests {
             pool.decide(&decider)
         }
         #expect(pool.place("db") == 1)
-        #expect(pool.record.machine("db")?.note.contains("is not certified dead") == true)
+        #expect(pool.record.vm("db")?.note.contains("is not certified dead") == true)
     }
 
     @Test("with the certificate it is restarted elsewhere, and the ledger holds the certificate")
@@ -61,11 +61,11 @@ struct RestartDeciderTests {
         pool.remove(1)
         pool.certify(1)
         pool.decide(&decider)
-        let claim = pool.claim("db")
-        #expect(claim.map { $0.host != 1 } == true)
-        #expect(claim?.cause == .hostLost)
-        #expect(claim?.proofs.map(\.clause) == [.leaseExpiry])
-        #expect(claim?.intent.epoch == pool.liveset.epoch)
+        let startOrder = pool.startOrder("db")
+        #expect(startOrder.map { $0.host != 1 } == true)
+        #expect(startOrder?.cause == .hostLost)
+        #expect(startOrder?.proofs.map(\.clause) == [.leaseExpiry])
+        #expect(startOrder?.orderID.epoch == pool.liveset.epoch)
         let ordered = pool.record.ledger.entries.last { $0.kind == .ordered }
         #expect(ordered?.proofs.first?.boundMilliseconds == 21_000)
         #expect(
@@ -73,7 +73,7 @@ struct RestartDeciderTests {
         )
     }
 
-    @Test("the certificate stays with the machine until it runs, over failed starts and masters")
+    @Test("the certificate stays with the VM until it runs, over failed starts and masters")
     func certificateStays() {
         var (pool, decider) = running { $0.register("db", host: 1, with: &$1) }
         pool.remove(1)
@@ -81,12 +81,12 @@ struct RestartDeciderTests {
         pool.decide(&decider)
         pool.end("db", outcome: .failed)
         pool.decide(&decider)
-        #expect(pool.claim("db")?.cause == .failedStart)
-        #expect(pool.claim("db")?.proofs.map(\.clause) == [.leaseExpiry])
+        #expect(pool.startOrder("db")?.cause == .failedStart)
+        #expect(pool.startOrder("db")?.proofs.map(\.clause) == [.leaseExpiry])
         pool.nextEpoch()
         pool.decide(&decider)
-        #expect(pool.claim("db")?.cause == .orderVoid)
-        #expect(pool.claim("db")?.proofs.map(\.clause) == [.leaseExpiry])
+        #expect(pool.startOrder("db")?.cause == .orderVoid)
+        #expect(pool.startOrder("db")?.proofs.map(\.clause) == [.leaseExpiry])
     }
 
     @Test("a liveset that no longer carries the host proves its death as well")
@@ -95,7 +95,7 @@ struct RestartDeciderTests {
         pool.remove(1)
         pool.liveset.liveset.remove(1)
         pool.decide(&decider)
-        #expect(pool.claim("db")?.proofs.map(\.clause) == [.carriedByView])
+        #expect(pool.startOrder("db")?.proofs.map(\.clause) == [.carriedByView])
     }
 
     @Test(
@@ -110,7 +110,7 @@ struct RestartDeciderTests {
         pool.decide(&decider)
         #expect(pool.place("db") == 1)
         pool.register("new", with: &decider)
-        #expect(pool.record.machine("new") != nil)
+        #expect(pool.record.vm("new") != nil)
         #expect(pool.place("new") == nil)
         pool.liveset.poolState = .active
         pool.decide(&decider)
@@ -132,32 +132,32 @@ struct RestartDeciderTests {
         #expect(!pool.decide(&decider).isEmpty)
     }
 
-    @Test("a live host that has not shown the new epoch keeps its machine, whatever it reported before")
+    @Test("a live host that has not shown the new epoch keeps its VM, whatever it reported before")
     func epochNotShown() {
         var (pool, decider) = running { $0.register("db", host: 1, with: &$1) }
         pool.end("db")
         pool.nextEpoch()
         pool.reports[1]?.epoch -= 1
         pool.decide(&decider)
-        #expect(pool.claim("db")?.isRunning == true)
+        #expect(pool.startOrder("db")?.isRunning == true)
         pool.reports[1]?.epoch += 1
         pool.decide(&decider)
-        #expect(pool.claim("db")?.cause == .crashed)
+        #expect(pool.startOrder("db")?.cause == .crashed)
     }
 
-    @Test("a machine that crashed on its live host is started again there")
+    @Test("a VM that crashed on its live host is started again there")
     func crash() {
         var (pool, decider) = running { $0.register("db", host: 1, with: &$1) }
-        let first = pool.claim("db")?.intent
+        let first = pool.startOrder("db")?.orderID
         pool.reports[2]?.totalMiB = 5000
         pool.end("db")
         pool.decide(&decider)
         #expect(pool.place("db") == 1)
-        #expect(pool.claim("db")?.intent != first)
-        #expect(pool.claim("db")?.isRunning == false)
+        #expect(pool.startOrder("db")?.orderID != first)
+        #expect(pool.startOrder("db")?.isRunning == false)
     }
 
-    @Test("a machine that ends quickly again and again is tried with growing waits, for ever")
+    @Test("a VM that ends quickly again and again is tried with growing waits, for ever")
     func crashLoop() {
         var (pool, decider) = running { $0.register("db", host: 1, with: &$1) }
         var waits: [Double] = []
@@ -165,7 +165,7 @@ struct RestartDeciderTests {
             pool.end("db", ranSeconds: 1)
             let start = pool.seconds
             pool.decide(&decider)
-            while pool.claim("db") == nil, pool.seconds < start + 1000 {
+            while pool.startOrder("db") == nil, pool.seconds < start + 1000 {
                 pool.seconds += 1
                 pool.decide(&decider)
             }
@@ -188,14 +188,14 @@ struct RestartDeciderTests {
         pool.decide(&decider)
         #expect(pool.place("db") == nil)
         #expect(
-            pool.record.machine("db")?.note
+            pool.record.vm("db")?.note
                 == "needs 100 MiB; lab1: its start failed there, the next try there waits, lab2: its start failed"
                 + " there, the next try there waits"
         )
         pool.seconds += 5
         pool.decide(&decider)
         #expect(pool.place("db") == 1)
-        #expect(pool.record.machine("db")?.failures == 2)
+        #expect(pool.record.vm("db")?.failures == 2)
     }
 
     @Test("lower orders start first; the next one waits until they run and their start-delay is over")
@@ -211,10 +211,10 @@ struct RestartDeciderTests {
         pool.decide(&decider)
         #expect(pool.place("first") != 1)
         #expect(pool.place("second") == nil)
-        #expect(pool.record.machine("second")?.note == "waits for first (order 0), which is being started")
+        #expect(pool.record.vm("second")?.note == "waits for first (order 0), which is being started")
         pool.obey()
         pool.decide(&decider)
-        #expect(pool.record.machine("second")?.note == "waits for the start-delay of first (order 0), 30 s")
+        #expect(pool.record.vm("second")?.note == "waits for the start-delay of first (order 0), 30 s")
         pool.seconds += 29
         pool.decide(&decider)
         #expect(pool.place("second") == nil)
@@ -235,7 +235,7 @@ struct RestartDeciderTests {
         #expect(pool.place("second") != nil)
     }
 
-    @Test("best-effort machines come after the protected ones and take only what is left")
+    @Test("best-effort VMs come after the protected ones and take only what is left")
     func bestEffort() {
         var (pool, decider) = running { pool, decider in
             pool.register("db", memoryMiB: 600, host: 1, with: &decider)
@@ -256,7 +256,7 @@ struct RestartDeciderTests {
         #expect(pool.place("batch") == 0)
     }
 
-    @Test("a protected machine that fits nowhere says why, and does not hold back one that fits")
+    @Test("a protected VM that fits nowhere says why, and does not hold back one that fits")
     func doesNotFit() {
         var (pool, decider) = running { pool, decider in
             pool.register("big", memoryMiB: 900, host: 1, with: &decider)
@@ -271,13 +271,13 @@ struct RestartDeciderTests {
         pool.end("small")
         pool.decide(&decider)
         #expect(
-            pool.record.machine("big")?.note
+            pool.record.vm("big")?.note
                 == "needs 900 MiB; lab1 has 300 MiB free, lab2: is not in the liveset, lab3 has 300 MiB free"
         )
         #expect(pool.place("small") == 2)
     }
 
-    @Test("an unprotected machine stays off after the loss of its host and after its own end")
+    @Test("an unprotected VM stays off after the loss of its host and after its own end")
     func unprotected() {
         var (pool, decider) = running { pool, decider in
             pool.register("a", priority: .unprotected, host: 1, with: &decider)
@@ -295,7 +295,7 @@ struct RestartDeciderTests {
         #expect(pool.record.ledger.entries.filter { $0.kind == .leftOff }.count == 2)
     }
 
-    @Test("a storage-lost host keeps its machines and gets no new ones")
+    @Test("a storage-lost host keeps its VMs and gets no new ones")
     func storageLost() {
         var (pool, decider) = running { $0.register("db", host: 1, with: &$1) }
         pool.liveset.storageLive.remove(1)
@@ -303,12 +303,12 @@ struct RestartDeciderTests {
         pool.reports[1]?.epoch -= 1
         pool.reports[1]?.totalMiB = 9000
         pool.register("new", with: &decider)
-        #expect(pool.claim("db")?.isRunning == true)
-        #expect(pool.record.machine("db")?.note == "runs on lab2")
+        #expect(pool.startOrder("db")?.isRunning == true)
+        #expect(pool.record.vm("db")?.note == "runs on lab2")
         #expect(pool.place("new").map { $0 != 1 } == true)
     }
 
-    @Test("a silent manager's host gets no new machines, and one that takes none neither")
+    @Test("a silent manager's host gets no new VMs, and one that takes none neither")
     func silentManager() {
         var pool = PoolFixture()
         var decider = RestartDecider()
@@ -318,18 +318,18 @@ struct RestartDeciderTests {
         #expect(pool.place("db") == 1)
     }
 
-    @Test("a host that is back in a new life has lost its machines, with or without a certificate in hand")
+    @Test("a host that is back in a new life has lost its VMs, with or without a certificate in hand")
     func backEmpty() {
         var (pool, decider) = running { $0.register("db", host: 1, with: &$1) }
         pool.nextEpoch()
         pool.liveset.members[1] = 2
         pool.decide(&decider)
-        #expect(pool.claim("db")?.number == 1)
-        #expect(pool.record.machine("db")?.note.contains("is not certified dead") == true)
+        #expect(pool.startOrder("db")?.number == 1)
+        #expect(pool.record.vm("db")?.note.contains("is not certified dead") == true)
         pool.reports[1] = PoolFixture.report(1, number: 2, epoch: pool.liveset.epoch)
         pool.decide(&decider)
-        #expect(pool.claim("db")?.proofs.map(\.clause) == [.newerIncarnation])
-        #expect(pool.claim("db")?.cause == .hostLost)
+        #expect(pool.startOrder("db")?.proofs.map(\.clause) == [.newerIncarnation])
+        #expect(pool.startOrder("db")?.cause == .hostLost)
     }
 
     @Test("no more starts are under way than the pool's limit")
@@ -338,10 +338,10 @@ struct RestartDeciderTests {
         var decider = RestartDecider()
         pool.record.settings.parallelStarts = 2
         for index in 0..<4 { pool.register("m\(index)", memoryMiB: 10, with: &decider) }
-        #expect(pool.record.machines.filter { !$0.claims.isEmpty }.count == 2)
+        #expect(pool.record.vms.filter { !$0.startOrders.isEmpty }.count == 2)
         pool.obey()
         pool.decide(&decider)
-        #expect(pool.record.machines.filter { !$0.claims.isEmpty }.count == 4)
+        #expect(pool.record.vms.filter { !$0.startOrders.isEmpty }.count == 4)
     }
 
     @Test("with nothing to change nothing is changed")

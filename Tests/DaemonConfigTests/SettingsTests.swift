@@ -21,7 +21,7 @@ private func read(_ toml: String) throws -> DaemonSettings { try DaemonSettings(
         #expect(network.bind.description == "10.77.0.1:7694")
         #expect(network.peers["lab2"]?.description == "10.77.0.2:7694")
         #expect(network.peers["lab3"]?.description == "10.77.0.3:7700")
-        #expect(network.witness?.description == "10.77.0.254")
+        #expect(network.pingTarget?.description == "10.77.0.254")
         #expect(settings.statefile.source.lateWriteWait == nil)
         #expect(settings.fencing.watchdog == "/dev/watchdog")
         #expect(!settings.fencing.allowSoftdog)
@@ -37,7 +37,7 @@ private func read(_ toml: String) throws -> DaemonSettings { try DaemonSettings(
             .replacing("10.77.0.3:7700", with: "[fe80::3]:7700")
         let network = try #require(try read(text).heartbeat.networks.first)
         #expect(network.bind.description == "[fe80:0:0:0:0:0:0:1%eth0]:7694")
-        #expect(network.witness?.zone == "eth0")
+        #expect(network.pingTarget?.zone == "eth0")
         #expect(network.peers["lab2"]?.address.zone == "eth0")
         #expect(network.peers["lab3"]?.description == "[fe80:0:0:0:0:0:0:3%eth0]:7700")
         #expect(throws: ConfigError.self) { try read(text.replacing("fe80::2%eth0", with: "fe80::2%eth1")) }

@@ -12,7 +12,7 @@ private struct BruteForce {
 
     /// Whether every order of so many failures comes out well.
     func holds(alive: HostSet, free: [Int], homes: [Int?], failures: Int) -> Bool {
-        guard let machine = homes.indices.first(where: { homes[$0] == nil }) else {
+        guard let vm = homes.indices.first(where: { homes[$0] == nil }) else {
             if failures == 0 { return true }
             let targets = alive.intersection(mayFail)
             if targets.isEmpty { return !alive.isSubset(of: mayFail) }
@@ -22,10 +22,10 @@ private struct BruteForce {
             }
         }
         return alive.contains { host in
-            guard allowed[machine].contains(host), free[host.row] >= sizes[machine] else { return false }
+            guard allowed[vm].contains(host), free[host.row] >= sizes[vm] else { return false }
             var (after, room) = (homes, free)
-            after[machine] = host.row
-            room[host.row] -= sizes[machine]
+            after[vm] = host.row
+            room[host.row] -= sizes[vm]
             return holds(alive: alive, free: room, homes: after, failures: failures)
         }
     }
@@ -35,29 +35,29 @@ private struct BruteForce {
     }
 
     init(_ load: PoolLoad, mayFail: HostSet? = nil) {
-        sizes = load.machines.map(\.size)
-        allowed = load.machines.map(\.allowed)
+        sizes = load.vms.map(\.size)
+        allowed = load.vms.map(\.allowed)
         self.mayFail = mayFail ?? load.alive
     }
 }
 
 @Suite("How many failures a pool can take, against brute force")
 struct ToleranceBruteForceTests {
-    /// A small random pool: up to 5 hosts and 6 machines, sizes small enough that everything is tight.
+    /// A small random pool: up to 5 hosts and 6 VMs, sizes small enough that everything is tight.
     static func pool(_ random: inout SplitMix) -> PoolLoad {
         let hosts = 1 + random.below(5)
         let alive = HostSet(first: hosts)
         let free = (0..<hosts).map { _ in random.below(12) - (random.below(8) == 0 ? 3 : 0) }
         let isRestricted = random.below(3) == 0
-        let machines = (0..<random.below(7)).map { number in
-            LoadedMachine(
+        let vms = (0..<random.below(7)).map { number in
+            LoadedVM(
                 name: "vm\(number)",
                 size: 1 + random.below(6),
                 home: random.below(6) == 0 ? nil : HostIndex(random.below(hosts)),
                 allowed: isRestricted ? HostSet(bits: UInt64(random.below(1 << hosts))) : alive
             )
         }
-        return PoolLoad(alive: alive, free: free, machines: machines)
+        return PoolLoad(alive: alive, free: free, vms: vms)
     }
 
     @Test("20,000 random pools: never a wrong yes, never a wrong no, and each witness checks out")
@@ -70,7 +70,7 @@ struct ToleranceBruteForceTests {
             let force = BruteForce(load)
             for failures in 0...3 where failures <= load.alive.count + 1 {
                 let expected =
-                    load.machines.isEmpty
+                    load.vms.isEmpty
                     ? failures <= load.alive.count
                     : failures <= load.alive.count && force.holds(load, failures: failures)
                 #expect(question.holds(failures) == expected, "pool \(number), \(failures) failures: \(load)")
@@ -99,25 +99,25 @@ struct ToleranceBruteForceTests {
             !spared.holds(load, failures: failures),
             "pool \(number): \(witness) does not break it: \(load)"
         )
-        guard witness.count <= failures, !breach.machines.isEmpty else { return }
+        guard witness.count <= failures, !breach.vms.isEmpty else { return }
         var after = load
         for host in witness { after.fail(host) }
         #expect(
             !BruteForce(after).holds(after, failures: 0),
             "pool \(number): all of \(witness) at once do fit"
         )
-        #expect(Set(breach.machines).isSubset(of: load.machines.map(\.name)))
+        #expect(Set(breach.vms).isSubset(of: load.vms.map(\.name)))
         for remedy in breach.remedies {
             switch remedy {
-            case .unprotect(let machine, _):
-                #expect(ToleranceQuestion(load.without([machine])).holds(failures))
+            case .unprotect(let vm, _):
+                #expect(ToleranceQuestion(load.without([vm])).holds(failures))
             case .addMemory(let memory, let host):
                 #expect(ToleranceQuestion(load.adding(memory, to: host)).holds(failures))
             }
         }
     }
 
-    @Test("hosts that differ in nothing but where their machines could go next are told apart")
+    @Test("hosts that differ in nothing but where their VMs could go next are told apart")
     func almostTwins() {
         // With this seed 4 of the pools show whoever takes the first two hosts for alike.
         var random = SplitMix(state: 11)
@@ -125,17 +125,17 @@ struct ToleranceBruteForceTests {
             let room = 1 + random.below(3)
             let sizes = [1 + random.below(4), 1 + random.below(4)]
             let free = [room, room] + (0..<3).map { _ in 1 + random.below(4) }
-            var machines: [LoadedMachine] = []
+            var vms: [LoadedVM] = []
             func add(_ size: Int, on home: HostIndex?) {
                 let reach: UInt64 = 0b11 | 1 << UInt64(random.below(5)) | 1 << UInt64(random.below(5))
-                let name = "vm\(machines.count)"
-                machines.append(
-                    LoadedMachine(name: name, size: size, home: home, allowed: HostSet(bits: reach))
+                let name = "vm\(vms.count)"
+                vms.append(
+                    LoadedVM(name: name, size: size, home: home, allowed: HostSet(bits: reach))
                 )
             }
             add(1, on: nil)
             for home in 0..<2 { for size in sizes { add(size, on: HostIndex(home)) } }
-            let load = PoolLoad(alive: HostSet(first: 5), free: free, machines: machines)
+            let load = PoolLoad(alive: HostSet(first: 5), free: free, vms: vms)
             let truth = BruteForce(load).holds(load, failures: 1)
             #expect(ToleranceQuestion(load).holds(1) == truth, "pool \(number): \(load)")
         }
@@ -171,7 +171,7 @@ struct ToleranceBruteForceTests {
             for failures in 0...2 {
                 let truth = failures <= load.alive.count && BruteForce(load).holds(load, failures: failures)
                 if hurried.holds(failures) {
-                    #expect(truth || load.machines.isEmpty, "a wrong yes: \(load)")
+                    #expect(truth || load.vms.isEmpty, "a wrong yes: \(load)")
                 } else if hurried.breach(failures)?.isProven == false {
                     unproven += 1
                     #expect(hurried.breach(failures)?.witness.isEmpty == true)

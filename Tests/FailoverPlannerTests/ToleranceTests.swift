@@ -5,23 +5,23 @@ import Testing
 
 @Suite("How many host failures a pool can take, and why no more")
 struct ToleranceTests {
-    private func pool(free: [Int], _ machines: [(Int, Int?)], allowed: [HostSet]? = nil) -> PoolLoad {
+    private func pool(free: [Int], _ vms: [(Int, Int?)], allowed: [HostSet]? = nil) -> PoolLoad {
         let alive = HostSet(first: free.count)
         return PoolLoad(
             alive: alive,
             free: free,
-            machines: machines.enumerated().map { place, machine in
-                LoadedMachine(
+            vms: vms.enumerated().map { place, vm in
+                LoadedVM(
                     name: "vm\(place)",
-                    size: machine.0,
-                    home: machine.1.map { HostIndex($0) },
+                    size: vm.0,
+                    home: vm.1.map { HostIndex($0) },
                     allowed: allowed?[place] ?? alive
                 )
             }
         )
     }
 
-    @Test("a pool without protected machines takes as many failures as it has hosts, and no more")
+    @Test("a pool without protected VMs takes as many failures as it has hosts, and no more")
     func empty() {
         let question = ToleranceQuestion(pool(free: [1, 1, 1], []))
         #expect((0...3).allSatisfy { question.holds($0) })
@@ -29,29 +29,29 @@ struct ToleranceTests {
         #expect(question.answer() == Tolerance(failures: 3, holdsNow: true, breach: nil))
     }
 
-    @Test("no pool loses its last host with a machine on it")
+    @Test("no pool loses its last host with a VM on it")
     func lastHost() {
         let answer = ToleranceQuestion(pool(free: [9, 9], [(1, 0)])).answer()
         #expect(answer.failures == 1)
         #expect(answer.breach?.witness == [HostIndex(0), HostIndex(1)])
-        #expect(answer.breach?.machines == ["vm0"])
+        #expect(answer.breach?.vms == ["vm0"])
     }
 
-    @Test("zero is verified on its own: a machine without a place is 'not even now'")
+    @Test("zero is verified on its own: a VM without a place is 'not even now'")
     func notEvenNow() throws {
         let answer = ToleranceQuestion(pool(free: [3, 3], [(4, nil)])).answer()
         #expect(answer.failures == 0 && !answer.holdsNow)
         let breach = try #require(answer.breach)
         #expect(breach.failures == 0 && breach.isProven && breach.witness.isEmpty)
-        #expect(breach.machines == ["vm0"] && breach.missing == 0)
-        #expect(breach.remedies.contains(.unprotect(machine: "vm0", size: 4)))
+        #expect(breach.vms == ["vm0"] && breach.missing == 0)
+        #expect(breach.remedies.contains(.unprotect(vm: "vm0", size: 4)))
         #expect(breach.remedies.contains(.addMemory(1, host: HostIndex(0))))
     }
 
     @Test("memory in pieces that are too small is told apart from memory that is missing")
     func pieces() {
         let inPieces = ToleranceQuestion(pool(free: [0, 3, 3], [(4, 0)])).breach(1)
-        #expect(inPieces?.missing == 0 && inPieces?.machines == ["vm0"])
+        #expect(inPieces?.missing == 0 && inPieces?.vms == ["vm0"])
         let short = ToleranceQuestion(pool(free: [0, 3], [(4, 0)])).breach(1)
         #expect(short?.missing == 1 && short?.witness == [HostIndex(0)])
     }
@@ -65,7 +65,7 @@ struct ToleranceTests {
         #expect(tight.verdict(load, failures: 1) == .unknown || ToleranceQuestion(load).holds(1))
     }
 
-    @Test("restarted machines stay where they were put, and are lost again with that host")
+    @Test("restarted VMs stay where they were put, and are lost again with that host")
     func twice() {
         // One failure is answered; the second takes the host that answered it.
         let load = pool(free: [4, 4, 0], [(4, 2)])
@@ -76,7 +76,7 @@ struct ToleranceTests {
         #expect(answer.breach?.witness.count == 2)
     }
 
-    @Test("a host that cannot run a machine is no place for it, however empty")
+    @Test("a host that cannot run a VM is no place for it, however empty")
     func filters() {
         let onlyFirst = HostSet(HostIndex(0)).union(HostSet(HostIndex(1)))
         let load = pool(free: [0, 2, 99], [(3, 0)], allowed: [onlyFirst])
@@ -85,12 +85,12 @@ struct ToleranceTests {
         #expect(ToleranceQuestion(wide).answer().failures == 2)
     }
 
-    @Test("equal sizes make no equal hosts where the machines on them could go to different ones")
+    @Test("equal sizes make no equal hosts where the VMs on them could go to different ones")
     func hostsByContents() {
         func hosts(_ rows: Int...) -> HostSet {
             rows.reduce(HostSet()) { $0.union(HostSet(HostIndex($1))) }
         }
-        // The first machine has to go to the second host: what the first one runs has no other place then.
+        // The first VM has to go to the second host: what the first one runs has no other place then.
         let load = pool(
             free: [2, 2, 4, 2, 4],
             [(1, nil), (2, 0), (4, 0), (2, 1), (4, 1)],
@@ -101,23 +101,23 @@ struct ToleranceTests {
 
     @Test("hosts on two storages are decided by a few balances, not given up")
     func splitStorage() {
-        // Half of the machines are on either storage; four of the twelve hosts reach both.
+        // Half of the VMs are on either storage; four of the twelve hosts reach both.
         let reaches = [HostSet(first: 8), HostSet(first: 12).subtracting(HostSet(first: 4))]
         var free = [Int](repeating: 90, count: 12)
-        var machines: [(Int, Int?)] = []
+        var vms: [(Int, Int?)] = []
         for number in 0..<80 {
             let (size, home) = (1 + number * 7 % 16, number / 2 % 8 + (number % 2) * 4)
             free[home] -= size
-            machines.append((size, home))
+            vms.append((size, home))
         }
-        let load = pool(free: free, machines, allowed: (0..<80).map { reaches[$0 % 2] })
+        let load = pool(free: free, vms, allowed: (0..<80).map { reaches[$0 % 2] })
         let answer = ToleranceQuestion(load, budget: 100_000).answer()
         #expect(answer.failures == 2)
         #expect(answer.breach?.isProven == true)
         #expect(answer.breach?.witness.count == 3)
     }
 
-    @Test("a machine without a size needs a host all the same")
+    @Test("a VM without a size needs a host all the same")
     func noSize() {
         let load = pool(free: [0, -1], [(0, 0)])
         #expect(ToleranceQuestion(load).holds(0) && !ToleranceQuestion(load).holds(1))
@@ -131,42 +131,42 @@ struct ToleranceTests {
         #expect(!ToleranceQuestion(load).holds(2))
     }
 
-    @Test("64 hosts and 2,000 machines are answered, not given up")
+    @Test("64 hosts and 2,000 VMs are answered, not given up")
     func large() {
         var random = SplitMix(state: 1)
         let hosts = 64
         var free = [Int](repeating: 700, count: hosts)
-        var machines: [(Int, Int?)] = []
+        var vms: [(Int, Int?)] = []
         for number in 0..<2000 {
             let size = 1 + random.below(16)
-            machines.append((size, number % hosts))
+            vms.append((size, number % hosts))
             free[number % hosts] -= size
         }
-        let question = ToleranceQuestion(pool(free: free, machines))
+        let question = ToleranceQuestion(pool(free: free, vms))
         #expect(question.holds(2))
         #expect(!question.holds(64))
     }
 }
 
-@Suite("Where lost machines are to go")
+@Suite("Where lost VMs are to go")
 struct RestartAssignmentTests {
     private func load(free: [Int], _ sizes: [Int], homes: [Int?]) -> PoolLoad {
         let alive = HostSet(first: free.count)
         return PoolLoad(
             alive: alive,
             free: free,
-            machines: zip(sizes, homes).enumerated().map { place, machine in
-                LoadedMachine(
+            vms: zip(sizes, homes).enumerated().map { place, vm in
+                LoadedVM(
                     name: "vm\(place)",
-                    size: machine.0,
-                    home: machine.1.map { HostIndex($0) },
+                    size: vm.0,
+                    home: vm.1.map { HostIndex($0) },
                     allowed: alive
                 )
             }
         )
     }
 
-    @Test("machines of one group are kept apart where memory allows it, though that is less even")
+    @Test("VMs of one group are kept apart where memory allows it, though that is less even")
     func groups() {
         let pool = load(free: [20, 9, 9], [2, 2, 2], homes: [nil, nil, nil])
         let apart = RestartAssignment(pool, failures: 0, groups: ["web", "web", "web"], orders: [0, 0, 0])
@@ -183,7 +183,7 @@ struct RestartAssignmentTests {
         #expect(plan.keepsTolerance && plan.unplaced.isEmpty)
     }
 
-    @Test("a machine goes where it wishes, unless that costs the pool a failure or another one its place")
+    @Test("a VM goes where it wishes, unless that costs the pool a failure or another one its place")
     func wishes() {
         let rows = (0..<3).map { HostIndex($0) }
         func place(_ pool: PoolLoad, failures: Int, _ wishes: [HostIndex?]) -> [String: HostIndex] {
@@ -216,23 +216,23 @@ struct RestartAssignmentTests {
         #expect(!plan.keepsTolerance)
     }
 
-    @Test("every machine is either placed within the memory of its host or named, in 3,000 random pools")
+    @Test("every VM is either placed within the memory of its host or named, in 3,000 random pools")
     func random() {
         var random = SplitMix(state: 9)
         for _ in 0..<3000 {
             let pool = ToleranceBruteForceTests.pool(&random)
-            let count = pool.machines.count
+            let count = pool.vms.count
             let plan = RestartAssignment(
                 pool,
                 failures: 1,
                 groups: (0..<count).map { _ in random.below(2) == 0 ? "g" : nil },
                 orders: (0..<count).map { _ in random.below(3) }
             )
-            let homeless = pool.homeless.map { pool.machines[$0].name }
+            let homeless = pool.homeless.map { pool.vms[$0].name }
             #expect(Set(homeless) == Set(plan.hosts.keys).union(plan.unplaced))
             var after = pool
             for place in pool.homeless {
-                guard let host = plan.hosts[pool.machines[place].name] else { continue }
+                guard let host = plan.hosts[pool.vms[place].name] else { continue }
                 #expect(after.fits(place, on: host))
                 after.place(place, on: host)
             }

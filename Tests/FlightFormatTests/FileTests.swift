@@ -38,7 +38,7 @@ struct FileTests {
         var now = MonotonicInstant(nanoseconds: 1_000_000_000)
         for number in 1...segments {
             var bench = BodyBench(hostCount: 2)
-            var words = StateWords(rowCount: 2)
+            var words = StateCoder(rowCount: 2)
             bench.write {
                 FlightCheckpoint.encode(&engine, words: &words, writer: &$1, to: &$2); _ = $0
             }
@@ -169,7 +169,7 @@ struct FileTests {
         #expect(throws: FlightDamage.noRecording) { try FlightFile(reading: [1, 2, 3].span) }
         // The state of an engine for three hosts, read as one for two.
         var engine = Self.engine(hostCount: 3)
-        var words = StateWords(rowCount: 3)
+        var words = StateCoder(rowCount: 3)
         var bench = BodyBench(hostCount: 3)
         bench.write {
             FlightCheckpoint.encode(&engine, words: &words, writer: &$1, to: &$2); _ = $0

@@ -98,8 +98,8 @@ struct RandomSteps {
 }
 
 /// The words of a value, by which two values are compared.
-func words<Value: WordCarried>(of value: Value, hostCount: Int) -> [UInt64] {
-    var words = StateWords(rowCount: hostCount)
+func words<Value: StateCodable>(of value: Value, hostCount: Int) -> [UInt64] {
+    var words = StateCoder(rowCount: hostCount)
     words.takeOut(value)
     return words.list
 }

@@ -9,7 +9,7 @@ struct PlanTextTests {
         PlanText(answer: answer, failed: failed, explains: explains, ink: Ink(isColoured: false)).text
     }
 
-    /// A pool that takes nothing more, and all of whose protected machines have a place.
+    /// A pool that takes nothing more, and all of whose protected VMs have a place.
     private func answer(_ change: (inout PoolAnswer) -> Void) -> PoolAnswer {
         var answer = PoolAnswer()
         answer.planExists = true
@@ -17,7 +17,7 @@ struct PlanTextTests {
         return answer
     }
 
-    @Test("a machine that is bound to a lost host is named in the yes, and not said to have a place")
+    @Test("a VM that is bound to a lost host is named in the yes, and not said to have a place")
     func boundAndLost() {
         let answer = answer {
             ($0.notAgile, $0.notRestartable, $0.reasons) = (["m"], ["m"], ["m": "its disk is on lab1"])
@@ -25,15 +25,15 @@ struct PlanTextTests {
         let lines = text(answer, failed: ["lab1"]).split(separator: "\n")
         #expect(
             lines.first
-                == "yes: every protected machine has a place once lab1 failed, but for those bound to one host: m"
+                == "yes: every protected VM has a place once lab1 failed, but for those bound to one host: m"
         )
         #expect(lines.contains("  ! no place for m: its disk is on lab1"))
-        #expect(lines.last?.contains("every protected machine is bound to one host") == true)
+        #expect(lines.last?.contains("every protected VM is bound to one host") == true)
     }
 
-    @Test("nothing breaks a pool without protected machines but a failure of hosts that it does not have")
+    @Test("nothing breaks a pool without protected VMs but a failure of hosts that it does not have")
     func unprotected() {
-        #expect(text(answer { _ in }).hasSuffix("nothing breaks it: no machine is protected"))
+        #expect(text(answer { _ in }).hasSuffix("nothing breaks it: no VM is protected"))
         let tooMany = answer { ($0.planExists, $0.failures, $0.maxFailures) = (false, 5, 3) }
         #expect(text(tooMany).hasSuffix("only 3 hosts are left that could fail"))
     }
@@ -48,7 +48,7 @@ struct PlanTextTests {
             failures: failures,
             isProven: true,
             hosts: ["lab1"],
-            machines: ["db"],
+            vms: ["db"],
             missingBytes: 0,
             remedies: []
         )

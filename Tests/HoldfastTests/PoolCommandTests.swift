@@ -36,13 +36,13 @@ struct PoolCommandTests {
         #expect(earlier.hasPrefix("the pool can take 2 host failures, as it is to"))
     }
 
-    @Test("a dry run tells where each machine goes, and what the real command would say")
+    @Test("a dry run tells where each VM goes, and what the real command would say")
     func dryRun() {
         var report = EvacuationReport()
         report.host = "lab2"
         report.steps = [
-            EvacuationReport.Step(machine: "db", target: "lab1", reason: nil),
-            EvacuationReport.Step(machine: "web", target: nil, reason: "somebody paused it"),
+            EvacuationReport.Step(vm: "db", target: "lab1", reason: nil),
+            EvacuationReport.Step(vm: "web", target: nil, reason: "somebody paused it"),
         ]
         report.refusal = "the pool is enabling, not active"
         #expect(
@@ -51,7 +51,7 @@ struct PoolCommandTests {
                 + "! it would be refused: the pool is enabling, not active"
         )
         (report.steps, report.refusal) = ([], nil)
-        #expect(EvacuationText.of(report, plain) == "no machine runs on lab2")
+        #expect(EvacuationText.of(report, plain) == "no VM runs on lab2")
     }
 
     @Test("the grace of a stop is a time")

@@ -44,9 +44,9 @@ struct StatusTests {
         Weakness(words: "no lease") { $0.lease.ground = .none },
         Weakness(words: "/srv/statefile cannot be used") { $0.statefile.isLive = false },
         Weakness(words: "over 10.0.0.2:3260 has failed") { report in
-            var way = StatefileWayReport()
-            (way.name, way.state, way.failureCount) = ("10.0.0.2:3260", "failed", 1)
-            report.statefile.ways = [way]
+            var path = StatefilePathReport()
+            (path.name, path.state, path.failureCount) = ("10.0.0.2:3260", "failed", 1)
+            report.statefile.paths = [path]
         },
         Weakness(words: "the storage thread hangs") { report in
             report.statefile.isHanging = true

@@ -4,7 +4,7 @@ import Testing
 
 /// Everything that runs on the two libvirtds of `LibvirtGround`.
 ///
-/// All of it uses one machine by one name, so one test runs after the other, whatever suite it is in: what is
+/// All of it uses one VM by one name, so one test runs after the other, whatever suite it is in: what is
 /// said here holds for the suites inside.
 @Suite(.serialized, .enabled(if: LibvirtHome.obstacle == nil, "needs root, libvirtd and QEMU"))
 enum LibvirtTests {

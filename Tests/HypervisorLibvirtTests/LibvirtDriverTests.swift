@@ -15,11 +15,11 @@ extension LibvirtTests {
     struct LibvirtDriverTests {
         private let ground: LibvirtGround
         private let clock = BootClock()
-        private let order = GuestOrder(
+        private let order = GuestSpec(
             name: "contract",
             memoryMiB: 64,
             definition: LibvirtGround.definition,
-            intent: "e3-17",
+            orderID: "e3-17",
             incarnation: IncarnationNumber(5)
         )
 
@@ -31,7 +31,7 @@ extension LibvirtTests {
 
         private func makeDriver() throws -> any HypervisorDriver {
             let driver = try ground.makeDriver(host: 0)
-            _ = try driver.adopt()
+            _ = try driver.recoverGuests()
             return driver
         }
 
@@ -66,7 +66,7 @@ extension LibvirtTests {
             #expect(Processes.signal(pid, number) == 0)
         }
 
-        @Test("a machine that shuts down is told from one whose emulator was killed")
+        @Test("a VM that shuts down is told from one whose emulator was killed")
         func ends() throws {
             let driver = try makeDriver()
             defer { clear(driver) }
@@ -85,11 +85,11 @@ extension LibvirtTests {
             Processes.end(pid)
             let end = end(driver)
             #expect(end?.cause == .crashed)
-            #expect(end?.intent == "e3-17")
+            #expect(end?.orderID == "e3-17")
         }
 
         @Test(
-            "while libvirtd hangs the machine counts as running, for the next manager as well, and no call hangs"
+            "while libvirtd hangs the VM counts as running, for the next manager as well, and no call hangs"
         )
         func hang() throws {
             let driver = try makeDriver()
@@ -102,7 +102,7 @@ extension LibvirtTests {
             try driver.stop("contract", grace: .seconds(3600))
             #expect(guest(driver)?.state == .stopping)
             let next = try makeDriver()
-            #expect(guest(next)?.intent == "e3-17")
+            #expect(guest(next)?.orderID == "e3-17")
             #expect(clock.now() - begun < .seconds(15))
             #expect(eventually { next.trouble != nil })
             #expect(guest(next) != nil)
@@ -111,7 +111,7 @@ extension LibvirtTests {
             _ = next.ended()
         }
 
-        @Test("a machine runs on while libvirtd is killed and comes back")
+        @Test("a VM runs on while libvirtd is killed and comes back")
         func restart() throws {
             let driver = try makeDriver()
             defer { clear(driver) }
@@ -130,7 +130,7 @@ extension LibvirtTests {
         @Test(
             "a domain that somebody else started is never started twice, and like any other once it has an order"
         )
-        func stranger() throws {
+        func unmanaged() throws {
             let driver = try makeDriver()
             defer { clear(driver) }
             try startByHand()
@@ -140,7 +140,7 @@ extension LibvirtTests {
                     return guest(driver) != nil
                 }
             )
-            #expect(guest(driver)?.intent == nil)
+            #expect(guest(driver)?.orderID == nil)
             do {
                 try driver.start(order) { .distantFuture }
                 Issue.record("a second one was started")
@@ -148,13 +148,13 @@ extension LibvirtTests {
                 if case .stillRuns = error {} else { Issue.record("it gave: \(error)") }
             }
             #expect(ground.isExecuting("contract", host: 0))
-            try driver.takeCharge(of: order)
-            #expect(guest(driver)?.intent == "e3-17")
-            #expect(guest(try makeDriver())?.intent == "e3-17")
+            try driver.adopt(of: order)
+            #expect(guest(driver)?.orderID == "e3-17")
+            #expect(guest(try makeDriver())?.orderID == "e3-17")
             #expect(ground.ask(0, "destroy", "contract").contains("destroyed"))
             let end = end(driver)
             #expect(end?.cause == .crashed)
-            #expect(end?.intent == "e3-17")
+            #expect(end?.orderID == "e3-17")
         }
 
         private func startByHand() throws {
@@ -164,7 +164,7 @@ extension LibvirtTests {
         }
 
         @Test("a manager that starts while libvirtd hangs knows what somebody else started before")
-        func strangerBehindSilence() throws {
+        func unmanagedBehindSilence() throws {
             try startByHand()
             try signal(SIGSTOP)
             defer { try? signal(SIGCONT) }
@@ -175,18 +175,18 @@ extension LibvirtTests {
             }
             #expect(guest(driver)?.state == .running)
             _ = driver.ended()
-            #expect(guest(driver)?.intent == nil)
-            #expect(throws: HypervisorError.self) { try driver.takeCharge(of: order) }
+            #expect(guest(driver)?.orderID == nil)
+            #expect(throws: HypervisorError.self) { try driver.adopt(of: order) }
             try signal(SIGCONT)
             let isTaken = eventually {
                 _ = driver.ended()
-                try? driver.takeCharge(of: order)
-                return guest(driver)?.intent == "e3-17"
+                try? driver.adopt(of: order)
+                return guest(driver)?.orderID == "e3-17"
             }
             #expect(isTaken)
         }
 
-        @Test("a machine that is saved by hand is told as saved, and is met again once it is restored")
+        @Test("a VM that is saved by hand is told as saved, and is met again once it is restored")
         func saved() throws {
             let driver = try makeDriver()
             defer { clear(driver) }
@@ -199,11 +199,11 @@ extension LibvirtTests {
                 _ = driver.ended()
                 return guest(driver)?.state == .running
             }
-            #expect(isMet && guest(driver)?.intent == nil)
+            #expect(isMet && guest(driver)?.orderID == nil)
         }
 
         @Test(
-            "a definition that libvirt would start at boot loses its autostart once the pool cares for the machine"
+            "a definition that libvirt would start at boot loses its autostart once the pool cares for the VM"
         )
         func autostart() throws {
             let driver = try makeDriver()
@@ -214,7 +214,7 @@ extension LibvirtTests {
             #expect(ground.ask(0, "autostart", "contract").contains("marked as autostarted"))
             var sentences: [String] = []
             let isTold = eventually {
-                sentences += driver.protect(["contract", "another"])
+                sentences += driver.disableAutostart(["contract", "another"])
                 return !sentences.isEmpty
             }
             #expect(isTold && sentences.first?.contains("'contract'") == true)
@@ -240,20 +240,20 @@ struct TestDriverTests {
         )
     }
 
-    @Test("a device that is passed through binds a machine to its host, and is read in its definition")
-    func bond() throws {
+    @Test("a device that is passed through binds a VM to its host, and is read in its definition")
+    func migrationBlocker() throws {
         let driver = try makeDriver("/tmp/holdfast-libvirt-test-never-made")
         let bound = definition(devices: "<hostdev mode='subsystem' type='pci'/>")
-        #expect(driver.needs(of: bound).bond == "it has a hostdev of type pci")
-        #expect(driver.needs(of: definition()).bond == nil)
+        #expect(driver.needs(of: bound).migrationBlocker == "it has a hostdev of type pci")
+        #expect(driver.needs(of: definition()).migrationBlocker == nil)
     }
 
-    private func order(_ definition: String) -> GuestOrder {
-        GuestOrder(
+    private func order(_ definition: String) -> GuestSpec {
+        GuestSpec(
             name: "test",
             memoryMiB: 8192,
             definition: definition,
-            intent: "e3-17",
+            orderID: "e3-17",
             incarnation: IncarnationNumber(5)
         )
     }
@@ -263,20 +263,20 @@ struct TestDriverTests {
         let folder = "/tmp/holdfast-libvirt-test-\(Processes.ownPid)"
         defer { FileTree.removeAll(folder) }
         let driver = try makeDriver(folder)
-        #expect(try driver.adopt().isEmpty)
+        #expect(try driver.recoverGuests().isEmpty)
         _ = driver.ended()
         #expect(driver.guests().map(\.name) == ["test"])
-        #expect(driver.guests().first?.intent == nil)
+        #expect(driver.guests().first?.orderID == nil)
         let other = try makeDriver(folder)
-        _ = try other.adopt()
+        _ = try other.recoverGuests()
         _ = other.ended()
-        #expect(throws: HypervisorError.self) { try other.takeCharge(of: order(definition())) }
-        #expect(other.guests().first?.intent == nil)
-        #expect(other.guests().first?.bond?.contains("uuid") == true)
+        #expect(throws: HypervisorError.self) { try other.adopt(of: order(definition())) }
+        #expect(other.guests().first?.orderID == nil)
+        #expect(other.guests().first?.migrationBlocker?.contains("uuid") == true)
         // Shown as "domain UUID", for it has no emulator.
         let uuid = try #require(driver.guests().first?.detail.split(separator: " ").last)
-        try driver.takeCharge(of: order(definition(uuid: String(uuid))))
-        #expect(driver.guests().first?.intent == "e3-17")
+        try driver.adopt(of: order(definition(uuid: String(uuid))))
+        #expect(driver.guests().first?.orderID == "e3-17")
         try driver.kill("test")
         var ends: [GuestEnd] = []
         var rounds = 0
@@ -286,6 +286,6 @@ struct TestDriverTests {
             rounds += 1
         }
         #expect(driver.guests().isEmpty)
-        #expect(ends.map(\.cause) == [.stopped] && ends.first?.intent == "e3-17")
+        #expect(ends.map(\.cause) == [.stopped] && ends.first?.orderID == "e3-17")
     }
 }

@@ -7,7 +7,7 @@ import LabWorld
 import LinuxPlatform
 import PoolModel
 
-/// Two hosts with a libvirtd each, on one machine, and QEMU guests that need no kernel.
+/// Two hosts with a libvirtd each, on one VM, and QEMU guests that need no kernel.
 ///
 /// All clauses share the two: a fresh libvirtd takes seconds to look at its emulator.
 final class LibvirtGround: DriverGround {

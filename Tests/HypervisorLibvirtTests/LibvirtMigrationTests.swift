@@ -8,7 +8,7 @@ import PoolModel
 import Testing
 
 extension LibvirtTests {
-    /// Migrations that are cut off: the machine runs on one host at every moment.
+    /// Migrations that are cut off: the VM runs on one host at every moment.
     @Suite("A migration whose source or destination dies never leaves two running")
     struct LibvirtMigrationTests {
         private let ground: LibvirtGround
@@ -21,17 +21,17 @@ extension LibvirtTests {
             self.ground = ground
             drivers = try [0, 1].map { host in
                 let driver = try ground.makeDriver(host: host)
-                _ = try driver.adopt()
+                _ = try driver.recoverGuests()
                 return driver
             }
         }
 
-        private func order(_ intent: String) -> GuestOrder {
-            GuestOrder(
+        private func order(_ orderID: String) -> GuestSpec {
+            GuestSpec(
                 name: name,
                 memoryMiB: 64,
                 definition: LibvirtGround.definition,
-                intent: intent,
+                orderID: orderID,
                 incarnation: IncarnationNumber(5)
             )
         }
@@ -55,23 +55,23 @@ extension LibvirtTests {
             #expect(Processes.signal(pid, number) == 0)
         }
 
-        /// Starts the machine on host 0 and has it sent to host 1, whose libvirtd hangs.
+        /// Starts the VM on host 0 and has it sent to host 1, whose libvirtd hangs.
         private func beginSending() throws {
             try drivers[0].begin(order("e3-1"), patience: ground.patience)
-            try drivers[1].receive(order("e3-2"))
+            try drivers[1].prepareIncoming(order("e3-2"))
             let address = try #require(guest(1)?.address)
             try signal(1, SIGSTOP)
-            try drivers[0].handOver(name, to: address)
+            try drivers[0].migrateOut(name, to: address)
             clock.sleep(until: clock.now() + .seconds(1))
             #expect(guest(0)?.state == .leaving)
             #expect(ground.isExecuting(name, host: 0))
         }
 
         private func expectStayed() {
-            var failures: [FailedHandover] = []
+            var failures: [FailedMigration] = []
             let isTold = eventually {
                 _ = guest(0)
-                failures += drivers[0].failedHandovers()
+                failures += drivers[0].failedMigrations()
                 return !failures.isEmpty
             }
             #expect(isTold, "nobody was told that it stays")
@@ -92,9 +92,9 @@ extension LibvirtTests {
                 return !ends.isEmpty
             }
             #expect(isTold && ends.first?.cause == .saved)
-            #expect(ends.first?.intent == "e3-1")
+            #expect(ends.first?.orderID == "e3-1")
             #expect(eventually { guest(1)?.state == .running })
-            #expect(guest(1)?.intent == nil)
+            #expect(guest(1)?.orderID == nil)
         }
 
         @Test("the destination's libvirtd dies while it is sent: it runs on where it was")

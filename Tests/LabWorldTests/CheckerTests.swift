@@ -29,11 +29,11 @@ private final class WrittenLab {
     }
 }
 
-/// Machines that write, move, and now and then do what the checker has to find.
+/// VMs that write, move, and now and then do what the checker has to find.
 private struct Writers {
     private var random: SeededRandom
     private var clock: Int64 = 1_000_000
-    private var machines: [(name: String, host: Int, run: Int, counter: UInt64)]
+    private var vms: [(name: String, host: Int, run: Int, counter: UInt64)]
     private var runCount = 0
     private let hostsHaveOwnClocks: Bool
 
@@ -51,37 +51,37 @@ private struct Writers {
     init(seed: UInt64, hostsHaveOwnClocks: Bool) {
         random = SeededRandom(state: seed &* 0x9E37_79B9_7F4A_7C15 | 1)
         self.hostsHaveOwnClocks = hostsHaveOwnClocks
-        machines = (0..<3).map { ("vm\($0)", $0, $0, 0) }
+        vms = (0..<3).map { ("vm\($0)", $0, $0, 0) }
         runCount = 3
     }
 
     /// One line and the host whose log it goes to.
     mutating func next() -> (host: String, line: String) {
-        let index = Int.random(in: 0..<machines.count, using: &random)
+        let index = Int.random(in: 0..<vms.count, using: &random)
         if Int.random(in: 0..<40, using: &random) == 0 {
-            machines[index].host = Int.random(in: 0..<3, using: &random)
+            vms[index].host = Int.random(in: 0..<3, using: &random)
             if !hostsHaveOwnClocks {
-                machines[index].run = runCount
+                vms[index].run = runCount
                 runCount += 1
             }
         }
-        let machine = machines[index]
-        var (host, run) = (machine.host, machine.run)
+        let vm = vms[index]
+        var (host, run) = (vm.host, vm.run)
         // A second copy, a number left out, a foreign name: seldom, so that most stretches are clean.
         let trouble = Int.random(in: 0..<300, using: &random)
         if trouble == 0 { (host, run) = ((host + 1) % 3, hostsHaveOwnClocks ? run : 1000 + run) }
-        machines[index].counter += trouble == 1 ? 2 : 1
+        vms[index].counter += trouble == 1 ? 2 : 1
         clock += Int64.random(in: 10...2000, using: &random)
         let record = GuestRecord(
-            machine: trouble == 2 ? "stranger" : machine.name,
+            vm: trouble == 2 ? "stranger" : vm.name,
             host: "lab\(host)",
             boot: "b\(host)",
             run: "r\(run)",
             pid: 1,
-            counter: machines[index].counter,
+            counter: vms[index].counter,
             issued: clock - Int64.random(in: 2...3000, using: &random)
         )
-        let line = "\(clock - 1) \(clock) lab\(host) \(machine.name).disk \(record.offset) \(record.text)\n"
+        let line = "\(clock - 1) \(clock) lab\(host) \(vm.name).disk \(record.offset) \(record.text)\n"
         return ("lab\(host)", line)
     }
 }
@@ -119,7 +119,7 @@ struct CheckerTests {
         let lab = try WrittenLab("late")
         func line(_ host: String, _ counter: UInt64, at instant: Int64) -> String {
             let record = GuestRecord(
-                machine: "vm",
+                vm: "vm",
                 host: host,
                 boot: "b",
                 run: "r-" + host,
@@ -146,7 +146,7 @@ struct CheckerTests {
         let lab = try WrittenLab("lines")
         let checker = Checker(directory: lab.directory)
         let record = GuestRecord(
-            machine: "vm",
+            vm: "vm",
             host: "lab1",
             boot: "b",
             run: "r",

@@ -10,10 +10,10 @@ struct DoubleWriterCheckTests {
         landed: Int64? = nil,
         run: String? = nil,
         path: String? = nil,
-        machine: String = "vm-web"
+        vm: String = "vm-web"
     ) -> LoggedWrite {
         let record = GuestRecord(
-            machine: machine,
+            vm: vm,
             host: host,
             boot: "boot-" + host,
             run: run ?? "run-" + host,
@@ -115,7 +115,7 @@ struct DoubleWriterCheckTests {
     @Test("a guest cannot claim to be on another host, or another machine")
     func identity() {
         #expect(kinds([write("lab1", 1, issued: 100, path: "lab2")]) == [.identity])
-        #expect(kinds([write("lab1", 1, issued: 100, machine: "vm-db")]) == [.identity])
+        #expect(kinds([write("lab1", 1, issued: 100, vm: "vm-db")]) == [.identity])
     }
 
     @Test("a disk that holds what no service wrote is caught")

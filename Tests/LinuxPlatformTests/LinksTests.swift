@@ -28,12 +28,12 @@ import Testing
     }
 }
 
-@Suite struct WitnessProbeTests {
-    private static func run(_ witness: String, source: String?, for span: TimeSpan) throws -> [Bool] {
-        let address = try #require(SocketAddress(witness, defaultPort: 0))
+@Suite struct PingProbeTests {
+    private static func run(_ pingTarget: String, source: String?, for span: TimeSpan) throws -> [Bool] {
+        let address = try #require(SocketAddress(pingTarget, defaultPort: 0))
         let from = source.flatMap { SocketAddress($0, defaultPort: 0) }
         let clock = BootClock()
-        var probe = WitnessProbe([(address, from)], networkTimeout: .seconds(2), now: clock.now())
+        var probe = PingProbe([(address, from)], networkTimeout: .seconds(2), now: clock.now())
         var told: [Bool] = []
         let end = clock.now() + span
         while clock.now() < end {
@@ -45,8 +45,8 @@ import Testing
     }
 
     @Test(arguments: [("127.0.0.1", nil), ("127.0.30.1", "127.0.30.2"), ("::1", "::1")])
-    func hearsAWitnessThatAnswers(witness: String, source: String?) throws {
-        #expect(try Self.run(witness, source: source, for: .seconds(5)).last == true)
+    func hearsAPingTargetThatAnswers(pingTarget: String, source: String?) throws {
+        #expect(try Self.run(pingTarget, source: source, for: .seconds(5)).last == true)
     }
 
     @Test func oneThatHasNeverAnsweredIsNoEvidenceAgainstThisHost() throws {

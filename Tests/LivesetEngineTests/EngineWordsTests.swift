@@ -42,7 +42,7 @@ struct EngineWordsTests {
     func partsAreWhole() throws {
         let parts: [(Any, String)] = [
             (RoundState(), "Engine+Words.swift"), (PublishedRow(), "Engine+Words.swift"),
-            (Told(), "Engine+Words.swift"), (FenceProgress(), "Engine+Words.swift"),
+            (LastAnnounced(), "Engine+Words.swift"), (FenceProgress(), "Engine+Words.swift"),
             (PeerRecord(host: HostIndex(0)), "PeerRecord.swift"), (LeaseRule(), "LeaseRule.swift"),
             (PartitionRule(), "PartitionRule.swift"), (MastershipRule(), "MastershipRule.swift"),
             (Proposer(), "Proposer.swift"), (BallotBook(owner: HostIndex(0)), "BallotBook.swift"),
@@ -59,8 +59,8 @@ struct EngineWordsTests {
     @Test("a state that is put back is the same, and every word counts")
     func everyWordCounts() throws {
         var engine = Self.engine()
-        var words = StateWords(rowCount: 3)
-        engine.carry(in: &words)
+        var words = StateCoder(rowCount: 3)
+        engine.code(in: &words)
         let list = words.list
         for index in list.indices {
             // Small enough for every field but a truth; those are covered by 0 and 1.
@@ -68,10 +68,10 @@ struct EngineWordsTests {
             changed[index] = list[index] == 1 ? 0 : 1
             var other = Self.engine()
             words.beginPuttingBack(changed)
-            other.carry(in: &words)
+            other.code(in: &words)
             guard words.isPutBackWhole else { continue }
             words.beginTakingOut()
-            other.carry(in: &words)
+            other.code(in: &words)
             // An optional that is not there keeps no content.
             #expect(words.list == changed || words.list[index] == list[index], "word \(index)")
         }

@@ -20,7 +20,7 @@ struct FormattedAnewTests {
         #expect(number(after: 14, guestsRun: false) == IncarnationNumber(8))
     }
 
-    @Test("it keeps it while machines run")
+    @Test("it keeps it while VMs run")
     func keepsItWithGuests() {
         #expect(number(after: 60, guestsRun: true) == IncarnationNumber(7))
     }

@@ -174,7 +174,7 @@ struct LeaveScenarioTests {
         }
     }
 
-    @Test("a pool is enabled while its machines run: the host keeps its number [JOIN-3]", arguments: [1, 3])
+    @Test("a pool is enabled while its VMs run: the host keeps its number [JOIN-3]", arguments: [1, 3])
     func enabledWithGuests(hosts: Int) throws {
         for seed in Scenario.seeds {
             let world = try Scenario.whole(seed: seed, hosts: hosts)

@@ -59,7 +59,7 @@ import Testing
         #expect(bench.fenceWaker.count == wakes)
     }
 
-    @Test func stopsFeedingAtTheEndOfTheLeaseAndFiresAfterTheLadder() {
+    @Test func stopsFeedingAtTheEndOfTheLeaseAndFiresAfterTheFenceSequence() {
         var bench = FenceBench()
         bench.arm(lease: .seconds(4))
         bench.run(for: .seconds(10))
@@ -70,7 +70,7 @@ import Testing
         #expect(bench.link.phase == .fired)
     }
 
-    @Test func givesNoMoreThanHalfTheWatchdogTimeoutToTheLadder() {
+    @Test func givesNoMoreThanHalfTheWatchdogTimeoutToTheFenceSequence() {
         var bench = FenceBench()
         bench.link.command(.open(timeout: .seconds(1)))
         _ = bench.loop.turn()
@@ -163,7 +163,7 @@ import Testing
         #expect(bench.stopWaker.count == 0)
     }
 
-    @Test func fireResetsTheHostWithoutALadder() {
+    @Test func fireResetsTheHostWithoutAFenceSequence() {
         var bench = FenceBench()
         bench.arm(lease: .seconds(60))
         bench.run(for: .seconds(1))
@@ -232,7 +232,7 @@ import Testing
         #expect(!bench.link.areGuestsStopped)
     }
 
-    @Test func anExpiryInEnablingIsAnsweredByADisarmWithinTheLadder() {
+    @Test func anExpiryInEnablingIsAnsweredByADisarmWithinTheFenceSequence() {
         var bench = FenceBench()
         bench.arm(lease: .seconds(4))
         bench.run(for: .seconds(4.2))

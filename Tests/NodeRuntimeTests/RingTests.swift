@@ -58,37 +58,37 @@ import Testing
 
 @Suite struct SnapshotTests {
     @Test func showsNothingBeforeTheFirstPublication() {
-        let board = Snapshot<Int>()
-        #expect(board.read() == nil)
-        #expect(board.publicationCount == 0)
+        let shared = Snapshot<Int>()
+        #expect(shared.read() == nil)
+        #expect(shared.publicationCount == 0)
     }
 
     @Test func showsTheNewestValueAndCountsPublications() {
-        let board = Snapshot<Int>()
+        let shared = Snapshot<Int>()
         for value in 1...10 {
-            board.publish(value)
-            #expect(board.read() == value)
+            shared.publish(value)
+            #expect(shared.read() == value)
         }
-        #expect(board.publicationCount == 10)
-        #expect(board.skippedCount == 0)
+        #expect(shared.publicationCount == 10)
+        #expect(shared.skippedCount == 0)
     }
 
     @Test func neverShowsAHalfWrittenValueOrAnOlderOneThanBefore() async {
-        let board = Snapshot<InlineArray<64, Int>>()
+        let shared = Snapshot<InlineArray<64, Int>>()
         let isDone = Flag()
-        async let written: Void = Self.write(to: board, isDone)
-        let isWhole = await Self.read(from: board, isDone)
+        async let written: Void = Self.write(to: shared, isDone)
+        let isWhole = await Self.read(from: shared, isDone)
         await written
         #expect(isWhole)
     }
 
-    @concurrent private static func write(to board: Snapshot<InlineArray<64, Int>>, _ isDone: Flag) async {
-        for value in 1...20_000 { board.publish(InlineArray(repeating: value)) }
+    @concurrent private static func write(to shared: Snapshot<InlineArray<64, Int>>, _ isDone: Flag) async {
+        for value in 1...20_000 { shared.publish(InlineArray(repeating: value)) }
         isDone.value.store(true, ordering: .releasing)
     }
 
     @concurrent private static func read(
-        from board: Snapshot<InlineArray<64, Int>>,
+        from shared: Snapshot<InlineArray<64, Int>>,
         _ isDone: Flag
     ) async -> Bool {
         var last = 0
@@ -97,7 +97,7 @@ import Testing
             readCount += 1
             // The writer may be waiting for this very thread: on two cores the others can be busy for long.
             if readCount % 64 == 0 { await Task.yield() }
-            guard let value = board.read() else { continue }
+            guard let value = shared.read() else { continue }
             for index in 0..<64 where value[index] != value[0] { return false }
             guard value[0] >= last else { return false }
             last = value[0]

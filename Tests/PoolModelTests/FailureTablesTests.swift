@@ -30,7 +30,7 @@ struct FailureTablesTests {
         }
     }
 
-    @Test("machines are ordered within D and three rounds; with the fast profile within D + 2 s")
+    @Test("VMs are ordered within D and three rounds; with the fast profile within D + 2 s")
     func bar() throws {
         for choice in [TimingChoice.conservative, .standard, .fast] {
             let timing = Timing(choice)

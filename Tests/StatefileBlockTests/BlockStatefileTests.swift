@@ -23,7 +23,7 @@ import Testing
             own: HostIndex(own),
             codec: header.codec,
             ioDeadline: .seconds(30),
-            formerLives: FormerLives(lockPath: bench.directory + "/lock", lateWriteWait: .zero),
+            staleWrites: StaleWriteGuard(lockPath: bench.directory + "/lock", lateWriteWait: .zero),
             report: report
         )
         return StatefileLoop(
@@ -145,20 +145,20 @@ import Testing
 }
 
 /// [VIEW-3]: the quarantine on files and devices.
-@Suite struct FormerLivesTests {
+@Suite struct StaleWriteGuardTests {
     private let bench = FormatBench()
     private var lockPath: String { bench.directory + "/lock" }
 
     @Test func isOverAtOnceWithoutAFormerLife() {
-        var lives = FormerLives(lockPath: lockPath, lateWriteWait: .zero)
+        var lives = StaleWriteGuard(lockPath: lockPath, lateWriteWait: .zero)
         let isOver = lives.isOver(now: BootClock().now())
         #expect(isOver)
     }
 
     @Test func lastsWhileTheFormerProcessHoldsItsLock() {
-        var former: FormerLives? = FormerLives(lockPath: lockPath, lateWriteWait: .zero)
+        var former: StaleWriteGuard? = StaleWriteGuard(lockPath: lockPath, lateWriteWait: .zero)
         #expect(former?.isOver(now: BootClock().now()) == true)
-        var lives = FormerLives(lockPath: lockPath, lateWriteWait: .zero)
+        var lives = StaleWriteGuard(lockPath: lockPath, lateWriteWait: .zero)
         let whileHeld = lives.isOver(now: BootClock().now())
         #expect(!whileHeld)
         let obstacle = lives.obstacle
@@ -169,7 +169,7 @@ import Testing
     }
 
     @Test func lastsForTheStatedTimeAfterBoot() {
-        var lives = FormerLives(lockPath: lockPath, lateWriteWait: .seconds(60))
+        var lives = StaleWriteGuard(lockPath: lockPath, lateWriteWait: .seconds(60))
         let boot = MonotonicInstant(nanoseconds: 0)
         let early = lives.isOver(now: boot + .seconds(59.9))
         #expect(!early)
@@ -183,11 +183,11 @@ import Testing
     @Test func lastsForTheStatedTimeAfterAWriteThatFailedOrWasCutOff() {
         let boot = MonotonicInstant(nanoseconds: 0)
         let start = boot + .seconds(1000)
-        func next(at now: MonotonicInstant) -> (isOver: Bool, obstacle: FormerLives.Obstacle?) {
-            var lives = FormerLives(lockPath: lockPath, lateWriteWait: .seconds(60))
+        func next(at now: MonotonicInstant) -> (isOver: Bool, obstacle: StaleWriteGuard.Obstacle?) {
+            var lives = StaleWriteGuard(lockPath: lockPath, lateWriteWait: .seconds(60))
             return (lives.isOver(now: now), lives.obstacle)
         }
-        var former: FormerLives? = FormerLives(lockPath: lockPath, lateWriteWait: .seconds(60))
+        var former: StaleWriteGuard? = StaleWriteGuard(lockPath: lockPath, lateWriteWait: .seconds(60))
         #expect(former?.isOver(now: start) == true)
         // A write that ended well leaves nothing behind.
         #expect(former?.noteWriteUnderWay() == true)
@@ -196,7 +196,7 @@ import Testing
         #expect(next(at: start).isOver)
 
         // One that failed may land until its time is over, however many runs begin meanwhile.
-        former = FormerLives(lockPath: lockPath, lateWriteWait: .seconds(60))
+        former = StaleWriteGuard(lockPath: lockPath, lateWriteWait: .seconds(60))
         #expect(former?.isOver(now: start) == true)
         former?.noteWrites(mayLandUntil: start + .seconds(60))
         former = nil
@@ -205,7 +205,7 @@ import Testing
         #expect(next(at: start + .seconds(60)).isOver)
 
         // Of one that was under way when the process was killed nobody saw the end.
-        former = FormerLives(lockPath: lockPath, lateWriteWait: .seconds(60))
+        former = StaleWriteGuard(lockPath: lockPath, lateWriteWait: .seconds(60))
         #expect(former?.isOver(now: start + .seconds(100)) == true)
         #expect(former?.noteWriteUnderWay() == true)
         former = nil
@@ -215,7 +215,7 @@ import Testing
     }
 
     @Test func aLockThatCannotBeMadeKeepsTheQuarantine() {
-        var lives = FormerLives(lockPath: "/nonexistent/lock", lateWriteWait: .zero)
+        var lives = StaleWriteGuard(lockPath: "/nonexistent/lock", lateWriteWait: .zero)
         let isOver = lives.isOver(now: BootClock().now())
         #expect(!isOver)
         let text = lives.obstacle?.description

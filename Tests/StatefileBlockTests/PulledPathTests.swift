@@ -45,7 +45,7 @@ struct PulledPathTests {
                 own: own,
                 codec: header.codec,
                 ioDeadline: ioDeadline,
-                formerLives: FormerLives(lockPath: lockPath, lateWriteWait: .zero),
+                staleWrites: StaleWriteGuard(lockPath: lockPath, lateWriteWait: .zero),
                 report: StatefileReport()
             ),
             authenticator: SumAuthenticator(key: 1)

@@ -60,7 +60,7 @@ struct ISCSIDeviceTests {
         _ = try first.open(until: clock.now() + .seconds(20))
         var tool = ISCSIDevice.make(address, purpose: nil)
         _ = try tool.open(until: clock.now() + .seconds(20))
-        #expect(tool.wayOfFormerWrites == nil)
+        #expect(tool.pathOfFormerWrites == nil)
         try first.write(
             AlignedBuffer.filled(1, 512),
             byteCount: 512,
@@ -69,9 +69,9 @@ struct ISCSIDeviceTests {
         )
 
         var second = ISCSIDevice.make(address)
-        #expect(second.wayOfFormerWrites == "\(address.portals[0])")
+        #expect(second.pathOfFormerWrites == "\(address.portals[0])")
         _ = try second.open(until: clock.now() + .seconds(20))
-        #expect(second.wayOfFormerWrites == nil)
+        #expect(second.pathOfFormerWrites == nil)
         #expect(throws: StatefileError.self) {
             // The target has ended this session; with so little time it cannot take its name back.
             try first.write(

@@ -83,9 +83,9 @@ struct LateWriteTests {
         }
         cable.plug(.holding)
         var next = ISCSIDevice.make(address)
-        #expect(next.wayOfFormerWrites != nil)
+        #expect(next.pathOfFormerWrites != nil)
         _ = try next.open(until: clock.now() + .seconds(20))
-        #expect(next.wayOfFormerWrites == nil)
+        #expect(next.pathOfFormerWrites == nil)
         try write(&next, 3, within: .seconds(20))
         cable.plug(.delivering)
         pause(.milliseconds(300))
@@ -102,13 +102,13 @@ struct LateWriteTests {
         var device = ISCSIDevice.make(address, patience: .milliseconds(500))
         let isOpen = try device.open(until: clock.now() + .seconds(20))
         #expect(isOpen)
-        #expect(device.wayOfFormerWrites == cable.portal)
+        #expect(device.pathOfFormerWrites == cable.portal)
         cable.plug(.losing)
         let deadline = clock.now() + .seconds(20)
-        while device.wayOfFormerWrites != nil, clock.now() < deadline {
+        while device.pathOfFormerWrites != nil, clock.now() < deadline {
             _ = try device.open(until: clock.now() + .milliseconds(100))
             pause(.milliseconds(10))
         }
-        #expect(device.wayOfFormerWrites == nil)
+        #expect(device.pathOfFormerWrites == nil)
     }
 }

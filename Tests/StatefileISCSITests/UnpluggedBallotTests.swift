@@ -60,7 +60,7 @@ struct UnpluggedBallotTests {
                 own: own,
                 codec: header.codec,
                 ioDeadline: .milliseconds(80),
-                formerLives: FormerLives(
+                staleWrites: StaleWriteGuard(
                     lockPath: "/tmp/holdfast-unplugged-\(KernelRandom.bits64())",
                     bound: .untilTakenOver(orAfter: nil)
                 ),

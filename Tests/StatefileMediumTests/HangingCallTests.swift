@@ -20,7 +20,7 @@ private struct HangingDevice: FlatStatefileDevice, ~Copyable {
     var paths: [PathFigures] { [] }
     var lateWrites: LateWrites { LateWrites() }
     var endsFormerSession: Bool { false }
-    var wayOfFormerWrites: String? { nil }
+    var pathOfFormerWrites: String? { nil }
     var content: [UInt8]
     var isOpen = false
 
@@ -102,7 +102,7 @@ struct HangingCallTests {
                     own: HostIndex(0),
                     codec: header.codec,
                     ioDeadline: .milliseconds(500),
-                    formerLives: FormerLives(lockPath: lockPath, lateWriteWait: .zero),
+                    staleWrites: StaleWriteGuard(lockPath: lockPath, lateWriteWait: .zero),
                     report: report
                 ),
                 authenticator: SumAuthenticator(key: 1)

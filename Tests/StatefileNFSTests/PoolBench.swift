@@ -43,7 +43,7 @@ final class PoolHost {
             own: HostIndex(row),
             codec: header.codec,
             ioDeadline: ioDeadline,
-            formerLives: FormerLives(lockPath: state + "/lock", bound: .untilTakenOver(orAfter: nil)),
+            staleWrites: StaleWriteGuard(lockPath: state + "/lock", bound: .untilTakenOver(orAfter: nil)),
             report: report
         )
         loop = StatefileLoop(

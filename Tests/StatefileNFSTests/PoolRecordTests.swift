@@ -36,7 +36,7 @@ struct PoolRecordTests {
         }
 
         var lateWrites: LateWrites { device.lateWrites }
-        var openWay: String? { device.wayOfFormerWrites }
+        var openPath: String? { device.pathOfFormerWrites }
 
         func open() throws(StatefileError) -> Bool {
             try device.open(until: BootClock().now() + .seconds(20))
@@ -116,7 +116,7 @@ struct PoolRecordTests {
             let reader = try Records(header, at: address)
             #expect(try reader.read() == [0, 0, 0, 0])
             let first = try Records(header, at: address, writerFolder: folder + "/state")
-            #expect(first.openWay == nil)
+            #expect(first.openPath == nil)
             #expect(try first.write(1, copy: 0) == nil)
             #expect(try first.write(2, copy: 1) == nil)
             #expect(try reader.read() == [1, 2, 0, 0])
@@ -154,13 +154,13 @@ struct PoolRecordTests {
             bench.freeze()
             #expect(try writer.write(2, copy: 1, within: .milliseconds(200)) != nil)
             #expect(writer.lateWrites.mayLand)
-            #expect(writer.openWay != nil)
+            #expect(writer.openPath != nil)
             #expect(try writer.write(3, copy: 2) != nil)
             bench.thaw()
             _ = try writer.open()
             writer.settle()
             #expect(!writer.lateWrites.mayLand)
-            #expect(writer.openWay == nil)
+            #expect(writer.openPath == nil)
             #expect(try writer.write(4, copy: 3) == nil)
             let copies = try writer.read()
             #expect(copies[0] == 1)
@@ -178,7 +178,7 @@ struct PoolRecordTests {
         let (address, folder) = (bench.address, bench.folder)
         try bench.client.run {
             let manager = try Records(header, at: address, writerFolder: folder + "/state")
-            #expect(manager.openWay == nil)
+            #expect(manager.openPath == nil)
             #expect(try manager.write(1, copy: 0) == nil)
             let daemon = try PoolHost(1, of: header, at: address, folder: folder)
             #expect(daemon.round(daemon.ballot(2)).ballotWrite == .succeeded)

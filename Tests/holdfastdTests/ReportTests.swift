@@ -70,8 +70,8 @@ private func facts(_ status: EngineStatus?) throws -> DaemonFacts {
         var facts = try facts(nil)
         facts.networks = facts.settings.heartbeat.networks.map { _ in NetworkFacts() }
         #expect(StatusReport(facts).networks[0].notSent == nil)
-        facts.networks[0].notSent.noWay = 3
-        #expect(StatusReport(facts).networks[0].notSent?.noWay == 3)
+        facts.networks[0].notSent.noRoute = 3
+        #expect(StatusReport(facts).networks[0].notSent?.noRoute == 3)
     }
 
     @Test func aStorageThreadThatHangsIsToldWithItsCallAndTime() throws {
@@ -87,19 +87,19 @@ private func facts(_ status: EngineStatus?) throws -> DaemonFacts {
         #expect(StatusReport(facts).statefile.activity == nil)
     }
 
-    @Test func theWaysToTheStatefileAreTold() throws {
+    @Test func thePathsToTheStatefileAreReported() throws {
         var facts = try facts(nil)
-        let way = PathFigures(name: "10.0.0.1:3260")
-        way.note(.failed, at: facts.now - .seconds(3))
-        way.note(latency: .milliseconds(2))
-        facts.ways = [way]
+        let path = PathFigures(name: "10.0.0.1:3260")
+        path.note(.failed, at: facts.now - .seconds(3))
+        path.note(latency: .milliseconds(2))
+        facts.paths = [path]
         facts.device = DeviceFacts(kind: .iscsi)
         let report = StatusReport(facts).statefile
         #expect(report.transport == "iscsi")
-        #expect(report.ways.map(\.state) == ["failed"])
-        #expect(report.ways[0].stateAgeMilliseconds == 3000)
-        #expect(report.ways[0].lastLatencyMicroseconds == 2000)
-        #expect(report.ways[0].failureCount == 1)
+        #expect(report.paths.map(\.state) == ["failed"])
+        #expect(report.paths[0].stateAgeMilliseconds == 3000)
+        #expect(report.paths[0].lastLatencyMicroseconds == 2000)
+        #expect(report.paths[0].failureCount == 1)
     }
 
     @Test func withoutItsStatefileTheHostSaysSoInTheWordsOfTheProtocol() throws {
@@ -190,10 +190,10 @@ private func facts(_ status: EngineStatus?) throws -> DaemonFacts {
     func aRestartWaitsForTheStatefile() {
         var status = StatusFixture.member()
         status.isStorageLive = false
-        #expect(Succession.storageObstacle(status, isArmed: true) != nil)
-        #expect(Succession.storageObstacle(status, isArmed: false) == nil)
+        #expect(GracefulRestart.storageObstacle(status, isArmed: true) != nil)
+        #expect(GracefulRestart.storageObstacle(status, isArmed: false) == nil)
         status.isStorageLive = true
-        #expect(Succession.storageObstacle(status, isArmed: true) == nil)
+        #expect(GracefulRestart.storageObstacle(status, isArmed: true) == nil)
     }
 
     @Test func causesAreWrittenInKebabCase() {

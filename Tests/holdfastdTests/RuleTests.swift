@@ -54,10 +54,10 @@ import Testing
     }
 
     @Test func onlyAnArmedHostHoldsARestartBackForWhatMayStillCome() {
-        #expect(Succession.obstacle(.fit, isArmed: true) == nil)
-        #expect(Succession.obstacle(.unfit("no statefile"), isArmed: true) == "no statefile")
-        #expect(Succession.obstacle(.unfit("no statefile"), isArmed: false) == nil)
-        #expect(Succession.obstacle(.refuses("no TOML"), isArmed: false) == "no TOML")
+        #expect(GracefulRestart.obstacle(.fit, isArmed: true) == nil)
+        #expect(GracefulRestart.obstacle(.unfit("no statefile"), isArmed: true) == "no statefile")
+        #expect(GracefulRestart.obstacle(.unfit("no statefile"), isArmed: false) == nil)
+        #expect(GracefulRestart.obstacle(.refuses("no TOML"), isArmed: false) == "no TOML")
     }
 
     @Test func aMemberWithGuestsRefusesToStop() {

@@ -10,7 +10,7 @@ public enum AreaContent: Hashable, Sendable {
 
 /// One reading of all record areas, row by row, each read after the reading was asked for.
 public struct AreaReading: Hashable, Sendable {
-    /// Which reading it is: as counted by `ManagerCore.beginReading`.
+    /// Which reading it is: as counted by `ManagerState.beginReading`.
     public var number: UInt64
     /// The content by row.
     public var areas: [AreaContent]

@@ -1,38 +1,38 @@
 import HypervisorAPI
 
 extension StartTask {
-    /// What the order of `claim` says of a machine.
-    init(_ machine: MachineEntry, _ claim: Claim, definition: String) {
+    /// What the order of `claim` says of a VM.
+    init(_ vm: VMEntry, _ startOrder: StartOrder, definition: String) {
         self.init(
-            machine: machine.name,
-            memoryMiB: machine.memoryMiB,
+            vm: vm.name,
+            memoryMiB: vm.memoryMiB,
             definition: definition,
-            intent: claim.intent,
-            number: claim.number,
-            masterNumber: claim.masterNumber,
-            epoch: claim.arrival?.epoch ?? claim.intent.epoch
+            orderID: startOrder.orderID,
+            number: startOrder.number,
+            masterNumber: startOrder.masterNumber,
+            epoch: startOrder.arrival?.epoch ?? startOrder.orderID.epoch
         )
     }
 }
 
 extension HostAgent {
     /// What to do about a guest that comes in, or that another host has prepared for.
-    func handover(_ guest: RunningGuest, _ record: MasterPart, _ liveset: LivesetSnapshot) -> AgentAction? {
-        let machine = record.machine(guest.name)
-        let claim = machine?.claims.first {
-            $0.host == host && $0.number == number && $0.intent == guest.intent
+    func migration(_ guest: RunningGuest, _ record: PoolRecord, _ liveset: LivesetSnapshot) -> AgentAction? {
+        let vm = record.vm(guest.name)
+        let startOrder = vm?.startOrders.first {
+            $0.host == host && $0.number == number && $0.orderID == guest.orderID
         }
         switch guest.state {
         case .incoming:
-            guard let machine, let claim, let arrival = claim.arrival, arrival.stage != .withdrawn else {
-                return .kill(machine: guest.name, why: "its move to this host was taken back")
+            guard let vm, let startOrder, let arrival = startOrder.arrival, arrival.stage != .withdrawn else {
+                return .kill(vm: guest.name, why: "its move to this host was taken back")
             }
-            guard machine.isWantedOn, hasWord(arrival) else { return nil }
+            guard vm.isWantedOn, hasWord(arrival) else { return nil }
             guard liveset.isMember, record.version.epoch == epoch, arrival.epoch == epoch else { return nil }
-            return .letGo(StartTask(machine, claim, definition: ""))
+            return .resume(StartTask(vm, startOrder, definition: ""))
         case .running:
-            guard let machine, machine.isWantedOn, let claim else { return nil }
-            return successor(of: claim, machine)
+            guard let vm, vm.isWantedOn, let startOrder else { return nil }
+            return successor(of: startOrder, vm)
         case .starting, .paused, .stopping, .leaving: return nil
         }
     }
@@ -40,30 +40,30 @@ extension HostAgent {
     /// The old host has handed it over, by its own word or by what the master made of it.
     private func hasWord(_ arrival: Arrival) -> Bool {
         arrival.stage == .freed
-            || reports.values.contains { $0.result(of: arrival.of)?.outcome == .handedOver }
+            || reports.values.contains { $0.result(of: arrival.of)?.outcome == .migratedOut }
     }
 
     /// The handover to the host that says it is ready; once for each order.
-    private func successor(of claim: Claim, _ machine: MachineEntry) -> AgentAction? {
-        guard let next = machine.claims.first(where: { $0.arrival?.of == claim.intent }),
-            next.arrival?.stage == .preparing, !results.contains(where: { $0.intent == next.intent }),
+    private func successor(of startOrder: StartOrder, _ vm: VMEntry) -> AgentAction? {
+        guard let next = vm.startOrders.first(where: { $0.arrival?.of == startOrder.orderID }),
+            next.arrival?.stage == .preparing, !results.contains(where: { $0.orderID == next.orderID }),
             let report = reports[next.host], report.number == next.number,
-            let guest = report.running.first(where: { $0.name == machine.name }), guest.intent == next.intent,
+            let guest = report.running.first(where: { $0.name == vm.name }), guest.orderID == next.orderID,
             guest.state == .incoming, let address = guest.address
         else { return nil }
-        return .handOver(machine: machine.name, address: address, to: next.host)
+        return .migrateOut(vm: vm.name, address: address, to: next.host)
     }
 
     /// An empty host in maintenance leaves the liveset, and comes back when it is over.
     func maintenance(
         _ running: [ListedGuest],
-        _ record: MasterPart,
+        _ record: PoolRecord,
         _ liveset: LivesetSnapshot
     ) -> AgentAction? {
         guard let entry = record.maintenance(of: host) else { return nil }
         guard !entry.isOver else { return liveset.phase == "left" ? .rejoin : nil }
         guard liveset.phase == "member", running.isEmpty, record.version.epoch == epoch else { return nil }
-        let isNamed = record.machines.contains { machine in machine.claims.contains { $0.host == host } }
+        let isNamed = record.vms.contains { vm in vm.startOrders.contains { $0.host == host } }
         return isNamed ? nil : .leave(by: entry.by)
     }
 }

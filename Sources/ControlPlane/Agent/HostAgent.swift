@@ -2,36 +2,36 @@ import HypervisorAPI
 
 /// One thing that a host's manager has to do with its own guests.
 public enum AgentAction: Hashable, Sendable {
-    /// Start a machine by this order, if the daemon permits it at that moment.
+    /// Start a VM by this order, if the daemon permits it at that moment.
     case start(StartTask)
     /// Make a guest that somebody else started one that runs by this order.
-    case takeCharge(StartTask)
+    case adopt(StartTask)
     /// Ask it to stop, and stop it after the grace.
-    case stop(machine: String, graceSeconds: Int, why: String)
+    case stop(vm: String, graceSeconds: Int, why: String)
     /// Stop it at once.
-    case kill(machine: String, why: String)
-    /// Prepare for a machine that comes from another host.
-    case receive(StartTask)
-    /// Let a machine go that has come in, if the daemon permits it at that moment.
-    case letGo(StartTask)
-    /// Hand a running machine over to the host that has prepared for it.
-    case handOver(machine: String, address: String, to: Int)
+    case kill(vm: String, why: String)
+    /// Prepare for a VM that comes from another host.
+    case prepareIncoming(StartTask)
+    /// Let a VM go that has come in, if the daemon permits it at that moment.
+    case resume(StartTask)
+    /// Hand a running VM over to the host that has prepared for it.
+    case migrateOut(vm: String, address: String, to: Int)
     /// This host is in maintenance and empty: leave the liveset.
     case leave(by: String)
     /// Its maintenance is over: join again.
     case rejoin
 }
 
-/// A machine to be started here, with everything that the driver and the daemon need.
+/// A VM to be started here, with everything that the driver and the daemon need.
 public struct StartTask: Hashable, Sendable {
-    /// The machine.
-    public var machine: String
+    /// The VM.
+    public var vm: String
     /// The memory it takes, in MiB.
     public var memoryMiB: Int
     /// The driver's own text.
     public var definition: String
     /// The order.
-    public var intent: IntentID
+    public var orderID: StartOrderID
     /// The host's incarnation that the order is for.
     public var number: UInt32
     /// The incarnation number of the master that gave it.
@@ -69,14 +69,14 @@ public struct HostAgent: Sendable {
     /// The newest epoch shown: nothing is started for an earlier one.
     public private(set) var epoch: UInt64 = 0
     /// The newest record adopted, nil when none is known to this run.
-    public private(set) var record: MasterPart?
+    public private(set) var record: PoolRecord?
     /// The newest record that this host ever said it acts on.
     public private(set) var seen = RecordVersion.zero
     /// What became of orders that the record still holds.
-    public private(set) var results: [IntentResult] = []
+    public private(set) var results: [StartOrderResult] = []
     /// Why orders wait here.
     public private(set) var waiting: [String: String] = [:]
-    /// The newest report of each host: the word of those that hand machines over.
+    /// The newest report of each host: the word of those that hand VMs over.
     var reports: [Int: AgentReport] = [:]
     private var liveset: LivesetSnapshot?
     private var hasForgotten: Bool
@@ -110,25 +110,25 @@ public struct HostAgent: Sendable {
     }
 
     /// Takes the newest record that was read; an older one than was ever adopted is not taken.
-    public mutating func learn(_ part: MasterPart) {
+    public mutating func learn(_ part: PoolRecord) {
         guard part.version >= seen else { return }
         record = part
         seen = part.version
-        let named = Set(part.machines.flatMap(\.claims).map(\.intent))
+        let named = Set(part.vms.flatMap(\.startOrders).map(\.orderID))
         if hasForgotten {
             hasForgotten = false
-            for machine in part.machines {
-                for claim in machine.claims where claim.host == host {
+            for vm in part.vms {
+                for startOrder in vm.startOrders where startOrder.host == host {
                     failed(
-                        machine.name,
-                        claim.intent,
+                        vm.name,
+                        startOrder.orderID,
                         "this host's record area was damaged, so the order is not trusted"
                     )
                 }
             }
         }
         // The master no longer holds the order, so nobody can give it again.
-        results.removeAll { !named.contains($0.intent) }
+        results.removeAll { !named.contains($0.orderID) }
     }
 
     // MARK: What to do
@@ -140,21 +140,21 @@ public struct HostAgent: Sendable {
     public mutating func actions(_ running: [ListedGuest]) -> [AgentAction] {
         guard let liveset else { return [] }
         if liveset.isFencing {
-            return running.map { .kill(machine: $0.guest.name, why: "this host fences itself") }
+            return running.map { .kill(vm: $0.guest.name, why: "this host fences itself") }
         }
         var actions = leftovers(running, liveset)
         waiting = [:]
         guard let record else { return actions }
         actions += stops(running, record)
         actions += running.compactMap { takeover($0.guest, record) }
-        actions += running.compactMap { handover($0.guest, record, liveset) }
-        missStrangers(running, record)
+        actions += running.compactMap { migration($0.guest, record, liveset) }
+        reportMissingUnmanaged(running, record)
         // A start that needs time goes on by being asked for again.
         let names = Set(running.filter { $0.guest.state != .starting }.map(\.guest.name))
-        for machine in record.machines where machine.isWantedOn && !names.contains(machine.name) {
-            guard let task = task(for: machine, record, liveset) else { continue }
-            let isArrival = machine.claims.contains { $0.intent == task.intent && $0.arrival != nil }
-            actions.append(isArrival ? .receive(task) : .start(task))
+        for vm in record.vms where vm.isWantedOn && !names.contains(vm.name) {
+            guard let task = task(for: vm, record, liveset) else { continue }
+            let isArrival = vm.startOrders.contains { $0.orderID == task.orderID && $0.arrival != nil }
+            actions.append(isArrival ? .prepareIncoming(task) : .start(task))
         }
         if let action = maintenance(running, record, liveset) { actions.append(action) }
         return actions
@@ -166,77 +166,77 @@ public struct HostAgent: Sendable {
         return running.compactMap { listed in
             guard let started = listed.number, started < life else { return nil }
             return .kill(
-                machine: listed.guest.name,
+                vm: listed.guest.name,
                 why: "it was started in incarnation \(started) of this host, which now is in \(life)"
             )
         }
     }
 
-    private func stops(_ running: [ListedGuest], _ record: MasterPart) -> [AgentAction] {
+    private func stops(_ running: [ListedGuest], _ record: PoolRecord) -> [AgentAction] {
         running.compactMap { listed in
             // One that the master does not know of yet may be wanted: somebody may have started it by hand.
-            guard let machine = record.machine(listed.guest.name), !machine.isWantedOn,
-                claim(on: machine) != nil
+            guard let vm = record.vm(listed.guest.name), !vm.isWantedOn,
+                startOrder(on: vm) != nil
             else { return nil }
-            if machine.isStopForced {
-                return .kill(machine: machine.name, why: "the operator stops it by force")
+            if vm.isStopForced {
+                return .kill(vm: vm.name, why: "the operator stops it by force")
             }
             guard listed.guest.state != .stopping else { return nil }
             let grace = record.settings.stopGraceSeconds
-            return .stop(machine: machine.name, graceSeconds: grace, why: "the operator stops it")
+            return .stop(vm: vm.name, graceSeconds: grace, why: "the operator stops it")
         }
     }
 
     private mutating func task(
-        for machine: MachineEntry,
-        _ record: MasterPart,
+        for vm: VMEntry,
+        _ record: PoolRecord,
         _ liveset: LivesetSnapshot
     ) -> StartTask? {
-        guard let claim = claim(on: machine) else { return nil }
-        guard !results.contains(where: { $0.intent == claim.intent }) else { return nil }
-        guard claim.arrival?.stage != .withdrawn else {
-            failed(machine.name, claim.intent, "its move to this host was taken back")
+        guard let startOrder = startOrder(on: vm) else { return nil }
+        guard !results.contains(where: { $0.orderID == startOrder.orderID }) else { return nil }
+        guard startOrder.arrival?.stage != .withdrawn else {
+            failed(vm.name, startOrder.orderID, "its move to this host was taken back")
             return nil
         }
-        guard claim.intent.epoch == epoch, record.version.epoch == epoch else { return nil }
+        guard startOrder.orderID.epoch == epoch, record.version.epoch == epoch else { return nil }
         guard liveset.isMember else {
-            waiting[machine.name] = "this host is \(liveset.phase)"
+            waiting[vm.name] = "this host is \(liveset.phase)"
             return nil
         }
-        guard let definition = record.definition(of: machine) else {
+        guard let definition = record.definition(of: vm) else {
             failed(
-                machine.name,
-                claim.intent,
+                vm.name,
+                startOrder.orderID,
                 "its definition in the pool record is damaged; register it anew"
             )
             return nil
         }
-        return StartTask(machine, claim, definition: definition)
+        return StartTask(vm, startOrder, definition: definition)
     }
 
     // MARK: What came of it
 
     /// A start failed for good: this order is over.
-    public mutating func failed(_ machine: String, _ intent: IntentID, _ text: String) {
-        conclude(IntentResult(intent: intent, machine: machine, outcome: .failed, ranSeconds: 0, text: text))
+    public mutating func failed(_ vm: String, _ orderID: StartOrderID, _ text: String) {
+        conclude(StartOrderResult(orderID: orderID, vm: vm, outcome: .failed, ranSeconds: 0, text: text))
     }
 
     /// The daemon did not permit the start now; the order stands and is tried again.
-    public mutating func refused(_ machine: String, _ text: String) { waiting[machine] = text }
+    public mutating func refused(_ vm: String, _ text: String) { waiting[vm] = text }
 
     /// A guest ended, was stopped, or was handed over.
     public mutating func ended(
-        _ machine: String,
-        _ intent: IntentID?,
-        _ outcome: IntentResult.Outcome,
+        _ vm: String,
+        _ orderID: StartOrderID?,
+        _ outcome: StartOrderResult.Outcome,
         ranSeconds: Int64,
         _ text: String
     ) {
-        guard let intent else { return }
+        guard let orderID else { return }
         conclude(
-            IntentResult(
-                intent: intent,
-                machine: machine,
+            StartOrderResult(
+                orderID: orderID,
+                vm: vm,
                 outcome: outcome,
                 ranSeconds: ranSeconds,
                 text: text
@@ -245,22 +245,22 @@ public struct HostAgent: Sendable {
     }
 
     /// A handover failed: the guest runs on here, and the host that prepared for it need not wait.
-    public mutating func notHandedOver(_ machine: String, _ text: String) {
-        let claims = record?.machine(machine)?.claims ?? []
-        guard let successor = claims.first(where: { $0.arrival != nil && $0.host != host }) else { return }
+    public mutating func notMigrated(_ vm: String, _ text: String) {
+        let startOrders = record?.vm(vm)?.startOrders ?? []
+        guard let successor = startOrders.first(where: { $0.arrival != nil && $0.host != host }) else { return }
         conclude(
-            IntentResult(
-                intent: successor.intent,
-                machine: machine,
-                outcome: .notHandedOver,
+            StartOrderResult(
+                orderID: successor.orderID,
+                vm: vm,
+                outcome: .notMigrated,
                 ranSeconds: 0,
                 text: text
             )
         )
     }
 
-    private mutating func conclude(_ result: IntentResult) {
-        guard !results.contains(where: { $0.intent == result.intent }) else { return }
+    private mutating func conclude(_ result: StartOrderResult) {
+        guard !results.contains(where: { $0.orderID == result.orderID }) else { return }
         results.append(result)
     }
 

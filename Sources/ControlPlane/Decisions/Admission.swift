@@ -8,48 +8,48 @@ enum Admission {
     /// Why `request` is refused for the plan's sake; nil when it is not.
     ///
     /// What is broken already stands in nobody's way: after a failure that the pool was to take it has taken
-    /// it, and machines are started and changed as before.
-    static func refusal(of request: ManagerRequest, _ draft: Draft) -> String? {
-        let before = draft.part
+    /// it, and VMs are started and changed as before.
+    static func refusal(of request: ManagerRequest, _ transaction: RecordTransaction) -> String? {
+        let before = transaction.record
         guard isHeavier(request, before) else { return nil }
         var after = before
-        after.carryOut(request, draft.input.wallSeconds)
+        after.carryOut(request, transaction.input.wallSeconds)
         guard let wanted = after.failuresToTolerateNow, after.settings.allowsOvercommit != true else {
             return nil
         }
         let allowing = "'holdfast pool set ha-allow-overcommit=true' does it all the same"
-        if let reason = awayAlready(request, after, draft) { return "\(reason); \(allowing)" }
-        guard let breach = breach(after, failures: wanted, draft) else { return nil }
+        if let reason = awayAlready(request, after, transaction) { return "\(reason); \(allowing)" }
+        guard let breach = breach(after, failures: wanted, transaction) else { return nil }
         if !isPromise(request), let former = before.failuresToTolerateNow,
-            self.breach(before, failures: former, draft) != nil
+            self.breach(before, failures: former, transaction) != nil
         {
             return nil
         }
         let loss =
-            wanted == 0 ? "hold every protected machine" : "take \(PoolAnswer.Explanation.words(wanted))"
+            wanted == 0 ? "hold every protected VM" : "take \(PoolAnswer.Explanation.words(wanted))"
         let remedy = breach.remedies.first.map { "; what would help: \($0)" } ?? ""
         return "the pool could no longer \(loss): \(breach.sentence)\(remedy); \(allowing)"
     }
 
     /// What breaks the pool of this record; nil when it takes so many failures.
     static func breach(
-        _ part: MasterPart,
+        _ record: PoolRecord,
         failures: Int,
-        _ draft: Draft
+        _ transaction: RecordTransaction
     ) -> PoolAnswer.Explanation? {
-        let pool = SavedPool(expecting: part, liveset: draft.input.liveset, reports: draft.input.reports)
+        let pool = SavedPool(expecting: record, liveset: transaction.input.liveset, reports: transaction.input.reports)
         return (try? PoolQuestion(pool))?.breach(failures: failures, budget: budget)
     }
 
     /// As many hosts are away for maintenance as the pool was to lose.
-    private static func awayAlready(_ request: ManagerRequest, _ after: MasterPart, _ draft: Draft) -> String?
+    private static func awayAlready(_ request: ManagerRequest, _ after: PoolRecord, _ transaction: RecordTransaction) -> String?
     {
         guard case .maintenance(let wish) = request.kind, let promised = after.settings.failuresToTolerate,
             promised > 0
         else { return nil }
         let others = (after.maintenance ?? []).filter { $0.host != wish.host }
         guard others.count >= promised else { return nil }
-        let names = others.map { draft.name($0.host) + ($0.isOver ? " (on its way back)" : "") }
+        let names = others.map { transaction.name($0.host) + ($0.isOver ? " (on its way back)" : "") }
         return
             "the pool is to take \(PoolAnswer.Explanation.words(promised)), and that many hosts are away for"
             + " maintenance already:"
@@ -61,17 +61,17 @@ enum Admission {
     }
 
     /// Whether the request asks more of the pool than it gives now.
-    private static func isHeavier(_ request: ManagerRequest, _ part: MasterPart) -> Bool {
+    private static func isHeavier(_ request: ManagerRequest, _ record: PoolRecord) -> Bool {
         switch request.kind {
         case .register(let wish): return wish.isStarted
-        case .start(let name, _): return part.machine(name)?.isWantedOn == false
+        case .start(let name, _): return record.vm(name)?.isWantedOn == false
         case .set(let settings):
-            guard let entry = part.machine(settings.name), entry.isWantedOn else { return false }
+            guard let entry = record.vm(settings.name), entry.isWantedOn else { return false }
             let isRaised = settings.priority == .restart && entry.priority != .restart
             return isRaised || (settings.memoryMiB ?? 0) > entry.memoryMiB
         case .pool(let wish):
-            return (wish.failuresToTolerate ?? -1) > (part.settings.failuresToTolerate ?? -1)
-        case .maintenance(let wish): return wish.isOn && !part.isInMaintenance(wish.host)
+            return (wish.failuresToTolerate ?? -1) > (record.settings.failuresToTolerate ?? -1)
+        case .maintenance(let wish): return wish.isOn && !record.isInMaintenance(wish.host)
         case .stop, .remove, .move, .restore: return false
         }
     }
@@ -90,13 +90,13 @@ extension PoolAnswer.Explanation {
             case 1: "\(names) fails"
             default: "\(names) fail"
             }
-        guard !machines.isEmpty else {
-            return "\(cause), one after the other, the next one chosen by where the machines were put"
+        guard !vms.isEmpty else {
+            return "\(cause), one after the other, the next one chosen by where the VMs were put"
         }
         let missing =
             missingBytes > 0
             ? "\(MemoryText.of(missingBytes)) are missing in total"
             : "there is enough memory in total, but in pieces that are too small"
-        return "\(cause), then no place for \(machines.joined(separator: ", ")): \(missing)"
+        return "\(cause), then no place for \(vms.joined(separator: ", ")): \(missing)"
     }
 }

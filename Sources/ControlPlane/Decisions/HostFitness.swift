@@ -1,6 +1,6 @@
 import HypervisorAPI
 
-/// Which hosts could run which machine, whatever memory they have.
+/// Which hosts could run which VM, whatever memory they have.
 struct HostFitness {
     private let facts: [HostFacts?]
     /// By row, what a host does not have and another one has.
@@ -32,7 +32,7 @@ struct HostFitness {
         }
     }
 
-    /// Why a machine with these needs cannot run on `host`; nil when nothing but memory could keep it away.
+    /// Why a VM with these needs cannot run on `host`; nil when nothing but memory could keep it away.
     func objection(_ needs: GuestNeeds?, on host: Int) -> String? {
         guard let needs, let facts = facts[host] else { return nil }
         if let has = facts.cpuCount, let count = needs.cpuCount, count > has {

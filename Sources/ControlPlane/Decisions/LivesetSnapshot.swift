@@ -3,7 +3,7 @@ public import AdminProtocol
 /// What the daemon of this host says of the pool at one moment: the only source of who is alive.
 ///
 /// It may be old by the time it is used. That is safe for everything built on it: a certificate stays true
-/// for ever, and an order carries its epoch, which the daemon of the host that starts the machine checks once
+/// for ever, and an order carries its epoch, which the daemon of the host that starts the VM checks once
 /// more ([ACT-1]).
 public struct LivesetSnapshot: Hashable, Sendable {
     /// The names of the hosts, by row.
@@ -35,7 +35,7 @@ public struct LivesetSnapshot: Hashable, Sendable {
     /// This host acts as master ([VIEW-6]).
     public var isActingMaster: Bool
     /// Certificates that this host issued: one a host, the newest.
-    public var certificates: [DeathProof]
+    public var certificates: [CertificateReport]
     /// This host is stopping itself: no guest may run on.
     public var isFencing: Bool
     /// The generation of the statefile on which all of this rests, as a UUID; empty where it is not told.
@@ -59,7 +59,7 @@ public struct LivesetSnapshot: Hashable, Sendable {
     public func name(_ row: Int) -> String { hosts.indices.contains(row) ? hosts[row] : "host #\(row)" }
 
     /// The certificate for a life of `host`, if this host issued one for it or a later one.
-    func certificate(for host: Int, number: UInt32) -> DeathProof? {
+    func certificate(for host: Int, number: UInt32) -> CertificateReport? {
         certificates.first { $0.host == host && $0.number >= number }
     }
 }
@@ -83,11 +83,11 @@ extension LivesetSnapshot {
         isFencing = report.isFencing
         (generation, statefile) = (report.generation, report.statefilePath)
         certificates = report.certificates.map { certificate in
-            var proof = DeathProof(
+            var proof = CertificateReport(
                 host: certificate.index,
                 hostName: certificate.host,
                 number: certificate.number,
-                clause: DeathProof.Clause(certificate.clause),
+                clause: CertificateReport.Clause(certificate.clause),
                 by: report.hosts[report.own]
             )
             proof.issuedAtNanoseconds = certificate.issuedAtNanoseconds
@@ -99,7 +99,7 @@ extension LivesetSnapshot {
     }
 }
 
-extension DeathProof.Clause {
+extension CertificateReport.Clause {
     /// The clause that the word on the wire names.
     init(_ word: CertificateWord) {
         switch word {

@@ -1,31 +1,31 @@
 import FailoverPlanner
 import PoolModel
 
-/// Finds hosts for machines that are to be started or moved.
+/// Finds hosts for VMs that are to be started or moved.
 ///
-/// Protected machines go where the exact planner puts them, so that the pool can still take the failures that
+/// Protected VMs go where the exact planner puts them, so that the pool can still take the failures that
 /// it is to take; best-effort and unprotected ones get what is left. Where nothing hangs on it the quick
-/// planner decides alone. An operator's word for one start counts more than the failures, a machine's
+/// planner decides alone. An operator's word for one start counts more than the failures, a VM's
 /// affinity less.
 struct Placement {
     /// How much the exact search may try while a restart waits for it.
     private static let budget = 200_000
 
-    let draft: Draft
+    let transaction: RecordTransaction
     private let hosts: [PlannerHost]
 
-    init(_ draft: Draft) {
-        self.draft = draft
-        hosts = draft.plannerHosts()
+    init(_ transaction: RecordTransaction) {
+        self.transaction = transaction
+        hosts = transaction.plannerHosts()
     }
 
-    /// Which host takes which machine, and why the others find none.
-    func plan(_ needs: [PlannerMachine]) -> RestartPlan {
+    /// Which host takes which VM, and why the others find none.
+    func plan(_ needs: [PlannerVM]) -> RestartPlan {
         let quick = FailoverPlanner.plan(needs, on: hosts)
         let isTight = quick.unplaced.contains { missing in
             needs.contains { $0.name == missing.name && isProtected($0) }
         }
-        let hasGroups = needs.contains { draft.part.machine($0.name)?.antiAffinityGroup != nil }
+        let hasGroups = needs.contains { transaction.record.vm($0.name)?.antiAffinityGroup != nil }
         guard isTight || hasGroups || failures > 0 else { return quick }
         let protected = needs.filter(isProtected)
         guard !protected.isEmpty else { return quick }
@@ -35,19 +35,19 @@ struct Placement {
             if free.count > exact.count { exact = free }
         }
         var plan = fill(needs, exact)
-        // Told with the memory that there was before machines of a later order took theirs.
+        // Told with the memory that there was before VMs of a later order took theirs.
         plan.unplaced = plan.unplaced.map { missing in
             quick.unplaced.first { $0.name == missing.name } ?? missing
         }
         return plan
     }
 
-    private var failures: Int { draft.part.failuresToTolerateNow ?? 0 }
+    private var failures: Int { transaction.record.failuresToTolerateNow ?? 0 }
 
-    private func isProtected(_ need: PlannerMachine) -> Bool { !need.rank.isBestEffort }
+    private func isProtected(_ need: PlannerVM) -> Bool { !need.rank.isBestEffort }
 
-    /// The machines that the exact planner left out, and those that are not its business, by the quick one.
-    private func fill(_ needs: [PlannerMachine], _ exact: [String: HostIndex]) -> RestartPlan {
+    /// The VMs that the exact planner left out, and those that are not its business, by the quick one.
+    private func fill(_ needs: [PlannerVM], _ exact: [String: HostIndex]) -> RestartPlan {
         var left = hosts
         for need in needs {
             guard let host = exact[need.name], let place = left.firstIndex(where: { $0.index == host }) else {
@@ -60,10 +60,10 @@ struct Placement {
         return plan
     }
 
-    private func places(for needs: [PlannerMachine], honoursWishes: Bool) -> [String: HostIndex] {
+    private func places(for needs: [PlannerVM], honoursWishes: Bool) -> [String: HostIndex] {
         var free = hosts.map(\.freeMiB)
         var alive = HostSet()
-        for row in draft.input.liveset.members.keys where !draft.part.isInMaintenance(row) {
+        for row in transaction.input.liveset.members.keys where !transaction.record.isInMaintenance(row) {
             alive.insert(HostIndex(row))
         }
         var wished: [String: HostIndex] = [:]
@@ -74,8 +74,8 @@ struct Placement {
             wished[need.name] = host
             free[host.row] -= need.memoryMiB
         }
-        var machines = needs.map { need in
-            LoadedMachine(
+        var vms = needs.map { need in
+            LoadedVM(
                 name: need.name,
                 size: need.memoryMiB,
                 home: wished[need.name],
@@ -83,24 +83,24 @@ struct Placement {
             )
         }
         let asked = Set(needs.map(\.name))
-        for entry in draft.part.machines where entry.priority == .restart && !asked.contains(entry.name) {
-            guard let claim = entry.claims.first, alive.contains(HostIndex(claim.host)) else { continue }
+        for entry in transaction.record.vms where entry.priority == .restart && !asked.contains(entry.name) {
+            guard let startOrder = entry.startOrders.first, alive.contains(HostIndex(startOrder.host)) else { continue }
             // One that no other host could run is gone with its host, whatever is planned for the rest.
             let fitting = fitting(entry, alive)
-            guard draft.bond(of: entry) == nil, fitting.count > 1 else { continue }
-            machines.append(
-                LoadedMachine(
+            guard transaction.migrationBlocker(of: entry) == nil, fitting.count > 1 else { continue }
+            vms.append(
+                LoadedVM(
                     name: entry.name,
                     size: entry.memoryMiB,
-                    home: HostIndex(claim.host),
+                    home: HostIndex(startOrder.host),
                     allowed: fitting
                 )
             )
         }
-        let entries = machines.map { draft.part.machine($0.name) }
-        let others = [HostIndex?](repeating: nil, count: machines.count - needs.count)
+        let entries = vms.map { transaction.record.vm($0.name) }
+        let others = [HostIndex?](repeating: nil, count: vms.count - needs.count)
         let assignment = RestartAssignment(
-            PoolLoad(alive: alive, free: free, machines: machines),
+            PoolLoad(alive: alive, free: free, vms: vms),
             failures: failures,
             groups: entries.map { $0?.antiAffinityGroup },
             orders: entries.map { $0?.order ?? 0 },
@@ -110,49 +110,49 @@ struct Placement {
         return assignment.hosts.merging(wished) { _, wished in wished }
     }
 
-    /// Where a machine that runs could be started again, now or later.
-    private func fitting(_ entry: MachineEntry, _ alive: HostSet) -> HostSet {
+    /// Where a VM that runs could be started again, now or later.
+    private func fitting(_ entry: VMEntry, _ alive: HostSet) -> HostSet {
         var fitting = HostSet()
-        for host in alive where draft.fitness.objection(entry.needs, on: host.row) == nil {
+        for host in alive where transaction.fitness.objection(entry.needs, on: host.row) == nil {
             fitting.insert(host)
         }
         return fitting
     }
 
-    private func allowed(_ need: PlannerMachine, _ alive: HostSet) -> HostSet {
+    private func allowed(_ need: PlannerVM, _ alive: HostSet) -> HostSet {
         var allowed = HostSet()
         for host in alive where need.barred[host] == nil { allowed.insert(host) }
         return allowed
     }
 }
 
-extension Draft {
-    /// What a machine needs of a host, with the hosts that cannot take it at the moment.
+extension RecordTransaction {
+    /// What a VM needs of a host, with the hosts that cannot take it at the moment.
     func need(
-        of machine: MachineEntry,
+        of vm: VMEntry,
         preferred: Int? = nil,
         barred own: [Int: String] = [:]
-    ) -> PlannerMachine {
+    ) -> PlannerVM {
         var barred: [HostIndex: String] = [:]
         for (host, reason) in own { barred[HostIndex(host)] = reason }
         for host in input.liveset.hosts.indices {
-            if let reason = targetObjection(host) ?? fitness.objection(machine.needs, on: host) {
+            if let reason = targetObjection(host) ?? fitness.objection(vm.needs, on: host) {
                 barred[HostIndex(host)] = reason
             }
         }
-        let affinity = machine.affinity.flatMap { input.liveset.hosts.indices.contains($0) ? $0 : nil }
-        return PlannerMachine(
-            name: machine.name,
-            memoryMiB: machine.memoryMiB,
-            rank: machine.rank,
+        let affinity = vm.affinity.flatMap { input.liveset.hosts.indices.contains($0) ? $0 : nil }
+        return PlannerVM(
+            name: vm.name,
+            memoryMiB: vm.memoryMiB,
+            rank: vm.rank,
             preferred: preferred.map { HostIndex($0) },
             affinity: affinity.map { HostIndex($0) },
             barred: barred
         )
     }
 
-    /// Why a running machine cannot leave its host, by the operator's word or its driver's; nil when it can.
-    func bond(of machine: MachineEntry) -> String? {
-        machine.agileObstacle ?? evidence.guest(of: machine)?.bond
+    /// Why a running VM cannot leave its host, by the operator's word or its driver's; nil when it can.
+    func migrationBlocker(of vm: VMEntry) -> String? {
+        vm.agileObstacle ?? evidence.guest(of: vm)?.migrationBlocker
     }
 }

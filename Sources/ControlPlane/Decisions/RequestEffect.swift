@@ -1,4 +1,4 @@
-extension MasterPart {
+extension PoolRecord {
     /// Carries out a request that was accepted.
     mutating func carryOut(_ request: ManagerRequest, _ wallSeconds: Int64) {
         switch request.kind {
@@ -12,14 +12,14 @@ extension MasterPart {
                 (entry.moveTo, entry.movedFrom) = (nil, nil)
             }
         case .remove(let name): remove(name)
-        case .move(let name, let host): update(name) { $0.moveTo = MoveWish(host: host) }
+        case .move(let name, let host): update(name) { $0.moveTo = MoveRequest(host: host) }
         case .pool(let wish): set(wish)
         case .maintenance(let wish): setMaintenance(wish, by: request.by, wallSeconds)
         case .restore(let backup): restore(backup)
         }
         ledger.add(
             .request,
-            machine: request.machine,
+            vm: request.vm,
             host: nil,
             text: "\(request.by) asked: \(request.words)",
             wallSeconds: wallSeconds
@@ -27,7 +27,7 @@ extension MasterPart {
     }
 
     private mutating func register(_ wish: Registration) {
-        var entry = MachineEntry(
+        var entry = VMEntry(
             name: wish.name,
             memoryMiB: wish.memoryMiB,
             definitionHash: ContentHash.of(wish.definition)
@@ -36,14 +36,14 @@ extension MasterPart {
             wish.priority, wish.order, wish.startDelaySeconds
         )
         (entry.homeHost, entry.isWantedOn, entry.wantedSince) = (wish.host, wish.isStarted, version)
-        (entry.onGuestShutdown, entry.antiAffinityGroup, entry.bond) = (
-            wish.onGuestShutdown, wish.antiAffinityGroup, wish.bond
+        (entry.onGuestShutdown, entry.antiAffinityGroup, entry.migrationBlocker) = (
+            wish.onGuestShutdown, wish.antiAffinityGroup, wish.migrationBlocker
         )
         (entry.affinity, entry.needs) = (wish.affinity, wish.needs)
         add(entry, definition: wish.definition)
     }
 
-    private mutating func set(_ settings: MachineSettings) {
+    private mutating func set(_ settings: VMSettingsChange) {
         update(settings.name) { entry in
             if let priority = settings.priority { entry.priority = priority }
             if let order = settings.order { entry.order = order }
@@ -61,7 +61,7 @@ extension MasterPart {
                 if host >= 0 { entry.homeHost = nil }
             }
             if let isAgile = settings.isAgile {
-                entry.bond = isAgile ? nil : "the operator says that it is bound to its host"
+                entry.migrationBlocker = isAgile ? nil : "the operator says that it is bound to its host"
             }
         }
     }
@@ -69,7 +69,7 @@ extension MasterPart {
     private mutating func start(_ name: String, on host: Int?) {
         let version = self.version
         update(name) { entry in
-            // A host is named for one start; the next one goes where the machine belongs.
+            // A host is named for one start; the next one goes where the VM belongs.
             if host != nil || entry.affinity != nil { entry.homeHost = host }
             if !entry.isWantedOn { entry.release = nil }
             // It waits for the promise's sake; the operator's word counts more.
@@ -80,7 +80,7 @@ extension MasterPart {
         }
     }
 
-    private mutating func set(_ wish: PoolWish) {
+    private mutating func set(_ wish: PoolSettingsChange) {
         if let failures = wish.failuresToTolerate {
             settings.failuresToTolerate = failures < 0 ? nil : failures
         }
@@ -89,13 +89,13 @@ extension MasterPart {
         if let grace = wish.stopGraceSeconds { settings.stopGraceSeconds = grace }
     }
 
-    private mutating func setMaintenance(_ wish: MaintenanceWish, by: String, _ wallSeconds: Int64) {
+    private mutating func setMaintenance(_ wish: MaintenanceRequest, by: String, _ wallSeconds: Int64) {
         guard wish.isOn else {
             guard let index = maintenance?.firstIndex(where: { $0.host == wish.host }) else { return }
             maintenance?[index].isOver = true
-            for machine in machines where machine.movedFrom == wish.host {
-                update(machine.name) { entry in
-                    if wish.movesBack { entry.moveTo = MoveWish(host: wish.host, isReturn: true) }
+            for vm in vms where vm.movedFrom == wish.host {
+                update(vm.name) { entry in
+                    if wish.movesBack { entry.moveTo = MoveRequest(host: wish.host, isReturn: true) }
                     entry.movedFrom = nil
                 }
             }
@@ -107,10 +107,10 @@ extension MasterPart {
         maintenance = entries
     }
 
-    /// Machines that are there already keep what they are; the others come in as they were.
+    /// VMs that are there already keep what they are; the others come in as they were.
     private mutating func restore(_ backup: PoolBackup) {
         set(backup.settings)
-        for wish in backup.machines where machine(wish.name) == nil { register(wish) }
+        for wish in backup.vms where vm(wish.name) == nil { register(wish) }
         restoredIn = version
     }
 }
@@ -127,7 +127,7 @@ extension ManagerRequest {
         case .move: "move it to another host"
         case .pool: "change the pool's settings"
         case .maintenance(let wish): wish.isOn ? "take a host into maintenance" : "end a host's maintenance"
-        case .restore(let backup): "bring in \(backup.machines.count) machines from a backup"
+        case .restore(let backup): "bring in \(backup.vms.count) VMs from a backup"
         }
     }
 }

@@ -3,154 +3,154 @@ import HypervisorAPI
 import PoolModel
 
 extension RestartDecider {
-    /// Moves running machines: those that an operator moves, and those on hosts in maintenance.
+    /// Moves running VMs: those that an operator moves, and those on hosts in maintenance.
     ///
     /// Restarts come first, as far as there is a place for them: one that fits nowhere may need just this
-    /// move. Few machines move at once. A machine counts on both hosts from the change on that is made here;
+    /// move. Few VMs move at once. A VM counts on both hosts from the change on that is made here;
     /// nothing moves before that stands in the record.
-    mutating func moves(_ draft: inout Draft, _ ordering: inout Ordering) {
-        comeBack(&draft)
-        let wishes = draft.part.machines.filter { isToMove($0, draft) }
-        guard draft.isActive, !wishes.isEmpty else { return }
-        if let reason = draft.doubtAboutRecord() ?? ordering.next.first.map({ "\($0) is restarted first" }) {
-            for machine in wishes { ordering.delays[machine.name] = reason }
+    mutating func moves(_ transaction: inout RecordTransaction, _ ordering: inout Ordering) {
+        comeBack(&transaction)
+        let wishes = transaction.record.vms.filter { isToMove($0, transaction) }
+        guard transaction.isActive, !wishes.isEmpty else { return }
+        if let reason = transaction.doubtAboutRecord() ?? ordering.next.first.map({ "\($0) is restarted first" }) {
+            for vm in wishes { ordering.delays[vm.name] = reason }
             return
         }
-        let now = draft.input.now
-        var ready: [MachineEntry] = []
-        for machine in wishes {
-            if let hindrance = draft.hindrance(of: machine) {
-                ordering.reasons[machine.name] = hindrance
-            } else if pacing.mustStay(machine.name, now: now) {
-                ordering.delays[machine.name] =
-                    "its last move failed; 'holdfast vm ledger \(machine.name)' says why"
-            } else if isSteady(machine, draft) {
-                ready.append(machine)
+        let now = transaction.input.now
+        var ready: [VMEntry] = []
+        for vm in wishes {
+            if let hindrance = transaction.hindrance(of: vm) {
+                ordering.reasons[vm.name] = hindrance
+            } else if pacing.mustStay(vm.name, now: now) {
+                ordering.delays[vm.name] =
+                    "its last move failed; 'holdfast vm ledger \(vm.name)' says why"
+            } else if isSteady(vm, transaction) {
+                ready.append(vm)
             }
         }
-        let plan = Placement(draft).plan(ready.map { need(toMove: $0, draft) } + ordering.expected)
+        let plan = Placement(transaction).plan(ready.map { need(toMove: $0, transaction) } + ordering.expected)
         let names = Set(ready.map(\.name))
         for missing in plan.unplaced where names.contains(missing.name) {
             ordering.reasons[missing.name] = missing.sentence
         }
-        let most = draft.part.settings.parallelMoves ?? 2
-        var underWay = draft.part.machines.flatMap(\.claims).filter { $0.arrival != nil }.count
-        for machine in ready.sorted(by: Evacuation.isEarlier) where underWay < most {
-            guard let place = plan.placements[machine.name], begin(machine, to: place.row, &draft) else {
+        let most = transaction.record.settings.parallelMoves ?? 2
+        var underWay = transaction.record.vms.flatMap(\.startOrders).filter { $0.arrival != nil }.count
+        for vm in ready.sorted(by: Evacuation.isEarlier) where underWay < most {
+            guard let place = plan.placements[vm.name], begin(vm, to: place.row, &transaction) else {
                 continue
             }
             underWay += 1
         }
-        for machine in wishes { giveUp(machine, ordering, &draft) }
+        for vm in wishes { giveUp(vm, ordering, &transaction) }
     }
 
-    private func isToMove(_ machine: MachineEntry, _ draft: Draft) -> Bool {
-        guard machine.isWantedOn, machine.claims.count == 1, let claim = machine.claims.first, claim.isRunning
+    private func isToMove(_ vm: VMEntry, _ transaction: RecordTransaction) -> Bool {
+        guard vm.isWantedOn, vm.startOrders.count == 1, let startOrder = vm.startOrders.first, startOrder.isRunning
         else { return false }
-        if let wish = machine.moveTo { return wish.host != claim.host }
-        return draft.part.isInMaintenance(claim.host)
+        if let wish = vm.moveTo { return wish.host != startOrder.host }
+        return transaction.record.isInMaintenance(startOrder.host)
     }
 
     /// Its host says that it runs, and nothing else is going on with it.
-    private func isSteady(_ machine: MachineEntry, _ draft: Draft) -> Bool {
-        guard let claim = machine.claims.first,
-            case .running(let guest) = draft.evidence.standing(of: claim, on: machine)
+    private func isSteady(_ vm: VMEntry, _ transaction: RecordTransaction) -> Bool {
+        guard let startOrder = vm.startOrders.first,
+            case .running(let guest) = transaction.evidence.standing(of: startOrder, on: vm)
         else { return false }
         return guest.state == .running
     }
 
-    private func need(toMove machine: MachineEntry, _ draft: Draft) -> PlannerMachine {
-        let source = machine.claims.first?.host
+    private func need(toMove vm: VMEntry, _ transaction: RecordTransaction) -> PlannerVM {
+        let source = vm.startOrders.first?.host
         var barred: [Int: String] = [:]
-        if let target = machine.moveTo?.host {
-            for host in draft.input.liveset.hosts.indices where host != target {
+        if let target = vm.moveTo?.host {
+            for host in transaction.input.liveset.hosts.indices where host != target {
                 barred[host] = "was not asked for"
             }
         }
-        for host in pacing.barredHosts(machine.name, now: draft.input.now) {
+        for host in pacing.barredHosts(vm.name, now: transaction.input.now) {
             barred[host] = "the last move to it failed, the next one waits"
         }
         if let source { barred[source] = "is the host that it leaves" }
-        return draft.need(of: machine, barred: barred)
+        return transaction.need(of: vm, barred: barred)
     }
 
-    private mutating func begin(_ machine: MachineEntry, to host: Int, _ draft: inout Draft) -> Bool {
-        guard let number = draft.input.liveset.members[host], let source = machine.claims.first else {
+    private mutating func begin(_ vm: VMEntry, to host: Int, _ transaction: inout RecordTransaction) -> Bool {
+        guard let number = transaction.input.liveset.members[host], let source = vm.startOrders.first else {
             return false
         }
-        var claim = draft.claim(
+        var startOrder = transaction.startOrder(
             host: host,
             number: number,
-            intent: draft.part.takeIntent(),
+            orderID: transaction.record.takeOrderID(),
             cause: .moved,
             proofs: []
         )
-        claim.arrival = Arrival(of: source.intent, epoch: draft.input.liveset.epoch)
-        draft.add(.move(machine: machine.name, .begin(claim)))
-        pacing.ordered(claim.intent, now: draft.input.now)
+        startOrder.arrival = Arrival(of: source.orderID, epoch: transaction.input.liveset.epoch)
+        transaction.add(.move(vm: vm.name, .begin(startOrder)))
+        pacing.ordered(startOrder.orderID, now: transaction.input.now)
         return true
     }
 
     /// A move that an operator asked for is tried once; those of a maintenance again and again.
-    private func giveUp(_ machine: MachineEntry, _ ordering: Ordering, _ draft: inout Draft) {
-        guard let wish = machine.moveTo, !wish.isReturn, let reason = ordering.reasons[machine.name] else {
+    private func giveUp(_ vm: VMEntry, _ ordering: Ordering, _ transaction: inout RecordTransaction) {
+        guard let wish = vm.moveTo, !wish.isReturn, let reason = ordering.reasons[vm.name] else {
             return
         }
-        draft.add(.move(machine: machine.name, .forgotten(reason)))
+        transaction.add(.move(vm: vm.name, .forgotten(reason)))
     }
 
-    private func comeBack(_ draft: inout Draft) {
-        for entry in draft.part.maintenance ?? [] where entry.isOver {
-            if draft.evidence.hasShownEpoch(entry.host) != nil { draft.add(.returned(host: entry.host)) }
+    private func comeBack(_ transaction: inout RecordTransaction) {
+        for entry in transaction.record.maintenance ?? [] where entry.isOver {
+            if transaction.evidence.hasShownEpoch(entry.host) != nil { transaction.add(.returned(host: entry.host)) }
         }
     }
 
     // MARK: Arrivals
 
-    /// The claim of a host to which a machine moves.
-    mutating func settleArrival(_ name: String, _ intent: IntentID, _ draft: inout Draft) {
+    /// The claim of a host to which a VM moves.
+    mutating func settleArrival(_ name: String, _ orderID: StartOrderID, _ transaction: inout RecordTransaction) {
         // What was decided about the source a moment ago counts.
-        guard let machine = draft.part.machine(name),
-            let claim = machine.claims.first(where: { $0.intent == intent }), let arrival = claim.arrival
+        guard let vm = transaction.record.vm(name),
+            let startOrder = vm.startOrders.first(where: { $0.orderID == orderID }), let arrival = startOrder.arrival
         else { return }
-        let source = machine.claims.first { $0.intent == arrival.of }
-        let standing = draft.evidence.standing(of: claim, on: machine)
+        let source = vm.startOrders.first { $0.orderID == arrival.of }
+        let standing = transaction.evidence.standing(of: startOrder, on: vm)
         if case .running(let guest) = standing, guest.state == .incoming {
-            if arrival.epoch < draft.input.liveset.epoch { draft.add(.move(machine: name, .renewed(intent))) }
-            return withdrawInVain(machine, claim, arrival, source, isSilent: false, &draft)
+            if arrival.epoch < transaction.input.liveset.epoch { transaction.add(.move(vm: name, .renewed(orderID))) }
+            return withdrawInVain(vm, startOrder, arrival, source, isSilent: false, &transaction)
         }
-        // Freed, it is the machine's only claim, and what happens to it happens to the machine.
-        if arrival.stage == .freed { return settle(machine, claim, standing, &draft) }
+        // Freed, it is the VM's only claim, and what happens to it happens to the VM.
+        if arrival.stage == .freed { return settle(vm, startOrder, standing, &transaction) }
         switch standing {
         case .running:
             // It was let go on the source's word, which this reading may not show yet.
-            if source == nil { settle(machine, claim, standing, &draft) }
-        case .hostDead(let proof): if draft.isActive { clear(machine, claim, proof.sentence, &draft) }
-        case .done(let result): clear(machine, claim, result.text, &draft)
-        case .lapsed: clear(machine, claim, "the order to prepare for it is void", &draft)
-        case .withdrawn: clear(machine, claim, "the machine is to be off", &draft)
+            if source == nil { settle(vm, startOrder, standing, &transaction) }
+        case .hostDead(let proof): if transaction.isActive { clear(vm, startOrder, proof.sentence, &transaction) }
+        case .done(let result): clear(vm, startOrder, result.text, &transaction)
+        case .lapsed: clear(vm, startOrder, "the order to prepare for it is void", &transaction)
+        case .withdrawn: clear(vm, startOrder, "the VM is to be off", &transaction)
         case .pending, .unknown:
-            let isSilent = !pacing.holdsBack(intent, now: draft.input.now)
-            withdrawInVain(machine, claim, arrival, source, isSilent: isSilent, &draft)
+            let isSilent = !pacing.holdsBack(orderID, now: transaction.input.now)
+            withdrawInVain(vm, startOrder, arrival, source, isSilent: isSilent, &transaction)
         }
     }
 
     /// Has the destination clear away what will never be needed.
     private func withdrawInVain(
-        _ machine: MachineEntry,
-        _ claim: Claim,
+        _ vm: VMEntry,
+        _ startOrder: StartOrder,
         _ arrival: Arrival,
-        _ source: Claim?,
+        _ source: StartOrder?,
         isSilent: Bool,
-        _ draft: inout Draft
+        _ transaction: inout RecordTransaction
     ) {
         guard arrival.stage == .preparing else { return }
         let reason: String
         if let source {
-            if let refusal = draft.evidence.refusal(of: claim, by: source) {
+            if let refusal = transaction.evidence.refusal(of: startOrder, by: source) {
                 reason = refusal
             } else if isSilent {
-                reason = "\(draft.name(claim.host)) did not prepare for it"
+                reason = "\(transaction.name(startOrder.host)) did not prepare for it"
             } else {
                 return
             }
@@ -158,19 +158,19 @@ extension RestartDecider {
             // Without the source's word what has come here may be older than the disk.
             reason = "its host lost it before it was handed over"
         }
-        draft.add(.move(machine: machine.name, .withdrawn(claim.intent, reason)))
+        transaction.add(.move(vm: vm.name, .withdrawn(startOrder.orderID, reason)))
     }
 
     private mutating func clear(
-        _ machine: MachineEntry,
-        _ claim: Claim,
+        _ vm: VMEntry,
+        _ startOrder: StartOrder,
         _ text: String,
-        _ draft: inout Draft
+        _ transaction: inout RecordTransaction
     ) {
-        draft.add(.move(machine: machine.name, .cleared(claim.intent, text)))
-        let longest = draft.part.settings.longestWaitSeconds
-        pacing.moveFailed(machine.name, to: claim.host, longestSeconds: longest, now: draft.input.now)
-        guard let wish = machine.moveTo, !wish.isReturn else { return }
-        draft.add(.move(machine: machine.name, .forgotten(text)))
+        transaction.add(.move(vm: vm.name, .cleared(startOrder.orderID, text)))
+        let longest = transaction.record.settings.longestWaitSeconds
+        pacing.moveFailed(vm.name, to: startOrder.host, longestSeconds: longest, now: transaction.input.now)
+        guard let wish = vm.moveTo, !wish.isReturn else { return }
+        transaction.add(.move(vm: vm.name, .forgotten(text)))
     }
 }

@@ -7,7 +7,7 @@ public struct DecisionInput: Sendable {
     /// Who is alive.
     public var liveset: LivesetSnapshot
     /// The record in force: written by this master and acknowledged ([ACT-2]).
-    public var record: MasterPart
+    public var record: PoolRecord
     /// The newest report of each host, all read after this host became acting master.
     public var reports: [Int: AgentReport]
     /// Hosts whose manager has shown no sign of life for long.
@@ -25,7 +25,7 @@ public struct DecisionInput: Sendable {
     /// The input with these parts.
     public init(
         liveset: LivesetSnapshot,
-        record: MasterPart,
+        record: PoolRecord,
         reports: [Int: AgentReport],
         now: MonotonicInstant,
         wallSeconds: Int64
@@ -41,7 +41,7 @@ public struct DecisionInput: Sendable {
 /// The restart engine of the acting master: looks at what is and says what to change in the record.
 ///
 /// Level-triggered: it keeps nothing but its pacing, so that it may be called at any time, by any master, and
-/// goes on where another stopped. A machine is ordered to a host only when it has no claim; `ClaimStanding`
+/// goes on where another stopped. A VM is ordered to a host only when it has no claim; `StartOrderStatus`
 /// says when a claim ends. What it decides counts once it stands in the record, acknowledged.
 public struct RestartDecider: Sendable {
     var pacing = StartPacing()
@@ -53,43 +53,43 @@ public struct RestartDecider: Sendable {
     /// What to change now; carried out already on the copy that is returned.
     ///
     /// Nothing is decided unless this host acts as master in the epoch of the record.
-    public mutating func decide(_ input: DecisionInput) -> (changes: [RecordChange], record: MasterPart) {
+    public mutating func decide(_ input: DecisionInput) -> (changes: [RecordChange], record: PoolRecord) {
         let liveset = input.liveset
         guard liveset.isActingMaster, input.record.version.epoch == liveset.epoch else {
             return ([], input.record)
         }
-        var draft = Draft(input)
-        answerRequests(&draft)
-        settleClaims(&draft)
-        followFacts(&draft)
-        if draft.part.restoredIn != nil, draft.doubtAboutRecord() == nil { draft.add(.restored) }
-        var ordering = orders(&draft)
-        moves(&draft, &ordering)
-        takeNotes(&draft, ordering)
-        let intents = draft.part.machines.flatMap(\.claims).map(\.intent)
-        pacing.keep(machines: Set(draft.part.machines.map(\.name)), intents: Set(intents))
-        return draft.changes.isEmpty ? ([], input.record) : (draft.changes, draft.part)
+        var transaction = RecordTransaction(input)
+        answerRequests(&transaction)
+        settleStartOrders(&transaction)
+        followFacts(&transaction)
+        if transaction.record.restoredIn != nil, transaction.doubtAboutRecord() == nil { transaction.add(.restored) }
+        var ordering = orders(&transaction)
+        moves(&transaction, &ordering)
+        takeNotes(&transaction, ordering)
+        let orderIDs = transaction.record.vms.flatMap(\.startOrders).map(\.orderID)
+        pacing.keep(vms: Set(transaction.record.vms.map(\.name)), orderIDs: Set(orderIDs))
+        return transaction.changes.isEmpty ? ([], input.record) : (transaction.changes, transaction.record)
     }
 
     // MARK: Requests
 
-    private mutating func answerRequests(_ draft: inout Draft) {
-        let reports = draft.input.reports.sorted { $0.key < $1.key }
+    private mutating func answerRequests(_ transaction: inout RecordTransaction) {
+        let reports = transaction.input.reports.sorted { $0.key < $1.key }
         let asked = Set(reports.flatMap { $0.value.requests.map(\.id) })
         // First, for the next answers need the room.
-        let seen = draft.part.answers.map(\.id).filter { !asked.contains($0) }
-        if !seen.isEmpty { draft.add(.forgetAnswers(seen)) }
-        let answered = Set(draft.part.answers.map(\.id))
+        let seen = transaction.record.answers.map(\.id).filter { !asked.contains($0) }
+        if !seen.isEmpty { transaction.add(.forgetAnswers(seen)) }
+        let answered = Set(transaction.record.answers.map(\.id))
         for (host, report) in reports {
-            let isMember = draft.evidence.report(of: host) != nil
+            let isMember = transaction.evidence.report(of: host) != nil
             for request in report.requests where !answered.contains(request.id) {
                 guard isMember || request.endsMaintenance(of: host) else { continue }
-                guard draft.part.answers.count < MasterPart.answerLimit else { return }
-                let answer = RequestRules.answer(request, draft)
-                draft.add(.answer(request, answer))
+                guard transaction.record.answers.count < PoolRecord.answerLimit else { return }
+                let answer = RequestRules.answer(request, transaction)
+                transaction.add(.answer(request, answer))
                 guard answer.isAccepted else { continue }
                 switch request.kind {
-                case .start, .move: pacing.forgive(request.machine)
+                case .start, .move: pacing.forgive(request.vm)
                 case .register, .set, .stop, .remove, .pool, .maintenance, .restore: break
                 }
             }
@@ -97,53 +97,53 @@ public struct RestartDecider: Sendable {
     }
 
     /// A guest that runs without a claim gets one before anything else is decided about it.
-    private func followFacts(_ draft: inout Draft) {
-        for (host, report) in draft.input.reports.sorted(by: { $0.key < $1.key })
-        where draft.evidence.report(of: host) != nil {
+    private func followFacts(_ transaction: inout RecordTransaction) {
+        for (host, report) in transaction.input.reports.sorted(by: { $0.key < $1.key })
+        where transaction.evidence.report(of: host) != nil {
             for guest in report.running {
-                guard let machine = draft.part.machine(guest.name) else { continue }
-                guard !machine.claims.contains(where: { $0.host == host && $0.number == report.number })
+                guard let vm = transaction.record.vm(guest.name) else { continue }
+                guard !vm.startOrders.contains(where: { $0.host == host && $0.number == report.number })
                 else { continue }
-                let intent = guest.intent ?? draft.part.takeIntent()
-                let claim = draft.claim(
+                let orderID = guest.orderID ?? transaction.record.takeOrderID()
+                let startOrder = transaction.startOrder(
                     host: host,
                     number: report.number,
-                    intent: intent,
+                    orderID: orderID,
                     cause: .found,
                     proofs: []
                 )
-                draft.add(.found(machine: guest.name, claim))
-                followWish(machine, guest, on: host, &draft)
+                transaction.add(.found(vm: guest.name, startOrder))
+                followWish(vm, guest, on: host, &transaction)
             }
         }
     }
 
     // MARK: Notes
 
-    private func takeNotes(_ draft: inout Draft, _ ordering: Ordering) {
-        for machine in draft.part.machines {
-            let text = note(for: machine, draft, ordering)
-            if text != machine.note { draft.add(.note(machine: machine.name, text)) }
+    private func takeNotes(_ transaction: inout RecordTransaction, _ ordering: Ordering) {
+        for vm in transaction.record.vms {
+            let text = note(for: vm, transaction, ordering)
+            if text != vm.note { transaction.add(.note(vm: vm.name, text)) }
         }
     }
 
-    private func note(for machine: MachineEntry, _ draft: Draft, _ ordering: Ordering) -> String {
-        guard let claim = machine.claims.first else {
-            guard machine.isWantedOn else { return "is off" }
-            return ordering.reasons[machine.name]
-                ?? "is to be started; the pool is \(draft.input.liveset.poolState.rawValue)"
+    private func note(for vm: VMEntry, _ transaction: RecordTransaction, _ ordering: Ordering) -> String {
+        guard let startOrder = vm.startOrders.first else {
+            guard vm.isWantedOn else { return "is off" }
+            return ordering.reasons[vm.name]
+                ?? "is to be started; the pool is \(transaction.input.liveset.poolState.rawValue)"
         }
-        let host = draft.name(claim.host)
-        if let next = machine.claims.first(where: { $0.arrival != nil }) {
+        let host = transaction.name(startOrder.host)
+        if let next = vm.startOrders.first(where: { $0.arrival != nil }) {
             let isFreed = next.arrival?.stage == .freed
             return isFreed
-                ? "comes to \(draft.name(next.host))" : "moves from \(host) to \(draft.name(next.host))"
+                ? "comes to \(transaction.name(next.host))" : "moves from \(host) to \(transaction.name(next.host))"
         }
-        switch draft.evidence.standing(of: claim, on: machine) {
+        switch transaction.evidence.standing(of: startOrder, on: vm) {
         case .running(let guest):
             let stays =
-                ordering.reasons[machine.name].map { "; it cannot leave: \($0)" }
-                ?? ordering.delays[machine.name].map { "; it is to move, and waits: \($0)" } ?? ""
+                ordering.reasons[vm.name].map { "; it cannot leave: \($0)" }
+                ?? ordering.delays[vm.name].map { "; it is to move, and waits: \($0)" } ?? ""
             switch guest.state {
             case .stopping: return "is being stopped on \(host)"
             case .paused: return "is paused on \(host), by somebody else, and left alone"

@@ -4,41 +4,41 @@ extension ManagerLoop {
     /// Logs one decision of this host as master, with the figures behind it.
     func tell(_ change: RecordChange) {
         switch change {
-        case .order(let machine, let claim):
+        case .order(let vm, let startOrder):
             var fields: Logger.Metadata = [
-                "vm": "\(machine)", "target": "\(name(claim.host))", "epoch": "\(claim.intent.epoch)",
-                "reason": "\(claim.cause.rawValue)",
+                "vm": "\(vm)", "target": "\(name(startOrder.host))", "epoch": "\(startOrder.orderID.epoch)",
+                "reason": "\(startOrder.cause.rawValue)",
             ]
-            let proofs = claim.proofs.map(\.sentence).joined(separator: "; ")
+            let proofs = startOrder.proofs.map(\.sentence).joined(separator: "; ")
             if !proofs.isEmpty { fields["certificate"] = "\(proofs)" }
-            let because = proofs.isEmpty ? claim.cause.rawValue : proofs
+            let because = proofs.isEmpty ? startOrder.cause.rawValue : proofs
             log.notice(
-                "'\(machine)' is ordered to \(name(claim.host)) (\(claim.intent)): \(because)",
+                "'\(vm)' is ordered to \(name(startOrder.host)) (\(startOrder.orderID)): \(because)",
                 metadata: fields
             )
-        case .running(let machine, let intent, let detail):
-            log.notice("'\(machine)' is seen running (\(intent), \(detail))", metadata: ["vm": "\(machine)"])
-        case .release(let machine, let intent, let release, let kind, _):
-            let fields: Logger.Metadata = ["vm": "\(machine)", "reason": "\(kind.rawValue)"]
-            log.notice("'\(machine)' is free of order \(intent): \(release.text)", metadata: fields)
-        case .found(let machine, let claim):
+        case .running(let vm, let orderID, let detail):
+            log.notice("'\(vm)' is seen running (\(orderID), \(detail))", metadata: ["vm": "\(vm)"])
+        case .release(let vm, let orderID, let release, let kind, _):
+            let fields: Logger.Metadata = ["vm": "\(vm)", "reason": "\(kind.rawValue)"]
+            log.notice("'\(vm)' is free of order \(orderID): \(release.text)", metadata: fields)
+        case .found(let vm, let startOrder):
             let text =
-                "'\(machine)' runs on \(name(claim.host)) although the record did not know; the record follows"
-            log.error("\(text)", metadata: ["vm": "\(machine)"])
-        case .turnOn(let machine, let text):
-            log.notice("'\(machine)': \(text)", metadata: ["vm": "\(machine)"])
-        case .leaveOff(let machine, let text):
-            log.warning("'\(machine)': \(text)", metadata: ["vm": "\(machine)"])
-        case .move(let machine, let step):
-            log.notice("'\(machine)': \(words(step))", metadata: ["vm": "\(machine)", "reason": "move"])
+                "'\(vm)' runs on \(name(startOrder.host)) although the record did not know; the record follows"
+            log.error("\(text)", metadata: ["vm": "\(vm)"])
+        case .turnOn(let vm, let text):
+            log.notice("'\(vm)': \(text)", metadata: ["vm": "\(vm)"])
+        case .leaveOff(let vm, let text):
+            log.warning("'\(vm)': \(text)", metadata: ["vm": "\(vm)"])
+        case .move(let vm, let step):
+            log.notice("'\(vm)': \(words(step))", metadata: ["vm": "\(vm)", "reason": "move"])
         case .returned(let host): log.notice("\(name(host)) is back from its maintenance")
-        case .restored: log.notice("every host has said what it runs: machines of the backup are started now")
-        case .note(let machine, let text):
-            log.info("'\(machine)' \(text)", metadata: ["vm": "\(machine)"])
+        case .restored: log.notice("every host has said what it runs: VMs of the backup are started now")
+        case .note(let vm, let text):
+            log.info("'\(vm)' \(text)", metadata: ["vm": "\(vm)"])
         case .answer(let request, let answer):
             let verdict = answer.isAccepted ? "accepted" : "refused"
             log.notice(
-                "\(request.by) asked to \(request.words) ('\(request.machine)'): \(verdict): \(answer.text)"
+                "\(request.by) asked to \(request.words) ('\(request.vm)'): \(verdict): \(answer.text)"
             )
         case .forgetAnswers:
             break
@@ -47,11 +47,11 @@ extension ManagerLoop {
 
     private func words(_ step: MoveChange) -> String {
         switch step {
-        case .begin(let claim): "moves to \(name(claim.host)) (\(claim.intent))"
-        case .renewed(let intent): "goes on moving under the new master (\(intent))"
-        case .freed(let intent): "was handed over and is free of \(intent)"
-        case .withdrawn(let intent, let reason): "does not move (\(intent)): \(reason)"
-        case .cleared(let intent, let text): "nothing is left of its move (\(intent)): \(text)"
+        case .begin(let startOrder): "moves to \(name(startOrder.host)) (\(startOrder.orderID))"
+        case .renewed(let orderID): "goes on moving under the new master (\(orderID))"
+        case .freed(let orderID): "was handed over and is free of \(orderID)"
+        case .withdrawn(let orderID, let reason): "does not move (\(orderID)): \(reason)"
+        case .cleared(let orderID, let text): "nothing is left of its move (\(orderID)): \(text)"
         case .forgotten(let reason): "is not moved: \(reason)"
         }
     }
@@ -65,7 +65,7 @@ extension ManagerLoop {
         case .takingOver(let epoch):
             log.notice("acting as master in epoch \(epoch): writes the pool record as its own")
         case .acting(let epoch):
-            log.notice("acting as master in epoch \(epoch): restarts machines from now on")
+            log.notice("acting as master in epoch \(epoch): restarts VMs from now on")
         }
     }
 }

@@ -1,18 +1,18 @@
 import PoolModel
 
-/// Finds machines that run on two hosts, each once when it begins.
+/// Finds VMs that run on two hosts, each once when it begins.
 ///
-/// The pool starts none twice; somebody who works past it can. While a machine is moved by hand both hosts
+/// The pool starts none twice; somebody who works past it can. While a VM is moved by hand both hosts
 /// may name it for a moment.
 struct DoubleRuns: Sendable {
-    private var doubles = Lasting()
+    private var doubles = OngoingCondition()
 
     /// What is new in `record`.
-    mutating func look(_ record: MasterPart, _ liveset: LivesetSnapshot, now: MonotonicInstant) -> [PoolAlert]
+    mutating func look(_ record: PoolRecord, _ liveset: LivesetSnapshot, now: MonotonicInstant) -> [PoolAlert]
     {
-        record.machines.compactMap { machine in
-            let name = machine.name
-            let hosts = Set(machine.claims.filter(\.isRunning).map(\.host)).sorted().map(liveset.name)
+        record.vms.compactMap { vm in
+            let name = vm.name
+            let hosts = Set(vm.startOrders.filter(\.isRunning).map(\.host)).sorted().map(liveset.name)
             guard hosts.count > 1 else {
                 doubles.end(name)
                 return nil
@@ -21,7 +21,7 @@ struct DoubleRuns: Sendable {
             let text =
                 "\(name) runs on \(hosts.joined(separator: " and on ")), and together they destroy its disks: end the"
                 + " wrong one at once, on its host ('holdfast vm stop \(name)' ends all of them)"
-            return PoolAlert(.machineTwice, name, text)
+            return PoolAlert(.vmTwice, name, text)
         }
     }
 }

@@ -16,7 +16,7 @@ struct HostAlerts: Sendable {
     }
     private var master: String?
     private var sights: [String: Sight] = [:]
-    private var loss = Settled(Loss.hosts([]))
+    private var loss = Debounced(Loss.hosts([]))
 
     /// What is new in `status`.
     mutating func look(_ status: StatusReport, now: MonotonicInstant) -> [PoolAlert] {
@@ -57,7 +57,7 @@ struct HostAlerts: Sendable {
                 PoolAlert(
                     .hostStorageLost,
                     name,
-                    "\(name) has lost its way to the statefile and gets no machines"
+                    "\(name) has lost its way to the statefile and gets no VMs"
                 )
             }
             let back = before.subtracting(after).sorted().map { name in

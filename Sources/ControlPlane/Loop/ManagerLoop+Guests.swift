@@ -11,19 +11,19 @@ extension ManagerLoop {
             log.notice("'\(end.name)' \(end.text)", metadata: ["vm": "\(end.name)", "reason": "ended"])
             core?.ended(
                 end.name,
-                end.intent.flatMap { IntentID($0) },
-                IntentResult.Outcome(end.cause),
+                end.orderID.flatMap { StartOrderID($0) },
+                StartOrderResult.Outcome(end.cause),
                 ranSeconds: end.ran.nanoseconds / 1_000_000_000,
                 end.text
             )
         }
         earlyEnds = []
-        for failure in driver.failedHandovers() {
+        for failure in driver.failedMigrations() {
             log.warning(
                 "'\(failure.name)' was not handed over and runs on here: \(failure.text)",
                 metadata: ["vm": "\(failure.name)", "reason": "move-failed"]
             )
-            core?.notHandedOver(failure.name, failure.text)
+            core?.notMigrated(failure.name, failure.text)
         }
     }
 
@@ -32,24 +32,24 @@ extension ManagerLoop {
     func dealWithGuests() {
         settle("hypervisor", driver.trouble)
         if let record = core?.agent.record {
-            for text in driver.protect(Set(record.machines.map(\.name))) { log.warning("\(text)") }
+            for text in driver.disableAutostart(Set(record.vms.map(\.name))) { log.warning("\(text)") }
         }
         let running = listed()
         for action in core?.actions(running) ?? earlyActions(running) {
             switch action {
             case .start(let task): start(task)
-            case .takeCharge(let task): takeCharge(task)
-            case .stop(let machine, let grace, let why):
-                log.notice("'\(machine)' is asked to stop: \(why)", metadata: ["vm": "\(machine)"])
-                attempt(machine) { () throws(HypervisorError) in
-                    try driver.stop(machine, grace: .milliseconds(grace * 1000))
+            case .adopt(let task): adopt(task)
+            case .stop(let vm, let grace, let why):
+                log.notice("'\(vm)' is asked to stop: \(why)", metadata: ["vm": "\(vm)"])
+                attempt(vm) { () throws(HypervisorError) in
+                    try driver.stop(vm, grace: .milliseconds(grace * 1000))
                 }
-            case .kill(let machine, let why):
-                log.warning("'\(machine)' is stopped at once: \(why)", metadata: ["vm": "\(machine)"])
-                attempt(machine) { () throws(HypervisorError) in try driver.kill(machine) }
-            case .receive(let task): receive(task)
-            case .letGo(let task): letGo(task)
-            case .handOver(let machine, let address, let host): handOver(machine, address, to: host)
+            case .kill(let vm, let why):
+                log.warning("'\(vm)' is stopped at once: \(why)", metadata: ["vm": "\(vm)"])
+                attempt(vm) { () throws(HypervisorError) in try driver.kill(vm) }
+            case .prepareIncoming(let task): prepareIncoming(task)
+            case .resume(let task): resume(task)
+            case .migrateOut(let vm, let address, let host): migrateOut(vm, address, to: host)
             case .leave(let by): leave(by)
             case .rejoin: rejoin()
             }
@@ -65,27 +65,27 @@ extension ManagerLoop {
         return agent.actions(running)
     }
 
-    private func attempt(_ machine: String, _ body: () throws(HypervisorError) -> Void) {
+    private func attempt(_ vm: String, _ body: () throws(HypervisorError) -> Void) {
         do throws(HypervisorError) { try body() } catch {
-            log.error("'\(machine)': \(error)", metadata: ["vm": "\(machine)"])
+            log.error("'\(vm)': \(error)", metadata: ["vm": "\(vm)"])
         }
     }
 
-    private func takeCharge(_ task: StartTask) {
+    private func adopt(_ task: StartTask) {
         do throws(HypervisorError) {
-            try driver.takeCharge(of: GuestOrder(task))
-            let text = "'\(task.machine)', started by somebody else, runs by order \(task.intent) from now on"
-            log.notice("\(text)", metadata: ["vm": "\(task.machine)"])
+            try driver.adopt(of: GuestSpec(task))
+            let text = "'\(task.vm)', started by somebody else, runs by order \(task.orderID) from now on"
+            log.notice("\(text)", metadata: ["vm": "\(task.vm)"])
         } catch {
             // It runs whatever comes of this: the order has not failed.
             if case .preparing = error { return }
-            log.error("\(error)", metadata: ["vm": "\(task.machine)"])
+            log.error("\(error)", metadata: ["vm": "\(task.vm)"])
         }
     }
 
     private func start(_ task: StartTask) {
         carryOut(task, "is started here") { () throws(HypervisorError) in
-            try driver.start(GuestOrder(task)) { () throws(StartRefusal) in try permit(task) }
+            try driver.start(GuestSpec(task)) { () throws(StartRefusal) in try permit(task) }
         }
     }
 
@@ -102,20 +102,20 @@ extension ManagerLoop {
     ) {
         do throws(HypervisorError) {
             try body()
-            let text = "'\(task.machine)' \(deed) by order \(task.intent)"
-            log.notice("\(text)", metadata: ["vm": "\(task.machine)", "epoch": "\(task.epoch)"])
+            let text = "'\(task.vm)' \(deed) by order \(task.orderID)"
+            log.notice("\(text)", metadata: ["vm": "\(task.vm)", "epoch": "\(task.epoch)"])
         } catch {
             switch error {
             case .notPermitted(let reason), .preparing(_, let reason):
-                if core?.agent.waiting[task.machine] != reason {
-                    log.info("'\(task.machine)' waits: \(reason)")
+                if core?.agent.waiting[task.vm] != reason {
+                    log.info("'\(task.vm)' waits: \(reason)")
                 }
-                core?.refused(task.machine, reason)
+                core?.refused(task.vm, reason)
             case .stillRuns(_, let detail):
-                core?.refused(task.machine, "something of it is still being cleared away (\(detail))")
+                core?.refused(task.vm, "something of it is still being cleared away (\(detail))")
             case .badDefinition, .failed, .unusable:
-                log.error("\(error)", metadata: ["vm": "\(task.machine)", "epoch": "\(task.epoch)"])
-                core?.failed(task.machine, task.intent, error.description)
+                log.error("\(error)", metadata: ["vm": "\(task.vm)", "epoch": "\(task.epoch)"])
+                core?.failed(task.vm, task.orderID, error.description)
             }
         }
         // A permit that was not used is given back at once: a fence need not fear that it still comes.
@@ -124,24 +124,24 @@ extension ManagerLoop {
 
     // MARK: Moves
 
-    private func receive(_ task: StartTask) {
+    private func prepareIncoming(_ task: StartTask) {
         carryOut(task, "is expected here from another host") { () throws(HypervisorError) in
-            try driver.receive(GuestOrder(task))
+            try driver.prepareIncoming(GuestSpec(task))
         }
     }
 
-    private func letGo(_ task: StartTask) {
+    private func resume(_ task: StartTask) {
         carryOut(task, "has come here and runs on") { () throws(HypervisorError) in
-            try driver.letGo(task.machine) { () throws(StartRefusal) in try permit(task) }
+            try driver.resume(task.vm) { () throws(StartRefusal) in try permit(task) }
         }
     }
 
-    private func handOver(_ machine: String, _ address: String, to host: Int) {
+    private func migrateOut(_ vm: String, _ address: String, to host: Int) {
         do throws(HypervisorError) {
-            try driver.handOver(machine, to: address)
-            log.notice("'\(machine)' is being handed over to \(name(host))", metadata: ["vm": "\(machine)"])
+            try driver.migrateOut(vm, to: address)
+            log.notice("'\(vm)' is being handed over to \(name(host))", metadata: ["vm": "\(vm)"])
         } catch {
-            core?.notHandedOver(machine, error.description)
+            core?.notMigrated(vm, error.description)
         }
     }
 
@@ -173,20 +173,20 @@ extension ManagerLoop {
     }
 }
 
-extension GuestOrder {
+extension GuestSpec {
     /// The order as its driver needs it.
     init(_ task: StartTask) {
         self.init(
-            name: task.machine,
+            name: task.vm,
             memoryMiB: task.memoryMiB,
             definition: task.definition,
-            intent: "\(task.intent)",
+            orderID: "\(task.orderID)",
             incarnation: IncarnationNumber(task.number)
         )
     }
 }
 
-extension IntentResult.Outcome {
+extension StartOrderResult.Outcome {
     /// The end as the driver tells it.
     init(_ cause: GuestEnd.Cause) {
         switch cause {
@@ -194,7 +194,7 @@ extension IntentResult.Outcome {
         case .shutDown: self = .shutDown
         case .crashed: self = .ended
         case .saved: self = .saved
-        case .handedOver: self = .handedOver
+        case .migratedOut: self = .migratedOut
         }
     }
 }
@@ -212,11 +212,11 @@ extension RunningGuest {
     init(_ guest: Guest) {
         self.init(
             name: guest.name,
-            intent: guest.intent.flatMap { IntentID($0) },
+            orderID: guest.orderID.flatMap { StartOrderID($0) },
             state: guest.state,
             memoryMiB: guest.memoryMiB,
             detail: guest.detail
         )
-        (address, bond) = (guest.address, guest.bond)
+        (address, migrationBlocker) = (guest.address, guest.migrationBlocker)
     }
 }

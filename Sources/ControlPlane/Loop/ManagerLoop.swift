@@ -30,9 +30,9 @@ public final class ManagerLoop {
     let settings: Settings
     let daemon: any DaemonPort
     let driver: any HypervisorDriver
-    let board: ManagerBoard
+    let shared: ManagerSharedState
     var log: Logger
-    var core: ManagerCore?
+    var core: ManagerState?
     /// What is wrong, by part: told once when it begins and once when it ends.
     var troubles: [String: String] = [:]
     private let store: RecordStore
@@ -71,7 +71,7 @@ public final class ManagerLoop {
         store: RecordStore,
         storages: StorageProbe? = nil,
         probe: StatefileProbe? = nil,
-        board: ManagerBoard,
+        shared: ManagerSharedState,
         log: Logger
     ) {
         self.settings = settings
@@ -80,7 +80,7 @@ public final class ManagerLoop {
         self.store = store
         self.storages = storages
         self.probe = probe
-        self.board = board
+        self.shared = shared
         self.log = log
         view = ManagerView(host: settings.host)
     }
@@ -89,7 +89,7 @@ public final class ManagerLoop {
     ///
     /// To be called once, before the first turn.
     public func begin() throws(HypervisorError) {
-        for sentence in try driver.adopt() { log.notice("\(sentence)") }
+        for sentence in try driver.recoverGuests() { log.notice("\(sentence)") }
         log.info("\(driver.summary)")
     }
 
@@ -152,7 +152,7 @@ public final class ManagerLoop {
         // A quarter is left for reports, the ledger and growth within an entry.
         var core =
             core
-            ?? ManagerCore(
+            ?? ManagerState(
                 host: opened.own,
                 boot: settings.boot,
                 content: opened.areas[opened.own],
@@ -251,7 +251,7 @@ public final class ManagerLoop {
 
     private func takeRequests(_ now: MonotonicInstant) {
         guard let waiting = core?.requests.count else { return }
-        for (request, at) in board.takeInbox(most: ManagerCore.requestLimit - waiting) {
+        for (request, at) in shared.takeInbox(most: ManagerState.requestLimit - waiting) {
             let isTaken = core?.ask(withNeeds(request)) ?? false
             precondition(isTaken, "no more requests are taken than there is room for")
             askedAt[request.id] = at
@@ -266,7 +266,7 @@ public final class ManagerLoop {
     }
 
     private func finish(_ request: ManagerRequest, _ answer: RequestAnswer) {
-        board.settle(answer)
+        shared.settle(answer)
         core?.forget(request.id)
         askedAt[request.id] = nil
     }
@@ -290,8 +290,8 @@ public final class ManagerLoop {
             wish.needs = driver.needs(of: wish.definition)
             request.kind = .register(wish)
         case .restore(var backup):
-            for index in backup.machines.indices {
-                backup.machines[index].needs = driver.needs(of: backup.machines[index].definition)
+            for index in backup.vms.indices {
+                backup.vms[index].needs = driver.needs(of: backup.vms[index].definition)
             }
             request.kind = .restore(backup)
         case .set, .start, .stop, .remove, .move, .pool, .maintenance: break
@@ -301,7 +301,7 @@ public final class ManagerLoop {
 
     private func decide(_ now: MonotonicInstant) {
         // Told before the core is touched: it is read for them.
-        core?.trial = board.trial(now: now)
+        core?.trial = shared.trial(now: now)
         let facts = facts(now)
         core?.facts = facts
         core?.turn(listed(), totalMiB: driver.totalMiB, now: now, wallSeconds: WallClock.secondsSince1970)
@@ -309,22 +309,22 @@ public final class ManagerLoop {
         if let role = core?.role, role != view.core?.role ?? .none { tell(role) }
     }
 
-    /// What this host is like, with what the record's machines would miss on it.
+    /// What this host is like, with what the record's VMs would miss on it.
     private func facts(_ now: MonotonicInstant) -> HostFacts? {
-        guard var facts = board.facts else { return nil }
+        guard var facts = shared.facts else { return nil }
         facts.trial = core?.wantedTrial.flatMap { probe?.answer(to: $0) }
         guard let record = core?.agent.record else { return facts }
         if needs.of != record.version { needs = (record.version, PoolNeeds(record)) }
-        let offer = driver.offer
-        facts.cpuCount = offer.cpuCount
-        facts.gaps = needs.all.gaps(offer, missing: storages?.missing(of: needs.all.storages, now: now) ?? [])
+        let capabilities = driver.capabilities
+        facts.cpuCount = capabilities.cpuCount
+        facts.gaps = needs.all.gaps(capabilities, missing: storages?.missing(of: needs.all.storages, now: now) ?? [])
         return facts
     }
 
     private func publish() {
         (view.core, view.troubles) = (core, troubles)
         (view.guests, view.totalMiB) = (driver.guests().map { RunningGuest($0) }, driver.totalMiB)
-        board.publish(view)
+        shared.publish(view)
     }
 
     /// Notes that something began or ceased to be wrong.

@@ -4,7 +4,7 @@ import PoolModel
 public struct PoolAlert: Hashable, Sendable {
     /// What kind.
     public enum Kind: String, CaseIterable, Sendable {
-        /// A host was lost, and machines with it or the certainty that it runs none.
+        /// A host was lost, and VMs with it or the certainty that it runs none.
         case hostLost = "host-lost"
         /// A host stopped itself.
         case hostFenced = "host-fenced"
@@ -18,12 +18,12 @@ public struct PoolAlert: Hashable, Sendable {
         case statefileBack = "statefile-back"
         /// Another host is master.
         case masterChanged = "master-changed"
-        /// A protected machine does not run and cannot be started.
-        case machineDown = "machine-down"
+        /// A protected VM does not run and cannot be started.
+        case vmDown = "machine-down"
         /// It runs again.
-        case machineBack = "machine-back"
-        /// A machine runs on two hosts.
-        case machineTwice = "machine-twice"
+        case vmBack = "machine-back"
+        /// A VM runs on two hosts.
+        case vmTwice = "machine-twice"
         /// The pool can no longer take the host failures that it is to take.
         case overcommitted = "over-committed"
         /// It can again.
@@ -33,7 +33,7 @@ public struct PoolAlert: Hashable, Sendable {
     }
     /// What kind.
     public var kind: Kind
-    /// What it is about: a host or a machine; empty for the pool.
+    /// What it is about: a host or a VM; empty for the pool.
     public var subject: String
     /// What happened and what follows.
     public var sentence: String
@@ -45,7 +45,7 @@ public struct PoolAlert: Hashable, Sendable {
 }
 
 /// A value that counts once it has stayed the same for a while.
-struct Settled<Value: Equatable & Sendable>: Sendable {
+struct Debounced<Value: Equatable & Sendable>: Sendable {
     private(set) var value: Value
     private var candidate: Value
     private var since = MonotonicInstant.distantPast
@@ -62,7 +62,7 @@ struct Settled<Value: Equatable & Sendable>: Sendable {
 }
 
 /// Things that go on for a while before they are told, each once.
-struct Lasting: Sendable {
+struct OngoingCondition: Sendable {
     private var since: [String: MonotonicInstant] = [:]
     private var told: Set<String> = []
 

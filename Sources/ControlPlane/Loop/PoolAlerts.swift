@@ -13,13 +13,13 @@ public struct PoolAlerts: Sendable {
         var wanted = 0
     }
     private var certificates: Set<String> = []
-    private var down = Lasting()
-    private var promise = Settled(Promise())
+    private var down = OngoingCondition()
+    private var promise = Debounced(Promise())
     private var hosts = HostAlerts()
     private var doubles = DoubleRuns()
     private var isFirst = true
 
-    /// A protected machine that has been down for so long is told.
+    /// A protected VM that has been down for so long is told.
     public static let patience = TimeSpan.seconds(30)
     /// What comes and goes within this time is not told.
     static let settling = TimeSpan.seconds(5)
@@ -47,17 +47,17 @@ public struct PoolAlerts: Sendable {
         }
         let events = hosts.look(status, now: now) + lostHosts(liveset, record)
         let states =
-            doubles.look(record, liveset, now: now) + downMachines(record, now) + plan(outlook, now)
+            doubles.look(record, liveset, now: now) + downVMs(record, now) + plan(outlook, now)
         defer { isFirst = false }
         return (isFirst ? [] : events) + states
     }
 
-    private mutating func lostHosts(_ liveset: LivesetSnapshot, _ record: MasterPart) -> [PoolAlert] {
+    private mutating func lostHosts(_ liveset: LivesetSnapshot, _ record: PoolRecord) -> [PoolAlert] {
         liveset.certificates.compactMap { proof in
             guard certificates.insert("\(proof.host)/\(proof.number)").inserted else { return nil }
-            let lost = record.machines.filter { machine in
-                machine.claims.contains { $0.host == proof.host && $0.number <= proof.number }
-                    || (machine.release?.proofs ?? []).contains {
+            let lost = record.vms.filter { vm in
+                vm.startOrders.contains { $0.host == proof.host && $0.number <= proof.number }
+                    || (vm.release?.proofs ?? []).contains {
                         $0.host == proof.host && $0.number == proof.number
                     }
             }
@@ -65,31 +65,31 @@ public struct PoolAlerts: Sendable {
             let isExpected = proof.clause == .tombstone || record.maintenance(of: proof.host) != nil
             guard !lost.isEmpty || !isExpected else { return nil }
             let names = lost.map(\.name).joined(separator: ", ")
-            let machines = lost.isEmpty ? "it ran no machine" : "it ran \(names)"
-            return PoolAlert(.hostLost, proof.hostName, "\(proof.sentence); \(machines)")
+            let vms = lost.isEmpty ? "it ran no VM" : "it ran \(names)"
+            return PoolAlert(.hostLost, proof.hostName, "\(proof.sentence); \(vms)")
         }
     }
 
-    private mutating func downMachines(_ record: MasterPart, _ now: MonotonicInstant) -> [PoolAlert] {
-        record.machines.filter { $0.priority == .restart }.compactMap { machine in
-            let name = machine.name
-            guard machine.isWantedOn, !machine.claims.contains(where: \.isRunning) else {
+    private mutating func downVMs(_ record: PoolRecord, _ now: MonotonicInstant) -> [PoolAlert] {
+        record.vms.filter { $0.priority == .restart }.compactMap { vm in
+            let name = vm.name
+            guard vm.isWantedOn, !vm.startOrders.contains(where: \.isRunning) else {
                 guard down.end(name) else { return nil }
-                return PoolAlert(.machineBack, name, "\(name) is no longer down: it \(machine.note)")
+                return PoolAlert(.vmBack, name, "\(name) is no longer down: it \(vm.note)")
             }
             guard down.isNews(name, after: PoolAlerts.patience, now: now) else { return nil }
-            let failure = machine.release.map { $0.cause == .failedStart ? "; \($0.text)" : "" } ?? ""
+            let failure = vm.release.map { $0.cause == .failedStart ? "; \($0.text)" : "" } ?? ""
             return PoolAlert(
-                .machineDown,
+                .vmDown,
                 name,
-                "\(name) is protected and does not run: \(machine.note)\(failure)"
+                "\(name) is protected and does not run: \(vm.note)\(failure)"
             )
         }
     }
 
     private mutating func plan(_ outlook: PoolOutlook?, _ now: MonotonicInstant) -> [PoolAlert] {
         guard let outlook, let wanted = outlook.failuresToTolerate else {
-            promise = Settled(Promise())
+            promise = Debounced(Promise())
             return []
         }
         let present = Promise(

@@ -11,11 +11,11 @@ import Synchronization
 ///
 /// On a thread of its own, for what is tried may hang.
 public final class StatefileProbe: Sendable {
-    private struct Board {
+    private struct SharedState {
         var wanted: StatefileTrial?
         var answer: StatefileTrialAnswer?
     }
-    private let board = Mutex(Board())
+    private let shared = Mutex(SharedState())
     private let waker: Waker
     private let source: StatefileSource
     private let keys: RecordKeys
@@ -26,9 +26,9 @@ public final class StatefileProbe: Sendable {
         waker = try Waker()
         _ = try PlatformThread.start(name: "hf-probe") { [self] in
             while true {
-                if let trial = board.withLock({ $0.wanted }), board.withLock({ $0.answer?.id }) != trial.id {
+                if let trial = shared.withLock({ $0.wanted }), shared.withLock({ $0.answer?.id }) != trial.id {
                     let trouble = trouble(with: trial)
-                    board.withLock { $0.answer = StatefileTrialAnswer(id: trial.id, trouble: trouble) }
+                    shared.withLock { $0.answer = StatefileTrialAnswer(id: trial.id, trouble: trouble) }
                 }
                 _ = waker.wait(until: BootClock().now() + .seconds(60))
             }
@@ -39,10 +39,10 @@ public final class StatefileProbe: Sendable {
     ///
     /// Does not block.
     public func answer(to trial: StatefileTrial) -> StatefileTrialAnswer? {
-        let (isNew, answer) = board.withLock { board in
-            let isNew = board.wanted != trial
-            board.wanted = trial
-            return (isNew, board.answer)
+        let (isNew, answer) = shared.withLock { shared in
+            let isNew = shared.wanted != trial
+            shared.wanted = trial
+            return (isNew, shared.answer)
         }
         if isNew { waker.wake() }
         return answer?.id == trial.id ? answer : nil

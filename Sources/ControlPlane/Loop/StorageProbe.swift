@@ -2,17 +2,17 @@ public import LinuxPlatform
 public import PoolModel
 import Synchronization
 
-/// Looks whether the files and devices that hold the machines' disks are there.
+/// Looks whether the files and devices that hold the VMs' disks are there.
 ///
 /// On a thread of its own, for a dead server may hold whoever asks it for as long as it likes.
 public final class StorageProbe: Sendable {
-    private struct Board {
+    private struct SharedState {
         var wanted: Set<String> = []
         var missing: Set<String> = []
         /// What is being looked for, and since when.
         var current: (path: String, since: MonotonicInstant)?
     }
-    private let board = Mutex(Board())
+    private let shared = Mutex(SharedState())
     private let waker: Waker
 
     /// How often each is looked for.
@@ -35,11 +35,11 @@ public final class StorageProbe: Sendable {
     ///
     /// One that was not looked for yet is not missed. Does not block.
     public func missing(of wanted: Set<String>, now: MonotonicInstant) -> Set<String> {
-        let (isNew, missing) = board.withLock { board in
-            let isNew = board.wanted != wanted
-            board.wanted = wanted
-            var missing = board.missing.intersection(wanted)
-            if let current = board.current, now - current.since > StorageProbe.patience {
+        let (isNew, missing) = shared.withLock { shared in
+            let isNew = shared.wanted != wanted
+            shared.wanted = wanted
+            var missing = shared.missing.intersection(wanted)
+            if let current = shared.current, now - current.since > StorageProbe.patience {
                 // Whatever lies beside it is on the same server.
                 let folder = StorageProbe.folder(of: current.path)
                 missing.formUnion(wanted.filter { StorageProbe.folder(of: $0) == folder })
@@ -52,13 +52,13 @@ public final class StorageProbe: Sendable {
 
     private func look() {
         let clock = BootClock()
-        for path in board.withLock({ $0.wanted }).sorted() {
+        for path in shared.withLock({ $0.wanted }).sorted() {
             let since = clock.now()
-            board.withLock { $0.current = (path, since) }
+            shared.withLock { $0.current = (path, since) }
             let isThere = (try? FileStatus.of(path)) != nil
-            board.withLock { board in
-                board.current = nil
-                if isThere { board.missing.remove(path) } else { board.missing.insert(path) }
+            shared.withLock { shared in
+                shared.current = nil
+                if isThere { shared.missing.remove(path) } else { shared.missing.insert(path) }
             }
         }
     }

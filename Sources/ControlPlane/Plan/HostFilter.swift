@@ -1,6 +1,6 @@
 import PoolModel
 
-/// Which hosts of a saved pool a machine could run on, whatever memory they have.
+/// Which hosts of a saved pool a VM could run on, whatever memory they have.
 struct HostFilter {
     /// What one host has; nil is not known, or all there is, and never a reason.
     private struct Offer {
@@ -24,38 +24,38 @@ struct HostFilter {
         }
     }
 
-    /// The hosts on which nothing but memory could keep the machine away.
-    func allowed(_ machine: SavedPool.Machine) -> HostSet {
+    /// The hosts on which nothing but memory could keep the VM away.
+    func allowed(_ vm: SavedPool.VM) -> HostSet {
         var set = HostSet()
-        for row in offers.indices where obstacle(machine, on: row) == nil { set.insert(HostIndex(row)) }
+        for row in offers.indices where obstacle(vm, on: row) == nil { set.insert(HostIndex(row)) }
         return set
     }
 
-    /// Why the machine cannot run on the host in this row; nil when nothing but memory could keep it away.
-    func obstacle(_ machine: SavedPool.Machine, on row: Int) -> String? {
+    /// Why the VM cannot run on the host in this row; nil when nothing but memory could keep it away.
+    func obstacle(_ vm: SavedPool.VM, on row: Int) -> String? {
         let offer = offers[row]
-        if let has = offer.storages, let lacks = machine.storages.first(where: { !has.contains($0) }) {
+        if let has = offer.storages, let lacks = vm.storages.first(where: { !has.contains($0) }) {
             return Self.noStorage(lacks)
         }
-        if let has = offer.networks, let lacks = machine.networks.first(where: { !has.contains($0) }) {
+        if let has = offer.networks, let lacks = vm.networks.first(where: { !has.contains($0) }) {
             return Self.noNetwork(lacks)
         }
-        if let has = offer.cpuCount, let needs = machine.cpuCount, needs > has {
+        if let has = offer.cpuCount, let needs = vm.cpuCount, needs > has {
             return Self.fewCPUs(has, needs)
         }
-        if let has = offer.cpuModels, let needs = machine.cpuModel, !has.contains(needs) {
+        if let has = offer.cpuModels, let needs = vm.cpuModel, !has.contains(needs) {
             return Self.noModel(needs)
         }
         return nil
     }
 
-    /// Why no second host could take a machine over; nil when one could, if it had the memory.
-    func bond(of machine: SavedPool.Machine) -> String? {
-        guard machine.agile else {
-            return machine.agileObstacle ?? "it is not agile (local disk, or a device passed through)"
+    /// Why no second host could take a VM over; nil when one could, if it had the memory.
+    func migrationBlocker(of vm: SavedPool.VM) -> String? {
+        guard vm.agile else {
+            return vm.agileObstacle ?? "it is not agile (local disk, or a device passed through)"
         }
         let obstacles = offers.indices.compactMap { row in
-            obstacle(machine, on: row).map { "\(offers[row].name) \($0)" }
+            obstacle(vm, on: row).map { "\(offers[row].name) \($0)" }
         }
         guard offers.count > 1, obstacles.count >= offers.count - 1 else { return nil }
         return obstacles.joined(separator: "; ")

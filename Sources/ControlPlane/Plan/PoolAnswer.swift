@@ -9,14 +9,14 @@ public struct PoolAnswer: Codable, Equatable, Sendable {
         /// With the failures of these alone.
         public var hosts: [String]
         /// What then fits nowhere.
-        public var machines: [String]
+        public var vms: [String]
         /// How much memory is missing in total; 0 when there is enough in pieces that are too small.
         public var missingBytes: Int
         /// What would help, the cheapest first.
         public var remedies: [String]
 
         enum CodingKeys: String, CodingKey {
-            case failures, hosts, machines, remedies
+            case failures, hosts, vms, remedies
             case isProven = "is_proven"
             case missingBytes = "missing_bytes"
         }
@@ -38,7 +38,7 @@ public struct PoolAnswer: Codable, Equatable, Sendable {
 
     /// The most host failures that the pool takes as it was saved.
     public var maxFailures = 0
-    /// Every protected machine has a place in the pool as it was saved; else not even 0 failures hold.
+    /// Every protected VM has a place in the pool as it was saved; else not even 0 failures hold.
     public var holdsNow = true
     /// The failures that were asked about, after those that were named.
     public var failures = 0
@@ -46,17 +46,17 @@ public struct PoolAnswer: Codable, Equatable, Sendable {
     public var planExists = false
     /// The most further failures once the named hosts have failed.
     public var maxFailuresAfter: Int?
-    /// Protected machines for which there is no place now.
+    /// Protected VMs for which there is no place now.
     public var notRestartable: [String] = []
-    /// Protected machines that are bound to one host; they do not spoil the plan of the others.
+    /// Protected VMs that are bound to one host; they do not spoil the plan of the others.
     public var notAgile: [String] = []
-    /// Why, for each of the machines of both lists.
+    /// Why, for each of the VMs of both lists.
     public var reasons: [String: String] = [:]
     /// Hosts with whose failures alone it breaks.
     public var witness: [String] = []
-    /// Where each machine without a host is to be started.
+    /// Where each VM without a host is to be started.
     public var assignments: [String: String] = [:]
-    /// What breaks it; nil when nothing does, for no protected machine can move.
+    /// What breaks it; nil when nothing does, for no protected VM can move.
     public var breach: Explanation?
 
     enum CodingKeys: String, CodingKey {

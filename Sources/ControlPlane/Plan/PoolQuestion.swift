@@ -2,7 +2,7 @@ import FailoverPlanner
 import PoolModel
 
 /// What a saved pool can take, as `holdfast plan` asks: the production planner on the file's hosts and
-/// machines.
+/// VMs.
 public struct PoolQuestion {
     /// The pool as it was saved.
     private let before: PlannedPool
@@ -50,36 +50,36 @@ public struct PoolQuestion {
         return answer
     }
 
-    /// Where machines without a host are to go, and why others find none.
+    /// Where VMs without a host are to go, and why others find none.
     private func tellPlaces(_ failures: Int, _ answer: inout PoolAnswer) {
         answer.assignments = now.starts.mapValues(now.name)
         answer.notAgile = now.bound.map(\.id)
-        for machine in now.bound { answer.reasons[machine.id] = obstacle(machine) }
+        for vm in now.bound { answer.reasons[vm.id] = obstacle(vm) }
         if !now.load.homeless.isEmpty {
             let assignment = now.assignment(failures: failures)
             answer.assignments.merge(assignment.hosts.mapValues(now.name)) { first, _ in first }
             answer.notRestartable = assignment.unplaced
-            for machine in now.movable where assignment.unplaced.contains(machine.id) {
-                answer.reasons[machine.id] = refusal(machine, assignment)
+            for vm in now.movable where assignment.unplaced.contains(vm.id) {
+                answer.reasons[vm.id] = refusal(vm, assignment)
             }
         }
         answer.notRestartable += now.bound.filter(now.isDown).map(\.id)
     }
 
-    private func refusal(_ machine: SavedPool.Machine, _ assignment: RestartAssignment) -> String {
+    private func refusal(_ vm: SavedPool.VM, _ assignment: RestartAssignment) -> String {
         var left = now.load.free
-        for other in now.load.machines { assignment.hosts[other.name].map { left[$0.row] -= other.size } }
+        for other in now.load.vms { assignment.hosts[other.name].map { left[$0.row] -= other.size } }
         let reasons = now.load.alive.map { host in
-            now.filter.obstacle(machine, on: host.row).map { "\(now.name(host)) \($0)" }
+            now.filter.obstacle(vm, on: host.row).map { "\(now.name(host)) \($0)" }
                 ?? "\(now.name(host)) has \(MemoryText.of(max(0, left[host.row]))) left"
         }
         let hosts = reasons.isEmpty ? "no host is left" : reasons.joined(separator: "; ")
-        return "it needs \(MemoryText.of(machine.sizeBytes)); \(hosts)"
+        return "it needs \(MemoryText.of(vm.sizeBytes)); \(hosts)"
     }
 
-    private func obstacle(_ machine: SavedPool.Machine) -> String {
-        let why = now.filter.bond(of: machine) ?? "it is not agile"
-        let home = machine.residentOn ?? now.starts[machine.id].map(now.name)
+    private func obstacle(_ vm: SavedPool.VM) -> String {
+        let why = now.filter.migrationBlocker(of: vm) ?? "it is not agile"
+        let home = vm.residentOn ?? now.starts[vm.id].map(now.name)
         return "\(why): bound to \(home ?? "the host that has its disk"), and down as long as that is"
     }
 
@@ -88,15 +88,15 @@ public struct PoolQuestion {
             failures: breach.failures,
             isProven: breach.isProven,
             hosts: breach.witness.map(now.name),
-            machines: breach.machines,
+            vms: breach.vms,
             missingBytes: breach.missing,
             remedies: breach.remedies.map { remedy in
                 switch remedy {
                 case .addMemory(let memory, let host):
                     "give \(now.name(host)) \(MemoryText.of(memory)) more memory"
-                case .unprotect(let machine, let size):
-                    "protect \(machine) (\(MemoryText.of(size))) no more: "
-                        + "'holdfast vm set \(machine) ha-restart-priority=best-effort'"
+                case .unprotect(let vm, let size):
+                    "protect \(vm) (\(MemoryText.of(size))) no more: "
+                        + "'holdfast vm set \(vm) ha-restart-priority=best-effort'"
                 }
             }
         )

@@ -3,10 +3,10 @@ import PoolModel
 
 extension SavedPool {
     /// The pool as the planner sees it, made from the record and what the hosts report.
-    public init(_ part: MasterPart, liveset: LivesetSnapshot, reports: [Int: AgentReport]) {
+    public init(_ record: PoolRecord, liveset: LivesetSnapshot, reports: [Int: AgentReport]) {
         let evidence = Evidence(liveset: liveset, reports: reports)
         let fitness = HostFitness(reports, hostCount: liveset.hosts.count)
-        let needs = PoolNeeds(part)
+        let needs = PoolNeeds(record)
         var hosts = liveset.hosts.indices.map { row in
             let report = evidence.report(of: row)
             let gaps = fitness.gaps(of: row)
@@ -18,7 +18,7 @@ extension SavedPool {
                 memoryTotalBytes: (report?.totalMiB ?? 0) << 20,
                 // The host's own memory is no part of what its manager reports ([manager] memory).
                 memoryOverheadBytes: 0,
-                enabled: !part.isInMaintenance(row),
+                enabled: !record.isInMaintenance(row),
                 live: report != nil,
                 cpuCount: fitness.cpuCount(of: row),
                 cpuModels: all(needs.cpuModels, but: gaps.cpuModels),
@@ -26,18 +26,18 @@ extension SavedPool {
                 networks: all(needs.networks, but: gaps.networks)
             )
         }
-        var vms: [Machine] = []
-        for entry in part.machines {
-            let machine = Machine(entry, liveset, evidence)
-            vms.append(machine)
-            // A machine that moves takes its memory on both hosts.
-            for claim in entry.claims.dropFirst() where hosts.indices.contains(claim.host) {
-                hosts[claim.host].memoryOverheadBytes += machine.sizeBytes
+        var vms: [VM] = []
+        for entry in record.vms {
+            let vm = VM(entry, liveset, evidence)
+            vms.append(vm)
+            // A VM that moves takes its memory on both hosts.
+            for startOrder in entry.startOrders.dropFirst() where hosts.indices.contains(startOrder.host) {
+                hosts[startOrder.host].memoryOverheadBytes += vm.sizeBytes
             }
         }
         // Guests that the record does not know take memory all the same.
         for row in hosts.indices {
-            for guest in evidence.report(of: row)?.running ?? [] where part.machine(guest.name) == nil {
+            for guest in evidence.report(of: row)?.running ?? [] where record.vm(guest.name) == nil {
                 hosts[row].memoryOverheadBytes += guest.memoryMiB << 20
             }
         }
@@ -45,23 +45,23 @@ extension SavedPool {
     }
 }
 
-extension SavedPool.Machine {
-    fileprivate init(_ entry: MachineEntry, _ liveset: LivesetSnapshot, _ evidence: Evidence) {
-        let claim = entry.claims.first
+extension SavedPool.VM {
+    fileprivate init(_ entry: VMEntry, _ liveset: LivesetSnapshot, _ evidence: Evidence) {
+        let startOrder = entry.startOrders.first
         let guest = evidence.guest(of: entry)
-        let bond = entry.agileObstacle ?? guest?.bond
+        let migrationBlocker = entry.agileObstacle ?? guest?.migrationBlocker
         self.init(
             id: entry.name,
             memoryBytes: entry.memoryMiB << 20,
             overheadBytes: (entry.needs?.overheadMiB ?? 0) << 20,
-            residentOn: claim.map { liveset.name($0.host) },
+            residentOn: startOrder.map { liveset.name($0.host) },
             haRestartPriority: entry.priority.rawValue,
             haAlwaysRun: entry.isWantedOn,
-            agile: bond == nil,
-            agileObstacle: bond,
+            agile: migrationBlocker == nil,
+            agileObstacle: migrationBlocker,
             order: entry.order,
             startDelay: entry.startDelaySeconds,
-            powerState: claim == nil ? "Halted" : guest?.state == .paused ? "Paused" : "Running",
+            powerState: startOrder == nil ? "Halted" : guest?.state == .paused ? "Paused" : "Running",
             antiAffinityGroup: entry.antiAffinityGroup,
             affinity: entry.affinity.map(liveset.name),
             cpuCount: entry.needs?.cpuCount,

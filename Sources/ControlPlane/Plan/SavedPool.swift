@@ -1,24 +1,24 @@
-/// A pool as a file that `holdfast plan` reads and writes: hosts and machines with what the planner wants
+/// A pool as a file that `holdfast plan` reads and writes: hosts and VMs with what the planner wants
 /// to know.
 ///
-/// Memory is in bytes. What is not given is the ordinary case: a host is enabled and live, a machine agile
+/// Memory is in bytes. What is not given is the ordinary case: a host is enabled and live, a VM agile
 /// and unprotected. Fields that this version does not know are passed over.
 public struct SavedPool: Codable, Equatable, Sendable {
     /// One host.
     public struct Host: Equatable, Sendable {
         /// Its name, unique among the hosts.
         public var id: String
-        /// The memory of the machine.
+        /// The memory of the VM.
         public var memoryTotalBytes: Int
         /// What the hypervisor and the host's own system take of it.
         public var memoryOverheadBytes: Int
-        /// It may be given machines.
+        /// It may be given VMs.
         public var enabled: Bool
         /// It is in the liveset.
         public var live: Bool
         /// How many CPUs it has; nil: not known, and never a reason.
         public var cpuCount: Int?
-        /// The CPU models that machines can have there; nil: not known, and never a reason.
+        /// The CPU models that VMs can have there; nil: not known, and never a reason.
         public var cpuModels: [String]?
         /// The storages that it reaches; nil: all.
         public var storages: [String]?
@@ -26,9 +26,9 @@ public struct SavedPool: Codable, Equatable, Sendable {
         public var networks: [String]?
     }
 
-    /// One machine.
-    public struct Machine: Equatable, Sendable {
-        /// Its name, unique among the machines.
+    /// One VM.
+    public struct VM: Equatable, Sendable {
+        /// Its name, unique among the VMs.
         public var id: String
         /// Its memory, at most (static maximum).
         public var memoryBytes: Int
@@ -44,13 +44,13 @@ public struct SavedPool: Codable, Equatable, Sendable {
         public var agile: Bool
         /// Why it is bound.
         public var agileObstacle: String?
-        /// Which machines are started first.
+        /// Which VMs are started first.
         public var order: Int
         /// How many seconds the next order waits after it runs.
         public var startDelay: Int
         /// `Running`, `Halted`, `Paused` or `Suspended`.
         public var powerState: String
-        /// Machines of one group are kept apart where that is possible.
+        /// VMs of one group are kept apart where that is possible.
         public var antiAffinityGroup: String?
         /// The host that it is put on where that is possible.
         public var affinity: String?
@@ -75,11 +75,11 @@ public struct SavedPool: Codable, Equatable, Sendable {
 
     /// The hosts.
     public var hosts: [Host]
-    /// The machines.
-    public var vms: [Machine]
+    /// The VMs.
+    public var vms: [VM]
 
     /// A pool with these parts.
-    public init(hosts: [Host], vms: [Machine]) {
+    public init(hosts: [Host], vms: [VM]) {
         self.hosts = hosts
         self.vms = vms
     }
@@ -109,7 +109,7 @@ extension SavedPool.Host: Codable {
     }
 }
 
-extension SavedPool.Machine: Codable {
+extension SavedPool.VM: Codable {
     enum CodingKeys: String, CodingKey {
         case id, agile, order, affinity, storages, networks
         case memoryBytes = "memory_bytes"
@@ -125,7 +125,7 @@ extension SavedPool.Machine: Codable {
         case cpuModel = "cpu_model"
     }
 
-    /// The machine of a file.
+    /// The VM of a file.
     public init(from decoder: any Decoder) throws {
         let fields = try decoder.container(keyedBy: CodingKeys.self)
         id = try fields.decode(String.self, forKey: .id)

@@ -4,35 +4,35 @@ public enum SavedPoolError: Error, Equatable, Sendable, CustomStringConvertible 
     case tooManyHosts(Int)
     /// Two hosts of one name.
     case hostTwice(String)
-    /// Two machines of one name.
-    case machineTwice(String)
+    /// Two VMs of one name.
+    case vmTwice(String)
     /// A memory size that cannot be.
     case memory(owner: String, field: String, value: Int)
-    /// Machines that take more memory together than can be added up.
-    case memoryInTotal(machine: String)
-    /// A machine on a host that is not there.
-    case unknownHost(machine: String, host: String)
+    /// VMs that take more memory together than can be added up.
+    case memoryInTotal(vm: String)
+    /// A VM on a host that is not there.
+    case unknownHost(vm: String, host: String)
     /// A host that was named and is not there.
     case noSuchHost(String, known: [String])
     /// A word that is none of the allowed ones.
-    case word(machine: String, field: String, value: String, allowed: [String])
+    case word(vm: String, field: String, value: String, allowed: [String])
 
     /// The sentence, with what is allowed.
     public var description: String {
         switch self {
         case .tooManyHosts(let count): "hosts: \(count) of them; a pool has 1 to 64"
         case .hostTwice(let name): "hosts: '\(name)' stands there twice; ids are unique"
-        case .machineTwice(let name): "vms: '\(name)' stands there twice; ids are unique"
+        case .vmTwice(let name): "vms: '\(name)' stands there twice; ids are unique"
         case .memory(let owner, let field, let value):
             "\(owner): \(field) = \(value); it is a number of bytes, 0 to 2^53"
-        case .memoryInTotal(let machine):
-            "vms: up to '\(machine)' they take more than 2^60 bytes in total; memory_bytes is a number of bytes"
-        case .unknownHost(let machine, let host):
-            "vms: '\(machine)' is resident_on '\(host)', which is none of the hosts"
+        case .memoryInTotal(let vm):
+            "vms: up to '\(vm)' they take more than 2^60 bytes in total; memory_bytes is a number of bytes"
+        case .unknownHost(let vm, let host):
+            "vms: '\(vm)' is resident_on '\(host)', which is none of the hosts"
         case .noSuchHost(let host, let known):
             "there is no host '\(host)' in this pool: it has \(known.joined(separator: ", "))"
-        case .word(let machine, let field, let value, let allowed):
-            "vms: '\(machine)': \(field) = \"\(value)\"; allowed: "
+        case .word(let vm, let field, let value, let allowed):
+            "vms: '\(vm)': \(field) = \"\(value)\"; allowed: "
                 + allowed.map { "\"\($0)\"" }.joined(separator: ", ")
         }
     }
@@ -40,7 +40,7 @@ public enum SavedPoolError: Error, Equatable, Sendable, CustomStringConvertible 
 
 extension SavedPool {
     private static let mostBytes = 1 << 53
-    /// Of all machines together, so that no sum that is made of them is too large for a number.
+    /// Of all VMs together, so that no sum that is made of them is too large for a number.
     private static let mostBytesInTotal = 1 << 60
 
     /// Throws the first thing that is wrong.
@@ -52,26 +52,26 @@ extension SavedPool {
             try Self.check(host.memoryTotalBytes, "host '\(host.id)'", "memory_total_bytes")
             try Self.check(host.memoryOverheadBytes, "host '\(host.id)'", "memory_overhead_bytes")
         }
-        var (machines, bytes) = (Set<String>(), 0)
-        for machine in vms {
-            guard machines.insert(machine.id).inserted else { throw .machineTwice(machine.id) }
-            try Self.check(machine.memoryBytes, "vm '\(machine.id)'", "memory_bytes")
-            try Self.check(machine.overheadBytes, "vm '\(machine.id)'", "overhead_bytes")
-            bytes += machine.sizeBytes
-            guard bytes <= Self.mostBytesInTotal else { throw .memoryInTotal(machine: machine.id) }
-            if let host = machine.residentOn, !names.contains(host) {
-                throw .unknownHost(machine: machine.id, host: host)
+        var (vms, bytes) = (Set<String>(), 0)
+        for vm in vms {
+            guard vms.insert(vm.id).inserted else { throw .vmTwice(vm.id) }
+            try Self.check(vm.memoryBytes, "vm '\(vm.id)'", "memory_bytes")
+            try Self.check(vm.overheadBytes, "vm '\(vm.id)'", "overhead_bytes")
+            bytes += vm.sizeBytes
+            guard bytes <= Self.mostBytesInTotal else { throw .memoryInTotal(vm: vm.id) }
+            if let host = vm.residentOn, !names.contains(host) {
+                throw .unknownHost(vm: vm.id, host: host)
             }
             try Self.check(
-                machine,
+                vm,
                 "ha_restart_priority",
-                machine.haRestartPriority,
+                vm.haRestartPriority,
                 ["restart", "best-effort", ""]
             )
             try Self.check(
-                machine,
+                vm,
                 "power_state",
-                machine.powerState,
+                vm.powerState,
                 ["Running", "Halted", "Paused", "Suspended"]
             )
         }
@@ -84,13 +84,13 @@ extension SavedPool {
     }
 
     private static func check(
-        _ machine: Machine,
+        _ vm: VM,
         _ field: String,
         _ value: String,
         _ allowed: [String]
     ) throws(SavedPoolError) {
         guard allowed.contains(value) else {
-            throw .word(machine: machine.id, field: field, value: value, allowed: allowed)
+            throw .word(vm: vm.id, field: field, value: value, allowed: allowed)
         }
     }
 }

@@ -1,11 +1,11 @@
 public import HypervisorAPI
 
-/// A machine that runs on a host, is being started or stopped there, or may be.
+/// A VM that runs on a host, is being started or stopped there, or may be.
 public struct RunningGuest: Codable, Hashable, Sendable {
-    /// The machine.
+    /// The VM.
     public var name: String
     /// The order that started it.
-    public var intent: IntentID?
+    public var orderID: StartOrderID?
     /// How far it is.
     public var state: Guest.State
     /// The memory it takes, in MiB.
@@ -15,12 +15,12 @@ public struct RunningGuest: Codable, Hashable, Sendable {
     /// For one that comes in: where its present host has to send it; nil while it is not ready.
     public var address: String?
     /// Why it cannot be handed over to another host; nil when it can.
-    public var bond: String?
+    public var migrationBlocker: String?
 
     /// The guest with these fields.
-    public init(name: String, intent: IntentID?, state: Guest.State, memoryMiB: Int, detail: String) {
+    public init(name: String, orderID: StartOrderID?, state: Guest.State, memoryMiB: Int, detail: String) {
         self.name = name
-        self.intent = intent
+        self.orderID = orderID
         self.state = state
         self.memoryMiB = memoryMiB
         self.detail = detail
@@ -28,7 +28,7 @@ public struct RunningGuest: Codable, Hashable, Sendable {
 }
 
 /// What became of an order on the host that it was for; once reported, the order is never carried out again.
-public struct IntentResult: Codable, Hashable, Sendable {
+public struct StartOrderResult: Codable, Hashable, Sendable {
     /// How it went.
     public enum Outcome: String, Codable, Sendable {
         /// It could not be started.
@@ -40,17 +40,17 @@ public struct IntentResult: Codable, Hashable, Sendable {
         /// Somebody took it away: its memory waits in a file, or went to a host of his own choice.
         case saved
         /// It was handed over to the next host and never runs here again by this order.
-        case handedOver = "handed-over"
-        /// Said by the host that runs the machine, of the order on the other host: the handover did not come
+        case migratedOut = "handed-over"
+        /// Said by the host that runs the VM, of the order on the other host: the handover did not come
         /// about.
-        case notHandedOver = "not-handed-over"
+        case notMigrated = "not-handed-over"
         /// It ran and was stopped on request.
         case stopped
     }
     /// The order.
-    public var intent: IntentID
-    /// The machine.
-    public var machine: String
+    public var orderID: StartOrderID
+    /// The VM.
+    public var vm: String
     /// How it went.
     public var outcome: Outcome
     /// How long it ran, in seconds; 0 for a start that failed.
@@ -59,9 +59,9 @@ public struct IntentResult: Codable, Hashable, Sendable {
     public var text: String
 
     /// The result with these fields.
-    public init(intent: IntentID, machine: String, outcome: Outcome, ranSeconds: Int64, text: String) {
-        self.intent = intent
-        self.machine = machine
+    public init(orderID: StartOrderID, vm: String, outcome: Outcome, ranSeconds: Int64, text: String) {
+        self.orderID = orderID
+        self.vm = vm
         self.outcome = outcome
         self.ranSeconds = ranSeconds
         self.text = text
@@ -84,8 +84,8 @@ public struct AgentReport: Codable, Hashable, Sendable {
     /// What runs, with every start begun or pending.
     public var running: [RunningGuest] = []
     /// What became of the orders that the record still holds.
-    public var results: [IntentResult] = []
-    /// Per machine: why an order of this epoch waits here.
+    public var results: [StartOrderResult] = []
+    /// Per VM: why an order of this epoch waits here.
     public var waiting: [String: String] = [:]
     /// The memory for guests on this host, in MiB; 0 while it takes none.
     public var totalMiB = 0
@@ -106,9 +106,9 @@ public struct AgentReport: Codable, Hashable, Sendable {
         self.boot = boot
     }
 
-    /// Whether the host runs the machine, or may be.
-    public func runs(_ machine: String) -> Bool { running.contains { $0.name == machine } }
+    /// Whether the host runs the VM, or may be.
+    public func runs(_ vm: String) -> Bool { running.contains { $0.name == vm } }
 
     /// What became of an order.
-    public func result(of intent: IntentID) -> IntentResult? { results.first { $0.intent == intent } }
+    public func result(of orderID: StartOrderID) -> StartOrderResult? { results.first { $0.orderID == orderID } }
 }

@@ -1,4 +1,4 @@
-/// The LZ4 block format, so that the record of a thousand machines fits into one area.
+/// The LZ4 block format, so that the record of a thousand VMs fits into one area.
 ///
 /// Written from the format's public description: tokens with the lengths of a run of literals and of a match,
 /// the literals, then how far back the match lies in two bytes. Any LZ4 library reads it. The record repeats

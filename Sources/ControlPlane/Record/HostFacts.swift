@@ -19,9 +19,9 @@ public struct HostFacts: Codable, Hashable, Sendable {
     public var watchdogTrouble: String?
     /// What weakens protection there: the codes of its daemon's warnings.
     public var warnings: [String] = []
-    /// How many processors it has for machines; nil: not known.
+    /// How many processors it has for VMs; nil: not known.
     public var cpuCount: Int?
-    /// What machines of the pool need and it does not have; nil: not known.
+    /// What VMs of the pool need and it does not have; nil: not known.
     public var gaps: HostGaps?
     /// What it found where it was to try another statefile; nil when it was not, or tries still.
     public var trial: StatefileTrialAnswer?
@@ -45,7 +45,7 @@ public struct HostFacts: Codable, Hashable, Sendable {
         }
         if status.phase == .unguarded {
             obstacles.append(
-                "it runs unguarded since an emergency disable: reboot it when its machines may stop"
+                "it runs unguarded since an emergency disable: reboot it when its VMs may stop"
             )
         }
         if let obstacle = status.joinObstacle, !HostFacts.passing.contains(obstacle.obstacle) {

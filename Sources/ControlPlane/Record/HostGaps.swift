@@ -1,6 +1,6 @@
 import HypervisorAPI
 
-/// What machines of the pool need and a host does not have.
+/// What VMs of the pool need and a host does not have.
 ///
 /// A host has so many files, networks and processor models that only what somebody would miss is worth a word
 /// in its report. Each list is sorted, so that the same gaps are the same bytes.
@@ -16,7 +16,7 @@ public struct HostGaps: Codable, Hashable, Sendable {
     public init() {}
 }
 
-/// What the machines of a record need of their hosts, all together.
+/// What the VMs of a record need of their hosts, all together.
 struct PoolNeeds: Hashable {
     private(set) var storages: Set<String> = []
     private(set) var networks: Set<String> = []
@@ -24,8 +24,8 @@ struct PoolNeeds: Hashable {
 
     init() {}
 
-    init(_ part: MasterPart) {
-        for needs in part.machines.compactMap(\.needs) {
+    init(_ record: PoolRecord) {
+        for needs in record.vms.compactMap(\.needs) {
             storages.formUnion(needs.storages)
             networks.formUnion(needs.networks)
             if let model = needs.cpuModel { cpuModels.insert(model) }
@@ -33,11 +33,11 @@ struct PoolNeeds: Hashable {
     }
 
     /// What a host with this `offer` does not have; `missing` are the storages that were looked for in vain.
-    func gaps(_ offer: HostOffer, missing: Set<String>) -> HostGaps {
+    func gaps(_ capabilities: HostCapabilities, missing: Set<String>) -> HostGaps {
         var gaps = HostGaps()
         gaps.storages = missing.sorted()
-        if let has = offer.networks { gaps.networks = networks.subtracting(has).sorted() }
-        if let has = offer.cpuModels { gaps.cpuModels = cpuModels.subtracting(has).sorted() }
+        if let has = capabilities.networks { gaps.networks = networks.subtracting(has).sorted() }
+        if let has = capabilities.cpuModels { gaps.cpuModels = cpuModels.subtracting(has).sorted() }
         return gaps
     }
 }

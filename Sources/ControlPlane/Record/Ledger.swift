@@ -1,6 +1,6 @@
 /// What a line of the restart ledger tells of.
 public enum LedgerKind: String, Codable, Sendable {
-    /// A host was ordered to start the machine.
+    /// A host was ordered to start the VM.
     case ordered
     /// Its host reported it running: only now a restart is done.
     case running
@@ -36,24 +36,24 @@ public struct LedgerEntry: Codable, Hashable, Sendable {
     public var number: UInt64
     /// When, in seconds since 1970.
     public var wallSeconds: Int64
-    /// The machine.
-    public var machine: String
+    /// The VM.
+    public var vm: String
     /// What happened.
     public var kind: LedgerKind
     /// The host that it is about.
     public var host: Int?
     /// The order that it is about.
-    public var intent: IntentID?
+    public var orderID: StartOrderID?
     /// The certificates behind it.
-    public var proofs: [DeathProof]
+    public var proofs: [CertificateReport]
     /// In words.
     public var text: String
 }
 
 /// The restart ledger: the newest lines of what was decided and why, carried from master to master.
 ///
-/// Beyond the newest of the pool it keeps the newest of each kind for each machine: a host that is lost with
-/// many machines would else push out what explains the first of them before anybody reads it.
+/// Beyond the newest of the pool it keeps the newest of each kind for each VM: a host that is lost with
+/// many VMs would else push out what explains the first of them before anybody reads it.
 public struct Ledger: Codable, Hashable, Sendable {
     /// The newest lines, which are kept whatever they tell.
     public static let newestCount = 64
@@ -70,10 +70,10 @@ public struct Ledger: Codable, Hashable, Sendable {
     /// Adds a line.
     mutating func add(
         _ kind: LedgerKind,
-        machine: String,
+        vm: String,
         host: Int?,
-        intent: IntentID? = nil,
-        proofs: [DeathProof] = [],
+        orderID: StartOrderID? = nil,
+        proofs: [CertificateReport] = [],
         text: String,
         wallSeconds: Int64
     ) {
@@ -82,10 +82,10 @@ public struct Ledger: Codable, Hashable, Sendable {
             LedgerEntry(
                 number: count,
                 wallSeconds: wallSeconds,
-                machine: machine,
+                vm: vm,
                 kind: kind,
                 host: host,
-                intent: intent,
+                orderID: orderID,
                 proofs: proofs,
                 text: text
             )
@@ -94,17 +94,17 @@ public struct Ledger: Codable, Hashable, Sendable {
         shorten(to: Ledger.limit)
     }
 
-    /// Drops older lines that a newer one of the same kind about the same machine stands for.
+    /// Drops older lines that a newer one of the same kind about the same VM stands for.
     private mutating func dropSuperseded() {
         guard entries.count > Ledger.newestCount else { return }
         struct Topic: Hashable {
-            let machine: String
+            let vm: String
             let kind: LedgerKind
         }
         var told: Set<Topic> = []
         var kept: [LedgerEntry] = []
         for (age, entry) in entries.reversed().enumerated() {
-            let isNewest = told.insert(Topic(machine: entry.machine, kind: entry.kind)).inserted
+            let isNewest = told.insert(Topic(vm: entry.vm, kind: entry.kind)).inserted
             if isNewest || age < Ledger.newestCount { kept.append(entry) }
         }
         entries = kept.reversed()

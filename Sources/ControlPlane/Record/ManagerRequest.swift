@@ -4,10 +4,10 @@ public import HypervisorAPI
 public struct ManagerRequest: Codable, Hashable, Sendable {
     /// What is asked.
     public enum Kind: Codable, Hashable, Sendable {
-        /// Put a machine under the pool's care.
+        /// Put a VM under the pool's care.
         case register(Registration)
         /// Change its settings.
-        case set(MachineSettings)
+        case set(VMSettingsChange)
         /// It ought to run; where, if the operator says.
         case start(name: String, host: Int?)
         /// It ought to be off; `isForced`: without asking the guest.
@@ -17,10 +17,10 @@ public struct ManagerRequest: Codable, Hashable, Sendable {
         /// Move it while it runs; to the best place unless the operator names one.
         case move(name: String, host: Int?)
         /// Change how the pool as a whole restarts.
-        case pool(PoolWish)
+        case pool(PoolSettingsChange)
         /// Take a host into maintenance, or end that.
-        case maintenance(MaintenanceWish)
-        /// Bring in machines and settings from a backup.
+        case maintenance(MaintenanceRequest)
+        /// Bring in VMs and settings from a backup.
         case restore(PoolBackup)
     }
     /// Unique: host, run of its manager, count.
@@ -37,8 +37,8 @@ public struct ManagerRequest: Codable, Hashable, Sendable {
         self.kind = kind
     }
 
-    /// The machine that it is about; a word for the pool where it is about none.
-    public var machine: String {
+    /// The VM that it is about; a word for the pool where it is about none.
+    public var vm: String {
         switch kind {
         case .register(let registration): registration.name
         case .set(let settings): settings.name
@@ -50,16 +50,16 @@ public struct ManagerRequest: Codable, Hashable, Sendable {
         }
     }
 
-    /// The machine that has to be there already; nil where the request presupposes none.
+    /// The VM that has to be there already; nil where the request presupposes none.
     var presupposed: String? {
         switch kind {
-        case .set, .start, .stop, .remove, .move: machine
+        case .set, .start, .stop, .remove, .move: vm
         case .register, .pool, .maintenance, .restore: nil
         }
     }
 }
 
-/// A machine to be put under the pool's care.
+/// A VM to be put under the pool's care.
 public struct Registration: Codable, Hashable, Sendable {
     /// Its name.
     public var name: String
@@ -79,16 +79,16 @@ public struct Registration: Codable, Hashable, Sendable {
     public var isStarted = true
     /// What happens when its guest shuts itself down; nil: it is started again.
     public var onGuestShutdown: GuestShutdownRule?
-    /// Machines of one group are kept on different hosts where that is possible.
+    /// VMs of one group are kept on different hosts where that is possible.
     public var antiAffinityGroup: String?
     /// The row of the host that it is put on wherever there is a choice.
     public var affinity: Int?
     /// Why it cannot run on another host; nil when it can.
-    public var bond: String?
+    public var migrationBlocker: String?
     /// What it needs of a host besides memory: told by the driver of the host that takes the request.
     public var needs: GuestNeeds?
 
-    /// A machine with the defaults for everything that is a choice.
+    /// A VM with the defaults for everything that is a choice.
     public init(name: String, memoryMiB: Int, definition: String) {
         self.name = name
         self.memoryMiB = memoryMiB
@@ -96,9 +96,9 @@ public struct Registration: Codable, Hashable, Sendable {
     }
 }
 
-/// Changes of a machine's settings; nil leaves one as it is.
-public struct MachineSettings: Codable, Hashable, Sendable {
-    /// The machine.
+/// Changes of a VM's settings; nil leaves one as it is.
+public struct VMSettingsChange: Codable, Hashable, Sendable {
+    /// The VM.
     public var name: String
     /// What happens when its host is lost.
     public var priority: RestartPriority?
@@ -110,7 +110,7 @@ public struct MachineSettings: Codable, Hashable, Sendable {
     public var memoryMiB: Int?
     /// What happens when its guest shuts itself down.
     public var onGuestShutdown: GuestShutdownRule?
-    /// Machines of one group are kept apart; empty for no group.
+    /// VMs of one group are kept apart; empty for no group.
     public var antiAffinityGroup: String?
     /// The row of the host that it is put on wherever there is a choice; below zero for none.
     public var affinity: Int?
@@ -122,12 +122,12 @@ public struct MachineSettings: Codable, Hashable, Sendable {
 }
 
 /// Changes of the pool's settings; nil leaves one as it is.
-public struct PoolWish: Codable, Hashable, Sendable {
+public struct PoolSettingsChange: Codable, Hashable, Sendable {
     /// How many host failures the pool is to take; below zero: no promise, and nothing is refused for it.
     public var failuresToTolerate: Int?
     /// Operations that break the plan are carried out all the same.
     public var allowsOvercommit: Bool?
-    /// The most machines that move at once.
+    /// The most VMs that move at once.
     public var parallelMoves: Int?
     /// How long a guest is given to stop by itself before it is stopped, in seconds.
     public var stopGraceSeconds: Int?
@@ -137,7 +137,7 @@ public struct PoolWish: Codable, Hashable, Sendable {
 }
 
 /// A host's maintenance, begun or ended.
-public struct MaintenanceWish: Codable, Hashable, Sendable {
+public struct MaintenanceRequest: Codable, Hashable, Sendable {
     /// The host's row.
     public var host: Int
     /// Begin it, or end it.
@@ -160,8 +160,8 @@ public struct RequestAnswer: Codable, Hashable, Sendable {
     public var isAccepted: Bool
     /// What happens now, or why not.
     public var text: String
-    /// Refused because there is no machine of that name; nil for false, and from masters that do not tell.
-    public var isUnknownMachine: Bool?
+    /// Refused because there is no VM of that name; nil for false, and from masters that do not tell.
+    public var isUnknownVM: Bool?
 
     /// The answer with these fields.
     public init(id: String, isAccepted: Bool, text: String) {

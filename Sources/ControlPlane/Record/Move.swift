@@ -10,21 +10,21 @@ public struct Arrival: Codable, Hashable, Sendable {
         case withdrawn
     }
     /// The order by which the guest runs on its old host.
-    public var of: IntentID
+    public var of: StartOrderID
     /// The epoch in which the master said last that the guest may come in ([ACT-1]).
     public var epoch: UInt64
     /// How far it is.
     public var stage = Stage.preparing
 
     /// A handover that begins.
-    public init(of: IntentID, epoch: UInt64) {
+    public init(of: StartOrderID, epoch: UInt64) {
         self.of = of
         self.epoch = epoch
     }
 }
 
-/// A running machine that is to go to another host.
-public struct MoveWish: Codable, Hashable, Sendable {
+/// A running VM that is to go to another host.
+public struct MoveRequest: Codable, Hashable, Sendable {
     /// Where to; nil for the best place.
     public var host: Int?
     /// It goes back after maintenance: it waits for its host as long as it takes.
@@ -37,7 +37,7 @@ public struct MoveWish: Codable, Hashable, Sendable {
     }
 }
 
-/// A host that is, or was until a moment ago, in maintenance: it takes no machines and leaves the liveset.
+/// A host that is, or was until a moment ago, in maintenance: it takes no VMs and leaves the liveset.
 public struct Maintenance: Codable, Hashable, Sendable {
     /// The host's row.
     public var host: Int
@@ -56,27 +56,27 @@ public struct Maintenance: Codable, Hashable, Sendable {
     }
 }
 
-/// One change of a machine that is moved.
+/// One change of a VM that is moved.
 public enum MoveChange: Hashable, Sendable {
     /// Both hosts count from now on; the destination prepares.
-    case begin(Claim)
+    case begin(StartOrder)
     /// A new master says that the guest may still come in.
-    case renewed(IntentID)
+    case renewed(StartOrderID)
     /// The source handed the guest over by this order and is free of it.
-    case freed(IntentID)
+    case freed(StartOrderID)
     /// It does not come to the host of this order, for this reason.
-    case withdrawn(IntentID, String)
-    /// What was prepared by this order is gone; the machine is where it was.
-    case cleared(IntentID, String)
+    case withdrawn(StartOrderID, String)
+    /// What was prepared by this order is gone; the VM is where it was.
+    case cleared(StartOrderID, String)
     /// The wish to move it is fulfilled or given up.
     case forgotten(String)
 }
 
-extension MasterPart {
+extension PoolRecord {
     /// The maintenance of a host; nil when there is none.
     public func maintenance(of host: Int) -> Maintenance? { maintenance?.first { $0.host == host } }
 
-    /// Whether a host must not get machines because of its maintenance.
+    /// Whether a host must not get VMs because of its maintenance.
     public func isInMaintenance(_ host: Int) -> Bool { maintenance(of: host).map { !$0.isOver } ?? false }
 
     /// How many host failures the pool is to take as things are; nil: none were promised.
@@ -90,73 +90,73 @@ extension MasterPart {
     /// Carries out a step of a move.
     mutating func apply(
         _ change: MoveChange,
-        on machine: String,
+        on vm: String,
         wallSeconds: Int64,
         name: (Int) -> String
     ) {
-        func tell(_ kind: LedgerKind, _ host: Int?, _ intent: IntentID?, _ text: String) {
+        func tell(_ kind: LedgerKind, _ host: Int?, _ orderID: StartOrderID?, _ text: String) {
             ledger.add(
                 kind,
-                machine: machine,
+                vm: vm,
                 host: host,
-                intent: intent,
+                orderID: orderID,
                 text: text,
                 wallSeconds: wallSeconds
             )
         }
-        let claims = self.machine(machine)?.claims ?? []
-        func host(_ intent: IntentID) -> Int? { claims.first { $0.intent == intent }?.host }
+        let startOrders = self.vm(vm)?.startOrders ?? []
+        func host(_ orderID: StartOrderID) -> Int? { startOrders.first { $0.orderID == orderID }?.host }
         let epoch = version.epoch
         let master = masterNumber
         switch change {
-        case .begin(let claim):
-            precondition(claims.count == 1, "a machine is moved from one host to one other")
-            update(machine) { $0.claims.append(claim) }
-            let from = claims.first.map { name($0.host) } ?? "?"
-            tell(.moving, claim.host, claim.intent, "is to move from \(from) to \(name(claim.host))")
-        case .renewed(let intent):
-            alter(machine, intent) { claim in
-                claim.arrival?.epoch = epoch
-                claim.masterNumber = master
+        case .begin(let startOrder):
+            precondition(startOrders.count == 1, "a VM is moved from one host to one other")
+            update(vm) { $0.startOrders.append(startOrder) }
+            let from = startOrders.first.map { name($0.host) } ?? "?"
+            tell(.moving, startOrder.host, startOrder.orderID, "is to move from \(from) to \(name(startOrder.host))")
+        case .renewed(let orderID):
+            alter(vm, orderID) { startOrder in
+                startOrder.arrival?.epoch = epoch
+                startOrder.masterNumber = master
             }
-        case .freed(let intent):
-            let source = host(intent)
+        case .freed(let orderID):
+            let source = host(orderID)
             let isEvacuated = source.map(isInMaintenance) ?? false
-            update(machine) { entry in
-                entry.claims.removeAll { $0.intent == intent }
+            update(vm) { entry in
+                entry.startOrders.removeAll { $0.orderID == orderID }
                 if isEvacuated { entry.movedFrom = entry.movedFrom ?? source }
                 entry.moveTo = nil
             }
-            for claim in claims where claim.arrival?.of == intent {
-                alter(machine, claim.intent) { $0.arrival?.stage = .freed }
+            for startOrder in startOrders where startOrder.arrival?.of == orderID {
+                alter(vm, startOrder.orderID) { $0.arrival?.stage = .freed }
             }
-            tell(.moved, source, intent, "\(source.map(name) ?? "its host") has handed it over")
-        case .withdrawn(let intent, let reason):
-            alter(machine, intent) { $0.arrival?.stage = .withdrawn }
+            tell(.moved, source, orderID, "\(source.map(name) ?? "its host") has handed it over")
+        case .withdrawn(let orderID, let reason):
+            alter(vm, orderID) { $0.arrival?.stage = .withdrawn }
             tell(
                 .moveFailed,
-                host(intent),
-                intent,
-                "does not move to \(host(intent).map(name) ?? "?"): \(reason)"
+                host(orderID),
+                orderID,
+                "does not move to \(host(orderID).map(name) ?? "?"): \(reason)"
             )
-        case .cleared(let intent, let text):
-            update(machine) { $0.claims.removeAll { $0.intent == intent } }
+        case .cleared(let orderID, let text):
+            update(vm) { $0.startOrders.removeAll { $0.orderID == orderID } }
             tell(
                 .moveFailed,
-                host(intent),
-                intent,
-                "\(host(intent).map(name) ?? "?") is free of it again: \(text)"
+                host(orderID),
+                orderID,
+                "\(host(orderID).map(name) ?? "?") is free of it again: \(text)"
             )
         case .forgotten(let reason):
-            update(machine) { $0.moveTo = nil }
+            update(vm) { $0.moveTo = nil }
             tell(.moveFailed, nil, nil, "is not moved: \(reason)")
         }
     }
 
-    private mutating func alter(_ machine: String, _ intent: IntentID, _ change: (inout Claim) -> Void) {
-        update(machine) { entry in
-            guard let index = entry.claims.firstIndex(where: { $0.intent == intent }) else { return }
-            change(&entry.claims[index])
+    private mutating func alter(_ vm: String, _ orderID: StartOrderID, _ change: (inout StartOrder) -> Void) {
+        update(vm) { entry in
+            guard let index = entry.startOrders.firstIndex(where: { $0.orderID == orderID }) else { return }
+            change(&entry.startOrders[index])
         }
     }
 }

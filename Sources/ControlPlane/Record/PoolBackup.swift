@@ -2,37 +2,37 @@ import FoundationEssentials
 
 /// What a backup of the pool's record holds: everything that an operator has told it.
 ///
-/// Not where machines run: that is asked of the hosts.
+/// Not where VMs run: that is asked of the hosts.
 public struct PoolBackup: Codable, Hashable, Sendable {
     /// The pool's settings.
-    public var settings: PoolWish
-    /// The machines, by name.
-    public var machines: [Registration]
-    /// The names of the hosts whose rows the machines' wishes hold.
+    public var settings: PoolSettingsChange
+    /// The VMs, by name.
+    public var vms: [Registration]
+    /// The names of the hosts whose rows the VMs' wishes hold.
     ///
     /// nil in a backup by an earlier version, and once the rows are those of the pool that takes it.
     public var hosts: [String]?
 
     /// The backup of `part`, in a pool whose hosts have these names.
-    public init(_ part: MasterPart, hosts: [String]? = nil) {
+    public init(_ record: PoolRecord, hosts: [String]? = nil) {
         self.hosts = hosts
-        settings = PoolWish()
-        settings.failuresToTolerate = part.settings.failuresToTolerate
-        settings.allowsOvercommit = part.settings.allowsOvercommit
-        settings.parallelMoves = part.settings.parallelMoves
-        settings.stopGraceSeconds = part.settings.stopGraceSeconds
-        machines = part.machines.map { entry in
+        settings = PoolSettingsChange()
+        settings.failuresToTolerate = record.settings.failuresToTolerate
+        settings.allowsOvercommit = record.settings.allowsOvercommit
+        settings.parallelMoves = record.settings.parallelMoves
+        settings.stopGraceSeconds = record.settings.stopGraceSeconds
+        vms = record.vms.map { entry in
             var wish = Registration(
                 name: entry.name,
                 memoryMiB: entry.memoryMiB,
-                definition: part.definition(of: entry) ?? ""
+                definition: record.definition(of: entry) ?? ""
             )
             (wish.priority, wish.order, wish.startDelaySeconds) = (
                 entry.priority, entry.order, entry.startDelaySeconds
             )
             (wish.host, wish.isStarted) = (entry.homeHost, entry.isWantedOn)
-            (wish.onGuestShutdown, wish.antiAffinityGroup, wish.bond) = (
-                entry.onGuestShutdown, entry.antiAffinityGroup, entry.bond
+            (wish.onGuestShutdown, wish.antiAffinityGroup, wish.migrationBlocker) = (
+                entry.onGuestShutdown, entry.antiAffinityGroup, entry.migrationBlocker
             )
             (wish.affinity, wish.needs) = (entry.affinity, entry.needs)
             return wish
@@ -50,9 +50,9 @@ public struct PoolBackup: Codable, Hashable, Sendable {
         func newRow(_ row: Int) -> Int? {
             former.indices.contains(row) ? names.firstIndex(of: former[row]) : nil
         }
-        for (index, machine) in machines.enumerated() {
-            matched.machines[index].host = machine.host.flatMap(newRow)
-            matched.machines[index].affinity = machine.affinity.flatMap(newRow)
+        for (index, vm) in vms.enumerated() {
+            matched.vms[index].host = vm.host.flatMap(newRow)
+            matched.vms[index].affinity = vm.affinity.flatMap(newRow)
         }
         if let failures = settings.failuresToTolerate {
             matched.settings.failuresToTolerate = min(failures, names.count - 1)
@@ -71,15 +71,15 @@ public struct PoolBackup: Codable, Hashable, Sendable {
         let encoder = JSONEncoder()
         var portions: [PoolBackup] = []
         var portion = self
-        portion.machines = []
+        portion.vms = []
         var bytes = 0
-        for machine in machines {
-            let size = (try? encoder.encode(machine).count) ?? limitBytes
-            if bytes + size > limitBytes, !portion.machines.isEmpty {
+        for vm in vms {
+            let size = (try? encoder.encode(vm).count) ?? limitBytes
+            if bytes + size > limitBytes, !portion.vms.isEmpty {
                 portions.append(portion)
-                (portion.machines, portion.settings, bytes) = ([], PoolWish(), 0)
+                (portion.vms, portion.settings, bytes) = ([], PoolSettingsChange(), 0)
             }
-            portion.machines.append(machine)
+            portion.vms.append(vm)
             bytes += size
         }
         return portions + [portion]

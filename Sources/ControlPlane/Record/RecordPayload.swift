@@ -2,7 +2,7 @@ import FoundationEssentials
 
 /// What one host's record area holds: its own report, and the newest master part that it wrote.
 ///
-/// JSON, so that a later version can add fields; compressed once it is large, so that a thousand machines
+/// JSON, so that a later version can add fields; compressed once it is large, so that a thousand VMs
 /// fit (docs/FORMATS.md).
 public struct RecordPayload: Codable, Hashable, Sendable {
     /// The format that this code writes; a reader refuses a higher one.
@@ -12,10 +12,10 @@ public struct RecordPayload: Codable, Hashable, Sendable {
     /// The host's own report.
     public var report: AgentReport
     /// The record, if this host was ever master.
-    public var master: MasterPart?
+    public var master: PoolRecord?
 
     /// The payload of these parts.
-    public init(report: AgentReport, master: MasterPart?) {
+    public init(report: AgentReport, master: PoolRecord?) {
         self.report = report
         self.master = master
     }
@@ -82,15 +82,15 @@ public struct RecordPayload: Codable, Hashable, Sendable {
         self = payload
     }
 
-    private static func check(_ part: MasterPart, hostCount: Int) throws {
-        for machine in part.machines {
-            for claim in machine.claims where !(0..<hostCount).contains(claim.host) {
+    private static func check(_ record: PoolRecord, hostCount: Int) throws {
+        for vm in record.vms {
+            for startOrder in vm.startOrders where !(0..<hostCount).contains(startOrder.host) {
                 throw RecordPayloadError.malformed(
-                    "\(machine.name) is claimed by row \(claim.host) of \(hostCount)"
+                    "\(vm.name) is claimed by row \(startOrder.host) of \(hostCount)"
                 )
             }
         }
-        for (one, next) in zip(part.machines, part.machines.dropFirst()) where one.name >= next.name {
+        for (one, next) in zip(record.vms, record.vms.dropFirst()) where one.name >= next.name {
             throw RecordPayloadError.malformed(
                 "\(next.name) stands twice in the record, or in the wrong place"
             )
@@ -111,7 +111,7 @@ public enum RecordPayloadError: Error, Hashable, Sendable, CustomStringConvertib
     public var description: String {
         switch self {
         case .tooLarge(let bytes, let limit):
-            "the pool record needs \(bytes) bytes and a record area holds \(limit); remove machines, shorten their"
+            "the pool record needs \(bytes) bytes and a record area holds \(limit); remove VMs, shorten their"
                 + " definitions or format a larger statefile"
         case .malformed(let reason): "the pool record cannot be read: \(reason)"
         case .newerFormat(let format):

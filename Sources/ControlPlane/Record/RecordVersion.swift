@@ -29,8 +29,8 @@ public struct RecordVersion: Codable, Hashable, Comparable, Sendable, CustomStri
     public var description: String { "\(epoch).\(sequence)" }
 }
 
-/// The name of one order to start one machine; never used twice, as an epoch has one master and it counts on.
-public struct IntentID: Codable, Hashable, Sendable, CustomStringConvertible {
+/// The name of one order to start one VM; never used twice, as an epoch has one master and it counts on.
+public struct StartOrderID: Codable, Hashable, Sendable, CustomStringConvertible {
     /// The epoch in which the order was given; a host that has shown a later one never carries it out
     /// ([ACT-1]).
     public var epoch: UInt64

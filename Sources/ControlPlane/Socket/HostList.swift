@@ -14,7 +14,7 @@ public struct HostListCommand: AdminQuestion {
 public struct HostListReport: Codable, Sendable, Equatable {
     /// The hosts, in the order of the host table.
     public var hosts: [HostSummary] = []
-    /// What keeps the list from being fresh, or machines from being started; empty when all is well.
+    /// What keeps the list from being fresh, or VMs from being started; empty when all is well.
     public var warnings: [String] = []
 
     /// Nothing known.
@@ -30,13 +30,13 @@ public struct HostSummary: Codable, Sendable, Equatable {
     public var state = ""
     /// It is the master of the pool.
     public var isMaster = false
-    /// It takes no machines, and leaves once it is empty.
+    /// It takes no VMs, and leaves once it is empty.
     public var isInMaintenance = false
-    /// How many machines run there, or may.
-    public var machineCount = 0
-    /// Its memory for machines, and what is left of it, in MiB.
+    /// How many VMs run there, or may.
+    public var vmCount = 0
+    /// Its memory for VMs, and what is left of it, in MiB.
     public var totalMiB = 0
-    /// What no machine takes, in MiB.
+    /// What no VM takes, in MiB.
     public var freeMiB = 0
     /// Milliseconds since its manager wrote last; nil for never.
     public var reportAgeMilliseconds: Int64?
@@ -44,7 +44,7 @@ public struct HostSummary: Codable, Sendable, Equatable {
     public var clockAheadSeconds: Int64?
     /// What it says of itself; nil while its manager is silent, or does not tell.
     public var facts: HostFacts?
-    /// Why it takes no machines; nil when it does.
+    /// Why it takes no VMs; nil when it does.
     public var objection: String?
 
     /// Nothing known.

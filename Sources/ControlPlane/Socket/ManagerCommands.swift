@@ -37,13 +37,13 @@ public struct VMRequestCommand: AdminQuestion {
     public init(id: String) { self.id = id }
 }
 
-/// `vm-register`: put a machine under the pool's care.
+/// `vm-register`: put a VM under the pool's care.
 public struct VMRegisterCommand: AdminCommand {
     /// How far it is.
     public typealias Reply = RequestStatus
     /// The word on the wire.
     public static let name = "vm-register"
-    /// The machine's name. (`name` is the command's own.)
+    /// The VM's name. (`name` is the command's own.)
     public var vm: String
     /// The memory it takes, in MiB.
     public var memoryMiB: Int
@@ -65,7 +65,7 @@ public struct VMRegisterCommand: AdminCommand {
     public var start: Bool?
     /// `restart` or `stay-off`.
     public var onGuestShutdown: String?
-    /// Machines of one group are kept on different hosts where that is possible.
+    /// VMs of one group are kept on different hosts where that is possible.
     public var antiAffinityGroup: String?
     /// The host that it is put on wherever there is a choice, by name.
     public var affinity: String?
@@ -79,20 +79,20 @@ public struct VMRegisterCommand: AdminCommand {
         case command = "program"
     }
 
-    /// A machine with these needs.
+    /// A VM with these needs.
     public init(vm: String, memoryMiB: Int) {
         self.vm = vm
         self.memoryMiB = memoryMiB
     }
 }
 
-/// `vm-set`: change settings of a machine; what is left out stays as it is.
+/// `vm-set`: change settings of a VM; what is left out stays as it is.
 public struct VMSetCommand: AdminCommand {
     /// How far it is.
     public typealias Reply = RequestStatus
     /// The word on the wire.
     public static let name = "vm-set"
-    /// The machine's name.
+    /// The VM's name.
     public var vm: String
     /// `restart`, `best-effort` or the empty word.
     public var haRestartPriority: String?
@@ -104,7 +104,7 @@ public struct VMSetCommand: AdminCommand {
     public var memoryMiB: Int?
     /// `restart` or `stay-off`.
     public var onGuestShutdown: String?
-    /// Machines of one group are kept apart; empty for no group.
+    /// VMs of one group are kept apart; empty for no group.
     public var antiAffinityGroup: String?
     /// The host that it is put on wherever there is a choice, by name; empty for none.
     public var affinity: String?
@@ -113,62 +113,62 @@ public struct VMSetCommand: AdminCommand {
     /// The operator, for the ledger.
     public var by: String?
 
-    /// No change of the machine of this name.
+    /// No change of the VM of this name.
     public init(vm: String) { self.vm = vm }
 }
 
-/// `vm-start`: a machine ought to run.
+/// `vm-start`: a VM ought to run.
 public struct VMStartCommand: AdminCommand {
     /// How far it is.
     public typealias Reply = RequestStatus
     /// The word on the wire.
     public static let name = "vm-start"
-    /// The machine's name.
+    /// The VM's name.
     public var vm: String
     /// The host to run it on, by name; nil for the emptiest.
     public var host: String?
     /// The operator, for the ledger.
     public var by: String?
 
-    /// Asks for the machine of this name to be started.
+    /// Asks for the VM of this name to be started.
     public init(vm: String) { self.vm = vm }
 }
 
-/// `vm-stop`: a machine is stopped and stays off.
+/// `vm-stop`: a VM is stopped and stays off.
 public struct VMStopCommand: AdminCommand {
     /// How far it is.
     public typealias Reply = RequestStatus
     /// The word on the wire.
     public static let name = "vm-stop"
-    /// The machine's name.
+    /// The VM's name.
     public var vm: String
     /// Without asking the guest.
     public var force: Bool?
     /// The operator, for the ledger.
     public var by: String?
 
-    /// Asks for the machine of this name to be stopped.
+    /// Asks for the VM of this name to be stopped.
     public init(vm: String) { self.vm = vm }
 }
 
-/// `vm-remove`: the pool forgets a machine that is off.
+/// `vm-remove`: the pool forgets a VM that is off.
 public struct VMRemoveCommand: AdminCommand {
     /// How far it is.
     public typealias Reply = RequestStatus
     /// The word on the wire.
     public static let name = "vm-remove"
-    /// The machine's name.
+    /// The VM's name.
     public var vm: String
     /// The operator, for the ledger.
     public var by: String?
 
-    /// Asks for the machine of this name to be removed.
+    /// Asks for the VM of this name to be removed.
     public init(vm: String) { self.vm = vm }
 }
 
-/// `vm-list`: every machine of the pool.
+/// `vm-list`: every VM of the pool.
 public struct VMListCommand: AdminQuestion {
-    /// The machines, and how fresh that is.
+    /// The VMs, and how fresh that is.
     public typealias Reply = VMListReport
     /// The word on the wire.
     public static let name = "vm-list"
@@ -176,21 +176,21 @@ public struct VMListCommand: AdminQuestion {
     public init() {}
 }
 
-/// `vm-why`: why a machine is where it is, or why it does not run.
+/// `vm-why`: why a VM is where it is, or why it does not run.
 public struct VMWhyCommand: AdminQuestion {
-    /// The story of the machine.
+    /// The story of the VM.
     public typealias Reply = VMWhyReport
     /// The word on the wire.
     public static let name = "vm-why"
-    /// The machine's name.
+    /// The VM's name.
     public var vm: String
-    /// Asks about the machine of this name.
+    /// Asks about the VM of this name.
     public init(vm: String) { self.vm = vm }
 }
 
 /// `host-why`: what a host runs, may be running, or ran when it was lost, and what became of that.
 public struct HostWhyCommand: AdminQuestion {
-    /// The machines' part of a host's story.
+    /// The VMs' part of a host's story.
     public typealias Reply = HostWhyReport
     /// The word on the wire.
     public static let name = "host-why"

@@ -1,4 +1,4 @@
-/// One machine, for lists.
+/// One VM, for lists.
 public struct VMReport: Codable, Sendable, Equatable {
     /// Its name.
     public var name = ""
@@ -20,7 +20,7 @@ public struct VMReport: Codable, Sendable, Equatable {
     /// It ought to run.
     public var isWantedOn = false
     /// The order that it runs by: `e7-12`.
-    public var intent: String?
+    public var orderID: String?
     /// What the hypervisor calls it: `pid 4711`.
     public var detail: String?
     /// Failed starts and quick ends in a row.
@@ -32,15 +32,15 @@ public struct VMReport: Codable, Sendable, Equatable {
     public init() {}
 }
 
-/// Every machine of the pool.
+/// Every VM of the pool.
 public struct VMListReport: Codable, Sendable, Equatable {
-    /// The machines, by name.
-    public var machines: [VMReport] = []
+    /// The VMs, by name.
+    public var vms: [VMReport] = []
     /// The record that this was taken from.
     public var record = RecordVersion.zero
     /// The host that acts as master, as far as this host knows.
     public var master: String?
-    /// What keeps the list from being fresh, or machines from being started; empty when all is well.
+    /// What keeps the list from being fresh, or VMs from being started; empty when all is well.
     public var warnings: [String] = []
     /// How long a guest that is asked to stop may take, in seconds; nil where the record is not known.
     public var stopGraceSeconds: Int?
@@ -49,15 +49,15 @@ public struct VMListReport: Codable, Sendable, Equatable {
     public init() {}
 }
 
-/// Why a machine is where it is, or why it does not run.
+/// Why a VM is where it is, or why it does not run.
 public struct VMWhyReport: Codable, Sendable, Equatable {
-    /// The machine.
-    public var machine = VMReport()
+    /// The VM.
+    public var vm = VMReport()
     /// The story in sentences, most important first.
     public var sentences: [String] = []
     /// The proofs behind its last start, or behind the release of its last host.
-    public var proofs: [DeathProof] = []
-    /// Each host with why it has or has not the machine.
+    public var proofs: [CertificateReport] = []
+    /// Each host with why it has or has not the VM.
     public var hosts: [String: String] = [:]
     /// The ledger's lines about it, oldest first.
     public var ledger: [LedgerEntry] = []
@@ -66,12 +66,12 @@ public struct VMWhyReport: Codable, Sendable, Equatable {
     public init() {}
 }
 
-/// The machines' part of a host's story.
+/// The VMs' part of a host's story.
 public struct HostWhyReport: Codable, Sendable, Equatable {
     /// The host.
     public var host = ""
     /// What it runs or may be running, as the record says.
-    public var machines: [VMReport] = []
+    public var vms: [VMReport] = []
     /// What its manager said last, in sentences.
     public var sentences: [String] = []
     /// The ledger's lines about it, oldest first.
@@ -108,7 +108,7 @@ public struct ManagerStatusReport: Codable, Sendable, Equatable {
     public var epoch: UInt64 = 0
     /// What runs here.
     public var running: [RunningGuest] = []
-    /// Why orders wait here, by machine.
+    /// Why orders wait here, by VM.
     public var waiting: [String: String] = [:]
     /// Memory for guests on this host, and what is left, in MiB.
     public var totalMiB = 0

@@ -6,8 +6,8 @@ import PoolModel
 extension AdminErrorCode {
     /// The master refused the request; the message says why.
     public static let refusedByMaster = AdminErrorCode(rawValue: "refused-by-master")
-    /// No machine of that name.
-    public static let unknownMachine = AdminErrorCode(rawValue: "unknown-vm")
+    /// No VM of that name.
+    public static let unknownVM = AdminErrorCode(rawValue: "unknown-vm")
     /// No request of that name on this host.
     public static let unknownRequest = AdminErrorCode(rawValue: "unknown-request")
 }
@@ -20,64 +20,64 @@ extension AdminErrorCode {
 public enum ManagerRouter {
     /// What is told to whoever asks for a change while no master acts.
     static let whileDisabled =
-        "high availability is off, so no host acts as master, and machines and settings of the pool stay as they are;"
+        "high availability is off, so no host acts as master, and VMs and settings of the pool stay as they are;"
         + " 'holdfast pool ha-enable' switches it on"
 
     /// The router over this board.
-    public static func make(_ board: ManagerBoard) -> AdminRouter {
+    public static func make(_ shared: ManagerSharedState) -> AdminRouter {
         var router = AdminRouter()
-        addRequests(&router, board)
-        addPool(&router, board)
-        router.on(VMListCommand.self) { _, _ in Story(board.view).list() }
+        addRequests(&router, shared)
+        addPool(&router, shared)
+        router.on(VMListCommand.self) { _, _ in ReportBuilder(shared.view).list() }
         router.on(HostListCommand.self) { _, _ throws(AdminFailure) in
-            let view = board.view
+            let view = shared.view
             guard view.core != nil else { throw notOpen(view) }
-            return Story(view).hosts(now: BootClock().now(), wallSeconds: WallClock.secondsSince1970)
+            return ReportBuilder(view).hosts(now: BootClock().now(), wallSeconds: WallClock.secondsSince1970)
         }
         router.on(VMWhyCommand.self) { command, _ throws(AdminFailure) in
-            guard let report = Story(board.view).why(command.vm) else { throw unknown(command.vm) }
+            guard let report = ReportBuilder(shared.view).why(command.vm) else { throw unknown(command.vm) }
             return report
         }
         router.on(HostWhyCommand.self) { command, _ throws(AdminFailure) in
-            let view = board.view
-            return Story(view).host(try row(command.host, view))
+            let view = shared.view
+            return ReportBuilder(view).host(try row(command.host, view))
         }
         router.on(LedgerCommand.self) { command, _ in
-            Story(board.view).ledger(machine: command.vm, since: command.since ?? 0)
+            ReportBuilder(shared.view).ledger(vm: command.vm, since: command.since ?? 0)
         }
-        router.on(ManagerStatusCommand.self) { _, _ in Story(board.view).status(now: BootClock().now()) }
+        router.on(ManagerStatusCommand.self) { _, _ in ReportBuilder(shared.view).status(now: BootClock().now()) }
         return router
     }
 
-    private static func addRequests(_ router: inout AdminRouter, _ board: ManagerBoard) {
+    private static func addRequests(_ router: inout AdminRouter, _ shared: ManagerSharedState) {
         router.on(VMRequestCommand.self) { command, _ throws(AdminFailure) in
-            try status(of: command.id, board)
+            try status(of: command.id, shared)
         }
         router.on(VMRegisterCommand.self) { command, peer throws(AdminFailure) in
-            try ask(.register(try registration(command, board.view)), command.by, peer, board)
+            try ask(.register(try registration(command, shared.view)), command.by, peer, shared)
         }
         router.on(VMSetCommand.self) { command, peer throws(AdminFailure) in
-            var settings = MachineSettings(name: command.vm)
+            var settings = VMSettingsChange(name: command.vm)
             settings.priority = try priority(command.haRestartPriority)
             (settings.order, settings.startDelaySeconds) = (command.order, command.startDelaySeconds)
             settings.memoryMiB = command.memoryMiB
             settings.onGuestShutdown = try shutdownRule(command.onGuestShutdown)
             (settings.antiAffinityGroup, settings.isAgile) = (command.antiAffinityGroup, command.isAgile)
             if let host = command.affinity {
-                settings.affinity = host.isEmpty ? -1 : try row(host, board.view)
+                settings.affinity = host.isEmpty ? -1 : try row(host, shared.view)
             }
-            return try ask(.set(settings), command.by, peer, board)
+            return try ask(.set(settings), command.by, peer, shared)
         }
         router.on(VMStartCommand.self) { command, peer throws(AdminFailure) in
             var host: Int?
-            if let name = command.host { host = try row(name, board.view) }
-            return try ask(.start(name: command.vm, host: host), command.by, peer, board)
+            if let name = command.host { host = try row(name, shared.view) }
+            return try ask(.start(name: command.vm, host: host), command.by, peer, shared)
         }
         router.on(VMStopCommand.self) { command, peer throws(AdminFailure) in
-            try ask(.stop(name: command.vm, isForced: command.force ?? false), command.by, peer, board)
+            try ask(.stop(name: command.vm, isForced: command.force ?? false), command.by, peer, shared)
         }
         router.on(VMRemoveCommand.self) { command, peer throws(AdminFailure) in
-            try ask(.remove(name: command.vm), command.by, peer, board)
+            try ask(.remove(name: command.vm), command.by, peer, shared)
         }
     }
 
@@ -87,12 +87,12 @@ public enum ManagerRouter {
         _ kind: ManagerRequest.Kind,
         _ by: String?,
         _ peer: AdminPeer,
-        _ board: ManagerBoard
+        _ shared: ManagerSharedState
     ) throws(AdminFailure) -> RequestStatus {
-        let view = board.view
+        let view = shared.view
         guard view.core != nil else { throw notOpen(view) }
         guard view.liveset?.poolState != .disabled else { throw AdminFailure(.wrongPhase, whileDisabled) }
-        return try status(of: board.ask(kind, by: by ?? "user \(peer.userID)"), board)
+        return try status(of: shared.ask(kind, by: by ?? "user \(peer.userID)"), shared)
     }
 
     private static func notOpen(_ view: ManagerView) -> AdminFailure {
@@ -100,16 +100,16 @@ public enum ManagerRouter {
         return AdminFailure(.notReady, "the pool's record areas cannot be used yet: \(reason)")
     }
 
-    private static func status(of id: String, _ board: ManagerBoard) throws(AdminFailure) -> RequestStatus {
-        switch board.progress(of: id) {
+    private static func status(of id: String, _ shared: ManagerSharedState) throws(AdminFailure) -> RequestStatus {
+        switch shared.progress(of: id) {
         case .answered(let answer):
             guard answer.isAccepted else {
-                let code = answer.isUnknownMachine == true ? AdminErrorCode.unknownMachine : .refusedByMaster
+                let code = answer.isUnknownVM == true ? AdminErrorCode.unknownVM : .refusedByMaster
                 throw AdminFailure(code, answer.text)
             }
             return RequestStatus(id: id, state: .accepted, message: answer.text)
         case .waiting:
-            return RequestStatus(id: id, state: .pending, message: Story(board.view).whatRequestsWaitFor())
+            return RequestStatus(id: id, state: .pending, message: ReportBuilder(shared.view).whatRequestsWaitFor())
         case .unknown:
             throw AdminFailure(
                 .unknownRequest,
@@ -170,6 +170,6 @@ public enum ManagerRouter {
     }
 
     private static func unknown(_ name: String) -> AdminFailure {
-        AdminFailure(.unknownMachine, RequestRules.unknown(name))
+        AdminFailure(.unknownVM, RequestRules.unknown(name))
     }
 }

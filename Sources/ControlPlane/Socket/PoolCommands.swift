@@ -19,11 +19,11 @@ public struct PoolSetCommand: AdminCommand {
     /// The word on the wire.
     public static let name = "pool-set"
     /// The changes.
-    public var wish: PoolWish
+    public var wish: PoolSettingsChange
     /// The operator, for the ledger.
     public var by: String?
     /// Asks for these changes.
-    public init(_ wish: PoolWish) { self.wish = wish }
+    public init(_ wish: PoolSettingsChange) { self.wish = wish }
 }
 
 /// `pool-rearm`: this host switches high availability on again after a while.
@@ -63,7 +63,7 @@ public struct PoolExportCommand: AdminCommand {
     public init() {}
 }
 
-/// `pool-import`: bring in machines and settings from a backup.
+/// `pool-import`: bring in VMs and settings from a backup.
 public struct PoolImportCommand: AdminCommand {
     /// How far it is.
     public typealias Reply = RequestStatus
@@ -77,19 +77,19 @@ public struct PoolImportCommand: AdminCommand {
     public init(_ backup: PoolBackup) { self.backup = backup }
 }
 
-/// `vm-move`: a running machine goes to another host.
+/// `vm-move`: a running VM goes to another host.
 public struct VMMoveCommand: AdminCommand {
     /// How far it is.
     public typealias Reply = RequestStatus
     /// The word on the wire.
     public static let name = "vm-move"
-    /// The machine's name.
+    /// The VM's name.
     public var vm: String
     /// The host, by name; nil for the best place.
     public var host: String?
     /// The operator, for the ledger.
     public var by: String?
-    /// Asks for the machine of this name to be moved.
+    /// Asks for the VM of this name to be moved.
     public init(vm: String) { self.vm = vm }
 }
 
@@ -115,7 +115,7 @@ public struct HostMaintenanceCommand: AdminCommand {
     }
 }
 
-/// `host-evacuation`: where the machines of a host would go, or are going; changes nothing.
+/// `host-evacuation`: where the VMs of a host would go, or are going; changes nothing.
 public struct HostEvacuationCommand: AdminCommand {
     /// The plan, and how far it is.
     public typealias Reply = EvacuationReport
@@ -154,12 +154,12 @@ public struct PoolPlanReport: Codable, Sendable, Equatable {
     public init() {}
 }
 
-/// Where the machines of a host go.
+/// Where the VMs of a host go.
 public struct EvacuationReport: Codable, Sendable, Equatable {
-    /// One machine.
+    /// One VM.
     public struct Step: Codable, Sendable, Equatable {
-        /// The machine.
-        public var machine: String
+        /// The VM.
+        public var vm: String
         /// The host that takes it; nil when none can.
         public var target: String?
         /// Why it cannot move.
@@ -167,14 +167,14 @@ public struct EvacuationReport: Codable, Sendable, Equatable {
         /// It moves at this moment.
         public var isMoving: Bool
 
-        /// The machine with these fields.
-        public init(machine: String, target: String?, reason: String?, isMoving: Bool = false) {
-            (self.machine, self.target, self.reason, self.isMoving) = (machine, target, reason, isMoving)
+        /// The VM with these fields.
+        public init(vm: String, target: String?, reason: String?, isMoving: Bool = false) {
+            (self.vm, self.target, self.reason, self.isMoving) = (vm, target, reason, isMoving)
         }
     }
     /// The host.
     public var host = ""
-    /// The machines that are there still, in the order in which they move.
+    /// The VMs that are there still, in the order in which they move.
     public var steps: [Step] = []
     /// It is in maintenance.
     public var isInMaintenance = false

@@ -40,7 +40,7 @@ public final class RecordMedium {
     public var payloadLimit: Int { codec.poolPayloadLimit }
 
     /// The way by which a write of a former life may still come; nil when there is none.
-    var wayOfFormerWrites: String? { device.wayOfFormerWrites }
+    var pathOfFormerWrites: String? { device.pathOfFormerWrites }
 
     private let path: String
     private let codec: StatefileCodec
@@ -56,7 +56,7 @@ public final class RecordMedium {
     private var newestCopy: Int?
     private var lastCopy = 0
     /// This host's lock, held as long as this medium can write.
-    private var formerLives: FormerLives?
+    private var staleWrites: StaleWriteGuard?
 
     /// How often an area that changes while it is read is read again before that counts as a failure.
     private static let readingLimit = 16
@@ -104,7 +104,7 @@ public final class RecordMedium {
 
     /// Holds the lock of `lives` until nothing writes by way of this medium any more: a later run of the
     /// manager takes the own area only then ([VIEW-3]).
-    func hold(_ lives: consuming FormerLives) { formerLives = consume lives }
+    func hold(_ lives: consuming StaleWriteGuard) { staleWrites = consume lives }
 
     // MARK: Reading
 
@@ -236,13 +236,13 @@ public final class RecordMedium {
         guard let place = codec.geometry.poolRecord(of: own, copy: lastCopy) else {
             throw .noRoom(path: path)
         }
-        guard formerLives?.noteWriteUnderWay() != false else { throw .unsettled(path: path) }
+        guard staleWrites?.noteWriteUnderWay() != false else { throw .unsettled(path: path) }
         let before = device.lateWrites.givenUpCount
         defer {
             if device.lateWrites.givenUpCount != before {
                 latePlaces.add(lastCopy, now: BootClock().now(), wait: device.lateWrites.wait)
             }
-            formerLives?.noteWrites(mayLandUntil: latePlaces.latestEnd)
+            staleWrites?.noteWrites(mayLandUntil: latePlaces.latestEnd)
         }
         do throws(StatefileError) {
             try device.write(buffer, byteCount: need, offsetBytes: place.lowerBound, until: deadline)
@@ -346,7 +346,7 @@ public enum RecordMediumError: Error, Equatable, Sendable, CustomStringConvertib
             "host.name = \"\(name)\" is not in the host table of the statefile \(path)"
                 + " (\(table.joined(separator: ", "))); mend the name, or format the statefile with it"
         case .noRoom(let path):
-            "the statefile \(path) is too small for pool records, so no machine can be protected; format a larger one"
+            "the statefile \(path) is too small for pool records, so no VM can be protected; format a larger one"
         case .restless(let host, let path):
             "the record area of \(host) on \(path) changed each time it was read; it is read again"
         case .unsettled(let path):

@@ -18,7 +18,7 @@ struct RecordOpening: ~Copyable {
     private let hostName: String
     private let keys: RecordKeys
     private let lockPath: String
-    private var formerLives: FormerLives?
+    private var staleWrites: StaleWriteGuard?
     private var medium: RecordMedium?
 
     init(source: StatefileSource, hostName: String, keys: RecordKeys, lockPath: String) {
@@ -32,19 +32,19 @@ struct RecordOpening: ~Copyable {
     mutating func attempt() -> Outcome {
         do throws(RecordMediumError) {
             let now = BootClock().now()
-            if formerLives == nil {
+            if staleWrites == nil {
                 let device = try RecordMedium.device(source)
                 let bound = source.formerWritesBound(device.facts)
-                formerLives = FormerLives(lockPath: lockPath, bound: bound)
+                staleWrites = StaleWriteGuard(lockPath: lockPath, bound: bound)
             }
-            guard formerLives?.isAlone(now: now) == true else { return obstacle }
+            guard staleWrites?.isAlone(now: now) == true else { return obstacle }
             let medium = try opened()
             // Reading serves the ways that are not taken over yet.
             let areas = try medium.readAreas()
-            guard formerLives?.isOver(now: now, openWay: medium.wayOfFormerWrites) == true else {
+            guard staleWrites?.isOver(now: now, openPath: medium.pathOfFormerWrites) == true else {
                 return obstacle
             }
-            if let lives = formerLives.take() { medium.hold(lives) }
+            if let lives = staleWrites.take() { medium.hold(lives) }
             return .opened(medium, areas)
         } catch {
             return .waiting(error.description)
@@ -59,7 +59,7 @@ struct RecordOpening: ~Copyable {
     }
 
     private var obstacle: Outcome {
-        switch formerLives {
+        switch staleWrites {
         case .some(let lives):
             .waiting(lives.obstacle.map { "the pool record is not written yet: \($0)" } ?? "not ready")
         case nil: .waiting("not ready")

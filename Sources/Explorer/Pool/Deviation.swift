@@ -47,7 +47,7 @@ enum Deviation: Hashable, Sendable {
     case engineStalls(HostIndex, steps: Int)
     /// The whole host stands still for so many steps, with a checked lease and a feed in hand.
     case hostStalls(HostIndex, steps: Int)
-    /// A host that fences itself cannot stop its machines nor reset itself: only its watchdog does.
+    /// A host that fences itself cannot stop its VMs nor reset itself: only its watchdog does.
     case resetFails(HostIndex)
     /// The watchdog cannot be opened.
     case watchdogFails(HostIndex)
@@ -81,7 +81,7 @@ enum Deviation: Hashable, Sendable {
         case .daemonCrashes(let host): "the daemon of \(host) crashes and starts anew"
         case .engineStalls(let host, let steps): "the engine of \(host) stands still for \(steps) steps"
         case .hostStalls(let host, let steps): "\(host) stands still for \(steps) steps, a feed in hand"
-        case .resetFails(let host): "\(host) can neither stop its machines nor reset itself"
+        case .resetFails(let host): "\(host) can neither stop its VMs nor reset itself"
         case .watchdogFails(let host): "the watchdog of \(host) cannot be opened"
         case .fileFails(let host): "the own file of \(host) cannot be written"
         case .askedOut(let host, let by): "the operator asks \(by) to have \(host) fenced"

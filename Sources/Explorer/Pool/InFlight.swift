@@ -49,33 +49,33 @@ struct LateWrite: Sendable {
     let landsAt: MonotonicInstant
 }
 
-extension Mail: WordCarried {
-    mutating func carry(in words: inout StateWords) {
-        words.takeOut(letter.heartbeat)
-        words.takeOut(to)
-        words.takeOut(arrivesAt)
+extension Mail: StateCodable {
+    mutating func code(in coder: inout StateCoder) {
+        coder.takeOut(letter.heartbeat)
+        coder.takeOut(to)
+        coder.takeOut(arrivesAt)
     }
 }
 
-extension RoundUnderWay: WordCarried {
-    mutating func carry(in words: inout StateWords) {
-        words.takeOut(order.request)
-        words.takeOut(order.issuedAt)
-        words.carry(&written)
+extension RoundUnderWay: StateCodable {
+    mutating func code(in coder: inout StateCoder) {
+        coder.takeOut(order.request)
+        coder.takeOut(order.issuedAt)
+        coder.code(&written)
         guard let sight else { return }
-        words.takeOut(sight.readIssuedAt)
-        words.takeOut(sight.succeeded ? 1 : 0)
-        for slot in sight.slots { words.takeOut(slot) }
-        for ballot in sight.ballots { words.takeOut(ballot) }
-        words.takeOut(sight.endsAt)
+        coder.takeOut(sight.readIssuedAt)
+        coder.takeOut(sight.succeeded ? 1 : 0)
+        for slot in sight.slots { coder.takeOut(slot) }
+        for ballot in sight.ballots { coder.takeOut(ballot) }
+        coder.takeOut(sight.endsAt)
     }
 }
 
-extension LateWrite: WordCarried {
-    mutating func carry(in words: inout StateWords) {
-        words.takeOut(order.request)
-        words.takeOut(host)
-        words.takeOut(run)
-        words.takeOut(landsAt)
+extension LateWrite: StateCodable {
+    mutating func code(in coder: inout StateCoder) {
+        coder.takeOut(order.request)
+        coder.takeOut(host)
+        coder.takeOut(run)
+        coder.takeOut(landsAt)
     }
 }

@@ -10,7 +10,7 @@ extension Pool {
         guard number != .none else { return }
         state.hosts[host.row].deadUpTo = max(state.hosts[host.row].deadUpTo, number)
         guard let alive = state.hosts[host.row].dangerous, alive <= number else { return }
-        broken("SAFE-1", "\(witness) takes \(host) number \(number) for dead, which may still run machines")
+        broken("SAFE-1", "\(witness) takes \(host) number \(number) for dead, which may still run VMs")
     }
 
     /// A view says of each row which numbers are dead.
@@ -152,7 +152,7 @@ extension Pool {
     /// [DEAD-2]: a tombstone is issued when no machine runs any more, and the file says *spent*.
     private func checkTombstone(_ row: Int, _ number: IncarnationNumber) {
         let host = state.hosts[row]
-        if host.hasGuests { broken("DEAD-2", "\(host.row) issues a tombstone while machines run") }
+        if host.hasGuests { broken("DEAD-2", "\(host.row) issues a tombstone while VMs run") }
         if host.file?.number == number, host.file?.mark != .spent {
             broken("INC-1", "\(host.row) issues a tombstone of \(number), which is not recorded as spent")
         }

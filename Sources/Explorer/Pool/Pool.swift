@@ -54,7 +54,7 @@ final class Pool {
     // Buffers
     var orders: [Orders]
     let results: [RoundResult]
-    private var words: StateWords
+    private var words: StateCoder
     private var turns: [TurnQuestion: FenceDecisions.Turn] = [:]
     private let settings: [EngineSettings]
 
@@ -64,7 +64,7 @@ final class Pool {
         runs = Array(repeating: nil, count: hostCount)
         orders = (0..<hostCount).map { Orders(own: HostIndex($0)) }
         results = (0..<hostCount).map { _ in RoundResult(hostCount: hostCount) }
-        words = StateWords(rowCount: hostCount, capacity: 2048)
+        words = StateCoder(rowCount: hostCount, capacity: 2048)
         settings = (0..<hostCount).map { row in
             var settings = EngineSettings(
                 own: HostIndex(row),
@@ -87,7 +87,7 @@ final class Pool {
         let images = runs.map { run -> Image.Run? in
             guard let run else { return nil }
             words.beginTakingOut()
-            run.engine.carry(in: &words)
+            run.engine.code(in: &words)
             return Image.Run(birth: run.birth, words: words.list)
         }
         return Image(state: state, runs: images)
@@ -107,7 +107,7 @@ final class Pool {
             }
             guard let run = runs[row] else { continue }
             words.beginPuttingBack(former.words)
-            run.engine.carry(in: &words)
+            run.engine.code(in: &words)
             precondition(words.isPutBackWhole, "what was taken out of an engine goes back into it")
         }
     }
@@ -122,7 +122,7 @@ final class Pool {
             words.turn(to: HostIndex(row))
             words.takeOut(run.birth.startedAt)
             words.takeOut(run.birth.start)
-            run.engine.carry(in: &words)
+            run.engine.code(in: &words)
         }
         state.takeOut(into: &words)
         words.endHashing()
@@ -143,7 +143,7 @@ final class Pool {
         runs[row] = Run(Birth(settings[row], start, at: now))
         step(row) { engine, now, orders in engine.begin(now: now, into: &orders) }
         if host.cableIsOut { tellLinks(row) }
-        // Machines outlive a daemon that crashes.
+        // VMs outlive a daemon that crashes.
         guard host.hasGuests else { return }
         step(row) { engine, now, orders in
             engine.guestsObserved(running: true, now: now, into: &orders)

@@ -13,7 +13,7 @@ struct PoolHost: Sendable {
     var file: PersistedIncarnation?
     var pathIsLost = false
     var cableIsOut = false
-    /// It can neither stop its machines nor reset itself.
+    /// It can neither stop its VMs nor reset itself.
     var resetFails = false
     /// When the watchdog resets it; nil while that is not armed.
     var resetsAt: MonotonicInstant?
@@ -38,9 +38,9 @@ struct PoolHost: Sendable {
     // What the oracles know
     /// The number under which its engine works.
     var number = IncarnationNumber.none
-    /// The number under which this boot has held a lease, while it may still run machines.
+    /// The number under which this boot has held a lease, while it may still run VMs.
     var dangerous: IncarnationNumber?
-    /// Machines run here.
+    /// VMs run here.
     var hasGuests = false
     /// No machine is ever started here.
     var isIdle = false
@@ -72,31 +72,31 @@ struct PoolHost: Sendable {
     }
 }
 
-extension PoolHost: WordCarried {
+extension PoolHost: StateCodable {
     /// Everything but the row, which is its place.
-    mutating func carry(in words: inout StateWords) {
-        words.carry(&hasPower)
-        words.carry(&boot)
-        words.carry(&file, blank: PersistedIncarnation(boot: .none, number: .none, mark: .taken))
-        words.carry(&pathIsLost)
-        words.carry(&cableIsOut)
-        words.carry(&resetFails)
-        words.carry(&resetsAt, blank: .distantPast)
-        words.carry(&run)
-        if let round { words.takeOut(round) }
-        words.carry(&isOpen)
-        words.carry(&lease)
-        words.carry(&firesAt, blank: .distantPast)
-        words.carry(&engineStandsUntil, blank: .distantPast)
-        words.carry(&standsUntil, blank: .distantPast)
-        words.carry(&checkedAt, blank: .distantPast)
-        words.carry(&number)
-        words.carry(&dangerous, blank: .none)
-        words.carry(&hasGuests)
-        words.carry(&isIdle)
-        words.carry(&deadUpTo)
-        words.carry(&adopted)
-        words.carry(&isActing)
-        words.carry(&lastGoodRound)
+    mutating func code(in coder: inout StateCoder) {
+        coder.code(&hasPower)
+        coder.code(&boot)
+        coder.code(&file, blank: PersistedIncarnation(boot: .none, number: .none, mark: .taken))
+        coder.code(&pathIsLost)
+        coder.code(&cableIsOut)
+        coder.code(&resetFails)
+        coder.code(&resetsAt, blank: .distantPast)
+        coder.code(&run)
+        if let round { coder.takeOut(round) }
+        coder.code(&isOpen)
+        coder.code(&lease)
+        coder.code(&firesAt, blank: .distantPast)
+        coder.code(&engineStandsUntil, blank: .distantPast)
+        coder.code(&standsUntil, blank: .distantPast)
+        coder.code(&checkedAt, blank: .distantPast)
+        coder.code(&number)
+        coder.code(&dangerous, blank: .none)
+        coder.code(&hasGuests)
+        coder.code(&isIdle)
+        coder.code(&deadUpTo)
+        coder.code(&adopted)
+        coder.code(&isActing)
+        coder.code(&lastGoodRound)
     }
 }

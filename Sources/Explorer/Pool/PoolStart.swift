@@ -3,7 +3,7 @@ import PoolModel
 
 /// Where a search of whole engines begins.
 public enum PoolStart: String, Hashable, Sendable, CaseIterable {
-    /// Every host is a member and runs machines, and has done so for long.
+    /// Every host is a member and runs VMs, and has done so for long.
     case whole
     /// The last host lost its path to the disk and lives on vouches.
     case vouched

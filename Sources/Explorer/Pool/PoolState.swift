@@ -60,18 +60,18 @@ struct PoolState: Sendable {
 
 extension PoolState {
     /// Everything but the time, which a hash looks back from, and `ballots`, which follow from `subBlocks`.
-    func takeOut(into words: inout StateWords) {
-        for host in hosts { words.takeOut(host) }
-        for slot in slots { words.takeOut(slot) }
-        for record in subBlocks { words.takeOut(record) }
-        words.takeOut(UInt64(lateWrites.count))
-        for write in lateWrites { words.takeOut(write) }
-        words.takeOut(UInt64(mails.count))
-        for mail in mails { words.takeOut(mail) }
-        words.takeOut(cutLinks)
-        words.takeOut(slowLinks)
-        for view in views { words.takeOut(view) }
-        words.takeOut(published)
-        words.takeOut(stopped)
+    func takeOut(into coder: inout StateCoder) {
+        for host in hosts { coder.takeOut(host) }
+        for slot in slots { coder.takeOut(slot) }
+        for record in subBlocks { coder.takeOut(record) }
+        coder.takeOut(UInt64(lateWrites.count))
+        for write in lateWrites { coder.takeOut(write) }
+        coder.takeOut(UInt64(mails.count))
+        for mail in mails { coder.takeOut(mail) }
+        coder.takeOut(cutLinks)
+        coder.takeOut(slowLinks)
+        for view in views { coder.takeOut(view) }
+        coder.takeOut(published)
+        coder.takeOut(stopped)
     }
 }

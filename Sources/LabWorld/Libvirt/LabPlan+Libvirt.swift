@@ -1,7 +1,7 @@
 internal import LabPlatform
 
 extension LabPlan {
-    /// The machines as libvirt has them.
+    /// The VMs as libvirt has them.
     public var libvirtGuests: [LibvirtGuest] {
         guests.enumerated().map { LibvirtGuest(name: $0.element.name, number: $0.offset + 1) }
     }

@@ -5,7 +5,7 @@ public import LabPlatform
 public struct LibvirtGuest: Sendable {
     /// The machine's name.
     public let name: String
-    /// Tells it from the lab's other machines: from 1.
+    /// Tells it from the lab's other VMs: from 1.
     public let number: Int
     /// Its memory in MiB.
     public var memoryMebibytes = 8
@@ -62,7 +62,7 @@ public struct LibvirtGuest: Sendable {
 
     /// Writes the host's boot image for it: the boot sector, then the record that names host and boot.
     public func writeBootImage(in folder: String, host: String, boot: String) throws(LabError) {
-        let text = GuestRecord.bootText(machine: name, host: host, boot: boot)
+        let text = GuestRecord.bootText(vm: name, host: host, boot: boot)
         let record = Array(text.utf8) + [UInt8](repeating: 0, count: 512 - text.utf8.count)
         let path = "\(folder)/\(name).img"
         FileTree.remove(path)
@@ -77,8 +77,8 @@ public struct LibvirtGuest: Sendable {
 
 extension GuestRecord {
     /// The record whose number and run the boot sector fills in: they stand where boot_guest.S has them.
-    static func bootText(machine: String, host: String, boot: String) -> String {
-        "holdfast-guest/1 counter=0000000000 run=0000000000000000 pid=1 issued=0 machine=\(machine) host=\(host) "
+    static func bootText(vm: String, host: String, boot: String) -> String {
+        "holdfast-guest/1 counter=0000000000 run=0000000000000000 pid=1 issued=0 machine=\(vm) host=\(host) "
             + "boot=\(boot)\n"
     }
 }

@@ -34,9 +34,9 @@ public struct LibvirtHome: Sendable {
     public var migrationURI: String { "qemu+tcp://\(address):\(port)/system" }
     /// Where its emulators' pid files are.
     public var pidFiles: String { run + "/qemu" }
-    /// What the machines' definitions name: the host's way to the shared disks, and its own boot images.
+    /// What the VMs' definitions name: the host's way to the shared disks, and its own boot images.
     public static let images = "/var/lib/libvirt/images"
-    /// The host's own boot images, in the machines' definitions.
+    /// The host's own boot images, in the VMs' definitions.
     public static let bootImages = "/var/lib/libvirt/boot"
 
     /// The program that starts it, and its arguments; it stays in the foreground.
@@ -48,7 +48,7 @@ public struct LibvirtHome: Sendable {
     public static var obstacle: String? {
         guard Processes.isRoot else { return "libvirtd in namespaces of its own needs root" }
         guard BootGuest.code.contains(where: { $0 != 0 }) else {
-            return "the guest's boot sector is for x86-64 machines"
+            return "the guest's boot sector is for x86-64 VMs"
         }
         let programs = ["/usr/sbin/libvirtd", "/usr/bin/qemu-system-x86_64", "/usr/bin/unshare"]
         guard let missing = programs.first(where: { !FileTree.isExecutable($0) }) else { return nil }

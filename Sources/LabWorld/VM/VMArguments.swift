@@ -9,12 +9,12 @@ struct VMArguments {
 
     /// All of it; the sockets are made by the emulator.
     func words(monitor: String, shell: String, reports: String) -> [String] {
-        machine + clock + console(shell) + ["-qmp", "unix:\(monitor),server=on,wait=off"] + channel(reports)
+        vm + clock + console(shell) + ["-qmp", "unix:\(monitor),server=on,wait=off"] + channel(reports)
             + network
             + disks + watchdog
     }
 
-    private var machine: [String] {
+    private var vm: [String] {
         [
             // A processor without vector instructions beyond SSE: emulating those costs a third of a boot.
             "-nodefaults", "-no-user-config", "-display", "none", "-machine", "q35", "-accel", "tcg", "-cpu",
@@ -67,7 +67,7 @@ struct VMArguments {
         }
     }
 
-    /// The statefile, the host's own disk, the machines' disks, in this order: vda, vdb, vdc, ...
+    /// The statefile, the host's own disk, the VMs' disks, in this order: vda, vdb, vdc, ...
     private var disks: [String] {
         let paths = LabPaths(root: plan.lab.directory).host("lab\(host)")
         let shared = [paths.statefile] + [paths.root + "/state.img"]

@@ -2,13 +2,13 @@ internal import LabPlatform
 
 /// Everything that is decided about a pool of virtual machines before it starts.
 public struct VMPlan: Sendable {
-    /// Hosts, folder, binaries, machines, profile and policies, as in any lab.
+    /// Hosts, folder, binaries, VMs, profile and policies, as in any lab.
     public var lab: LabPlan
     /// Which kernel boots; with it comes the watchdog: softdog, or the i6300esb card of the full kernel.
     public var kernel: VMKernel.Kind
     /// The host, from 1, on which neither sysrq nor reboot(2) resets anything; nil for none.
     public var cagedHost: Int?
-    /// The machines count their time by what they executed: for figures on a busy computer.
+    /// The VMs count their time by what they executed: for figures on a busy computer.
     ///
     /// Their clocks then differ by more than the protocol allows for while they work.
     public var hasSteadyClocks = false

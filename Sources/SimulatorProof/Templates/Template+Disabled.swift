@@ -2,7 +2,7 @@ import LivesetEngine
 import PoolModel
 import Simulator
 
-/// Pools that are disabled and enabled again while their machines run ([JOIN-3], docs/decisions/0039).
+/// Pools that are disabled and enabled again while their VMs run ([JOIN-3], docs/decisions/0039).
 extension Template {
     static let disabled: [Template] = [
         Template("enabled-anew", "a pool is enabled while its machines run; the first try may time out") {
@@ -68,7 +68,7 @@ extension Template {
 }
 
 extension Stage {
-    /// A pool of three that is disabled while machines run, one of them on the second host.
+    /// A pool of three that is disabled while VMs run, one of them on the second host.
     fileprivate func disabledPool() -> World? {
         let pool = pool(
             hosts: 3,

@@ -2,7 +2,7 @@ import LivesetEngine
 import PoolModel
 import Simulator
 
-/// Situations in which machines are ordered while masters change ([ACT-1] to [ACT-3]).
+/// Situations in which VMs are ordered while masters change ([ACT-1] to [ACT-3]).
 extension Template {
     static let guests: [Template] = [
         Template(

@@ -54,7 +54,7 @@ extension Template {
                 $0.hosts.guestStopTime = .seconds(0.9)...TimeSpan.seconds(1)
             }
             guard let world = pool else { return }
-            // Others may have started its machines by now: each moment counts.
+            // Others may have started its VMs by now: each moment counts.
             let sleep = world.settings.timing.grace + world.settings.timing.watchdog * 2
             world.suspend(1, for: sleep)
             world.run(for: sleep + .milliseconds(50))

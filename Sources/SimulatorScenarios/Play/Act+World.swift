@@ -105,7 +105,7 @@ extension World {
         }
     }
 
-    /// Where a host waits for the pool to be enabled, every host is asked; machines are stopped only where
+    /// Where a host waits for the pool to be enabled, every host is asked; VMs are stopped only where
     /// their host waits for that.
     fileprivate func enableDisabled() {
         each(all) { host in

@@ -13,9 +13,9 @@ public struct Fence: Equatable, Sendable {
 }
 
 /// A machine that its host lost, and what became of it.
-public struct LostMachine: Equatable, Sendable {
+public struct LostVM: Equatable, Sendable {
     /// The machine.
-    public let machine: Int
+    public let vm: Int
     /// Where it ran.
     public let host: HostIndex
     /// When its host went down, or had stopped it.
@@ -24,8 +24,8 @@ public struct LostMachine: Equatable, Sendable {
     public var restart: (time: TimeSpan, host: HostIndex)?
 
     /// Whether the two tell of the same loss and the same restart.
-    public static func == (left: LostMachine, right: LostMachine) -> Bool {
-        left.machine == right.machine && left.host == right.host && left.time == right.time
+    public static func == (left: LostVM, right: LostVM) -> Bool {
+        left.vm == right.vm && left.host == right.host && left.time == right.time
             && left.restart?.time == right.restart?.time && left.restart?.host == right.restart?.host
     }
 }
@@ -33,7 +33,7 @@ public struct LostMachine: Equatable, Sendable {
 /// A start of a machine that had a host before.
 public struct Restart: Equatable, Sendable {
     /// The machine.
-    public let machine: Int
+    public let vm: Int
     /// Where it ran before, still or no more.
     public let from: HostIndex
     /// Where it starts.
@@ -45,16 +45,16 @@ public struct Restart: Equatable, Sendable {
 /// The decisions of a run, taken from its trace while it goes on; the trace itself forgets.
 public struct Chronicle: Sendable {
     /// The entries of the trace that tell of a decision: views (each once), fences, certificates, masters,
-    /// holds, storage lost and back, lifelines, machines.
+    /// holds, storage lost and back, lifelines, VMs.
     public private(set) var decisions: [TraceEntry] = []
     /// Every fence.
     public private(set) var fences: [Fence] = []
     /// Every machine that was lost.
-    public private(set) var lost: [LostMachine] = []
+    public private(set) var lost: [LostVM] = []
     /// Every start of a machine that had a host before, whether that host was known to have lost it or not.
     public private(set) var restarts: [Restart] = []
     /// Where each machine runs now, as far as it was told.
-    public private(set) var machines: [Int: HostIndex] = [:]
+    public private(set) var vms: [Int: HostIndex] = [:]
     /// The newest view that any host adopted.
     public private(set) var epoch = Epoch.zero
     /// Where each machine ran last.
@@ -98,7 +98,7 @@ public struct Chronicle: Sendable {
         case .poweredOff, .guestsStopped(proven: true):
             lose(entry)
             return
-        case .guestStarted(let machine): start(machine, entry)
+        case .guestStarted(let vm): start(vm, entry)
         case .certified, .storageLost, .storageBack, .livingOnVouches, .livingOnAllLost, .holdChanged,
             .mastership, .disarmed:
             break
@@ -110,19 +110,19 @@ public struct Chronicle: Sendable {
     }
 
     private mutating func lose(_ entry: TraceEntry) {
-        for (machine, host) in machines.sorted(by: { $0.key < $1.key }) where host == entry.host {
-            lost.append(LostMachine(machine: machine, host: host, time: entry.time))
-            machines[machine] = nil
+        for (vm, host) in vms.sorted(by: { $0.key < $1.key }) where host == entry.host {
+            lost.append(LostVM(vm: vm, host: host, time: entry.time))
+            vms[vm] = nil
         }
     }
 
-    private mutating func start(_ machine: Int, _ entry: TraceEntry) {
-        if let from = places[machine] {
-            restarts.append(Restart(machine: machine, from: from, host: entry.host, time: entry.time))
+    private mutating func start(_ vm: Int, _ entry: TraceEntry) {
+        if let from = places[vm] {
+            restarts.append(Restart(vm: vm, from: from, host: entry.host, time: entry.time))
         }
-        places[machine] = entry.host
-        machines[machine] = entry.host
-        for index in lost.indices where lost[index].machine == machine && lost[index].restart == nil {
+        places[vm] = entry.host
+        vms[vm] = entry.host
+        for index in lost.indices where lost[index].vm == vm && lost[index].restart == nil {
             lost[index].restart = (entry.time, entry.host)
         }
     }

@@ -111,18 +111,18 @@ struct EventJudge {
         return "it did at " + times.map(\.description).joined(separator: ", ")
     }
 
-    // MARK: Machines
+    // MARK: VMs
 
     private func restartObjection(_ hosts: HostSet, _ targets: HostSet?, _ period: Period) -> String? {
         let lost = chronicle.lost.filter { hosts.contains($0.host) }
         if lost.isEmpty { return "they lost none" }
-        for machine in lost {
-            guard let restart = machine.restart else {
-                return "machine \(machine.machine) did not start again"
+        for vm in lost {
+            guard let restart = vm.restart else {
+                return "machine \(vm.vm) did not start again"
             }
             let place = HostNames.name(restart.host)
             guard period.contains(restart.time), targets?.contains(restart.host) ?? true else {
-                return "machine \(machine.machine) started again on \(place) at \(restart.time)"
+                return "machine \(vm.vm) started again on \(place) at \(restart.time)"
             }
         }
         return nil
@@ -130,7 +130,7 @@ struct EventJudge {
 
     private func earlyRestart(_ hosts: HostSet, _ period: Period) -> String? {
         chronicle.restarts.first { hosts.contains($0.from) && period.contains($0.time) }.map {
-            "machine \($0.machine) started again on \(HostNames.name($0.host)) at \($0.time)"
+            "machine \($0.vm) started again on \(HostNames.name($0.host)) at \($0.time)"
         }
     }
 }

@@ -151,7 +151,7 @@ struct Player {
         }
         guard keepsPromises() else { return false }
         let judge = StateJudge(world: world, chronicle: result.chronicle)
-        guard let seen = judge.objection(to: .whole) ?? judge.objection(to: .machinesRun) else { return true }
+        guard let seen = judge.objection(to: .whole) ?? judge.objection(to: .vmsRun) else { return true }
         fail("LIVE-1", isPromise: true, "[LIVE-1] the pool is not whole by \(limit): \(seen)")
         return false
     }

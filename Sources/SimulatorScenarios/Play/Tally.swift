@@ -17,7 +17,7 @@ public struct Tally: Sendable {
     public private(set) var fences: [FenceReason: Int] = [:]
     /// Certificates by clause.
     public private(set) var certificates: [CertificateClause: Int] = [:]
-    /// Machines that were restarted after their host was lost.
+    /// VMs that were restarted after their host was lost.
     public private(set) var restarts = 0
 
     /// How many runs reached each clause of the protocol.

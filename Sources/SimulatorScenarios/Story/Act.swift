@@ -54,7 +54,7 @@ public enum Act: Equatable, Sendable {
     case startLeft
     /// Who runs unguarded after an emergency disable is rebooted.
     case rebootUnguarded
-    /// A pool that is disabled is enabled again: its machines are stopped, every host is asked.
+    /// A pool that is disabled is enabled again: its VMs are stopped, every host is asked.
     case enableDisabled
 
     /// Whether it makes nothing worse.

@@ -68,7 +68,7 @@ public enum StateClaim: Equatable, Sendable {
     /// Each of these hosts waits for this before it joins.
     case waits(HostSet, JoinObstacle)
     /// Every protected machine runs somewhere.
-    case machinesRun
+    case vmsRun
 }
 
 /// What a scenario says of its own outcome.

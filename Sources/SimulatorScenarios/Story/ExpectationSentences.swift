@@ -3,7 +3,7 @@ import PoolModel
 
 /// The sentences for expectations: what may follow `expect`.
 enum ExpectationSentences {
-    static let all = Sentences<Expectation>(fences + certificates + others + machines + states + hostStates)
+    static let all = Sentences<Expectation>(fences + certificates + others + vms + states + hostStates)
 
     /// An event that is said with its hosts and, where it is given, its period.
     private static func event(
@@ -106,7 +106,7 @@ enum ExpectationSentences {
         ),
     ]
 
-    private static let machines: [Sentence<Expectation>] = [
+    private static let vms: [Sentence<Expectation>] = [
         Sentence(
             "machines of {hosts} restart on {hosts} {period}",
             read: { .event(.restart($0.hosts(0), $0.hosts(1)), $0.period(2)) },
@@ -121,7 +121,7 @@ enum ExpectationSentences {
         event("machines of {hosts} do not restart", EventClaim.noRestart) {
             if case .noRestart(let hosts) = $0 { hosts } else { nil }
         },
-        state("every machine runs", .machinesRun),
+        state("every machine runs", .vmsRun),
     ]
 
     /// A state that names no host.

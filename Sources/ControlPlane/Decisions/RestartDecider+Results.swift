@@ -1,0 +1,171 @@
+import AdminProtocol
+import HypervisorAPI
+import PoolModel
+
+extension RestartDecider {
+    /// Sees for each claim whether it stands, has come true, or is over.
+    mutating func settleStartOrders(_ transaction: inout RecordTransaction) {
+        for vm in transaction.record.vms {
+            for startOrder in vm.startOrders {
+                if startOrder.arrival != nil {
+                    settleArrival(vm.name, startOrder.orderID, &transaction)
+                } else if transaction.evidence.hasMigratedOut(startOrder),
+                    vm.startOrders.contains(where: { $0.arrival?.of == startOrder.orderID })
+                {
+                    transaction.add(.move(vm: vm.name, .freed(startOrder.orderID)))
+                } else {
+                    settle(vm, startOrder, transaction.evidence.standing(of: startOrder, on: vm), &transaction)
+                }
+            }
+        }
+    }
+
+    /// A claim of a VM that nobody hands over.
+    mutating func settle(
+        _ vm: VMEntry,
+        _ startOrder: StartOrder,
+        _ standing: StartOrderStatus,
+        _ transaction: inout RecordTransaction
+    ) {
+        switch standing {
+        case .hostDead(let proof):
+            // Outside *active* nothing is restarted, so nothing needs to be known dead ([JOIN-3],
+            // [LEAVE-2]).
+            if transaction.isActive { hostLost(vm, startOrder, proof, &transaction) }
+        case .running(let guest):
+            guard !startOrder.isRunning, guest.state != .starting, guest.state != .incoming else { return }
+            transaction.add(.running(vm: vm.name, startOrder.orderID, detail: guest.detail))
+            let delay = TimeSpan.milliseconds(vm.startDelaySeconds * 1000)
+            pacing.running(vm.name, delay: delay, now: transaction.input.now)
+        case .done(let result): done(vm, startOrder, result, &transaction)
+        case .lapsed: lapsed(vm, startOrder, &transaction)
+        case .withdrawn:
+            let text = "its start on \(transaction.name(startOrder.host)) was taken back before it began"
+            let release = Release(cause: .requested, host: startOrder.host, text: text)
+            transaction.add(.release(vm: vm.name, startOrder.orderID, release, .stopped, failures: 0))
+        case .pending, .unknown: break
+        }
+    }
+
+    private func hostLost(_ vm: VMEntry, _ startOrder: StartOrder, _ proof: CertificateReport, _ transaction: inout RecordTransaction)
+    {
+        let release = Release(cause: .hostLost, host: startOrder.host, proofs: [proof], text: proof.sentence)
+        transaction.add(.release(vm: vm.name, startOrder.orderID, release, .hostLost, failures: 0))
+        guard vm.priority == .unprotected, startOrder.isRunning || startOrder.arrival != nil else { return }
+        let text =
+            "its host \(transaction.name(startOrder.host)) is lost and it is not protected: it stays off until it is started"
+        leaveOff(vm, text, &transaction)
+    }
+
+    /// It is not started again, unless another host runs it already: there it stays on.
+    private func leaveOff(_ vm: VMEntry, _ text: String, _ transaction: inout RecordTransaction) {
+        guard vm.isWantedOn, transaction.evidence.hosts(running: vm.name).isEmpty else { return }
+        transaction.add(.leaveOff(vm: vm.name, text: text))
+    }
+
+    private mutating func done(
+        _ vm: VMEntry,
+        _ startOrder: StartOrder,
+        _ result: StartOrderResult,
+        _ transaction: inout RecordTransaction
+    ) {
+        let longest = transaction.record.settings.longestWaitSeconds
+        let text = "on \(transaction.name(startOrder.host)): \(result.text)"
+        switch result.outcome {
+        case .failed:
+            let failures = vm.failures + 1
+            // The certificate that allowed this start allows the next one, and is kept with it.
+            let release = Release(
+                cause: .failedStart,
+                host: startOrder.host,
+                proofs: startOrder.proofs,
+                text: "its start failed " + text
+            )
+            transaction.add(.release(vm: vm.name, startOrder.orderID, release, .failed, failures: failures))
+            pacing.startFailed(
+                vm.name,
+                on: startOrder.host,
+                failures: failures,
+                longestSeconds: longest,
+                now: transaction.input.now
+            )
+        case .stopped:
+            let release = Release(cause: .requested, host: startOrder.host, text: text)
+            transaction.add(.release(vm: vm.name, startOrder.orderID, release, .stopped, failures: 0))
+        case .saved:
+            // It may run where the pool sees nothing of it: only an operator may have a second one started.
+            let release = Release(cause: .requested, host: startOrder.host, text: text)
+            transaction.add(.release(vm: vm.name, startOrder.orderID, release, .saved, failures: 0))
+            let stays =
+                "it \(result.text): it stays off until a host of the pool runs it again; if it runs nowhere,"
+                + " 'holdfast vm start \(vm.name)' starts it anew from its disks"
+            leaveOff(vm, stays, &transaction)
+        case .shutDown, .ended, .migratedOut, .notMigrated: ended(vm, startOrder, result, &transaction)
+        }
+    }
+
+    /// It ended by itself: started again when it is protected, at once or, after quick ends, with waits.
+    private mutating func ended(
+        _ vm: VMEntry,
+        _ startOrder: StartOrder,
+        _ result: StartOrderResult,
+        _ transaction: inout RecordTransaction
+    ) {
+        let isQuick = result.ranSeconds < Int64(transaction.record.settings.stableRunSeconds)
+        let failures = isQuick ? vm.failures + 1 : 0
+        let isShutDown = result.outcome == .shutDown
+        let how = isShutDown ? "its guest shut itself down on" : "it ended on"
+        let release = Release(
+            cause: .crashed,
+            host: startOrder.host,
+            text: "\(how) \(transaction.name(startOrder.host)): \(result.text)"
+        )
+        transaction.add(.release(vm: vm.name, startOrder.orderID, release, .ended, failures: failures))
+        let longest = transaction.record.settings.longestWaitSeconds
+        pacing.ended(vm.name, failures: failures, longestSeconds: longest, now: transaction.input.now)
+        if vm.priority == .unprotected {
+            let stays = "it ended by itself and is not protected: it stays off until it is started"
+            leaveOff(vm, stays, &transaction)
+        } else if isShutDown, vm.onGuestShutdown == .stayOff {
+            let stays = "its guest shut itself down, and on-guest-shutdown is stay-off: it stays off"
+            leaveOff(vm, stays, &transaction)
+        }
+    }
+
+    /// Turns a VM on that is off in the record and that somebody started past the pool.
+    ///
+    /// Stopped for the record's sake it would lose what it came back with: the memory that was saved, or that
+    /// its former host sent.
+    func followWish(_ vm: VMEntry, _ guest: RunningGuest, on host: Int, _ transaction: inout RecordTransaction) {
+        // One that runs by an order was stopped since by an operator; only a backup is older than that.
+        guard !vm.isWantedOn, guest.isExecuting, guest.state != .stopping,
+            guest.orderID == nil || transaction.record.restoredIn != nil
+        else { return }
+        let text = "it runs on \(transaction.name(host)), as somebody started it there: it is on from now on"
+        transaction.add(.turnOn(vm: vm.name, text: text))
+    }
+
+    private func lapsed(_ vm: VMEntry, _ startOrder: StartOrder, _ transaction: inout RecordTransaction) {
+        let host = transaction.name(startOrder.host)
+        let epoch = transaction.input.liveset.epoch
+        let text =
+            startOrder.isRunning
+            ? "\(host) has shown epoch \(epoch) and no longer runs it"
+            : "\(host) has shown epoch \(epoch) and had not started it: order \(startOrder.orderID) is void"
+        let release = Release(
+            cause: startOrder.isRunning ? .crashed : .orderVoid,
+            host: startOrder.host,
+            proofs: startOrder.isRunning ? [] : startOrder.proofs,
+            text: text
+        )
+        transaction.add(
+            .release(
+                vm: vm.name,
+                startOrder.orderID,
+                release,
+                startOrder.isRunning ? .ended : .lapsed,
+                failures: vm.failures
+            )
+        )
+    }
+}

@@ -1,0 +1,48 @@
+import PoolModel
+
+/// Which VMs are alike, and which hosts: what a search need not tell apart.
+struct VMKinds: Hashable, Sendable {
+    /// The VMs by their places, the largest first; those of one kind stand together.
+    let largestFirst: [Int]
+    /// The kind of each VM: those of one kind have one size, and can run on the same hosts.
+    let kinds: [Int]
+    /// The sets of hosts on which VMs can run, each once.
+    let reaches: [HostSet]
+    /// The place in `reaches` of each VM's set.
+    let reachOf: [Int]
+    /// By row, the first of the hosts on which the same VMs can run.
+    let twins: [HostIndex]
+
+    init(_ vms: [LoadedVM], on hosts: HostSet, rowCount: Int) {
+        var (reaches, numbers) = ([HostSet](), [HostSet: Int]())
+        var reachOf: [Int] = []
+        for vm in vms {
+            let reach = vm.allowed.intersection(hosts)
+            if numbers[reach] == nil {
+                numbers[reach] = reaches.count
+                reaches.append(reach)
+            }
+            reachOf.append(numbers[reach] ?? 0)
+        }
+        let sorted = vms.indices.sorted { one, two in
+            if vms[one].size != vms[two].size { return vms[one].size > vms[two].size }
+            return reachOf[one] == reachOf[two] ? one < two : reachOf[one] < reachOf[two]
+        }
+        var kinds = Array(repeating: 0, count: vms.count)
+        for (one, next) in zip(sorted, sorted.dropFirst()) {
+            let isAlike = vms[one].size == vms[next].size && reachOf[one] == reachOf[next]
+            kinds[next] = kinds[one] + (isAlike ? 0 : 1)
+        }
+        var groups = [hosts]
+        for reach in reaches {
+            groups = groups.flatMap { [$0.intersection(reach), $0.subtracting(reach)] }
+                .filter { !$0.isEmpty }
+        }
+        var twins = Array(repeating: HostIndex(0), count: rowCount)
+        for group in groups {
+            for host in group { twins[host.row] = group.first ?? host }
+        }
+        (self.reaches, self.reachOf, self.kinds, self.twins) = (reaches, reachOf, kinds, twins)
+        largestFirst = sorted
+    }
+}

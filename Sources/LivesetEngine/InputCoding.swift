@@ -1,0 +1,95 @@
+public import PoolModel
+
+// What an engine is told, at its start and later, as words.
+
+extension EngineSettings: StateCodable {
+    /// Carries every setting.
+    public mutating func code(in coder: inout StateCoder) {
+        coder.code(&own)
+        coder.code(&hostCount)
+        coder.code(&timing)
+        coder.code(&largestD)
+        coder.code(&weight)
+        coder.code(&onStorageLoss)
+        coder.code(&onEvenPartition)
+        coder.code(&storageLossLimit)
+        coder.code(&pathMayRepeatWrites)
+        coder.code(&enableTimeout)
+        coder.code(&origin)
+    }
+}
+
+extension EngineStart: StateCodable {
+    /// Carries every field.
+    public mutating func code(in coder: inout StateCoder) {
+        coder.code(&boot)
+        coder.code(&nonce)
+        coder.code(&persisted, blank: PersistedIncarnation(boot: .none, number: .none, mark: .taken))
+        coder.code(&isPersistedReadable)
+        coder.code(&isPersistedHere)
+        coder.code(&wasHeldElsewhere)
+        coder.code(&endedUncleanly)
+        coder.code(&holdOut)
+        coder.code(&earlierHoldOut)
+        coder.code(&recentRemovals)
+        coder.code(&selfFences)
+        coder.code(&inheritedWatchdog, blank: .zero)
+        coder.code(&bootedAtWallSeconds)
+    }
+}
+
+extension WatchdogOutcome: StateCodable {
+    /// Whether it is open, then the time-out read back.
+    public mutating func code(in coder: inout StateCoder) {
+        var isOpen = false
+        var timeout = TimeSpan.zero
+        switch self {
+        case .opened(let readBack): (isOpen, timeout) = (true, readBack)
+        case .failed: break
+        }
+        coder.code(&isOpen)
+        coder.code(&timeout)
+        self = isOpen ? .opened(readBack: timeout) : .failed
+    }
+}
+
+extension OperatorRequest: StateCodable {
+    /// The request's number, then the host that it is about, or row 0.
+    public mutating func code(in coder: inout StateCoder) {
+        var (code, host) = parts
+        coder.code(&code)
+        coder.code(&host)
+        switch code {
+        case 0: self = .fence(host)
+        case 1: self = .confirmOff(host)
+        case 2: self = .confirmDead(host)
+        case 3: self = .leave
+        case 4: self = .stay
+        case 5: self = .moveMaster(host)
+        case 6: self = .disable
+        case 7: self = .enable
+        case 8: self = .emergencyDisable
+        case 9: self = .clearHoldOut
+        case 10: self = .forceForm
+        case 11: self = .giveUp
+        default: coder.refuse()
+        }
+    }
+
+    private var parts: (code: UInt8, host: HostIndex) {
+        switch self {
+        case .fence(let host): (0, host)
+        case .confirmOff(let host): (1, host)
+        case .confirmDead(let host): (2, host)
+        case .leave: (3, HostIndex(0))
+        case .stay: (4, HostIndex(0))
+        case .moveMaster(let host): (5, host)
+        case .disable: (6, HostIndex(0))
+        case .enable: (7, HostIndex(0))
+        case .emergencyDisable: (8, HostIndex(0))
+        case .clearHoldOut: (9, HostIndex(0))
+        case .forceForm: (10, HostIndex(0))
+        case .giveUp: (11, HostIndex(0))
+        }
+    }
+}
