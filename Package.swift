@@ -1,7 +1,5 @@
 // swift-tools-version: 6.2
-// Holdfast: virtual-machine high availability for a pool of hosts. The layers are told in
-// docs/ARCHITECTURE.md;
-// TidyTests holds the import rules.
+// docs/ARCHITECTURE.md explains the folders and layers. TidyTests checks the import rules.
 import PackageDescription
 
 /// Deliberate breakages of the protocol, in a build that tests the proof; scripts/mutants.sh asks for it.
@@ -16,24 +14,50 @@ let strict: [SwiftSetting] =
         .enableUpcomingFeature("MemberImportVisibility"),
         .enableUpcomingFeature("NonisolatedNonsendingByDefault"),
         .enableUpcomingFeature("InferIsolatedConformances"), .enableUpcomingFeature("ImmutableWeakCaptures"),
-        // The loops are generic over their ports, the codecs over their authenticator: specialised across
-        // modules, they take half the time.
-        .unsafeFlags(["-cross-module-optimization"], .when(configuration: .release)),
     ]
 
-/// A Swift library target with the strict settings.
-func library(_ name: String, _ dependencies: [Target.Dependency] = []) -> Target {
-    .target(name: name, dependencies: dependencies, swiftSettings: strict)
+/// Targets that scripts/quick.sh optimises as well. Simulations and searches are too slow otherwise.
+let alwaysOptimised: Set = [
+    "PoolModel", "ByteFormat", "HeartbeatWire", "StatefileLayout", "LivesetEngine", "FlightFormat",
+    "NodeRuntime",
+    "FailoverPlanner", "RuntimeFakes", "Simulator", "Explorer",
+]
+
+func name(_ path: String) -> String { String(path.split(separator: "/").last ?? "") }
+
+func settings(_ path: String) -> [SwiftSetting] {
+    // The loops and codecs are generic. They take half the time when they are specialised across modules.
+    var optimised = ["-cross-module-optimization"]
+    // These checks cost a sixth of a swarm's time.
+    if name(path) == "Simulator" { optimised.append("-enforce-exclusivity=unchecked") }
+    // The frontend's own option wins over the -Onone of the quick build.
+    if alwaysOptimised.contains(name(path)) { optimised += ["-Xfrontend", "-O"] }
+    return strict + [.unsafeFlags(optimised, .when(configuration: .release))]
 }
 
-/// An executable target with the strict settings.
-func program(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
-    .executableTarget(name: name, dependencies: dependencies, swiftSettings: strict)
+func library(_ path: String, _ needs: [Target.Dependency]) -> Target {
+    .target(name: name(path), dependencies: needs, path: "Sources/" + path, swiftSettings: settings(path))
 }
 
-/// The tests of one target.
-func tests(_ name: String, _ dependencies: [Target.Dependency]) -> Target {
-    .testTarget(name: name, dependencies: dependencies, swiftSettings: strict)
+func program(_ path: String, _ needs: [Target.Dependency]) -> Target {
+    .executableTarget(
+        name: name(path),
+        dependencies: needs,
+        path: "Sources/" + path,
+        swiftSettings: settings(path)
+    )
+}
+
+func tests(_ path: String, _ needs: [Target.Dependency]) -> Target {
+    .testTarget(name: name(path), dependencies: needs, path: "Tests/" + path, swiftSettings: settings(path))
+}
+
+func cLibrary(_ path: String, _ needs: [Target.Dependency] = []) -> Target {
+    .target(name: name(path), dependencies: needs, path: "Sources/" + path)
+}
+
+func system(_ path: String, pkgConfig: String, apt: String) -> Target {
+    .systemLibrary(name: name(path), path: "Sources/" + path, pkgConfig: pkgConfig, providers: [.apt([apt])])
 }
 
 let argumentParser: Target.Dependency = .product(name: "ArgumentParser", package: "swift-argument-parser")
@@ -52,293 +76,265 @@ let package = Package(
         .package(url: "https://github.com/LebJe/TOMLKit", from: "0.6.0"),
     ],
     targets: [
-        // L0 words
-        library("PoolModel"),
-        // L1 deciders and formats
-        library("ByteFormat", ["PoolModel"]),
-        library("HeartbeatWire", ["PoolModel", "ByteFormat"]),
-        library("StatefileLayout", ["PoolModel", "ByteFormat"]),
-        library("LivesetEngine", ["PoolModel"]),
-        library("FailoverPlanner", ["PoolModel"]),
-        library("FlightFormat", ["PoolModel", "ByteFormat", "LivesetEngine"]),
-        library("DomainXML"),
-        // L2 loops
+        library("Core/AdminProtocol", ["HypervisorAPI", "PoolModel"]),
+        library("Core/ByteFormat", []),
+        library("Core/DaemonRules", ["AdminProtocol", "LivesetEngine", "PoolModel"]),
+        library("Core/FailoverPlanner", ["AdminProtocol", "PoolModel"]),
+        library("Core/FlightFormat", ["ByteFormat", "LivesetEngine", "PoolModel"]),
+        library("Core/HeartbeatWire", ["ByteFormat", "PoolModel"]),
+        library("Core/HypervisorAPI", ["PoolModel"]),
+        library("Core/LivesetEngine", ["PoolModel"]),
+        library("Core/ManagerCore", ["AdminProtocol", "FailoverPlanner", "HypervisorAPI", "PoolModel"]),
         library(
-            "NodeRuntime",
+            "Core/NodeRuntime",
+            ["ByteFormat", "FlightFormat", "HeartbeatWire", "LivesetEngine", "PoolModel", "StatefileLayout"]
+        ),
+        library("Core/PoolModel", []),
+        library("Core/StatefileLayout", ["ByteFormat", "PoolModel"]),
+
+        system("Platform/CCrypto", pkgConfig: "libcrypto", apt: "libssl-dev"),
+        cLibrary("Platform/CLinux"),
+        library(
+            "Platform/LinuxPlatform",
+            ["ByteFormat", "CLinux", "HypervisorAPI", "LivesetEngine", "NodeRuntime", "PoolModel"]
+        ),
+        library("Platform/MessageAuthentication", ["ByteFormat", "CCrypto"]),
+
+        system("Statefile/CISCSI", pkgConfig: "libiscsi", apt: "libiscsi-dev"),
+        system("Statefile/CNFS", pkgConfig: "libnfs", apt: "libnfs-dev"),
+        library(
+            "Statefile/StatefileBlock",
+            ["ByteFormat", "CLinux", "LinuxPlatform", "PoolModel", "StatefileMedium"]
+        ),
+        library(
+            "Statefile/StatefileISCSI",
+            ["ByteFormat", "CISCSI", "LinuxPlatform", "PoolModel", "StatefileMedium"]
+        ),
+        library(
+            "Statefile/StatefileMedium",
+            ["ByteFormat", "LinuxPlatform", "NodeRuntime", "PoolModel", "StatefileLayout"]
+        ),
+        library(
+            "Statefile/StatefileNFS",
+            ["ByteFormat", "CNFS", "LinuxPlatform", "PoolModel", "StatefileLayout", "StatefileMedium"]
+        ),
+        library(
+            "Statefile/StatefileTransports",
             [
-                "PoolModel", "ByteFormat", "HeartbeatWire", "StatefileLayout", "LivesetEngine",
-                "FlightFormat",
+                "ByteFormat", "LinuxPlatform", "PoolModel", "StatefileBlock", "StatefileISCSI",
+                "StatefileLayout", "StatefileMedium", "StatefileNFS",
             ]
         ),
-        // L3 worlds
-        .target(name: "CLinux"),
-        .systemLibrary(name: "CCrypto", pkgConfig: "libcrypto", providers: [.apt(["libssl-dev"])]),
-        .systemLibrary(name: "CFuse", pkgConfig: "fuse3", providers: [.apt(["libfuse3-dev"])]),
+
+        system("Hypervisors/CLibvirt", pkgConfig: "libvirt", apt: "libvirt-dev"),
+        library("Hypervisors/DomainXML", []),
+        library("Hypervisors/HypervisorContract", ["HypervisorAPI", "LinuxPlatform", "PoolModel"]),
         library(
-            "LinuxPlatform",
-            ["CLinux", "PoolModel", "ByteFormat", "HeartbeatWire", "LivesetEngine", "NodeRuntime"]
+            "Hypervisors/HypervisorLibvirt",
+            ["DomainXML", "HypervisorAPI", "LibvirtClient", "LinuxPlatform", "PoolModel"]
         ),
-        library("MessageAuthentication", ["CCrypto", "ByteFormat"]),
-        .target(name: "CLocalServices"),
-        library("LocalServices", ["CLocalServices"]),
+        library("Hypervisors/HypervisorProcess", ["HypervisorAPI", "LinuxPlatform", "PoolModel"]),
+        library("Hypervisors/LibvirtClient", ["CLibvirt", "LinuxPlatform", "PoolModel"]),
+
+        library("Services/AdminSocket", ["AdminProtocol", "LinuxPlatform", "PoolModel"]),
         library(
-            "StatefileMedium",
-            ["LinuxPlatform", "PoolModel", "ByteFormat", "StatefileLayout", "NodeRuntime"]
+            "Services/DaemonConfig",
+            ["LinuxPlatform", "LivesetEngine", "PoolModel", "StatefileMedium", toml]
         ),
+        library("Services/JournalLog", ["LinuxPlatform", "LivesetEngine", "PoolModel", logging]),
         library(
-            "StatefileBlock",
+            "Services/ManagerRuntime",
             [
-                "CLinux", "LinuxPlatform", "PoolModel", "ByteFormat", "StatefileLayout", "StatefileMedium",
+                "AdminProtocol", "AdminSocket", "ByteFormat", "FailoverPlanner", "HypervisorAPI",
+                "LinuxPlatform", "ManagerCore", "MessageAuthentication", "PoolModel", "StatefileLayout",
+                "StatefileMedium", "StatefileTransports", logging,
             ]
         ),
-        .systemLibrary(name: "CISCSI", pkgConfig: "libiscsi", providers: [.apt(["libiscsi-dev"])]),
-        library(
-            "StatefileISCSI",
+
+        program(
+            "Programs/holdfast",
             [
-                "CISCSI", "LinuxPlatform", "PoolModel", "ByteFormat", "StatefileLayout", "StatefileMedium",
+                "AdminProtocol", "AdminSocket", "ByteFormat", "DaemonConfig", "DomainXML", "FailoverPlanner",
+                "LinuxPlatform", "MessageAuthentication", "NodeRuntime", "PoolModel", "StatefileLayout",
+                "StatefileMedium", "StatefileTransports", argumentParser,
             ]
         ),
-        .systemLibrary(name: "CNFS", pkgConfig: "libnfs", providers: [.apt(["libnfs-dev"])]),
-        library(
-            "StatefileNFS",
+        program(
+            "Programs/holdfast-manager",
             [
-                "CNFS", "LinuxPlatform", "PoolModel", "ByteFormat", "StatefileLayout", "StatefileMedium",
+                "AdminProtocol", "AdminSocket", "DaemonConfig", "FailoverPlanner", "HypervisorAPI",
+                "HypervisorLibvirt", "HypervisorProcess", "JournalLog", "LinuxPlatform", "ManagerCore",
+                "ManagerRuntime", "PoolModel", "StatefileMedium", argumentParser, logging,
             ]
         ),
-        library(
-            "StatefileTransports",
+        program(
+            "Programs/holdfastd",
             [
-                "StatefileMedium", "StatefileBlock", "StatefileISCSI", "StatefileNFS", "LinuxPlatform",
-                "PoolModel",
-                "ByteFormat", "StatefileLayout",
+                "AdminProtocol", "AdminSocket", "ByteFormat", "DaemonConfig", "DaemonRules", "FlightFormat",
+                "HeartbeatWire", "JournalLog", "LinuxPlatform", "LivesetEngine", "MessageAuthentication",
+                "NodeRuntime", "PoolModel", "StatefileLayout", "StatefileMedium", "StatefileTransports",
+                argumentParser,
             ]
         ),
-        .systemLibrary(name: "CLibvirt", pkgConfig: "libvirt", providers: [.apt(["libvirt-dev"])]),
-        library("LibvirtClient", ["CLibvirt", "LinuxPlatform", "PoolModel"]),
+
+        cLibrary("Proof/CAllocationCount"),
+        library("Proof/Explorer", ["LivesetEngine", "NodeRuntime", "PoolModel"]),
+        library("Proof/FlightReplay", ["FlightFormat", "JournalLog", "LivesetEngine", "PoolModel"]),
         library(
-            "RuntimeFakes",
+            "Proof/RuntimeFakes",
+            ["ByteFormat", "HeartbeatWire", "LivesetEngine", "NodeRuntime", "PoolModel", "StatefileLayout"]
+        ),
+        library(
+            "Proof/Simulator",
             [
-                "PoolModel", "ByteFormat", "HeartbeatWire", "StatefileLayout", "LivesetEngine", "NodeRuntime",
+                "ByteFormat", "HeartbeatWire", "LivesetEngine", "NodeRuntime", "PoolModel", "RuntimeFakes",
+                "StatefileLayout",
             ]
         ),
-        .target(
-            name: "Simulator",
-            dependencies: [
-                "PoolModel", "ByteFormat", "HeartbeatWire", "StatefileLayout", "LivesetEngine", "NodeRuntime",
+        library("Proof/SimulatorProof", ["LivesetEngine", "PoolModel", "Simulator", "SimulatorScenarios"]),
+        library("Proof/SimulatorScenarios", ["LivesetEngine", "PoolModel", "Simulator"]),
+        program(
+            "Proof/holdfast-alloc-check",
+            [
+                "ByteFormat", "CAllocationCount", "LinuxPlatform", "LivesetEngine", "MessageAuthentication",
+                "NodeRuntime", "PoolModel", "RuntimeFakes", "StatefileBlock", "StatefileISCSI",
+                "StatefileLayout", "StatefileMedium",
+            ]
+        ),
+        program(
+            "Proof/holdfast-sim",
+            [
+                "Explorer", "FlightReplay", "LivesetEngine", "PoolModel", "SimulatorProof",
+                "SimulatorScenarios", argumentParser,
+            ]
+        ),
+
+        system("Lab/CFuse", pkgConfig: "fuse3", apt: "libfuse3-dev"),
+        cLibrary("Lab/CLab"),
+        cLibrary("Lab/CLabClock", ["CLab"]),
+        library("Lab/LabPlatform", ["CFuse", "CLab"]),
+        library("Lab/LabWorld", ["LabPlatform"]),
+        program(
+            "Lab/holdfast-lab",
+            ["AdminProtocol", "AdminSocket", "LabPlatform", "LabWorld", "PoolModel", argumentParser]
+        ),
+        program("Lab/holdfast-lab-guest", ["LabPlatform", "LabWorld"]),
+        program("Lab/holdfast-lab-host", ["LabPlatform", "LabWorld"]),
+        program("Lab/holdfast-silence-check", ["LinuxPlatform", "NodeRuntime", "PoolModel"]),
+
+        tests("Core/ByteFormatTests", ["ByteFormat", "MessageAuthentication"]),
+        tests("Core/FailoverPlannerTests", ["FailoverPlanner", "PoolModel"]),
+        tests("Core/FlightFormatTests", ["ByteFormat", "FlightFormat", "LivesetEngine", "PoolModel"]),
+        tests(
+            "Core/HeartbeatWireTests",
+            ["ByteFormat", "HeartbeatWire", "MessageAuthentication", "PoolModel"]
+        ),
+        tests("Core/LivesetEngineTests", ["LivesetEngine", "PoolModel", "Simulator", "SimulatorScenarios"]),
+        tests(
+            "Core/NodeRuntimeTests",
+            [
+                "FlightFormat", "HeartbeatWire", "LivesetEngine", "NodeRuntime", "PoolModel", "RuntimeFakes",
+                "StatefileLayout",
+            ]
+        ),
+        tests("Core/PoolModelTests", ["PoolModel"]),
+        tests(
+            "Core/StatefileLayoutTests",
+            ["ByteFormat", "MessageAuthentication", "PoolModel", "StatefileLayout"]
+        ),
+        tests(
+            "Platform/LinuxPlatformTests",
+            [
+                "CLinux", "LabPlatform", "LinuxPlatform", "LivesetEngine", "NodeRuntime", "PoolModel",
                 "RuntimeFakes",
-            ],
-            // A sixth of a swarm's time went into checks that the debug build makes as well.
-            swiftSettings: strict + [
-                .unsafeFlags(["-enforce-exclusivity=unchecked"], .when(configuration: .release))
             ]
         ),
-        library("SimulatorScenarios", ["Simulator", "PoolModel", "LivesetEngine"]),
-        library("Explorer", ["PoolModel", "LivesetEngine", "NodeRuntime"]),
-        library("SimulatorProof", ["SimulatorScenarios", "Simulator", "PoolModel", "LivesetEngine"]),
-        // L4 control plane
-        library(
-            "DaemonConfig",
+        tests(
+            "Statefile/StatefileBlockTests",
             [
-                "PoolModel", "LivesetEngine", "HeartbeatWire", "StatefileLayout", "StatefileMedium",
-                "LinuxPlatform", toml,
+                "ByteFormat", "CLinux", "LabPlatform", "LinuxPlatform", "LivesetEngine", "NodeRuntime",
+                "PoolModel", "RuntimeFakes", "StatefileBlock", "StatefileLayout", "StatefileMedium",
             ]
         ),
-        library("JournalLog", ["PoolModel", "LivesetEngine", "LinuxPlatform", "LocalServices", logging]),
-        library("FlightReplay", ["PoolModel", "ByteFormat", "LivesetEngine", "FlightFormat", "JournalLog"]),
-        library("AdminProtocol", ["PoolModel", "LinuxPlatform", "LocalServices"]),
-        library("HypervisorAPI", ["LinuxPlatform", "PoolModel"]),
-        library("HypervisorContract", ["HypervisorAPI", "LinuxPlatform", "PoolModel"]),
-        library("HypervisorProcess", ["HypervisorAPI", "LinuxPlatform", "PoolModel"]),
-        library(
-            "HypervisorLibvirt",
-            ["HypervisorAPI", "LibvirtClient", "DomainXML", "LinuxPlatform", "PoolModel"]
-        ),
-        library(
-            "ControlPlane",
+        tests(
+            "Statefile/StatefileISCSITests",
             [
-                "PoolModel", "ByteFormat", "StatefileLayout", "StatefileMedium", "StatefileTransports",
-                "FailoverPlanner",
-                "HypervisorAPI", "AdminProtocol", "MessageAuthentication", "LinuxPlatform", "DaemonConfig",
+                "ByteFormat", "LinuxPlatform", "LivesetEngine", "NodeRuntime", "PoolModel", "RuntimeFakes",
+                "StatefileISCSI", "StatefileLayout", "StatefileMedium",
+            ]
+        ),
+        tests(
+            "Statefile/StatefileMediumTests",
+            [
+                "ByteFormat", "LinuxPlatform", "NodeRuntime", "PoolModel", "RuntimeFakes", "StatefileLayout",
+                "StatefileMedium",
+            ]
+        ),
+        tests(
+            "Statefile/StatefileNFSTests",
+            [
+                "ByteFormat", "LabPlatform", "LinuxPlatform", "NodeRuntime", "PoolModel", "RuntimeFakes",
+                "StatefileLayout", "StatefileMedium", "StatefileNFS",
+            ]
+        ),
+        tests("Hypervisors/DomainXMLTests", ["DomainXML"]),
+        tests(
+            "Hypervisors/HypervisorLibvirtTests",
+            [
+                "HypervisorAPI", "HypervisorContract", "HypervisorLibvirt", "LabPlatform", "LabWorld",
+                "LinuxPlatform", "PoolModel",
+            ]
+        ),
+        tests("Services/AdminSocketTests", ["AdminProtocol", "AdminSocket", "LinuxPlatform", "PoolModel"]),
+        tests(
+            "Services/DaemonConfigTests",
+            ["DaemonConfig", "LinuxPlatform", "LivesetEngine", "PoolModel", "StatefileMedium"]
+        ),
+        tests("Services/JournalLogTests", ["JournalLog", "LivesetEngine", "PoolModel", logging]),
+        tests(
+            "Services/ManagerTests",
+            [
+                "AdminProtocol", "AdminSocket", "ByteFormat", "FailoverPlanner", "HypervisorAPI",
+                "HypervisorContract", "HypervisorProcess", "LinuxPlatform", "ManagerCore", "ManagerRuntime",
+                "MessageAuthentication", "PoolModel", "StatefileBlock", "StatefileLayout", "StatefileMedium",
                 logging,
             ]
         ),
-        .target(name: "CLab"),
-        .target(name: "CLabClock", dependencies: ["CLab"]),
-        library("LabPlatform", ["CLab", "CFuse"]),
-        library("LabWorld", ["LabPlatform"]),
-        // L5 executables
-        program(
-            "holdfastd",
-            [
-                "PoolModel", "LivesetEngine", "NodeRuntime", "LinuxPlatform", "MessageAuthentication",
-                "StatefileMedium",
-                "StatefileTransports", "StatefileLayout", "HeartbeatWire", "ByteFormat", "DaemonConfig",
-                "JournalLog",
-                "AdminProtocol", "LocalServices", "FlightFormat", argumentParser, logging,
-            ]
-        ),
-        program(
-            "holdfast-manager",
-            [
-                "ControlPlane", "HypervisorAPI", "HypervisorProcess", "HypervisorLibvirt", "DaemonConfig",
-                "JournalLog",
-                "AdminProtocol", "LinuxPlatform", "LocalServices", "PoolModel", "StatefileMedium",
-                argumentParser, logging,
-            ]
-        ),
-        program(
-            "holdfast",
-            [
-                "AdminProtocol", "ControlPlane", "DaemonConfig", "DomainXML", "StatefileLayout",
-                "StatefileMedium", "StatefileTransports",
-                "MessageAuthentication", "LinuxPlatform", "NodeRuntime", "PoolModel", "ByteFormat",
-                argumentParser,
-            ]
-        ),
-        program(
-            "holdfast-lab",
-            ["LabWorld", "LabPlatform", "AdminProtocol", "ControlPlane", "PoolModel", argumentParser]
-        ),
-        program(
-            "holdfast-sim",
-            [
-                "SimulatorScenarios", "SimulatorProof", "Explorer", "FlightReplay", "LivesetEngine",
-                "PoolModel",
-                argumentParser,
-            ]
-        ),
-        program("holdfast-lab-host", ["LabWorld", "LabPlatform"]),
-        program("holdfast-lab-guest", ["LabWorld", "LabPlatform"]),
-        .target(name: "CAllocationCount"),
-        program(
-            "holdfast-alloc-check",
-            [
-                "CAllocationCount", "RuntimeFakes", "MessageAuthentication", "PoolModel", "LivesetEngine",
-                "NodeRuntime",
-                "LinuxPlatform", "StatefileMedium", "StatefileBlock", "StatefileISCSI", "StatefileLayout",
-                "ByteFormat",
-            ]
-        ),
-        program("holdfast-silence-check", ["LinuxPlatform", "NodeRuntime", "PoolModel"]),
-        // Tests
-        tests("PoolModelTests", ["PoolModel"]),
-        tests("ByteFormatTests", ["ByteFormat", "PoolModel", "MessageAuthentication"]),
-        tests("HeartbeatWireTests", ["HeartbeatWire", "PoolModel", "ByteFormat", "MessageAuthentication"]),
         tests(
-            "StatefileLayoutTests",
-            ["StatefileLayout", "PoolModel", "ByteFormat", "MessageAuthentication"]
-        ),
-        tests("LivesetEngineTests", ["LivesetEngine", "PoolModel", "Simulator", "SimulatorScenarios"]),
-        tests(
-            "SimulatorTests",
+            "Programs/HoldfastTests",
             [
-                "Simulator", "PoolModel", "LivesetEngine", "HeartbeatWire", "NodeRuntime", "StatefileLayout",
-            ]
-        ),
-        tests("SimulatorScenariosTests", ["SimulatorScenarios", "Simulator", "PoolModel"]),
-        tests("ExplorerTests", ["Explorer", "LivesetEngine", "PoolModel"]),
-        tests(
-            "SimulatorProofTests",
-            ["SimulatorProof", "SimulatorScenarios", "Simulator", "LivesetEngine", "PoolModel"]
-        ),
-        tests("HoldfastSimTests", ["holdfast-sim", "SimulatorScenarios", "PoolModel", argumentParser]),
-        tests("FailoverPlannerTests", ["FailoverPlanner", "PoolModel"]),
-        tests(
-            "NodeRuntimeTests",
-            [
-                "NodeRuntime", "RuntimeFakes", "PoolModel", "LivesetEngine", "ByteFormat", "HeartbeatWire",
-                "StatefileLayout",
-                "FlightFormat",
+                "AdminProtocol", "AdminSocket", "MessageAuthentication", "PoolModel", "StatefileBlock",
+                "StatefileLayout", "StatefileMedium", "holdfast", argumentParser,
             ]
         ),
         tests(
-            "LinuxPlatformTests",
+            "Programs/holdfastdTests",
             [
-                "LinuxPlatform", "CLinux", "PoolModel", "LivesetEngine", "NodeRuntime", "RuntimeFakes",
-                "LabPlatform",
+                "AdminProtocol", "AdminSocket", "DaemonConfig", "DaemonRules", "FlightFormat", "JournalLog",
+                "LinuxPlatform", "LivesetEngine", "MessageAuthentication", "NodeRuntime", "PoolModel",
+                "RuntimeFakes", "StatefileBlock", "StatefileLayout", "StatefileMedium", "holdfastd",
             ]
         ),
+        tests("Proof/ExplorerTests", ["Explorer", "LivesetEngine", "PoolModel"]),
         tests(
-            "StatefileBlockTests",
-            [
-                "StatefileBlock", "StatefileMedium", "StatefileLayout", "PoolModel", "ByteFormat",
-                "MessageAuthentication",
-                "NodeRuntime", "LinuxPlatform", "CLinux", "RuntimeFakes", "LabPlatform", "LivesetEngine",
-            ]
+            "Proof/FlightReplayTests",
+            ["FlightFormat", "FlightReplay", "LivesetEngine", "NodeRuntime", "PoolModel", "RuntimeFakes"]
+        ),
+        tests("Proof/HoldfastSimTests", ["PoolModel", "SimulatorScenarios", "holdfast-sim", argumentParser]),
+        tests(
+            "Proof/SimulatorProofTests",
+            ["LivesetEngine", "PoolModel", "SimulatorProof", "SimulatorScenarios"]
+        ),
+        tests("Proof/SimulatorScenariosTests", ["PoolModel", "Simulator", "SimulatorScenarios"]),
+        tests(
+            "Proof/SimulatorTests",
+            ["HeartbeatWire", "LivesetEngine", "NodeRuntime", "PoolModel", "Simulator", "StatefileLayout"]
         ),
         tests(
-            "StatefileMediumTests",
+            "Lab/LabWorldTests",
             [
-                "StatefileMedium", "StatefileLayout", "NodeRuntime", "LinuxPlatform", "ByteFormat",
-                "RuntimeFakes", "PoolModel",
-            ]
-        ),
-        tests(
-            "StatefileISCSITests",
-            [
-                "StatefileISCSI", "StatefileMedium", "StatefileLayout", "StatefileTransports", "PoolModel",
-                "ByteFormat",
-                "NodeRuntime", "LinuxPlatform", "RuntimeFakes", "LivesetEngine",
-            ]
-        ),
-        tests(
-            "StatefileNFSTests",
-            [
-                "StatefileNFS", "StatefileMedium", "StatefileLayout", "NodeRuntime", "PoolModel",
-                "ByteFormat",
-                "LinuxPlatform", "LabPlatform", "RuntimeFakes",
-            ]
-        ),
-        tests("DaemonConfigTests", ["DaemonConfig", "LivesetEngine", "StatefileMedium", "PoolModel"]),
-        tests(
-            "ControlPlaneTests",
-            [
-                "ControlPlane", "HypervisorAPI", "HypervisorContract", "HypervisorProcess", "PoolModel",
-                "AdminProtocol",
-                "StatefileMedium", "StatefileBlock", "StatefileLayout", "MessageAuthentication",
-                "LinuxPlatform", "ByteFormat", logging,
-            ]
-        ),
-        tests("DomainXMLTests", ["DomainXML"]),
-        tests(
-            "HypervisorLibvirtTests",
-            [
-                "HypervisorLibvirt", "HypervisorAPI", "HypervisorContract", "LinuxPlatform", "PoolModel",
-                "LabWorld",
-                "LabPlatform",
-            ]
-        ),
-        tests("AdminProtocolTests", ["AdminProtocol", "LocalServices", "PoolModel"]),
-        tests("JournalLogTests", ["JournalLog", "LivesetEngine", "PoolModel"]),
-        tests(
-            "holdfastdTests",
-            [
-                "holdfastd", "AdminProtocol", "DaemonConfig", "LivesetEngine", "StatefileLayout", "PoolModel",
-                "FlightFormat",
-                "NodeRuntime", "RuntimeFakes", "LinuxPlatform", "JournalLog", "StatefileMedium",
-                "StatefileBlock", "MessageAuthentication",
-            ]
-        ),
-        tests("FlightFormatTests", ["FlightFormat", "LivesetEngine", "PoolModel", "ByteFormat"]),
-        tests(
-            "FlightReplayTests",
-            [
-                "FlightReplay", "FlightFormat", "NodeRuntime", "RuntimeFakes", "LivesetEngine", "PoolModel",
-            ]
-        ),
-        tests(
-            "LabWorldTests",
-            [
-                "LabWorld", "LabPlatform", "LinuxPlatform", "LivesetEngine", "NodeRuntime", "PoolModel",
-                "holdfast-lab-host", "holdfast-lab-guest",
-            ]
-        ),
-        tests(
-            "HoldfastTests",
-            [
-                "holdfast", "AdminProtocol", "ControlPlane", "StatefileMedium", "StatefileBlock",
-                "StatefileLayout",
-                "MessageAuthentication", "PoolModel", argumentParser,
+                "LabPlatform", "LabWorld", "LinuxPlatform", "LivesetEngine", "NodeRuntime", "PoolModel",
+                "holdfast-lab-guest", "holdfast-lab-host",
             ]
         ),
         tests("TidyTests", []),

@@ -58,7 +58,7 @@ struct DocumentTests {
 
     @Test("every program and every manual page tells the same version")
     func versionsAgree() throws {
-        let text = try SourceTree.text(of: "Sources/holdfast/Version.swift")
+        let text = try SourceTree.text(of: "Sources/Programs/holdfast/Version.swift")
         let version = try #require(text.split(separator: "\"").dropFirst().first)
         let files = [
             "holdfastd/HoldfastVersion", "holdfast-manager/Main", "holdfast-sim/Version",

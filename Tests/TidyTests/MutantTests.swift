@@ -2,7 +2,7 @@ import Testing
 
 @Suite("Mutants stand where they say")
 struct MutantTests {
-    private static let home = "Sources/LivesetEngine/Mutation.swift"
+    private static let home = "Sources/Core/PoolModel/Mutation.swift"
 
     /// The names of all mutants.
     private func mutants() throws -> Set<String> {
@@ -35,7 +35,7 @@ struct MutantTests {
     @Test("docs/MUTANTS.md tells of every mutant, and proves those that nobody catches")
     func documentMatches() throws {
         let document = try SourceTree.text(of: "docs/MUTANTS.md")
-        let catchers = try SourceTree.text(of: "Sources/SimulatorProof/Mutation/KnownCatchers.swift")
+        let catchers = try SourceTree.text(of: "Sources/Proof/SimulatorProof/Mutation/KnownCatchers.swift")
         for mutant in try mutants() {
             #expect(document.contains("| `\(mutant)` |"), "\(mutant) is not in the table")
             if catchers.contains("case .\(mutant): .equivalent") {

@@ -1,0 +1,58 @@
+/// A `DeathCertificate` with host names, as reports show it and the pool record stores it.
+package struct CertificateReport: Codable, Hashable, Sendable {
+
+    /// The dead host's row.
+    package var index: Int
+    /// The dead host's name.
+    package var host: String
+    /// The dead incarnation.
+    package var number: UInt32
+    /// The kind of proof.
+    package var clause: CertificateWord
+    /// The host that issued it; nil from a daemon of an older version.
+    package var by: String?
+    /// When it was issued, nanoseconds of `by`'s boot clock; 0 where the kind has no time.
+    package var issuedAtNanoseconds: Int64 = 0
+    /// [DEAD-1]: the evidence from which the bound was counted, on the same clock.
+    package var evidenceFromNanoseconds: Int64 = 0
+    /// [DEAD-1]: the bound D that had to pass.
+    package var boundMilliseconds = 0
+    /// The view in which the host was removed; 0 when not known.
+    package var removedIn: UInt64 = 0
+
+    /// The proof of this kind.
+    package init(index: Int, host: String, number: UInt32, clause: CertificateWord, by: String) {
+        self.index = index
+        self.host = host
+        self.number = number
+        self.clause = clause
+        self.by = by
+    }
+
+    private var reason: String {
+        switch clause {
+        case .leaseExpiry:
+            "its last sign of life was \(seconds(issuedAtNanoseconds - evidenceFromNanoseconds)) s old,"
+                + " longer than it can live without one (\(seconds(Int64(boundMilliseconds) * 1_000_000)) s)"
+        case .tombstone: "its own last record says that it had stopped every guest"
+        case .newBoot: "it has booted anew"
+        case .confirmedOff: "a fence agent or the storage target confirmed that it is off"
+        case .operatorConfirmed: "an operator confirmed it"
+        case .carriedByView: "the liveset no longer carries it, an earlier view's proposer had certified it"
+        case .newerIncarnation: "a newer life of it was admitted and does not run this machine"
+        }
+    }
+
+    private func seconds(_ nanoseconds: Int64) -> String {
+        let tenths = nanoseconds / 100_000_000
+        return "\(tenths / 10).\(abs(tenths % 10))"
+    }
+
+    /// What was proved and how: `lab1 (incarnation 3) is certified dead [lease-expiry] by lab2: ...`.
+    package var sentence: String {
+        let issuer = by ?? "the master"
+        let view = removedIn > 0 ? ", removed by view \(removedIn)" : ""
+        return
+            "\(host) (incarnation \(number)) is certified dead [\(clause.rawValue)] by \(issuer)\(view): \(reason)"
+    }
+}

@@ -1,0 +1,284 @@
+/// `status`: everything an operator wants to know of this host.
+package struct StatusCommand: AdminQuestion {
+    /// The whole report.
+    package typealias Reply = StatusReport
+    /// The word on the wire.
+    package static let name = "status"
+    /// Asks for the report.
+    package init() {}
+}
+
+/// `events`: the bounded history of announcements.
+package struct EventsCommand: AdminQuestion {
+    /// Events from the asked sequence on.
+    package typealias Reply = EventsReport
+    /// The word on the wire.
+    package static let name = "events"
+    /// The first sequence wanted; 0 for all that are kept.
+    package var since: UInt64
+    /// The most events wanted; nil for the server's limit.
+    package var limit: Int?
+
+    /// Asks for events from `since` on.
+    package init(since: UInt64 = 0, limit: Int? = nil) {
+        self.since = since
+        self.limit = limit
+    }
+}
+
+/// `fence` ([FAULT-6]): have the pool remove a host.
+package struct FenceCommand: AdminCommand {
+    /// What happens now.
+    package typealias Reply = Accepted
+    /// The word on the wire.
+    package static let name = "fence"
+    /// The host, by its name in the host table.
+    package var host: String
+    /// The operator, for the record.
+    package var by: String?
+
+    /// Asks to have `host` fenced.
+    package init(host: String, by: String? = nil) {
+        self.host = host
+        self.by = by
+    }
+}
+
+/// `confirm-off` ([DEAD-4]): a fence agent or the storage target confirmed that a host is off.
+package struct ConfirmOffCommand: AdminCommand {
+    /// What happens now.
+    package typealias Reply = Accepted
+    /// The word on the wire.
+    package static let name = "confirm-off"
+    /// The host, by its name in the host table.
+    package var host: String
+    /// Who or what confirmed it, for the record.
+    package var by: String?
+
+    /// Says that `host` is off.
+    package init(host: String, by: String? = nil) {
+        self.host = host
+        self.by = by
+    }
+}
+
+/// `confirm-dead` ([DEAD-5]): the operator answers for it that a host is dead.
+package struct ConfirmDeadCommand: AdminCommand {
+    /// What happens now.
+    package typealias Reply = Accepted
+    /// The word on the wire.
+    package static let name = "confirm-dead"
+    /// The host, by its name in the host table.
+    package var host: String
+    /// The operator's name; required, it goes on record with the time.
+    package var by: String
+
+    /// Says that `host` is dead, on the word of `by`.
+    package init(host: String, by: String) {
+        self.host = host
+        self.by = by
+    }
+}
+
+/// `leave` ([LEAVE-1]): this host leaves cleanly; refused while guests run here.
+package struct LeaveCommand: AdminCommand {
+    /// What happens now.
+    package typealias Reply = Accepted
+    /// The word on the wire.
+    package static let name = "leave"
+    /// The operator, for the record.
+    package var by: String?
+    /// Asks this host to leave.
+    package init(by: String? = nil) { self.by = by }
+}
+
+/// `stay`: takes a `leave` back.
+package struct StayCommand: AdminCommand {
+    /// What happens now.
+    package typealias Reply = Accepted
+    /// The word on the wire.
+    package static let name = "stay"
+    /// The operator, for the record.
+    package var by: String?
+    /// Asks this host to stay after all.
+    package init(by: String? = nil) { self.by = by }
+}
+
+/// `rejoin`: a host that has left joins again, in a new run of its daemon.
+package struct RejoinCommand: AdminCommand {
+    /// What happens now.
+    package typealias Reply = Accepted
+    /// The word on the wire.
+    package static let name = "rejoin"
+    /// The operator, for the record.
+    package var by: String?
+    /// Asks this host to join again.
+    package init(by: String? = nil) { self.by = by }
+}
+
+/// `move-master`: another host shall restart VMs.
+package struct MoveMasterCommand: AdminCommand {
+    /// What happens now.
+    package typealias Reply = Accepted
+    /// The word on the wire.
+    package static let name = "move-master"
+    /// The host, by its name in the host table.
+    package var host: String
+    /// The operator, for the record.
+    package var by: String?
+
+    /// Asks for `host` as master.
+    package init(host: String, by: String? = nil) {
+        self.host = host
+        self.by = by
+    }
+}
+
+/// `disable` ([LEAVE-2]): high availability off for the whole pool.
+package struct DisableCommand: AdminCommand {
+    /// What happens now.
+    package typealias Reply = Accepted
+    /// The word on the wire.
+    package static let name = "disable"
+    /// The operator, for the record.
+    package var by: String?
+    /// Asks for the pool to be disabled.
+    package init(by: String? = nil) { self.by = by }
+}
+
+/// `enable` ([JOIN-3]): high availability on again for a disabled pool.
+package struct EnableCommand: AdminCommand {
+    /// What happens now.
+    package typealias Reply = Accepted
+    /// The word on the wire.
+    package static let name = "enable"
+    /// The operator, for the record.
+    package var by: String?
+    /// Asks for the pool to be enabled.
+    package init(by: String? = nil) { self.by = by }
+}
+
+/// `emergency-disable` ([LEAVE-2]): disarms this host alone, without the statefile.
+package struct EmergencyDisableCommand: AdminCommand {
+    /// What happens now.
+    package typealias Reply = Accepted
+    /// The word on the wire.
+    package static let name = "emergency-disable"
+    /// Must be true: the operator knows that nobody restarts this host's guests until he confirms it dead.
+    package var isConfirmed: Bool
+    /// The operator's name; required, it goes on record with the time.
+    package var by: String
+
+    /// Asks to disarm this host.
+    package init(isConfirmed: Bool, by: String) {
+        self.isConfirmed = isConfirmed
+        self.by = by
+    }
+}
+
+/// `clear-hold-out` ([FAULT-7], [FAULT-8]): let this host join in spite of its flapping or boot loop.
+package struct ClearHoldOutCommand: AdminCommand {
+    /// What happens now.
+    package typealias Reply = Accepted
+    /// The word on the wire.
+    package static let name = "clear-hold-out"
+    /// The operator, for the record.
+    package var by: String?
+    /// Asks to clear the hold-out.
+    package init(by: String? = nil) { self.by = by }
+}
+
+/// `force-form` ([JOIN-4]): form the liveset although members of the last view are not certified dead.
+package struct ForceFormCommand: AdminCommand {
+    /// What happens now.
+    package typealias Reply = Accepted
+    /// The word on the wire.
+    package static let name = "force-form"
+    /// Must be true: the operator answers for it that no other member of the last view runs anything.
+    package var isConfirmed: Bool
+    /// The operator's name; required, it goes on record with the time.
+    package var by: String
+
+    /// Asks to form.
+    package init(isConfirmed: Bool, by: String) {
+        self.isConfirmed = isConfirmed
+        self.by = by
+    }
+}
+
+/// `flight-save`: writes what this host's engine was told to the disk, for `holdfast-sim replay`.
+package struct FlightSaveCommand: AdminCommand {
+    /// Where it is.
+    package typealias Reply = FlightSaved
+    /// The word on the wire.
+    package static let name = "flight-save"
+    /// Asks for the saving.
+    package init() {}
+}
+
+/// A flight recording that was saved.
+package struct FlightSaved: Codable, Sendable, Equatable {
+    /// Its path on the host that was asked.
+    package var path: String
+    /// Its size.
+    package var byteCount: Int
+    /// How far back it reaches.
+    package var reachMilliseconds: Int
+
+    /// The recording with these facts.
+    package init(path: String, byteCount: Int, reachMilliseconds: Int) {
+        self.path = path
+        self.byteCount = byteCount
+        self.reachMilliseconds = reachMilliseconds
+    }
+}
+
+/// `liveset`: what the manager needs of the daemon, small and fast.
+package struct LivesetCommand: AdminQuestion {
+    /// The small report.
+    package typealias Reply = LivesetReport
+    /// The word on the wire.
+    package static let name = "liveset"
+    /// Asks for the report.
+    package init() {}
+}
+
+/// `guests`: the manager reports whether any guest runs on this host.
+package struct GuestsCommand: AdminCommand {
+    /// Taken.
+    package typealias Reply = Accepted
+    /// The word on the wire.
+    package static let name = "guests"
+    /// Whether any guest runs, is being started, or may be running.
+    package var running: Bool
+
+    /// Reports whether guests run.
+    package init(running: Bool) { self.running = running }
+}
+
+/// `permit-start` ([ACT-1]): asks whether a guest may be started here now, on this order.
+package struct PermitStartCommand: AdminCommand {
+    /// Until when.
+    package typealias Reply = StartPermit
+    /// The word on the wire.
+    package static let name = "permit-start"
+    /// The epoch that the order carries.
+    package var epoch: UInt64
+    /// The master's incarnation number that the order carries.
+    package var masterIncarnation: UInt32
+
+    /// Asks for a permit.
+    package init(epoch: UInt64, masterIncarnation: UInt32) {
+        self.epoch = epoch
+        self.masterIncarnation = masterIncarnation
+    }
+}
+
+/// A start permitted: the guest must have been started before the instant given, else ask again.
+package struct StartPermit: Codable, Sendable, Equatable {
+    /// The end of this host's lease, in nanoseconds of the boot clock.
+    package var leaseUntilNanoseconds: Int64
+
+    /// The permit until this instant.
+    package init(leaseUntilNanoseconds: Int64) { self.leaseUntilNanoseconds = leaseUntilNanoseconds }
+}

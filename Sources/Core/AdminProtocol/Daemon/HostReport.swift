@@ -1,0 +1,55 @@
+/// What one host knows of one row of the host table.
+package struct HostReport: Codable, Sendable, Equatable {
+    /// Its name.
+    package var name = ""
+    /// Its row.
+    package var index = 0
+    /// Whether it is the host that answers.
+    package var isOwn = false
+    /// What the adopted view says of it.
+    package var standing = StandingWord.absent
+    /// Why a view left it out last.
+    package var removedFor: RemovalWord?
+    /// In which view it was left out last.
+    package var removedIn: UInt64?
+    /// In the liveset: a member, or removed and not certified dead.
+    package var isInLiveset = false
+    /// What it says it is doing.
+    package var phase = PhaseWord.empty
+    /// The newest life seen.
+    package var incarnation = IncarnationReport()
+    /// The epoch that it shows.
+    package var epoch: UInt64 = 0
+    /// Age of the last heartbeat; nil for never.
+    package var heartbeatAgeMilliseconds: Int?
+    /// Age of the last seen change of its slot; nil for never.
+    package var slotAgeMilliseconds: Int?
+    /// Heartbeat within Tn.
+    package var isHeard = false
+    /// Slot changed within Ts + r.
+    package var isStorageLive = false
+    /// As it says.
+    package var netOK = false
+    /// As it says.
+    package var hasGuests = false
+    /// Who it says it hears: its row of the matrix.
+    package var hears: [String] = []
+    /// Whom it says it vouches for.
+    package var vouches: [String] = []
+    /// How its slot was read last.
+    package var slotVerdict = SlotVerdictWord.torn
+    /// The proof that its removed life is over, if this host has one.
+    package var certificate: CertificateReport?
+    /// Removals within the last hour, as its slot says.
+    package var recentRemovals = 0
+    /// Self-fences in a row, as its slot says.
+    package var selfFences = 0
+    /// Why its last life fenced itself.
+    package var lastFence: SelfFenceWord?
+    /// Its last words.
+    package var lastWords = ""
+
+    /// Nothing known.
+    package init() {}
+}
+

@@ -1,0 +1,50 @@
+/// What the manager needs of the daemon: small, taken from one published state, fast to answer.
+///
+/// Hosts are rows of `hosts`.
+package struct LivesetReport: Codable, Sendable, Equatable {
+    /// The header's host table: names by row.
+    package var hosts: [String] = []
+    /// This host's row.
+    package var own = 0
+    /// What this host is doing.
+    package var phase = PhaseWord.empty
+    /// What the adopted view says the pool does.
+    package var poolState = PoolStateWord.enabling
+    /// The adopted view's position in the chain.
+    package var epoch: UInt64 = 0
+    /// This run's incarnation.
+    package var incarnation = IncarnationReport()
+    /// Members and removed hosts not certified dead.
+    package var liveset: [Int] = []
+    /// The members of the adopted view.
+    package var members: [Int] = []
+    /// Per member: the incarnation number that the view admits.
+    package var memberNumbers: [Int: UInt32] = [:]
+    /// Members seen storage-live: the only targets for restarts ([FAULT-4]).
+    package var storageLive: [Int] = []
+    /// The master of the adopted view.
+    package var master: Int?
+    /// The incarnation number of the master in the adopted view.
+    package var masterIncarnation: UInt32?
+    /// This host acts as master now ([VIEW-6]).
+    package var isActingMaster = false
+    /// What this host certified, with the figures.
+    package var certificates: [CertificateReport] = []
+    /// The end of this host's lease in nanoseconds of the boot clock; nil without one.
+    package var leaseUntilNanoseconds: Int64?
+    /// When this was taken, in nanoseconds of the boot clock.
+    package var takenAtNanoseconds: Int64 = 0
+    /// A good round within Ts.
+    package var isStorageLive = false
+    /// A hold of [FAULT-3] is in force.
+    package var hold = false
+    /// Where the statefile is.
+    package var statefilePath = ""
+    /// The pool generation's UUID.
+    package var generation = ""
+    /// This host is stopping itself: every guest here must be stopped at once, and `guests` reported.
+    package var isFencing = false
+
+    /// A report that says nothing yet.
+    package init() {}
+}

@@ -1,0 +1,269 @@
+/// Everything an operator wants to know of one host, as its daemon sees it at one instant.
+///
+/// All hosts are named by their names in the host table; ages are in milliseconds at `takenAtNanoseconds`.
+package struct StatusReport: Codable, Sendable, Equatable {
+    /// The daemon's version.
+    package var version = ""
+    /// This host's name.
+    package var host = ""
+    /// This host's row of the host table.
+    package var index = 0
+    /// The pool generation's UUID; empty while the statefile was never read.
+    package var generation = ""
+    /// When this was taken, in nanoseconds of the boot clock.
+    package var takenAtNanoseconds: Int64 = 0
+    /// How long this daemon has run.
+    package var daemonAgeMilliseconds = 0
+    /// What this host is doing.
+    package var phase = PhaseWord.empty
+    /// What the adopted view says the pool does.
+    package var poolState = PoolStateWord.enabling
+    /// The adopted view's position in the chain.
+    package var epoch: UInt64 = 0
+    /// Who this run is.
+    package var incarnation = IncarnationReport()
+    /// The members of the adopted view.
+    package var members: [String] = []
+    /// Who may be alive: members and removed hosts not certified dead ([SAFE-1]).
+    package var liveset: [String] = []
+    /// The master of the adopted view.
+    package var master: String?
+    /// This host acts as master ([VIEW-6]).
+    package var isActingMaster = false
+    /// Until when this host may run.
+    package var lease = LeaseReport()
+    /// The shared sectors.
+    package var statefile = StatefileReport()
+    /// Published netOK: links below the heartbeat networks and witness are well.
+    package var netOK = false
+    /// A hold of [FAULT-3] is in force: the statefile alone carries liveness.
+    package var hold = false
+    /// The heartbeat networks.
+    package var networks: [NetworkReport] = []
+    /// The watchdog.
+    package var fencing = FencingReport()
+    /// The times in force.
+    package var timing = TimingReport()
+    /// What keeps this host from joining; nil when nothing does.
+    package var joinObstacle: JoinObstacleReport?
+    /// Guests run on this host, or may.
+    package var hasGuests = false
+    /// One row for each host of the table, own row included.
+    package var hosts: [HostReport] = []
+    /// What was refused since the daemon's start, by place and cause; causes with count 0 are left out.
+    package var rejections: [RejectionReport] = []
+    /// What weakens protection here, each time anew.
+    package var warnings: [WarningReport] = []
+
+    /// A report that says nothing yet.
+    package init() {}
+}
+
+/// One life of a host.
+package struct IncarnationReport: Codable, Sendable, Equatable {
+    /// Grows with each life.
+    package var number: UInt32 = 0
+    /// The kernel's boot id, 32 hex digits.
+    package var boot = ""
+    /// The daemon run's nonce, 16 hex digits.
+    package var nonce = ""
+
+    /// No life at all.
+    package init() {}
+}
+
+/// A host's right to run.
+package struct LeaseReport: Codable, Sendable, Equatable {
+    /// Which rule carries it.
+    package var ground = LeaseGroundWord.none
+    /// The end in nanoseconds of the boot clock; nil without a lease.
+    package var untilNanoseconds: Int64?
+    /// How much is left; negative when it ran out; nil without a lease.
+    package var leftMilliseconds: Int?
+
+    /// No lease.
+    package init() {}
+}
+
+/// The shared sectors as this host sees them.
+package struct StatefileReport: Codable, Sendable, Equatable {
+    /// Where it is.
+    package var path = ""
+    /// A good round within Ts.
+    package var isLive = false
+    /// Age of the newest good round by its issue time; nil before the first.
+    package var lastGoodRoundAgeMilliseconds: Int?
+    /// What went wrong when it was opened or used last; nil when nothing did.
+    package var trouble: String?
+    /// How it is reached: file, block, iscsi or nfs; nil before it was opened.
+    package var transport: String?
+    /// The ways to it: the portals of a target, else one.
+    package var paths: [StatefilePathReport] = []
+    /// What the storage thread is doing now; nil while it waits for the next round.
+    package var activity: String?
+    /// For how long it has been doing that.
+    package var activityAgeMilliseconds: Int?
+    /// That is longer than the pool's I/O deadline: it hangs in a call of the kernel or of a server.
+    package var isHanging = false
+
+    /// Nothing known.
+    package init() {}
+}
+
+/// One way to the statefile.
+package struct StatefilePathReport: Codable, Sendable, Equatable {
+    /// Where it leads.
+    package var name = ""
+    /// Whether I/O goes over it, could, or cannot: untried, connecting, active, standby or failed.
+    package var state = ""
+    /// For how long.
+    package var stateAgeMilliseconds: Int?
+    /// How long its newest request took; nil before the first.
+    package var lastLatencyMicroseconds: Int?
+    /// How long its longest request took; nil before the first.
+    package var longestLatencyMicroseconds: Int?
+    /// How often it failed since the daemon's start.
+    package var failureCount: UInt64 = 0
+
+    /// Nothing known.
+    package init() {}
+}
+
+/// One heartbeat network.
+package struct NetworkReport: Codable, Sendable, Equatable {
+    /// Its name.
+    package var name = ""
+    /// The own address it is bound to.
+    package var bind = ""
+    /// Whether its socket is open.
+    package var isOpen = false
+    /// Each physical port and whether it has a carrier.
+    package var interfaces: [String: Bool] = [:]
+    /// The witness address.
+    package var pingTarget: String?
+    /// Whether the witness answers; nil without one.
+    package var pingTargetAnswers: Bool?
+    /// Each peer: the address and port to which this host sends; nil from daemons that do not tell.
+    package var peers: [String: String]?
+    /// Each peer: age of the last heartbeat over this network; peers never heard over it are missing.
+    package var heartbeatAgesMilliseconds: [String: Int] = [:]
+    /// What is wrong with it; nil when nothing is.
+    package var trouble: String?
+    /// Heartbeats that did not leave this host since its daemon started, by cause; nil for none, and from
+    /// daemons that do not tell.
+    package var notSent: NotSentReport?
+
+    /// Nothing known.
+    package init() {}
+}
+
+/// Why heartbeats did not leave a host, and how many; each counts once for each peer.
+package struct NotSentReport: Codable, Sendable, Equatable {
+    /// The socket had no room for more: peers may not have heard this host.
+    package var noRoom = 0
+    /// There was no way: interface down, address gone, no route.
+    package var noRoute = 0
+    /// The kernel gave another error.
+    package var failed = 0
+
+    /// None.
+    package init() {}
+}
+
+/// The watchdog and what stands behind it.
+package struct FencingReport: Codable, Sendable, Equatable {
+    /// The watchdog is open and resets this host unless fed.
+    package var isArmed = false
+    /// The device.
+    package var path = ""
+    /// The driver's identity as it names itself; nil while never opened.
+    package var identity: String?
+    /// W as read back from the device; nil while not open.
+    package var timeoutMilliseconds: Int?
+    /// It is the kernel's software watchdog: a hung kernel does not trip it.
+    package var isSoftdog = false
+    /// Whether the descriptor came from systemd's store at the start.
+    package var wasInherited = false
+    /// It was disarmed, but its driver does not stop (*nowayout*): it is fed without a lease.
+    ///
+    /// nil for false, and from daemons that do not tell.
+    package var isUnstoppable: Bool?
+    /// What went wrong when it was opened last; nil when nothing did.
+    package var trouble: String?
+
+    /// Disarmed.
+    package init() {}
+}
+
+/// The times in force (section 3).
+package struct TimingReport: Codable, Sendable, Equatable {
+    /// The profile or the storage-stall-tolerance from which they were derived.
+    package var choice = ""
+    /// h.
+    package var heartbeatIntervalMilliseconds = 0
+    /// r.
+    package var roundIntervalMilliseconds = 0
+    /// Tn.
+    package var networkTimeoutMilliseconds = 0
+    /// Ts.
+    package var storageTimeoutMilliseconds = 0
+    /// G.
+    package var graceMilliseconds = 0
+    /// W.
+    package var watchdogMilliseconds = 0
+    /// D.
+    package var certainlyDeadMilliseconds = 0
+    /// The header's largest D of the pool.
+    package var largestCertainlyDeadMilliseconds = 0
+
+    /// No times.
+    package init() {}
+}
+
+/// What keeps a host from joining.
+package struct JoinObstacleReport: Codable, Sendable, Equatable {
+    /// The kind.
+    package var obstacle: JoinObstacleWord
+    /// The hosts it is about.
+    package var hosts: [String]
+    /// What it is and what to do, for the operator.
+    package var sentence: String
+
+    /// The obstacle with these fields.
+    package init(obstacle: JoinObstacleWord, hosts: [String], sentence: String) {
+        self.obstacle = obstacle
+        self.hosts = hosts
+        self.sentence = sentence
+    }
+}
+
+/// What was refused, by place and cause.
+package struct RejectionReport: Codable, Sendable, Equatable {
+    /// `heartbeat` or `statefile`.
+    package var place: String
+    /// The cause: `wrong-mac`, `replayed`, `foreign-generation`.
+    package var cause: String
+    /// How often since the daemon's start.
+    package var count: UInt64
+
+    /// The counter with these fields.
+    package init(place: String, cause: String, count: UInt64) {
+        self.place = place
+        self.cause = cause
+        self.count = count
+    }
+}
+
+/// Something that weakens protection on this host.
+package struct WarningReport: Codable, Sendable, Equatable {
+    /// A stable word: `no-realtime`, `no-mlock`, `softdog`, `no-direct-io`, `limits-off`.
+    package var code: String
+    /// What it is, the consequence and the next step.
+    package var message: String
+
+    /// The warning with these fields.
+    package init(code: String, message: String) {
+        self.code = code
+        self.message = message
+    }
+}

@@ -1,0 +1,85 @@
+package import HypervisorAPI
+
+/// What happens to a VM whose host was lost: the operator's `ha-restart-priority`.
+package enum RestartPriority: String, Codable, Sendable, CaseIterable {
+    /// Protected: restarted before all others, for ever, until it runs.
+    case restart
+    /// Restarted with what the protected VMs leave.
+    case bestEffort = "best-effort"
+    /// Not restarted.
+    case unprotected = ""
+
+    /// How people are shown it.
+    package var label: String { self == .unprotected ? "not protected" : rawValue }
+}
+
+/// What happens when a protected VM's guest shuts itself down.
+package enum GuestShutdownRule: String, Codable, Sendable, CaseIterable {
+    /// It is started again.
+    case restart
+    /// It stays off until an operator starts it.
+    case stayOff = "stay-off"
+}
+
+/// A VM to be put under the pool's care.
+package struct Registration: Codable, Hashable, Sendable {
+    /// Its name.
+    package var name: String
+    /// The memory it takes, in MiB.
+    package var memoryMiB: Int
+    /// The driver's own text.
+    package var definition: String
+    /// What happens when its host is lost.
+    package var priority = RestartPriority.unprotected
+    /// Groups of the restart.
+    package var order = 0
+    /// How long the next order waits after it runs, in seconds.
+    package var startDelaySeconds = 0
+    /// Where it should run first; nil for the emptiest host.
+    package var host: Int?
+    /// Start it at once.
+    package var isStarted = true
+    /// What happens when its guest shuts itself down; nil: it is started again.
+    package var onGuestShutdown: GuestShutdownRule?
+    /// VMs of one group are kept on different hosts where that is possible.
+    package var antiAffinityGroup: String?
+    /// The row of the host that it is put on wherever there is a choice.
+    package var affinity: Int?
+    /// Why it cannot run on another host; nil when it can.
+    package var migrationBlocker: String?
+    /// What it needs of a host besides memory: told by the driver of the host that takes the request.
+    package var needs: GuestNeeds?
+
+    /// A VM with the defaults for everything that is a choice.
+    package init(name: String, memoryMiB: Int, definition: String) {
+        self.name = name
+        self.memoryMiB = memoryMiB
+        self.definition = definition
+    }
+}
+
+/// Changes of a VM's settings; nil leaves one as it is.
+package struct VMSettingsChange: Codable, Hashable, Sendable {
+    /// The VM.
+    package var name: String
+    /// What happens when its host is lost.
+    package var priority: RestartPriority?
+    /// Groups of the restart.
+    package var order: Int?
+    /// How long the next order waits after it runs, in seconds.
+    package var startDelaySeconds: Int?
+    /// The memory it takes, in MiB, from its next start on.
+    package var memoryMiB: Int?
+    /// What happens when its guest shuts itself down.
+    package var onGuestShutdown: GuestShutdownRule?
+    /// VMs of one group are kept apart; empty for no group.
+    package var antiAffinityGroup: String?
+    /// The row of the host that it is put on wherever there is a choice; below zero for none.
+    package var affinity: Int?
+    /// Whether it can run on any host.
+    package var isAgile: Bool?
+
+    /// No change.
+    package init(name: String) { self.name = name }
+}
+

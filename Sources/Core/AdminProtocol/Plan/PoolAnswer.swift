@@ -1,0 +1,118 @@
+/// What the planner says of a saved pool.
+package struct PoolAnswer: Codable, Equatable, Sendable {
+    /// What breaks the pool, and what would help.
+    package struct Explanation: Codable, Equatable, Sendable {
+        /// With how many failures it breaks.
+        package var failures: Int
+        /// It was proved; else the search ended at its bound and the pool counts as not able.
+        package var isProven: Bool
+        /// With the failures of these alone.
+        package var hosts: [String]
+        /// What then fits nowhere.
+        package var vms: [String]
+        /// How much memory is missing in total; 0 when there is enough in pieces that are too small.
+        package var missingBytes: Int
+        /// What would help, the cheapest first.
+        package var remedies: [String]
+
+        enum CodingKeys: String, CodingKey {
+            case failures, hosts, vms, remedies
+            case isProven = "is_proven"
+            case missingBytes = "missing_bytes"
+        }
+
+        /// `1 host failure`, `2 host failures`.
+        package static func words(_ failures: Int) -> String {
+            failures == 1 ? "1 host failure" : "\(failures) host failures"
+        }
+
+        /// `without a failure`, `with 1 failure`, `with 2 failures`.
+        package var occasion: String {
+            switch failures {
+            case 0: "without a failure"
+            case 1: "with 1 failure"
+            default: "with \(failures) failures"
+            }
+        }
+
+package init(failures: Int, isProven: Bool, hosts: [String], vms: [String], missingBytes: Int, remedies: [String]) {
+self.failures = failures
+self.isProven = isProven
+self.hosts = hosts
+self.vms = vms
+self.missingBytes = missingBytes
+self.remedies = remedies
+}
+    }
+
+    /// The most host failures that the pool takes as it was saved.
+    package var maxFailures = 0
+    /// Every protected VM has a place in the pool as it was saved; else not even 0 failures hold.
+    package var holdsNow = true
+    /// The failures that were asked about, after those that were named.
+    package var failures = 0
+    /// The pool takes them.
+    package var planExists = false
+    /// The most further failures once the named hosts have failed.
+    package var maxFailuresAfter: Int?
+    /// Protected VMs for which there is no place now.
+    package var notRestartable: [String] = []
+    /// Protected VMs that are bound to one host; they do not spoil the plan of the others.
+    package var notAgile: [String] = []
+    /// Why, for each of the VMs of both lists.
+    package var reasons: [String: String] = [:]
+    /// Hosts with whose failures alone it breaks.
+    package var witness: [String] = []
+    /// Where each VM without a host is to be started.
+    package var assignments: [String: String] = [:]
+    /// What breaks it; nil when nothing does, for no protected VM can move.
+    package var breach: Explanation?
+
+    package init() {}
+
+    enum CodingKeys: String, CodingKey {
+        case failures, reasons, witness, assignments, breach
+        case maxFailures = "max_failures"
+        case holdsNow = "holds_now"
+        case planExists = "plan_exists"
+        case maxFailuresAfter = "max_failures_after"
+        case notRestartable = "not_restartable"
+        case notAgile = "not_agile"
+    }
+}
+
+/// Memory as people read it.
+package enum MemoryText {
+    /// `512 MiB`, `4 GiB`, `1.5 GiB`; sizes below a mebibyte in KiB.
+    package static func of(_ bytes: Int) -> String {
+        let mebibytes = bytes >> 20
+        if mebibytes == 0 { return "\((bytes + 1023) >> 10) KiB" }
+        guard mebibytes >= 1024 else { return "\(mebibytes) MiB" }
+        let tenths = (mebibytes * 10 + 512) / 1024
+        return tenths % 10 == 0 ? "\(tenths / 10) GiB" : "\(tenths / 10).\(tenths % 10) GiB"
+    }
+}
+
+extension PoolAnswer.Explanation {
+    /// What breaks the plan, in one sentence.
+    package var sentence: String {
+        guard isProven else {
+            return "no plan was found within the bound of the search, so it counts as not possible"
+        }
+        let names = self.hosts.joined(separator: ", ")
+        let cause =
+            switch self.hosts.count {
+            case 0: "nothing has to fail"
+            case 1: "\(names) fails"
+            default: "\(names) fail"
+            }
+        guard !vms.isEmpty else {
+            return "\(cause), one after the other, the next one chosen by where the VMs were put"
+        }
+        let missing =
+            missingBytes > 0
+            ? "\(MemoryText.of(missingBytes)) are missing in total"
+            : "there is enough memory in total, but in pieces that are too small"
+        return "\(cause), then no place for \(vms.joined(separator: ", ")): \(missing)"
+    }
+}

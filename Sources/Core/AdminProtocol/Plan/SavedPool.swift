@@ -1,0 +1,174 @@
+/// A pool as a file that `holdfast plan` reads and writes: hosts and VMs with what the planner wants
+/// to know.
+///
+/// Memory is in bytes. What is not given is the ordinary case: a host is enabled and live, a VM agile
+/// and unprotected. Fields that this version does not know are passed over.
+package struct SavedPool: Codable, Equatable, Sendable {
+    /// One host.
+    package struct Host: Equatable, Sendable {
+        /// Its name, unique among the hosts.
+        package var id: String
+        /// The memory of the VM.
+        package var memoryTotalBytes: Int
+        /// What the hypervisor and the host's own system take of it.
+        package var memoryOverheadBytes: Int
+        /// It may be given VMs.
+        package var enabled: Bool
+        /// It is in the liveset.
+        package var live: Bool
+        /// How many CPUs it has; nil: not known, and never a reason.
+        package var cpuCount: Int?
+        /// The CPU models that VMs can have there; nil: not known, and never a reason.
+        package var cpuModels: [String]?
+        /// The storages that it reaches; nil: all.
+        package var storages: [String]?
+        /// The networks that it is on; nil: all.
+        package var networks: [String]?
+    }
+
+    /// One VM.
+    package struct VM: Equatable, Sendable {
+        /// Its name, unique among the VMs.
+        package var id: String
+        /// Its memory, at most (static maximum).
+        package var memoryBytes: Int
+        /// What it takes beyond that.
+        package var overheadBytes: Int
+        /// The host that it runs on.
+        package var residentOn: String?
+        /// `restart`, `best-effort` or empty.
+        package var haRestartPriority: String
+        /// It ought to run.
+        package var haAlwaysRun: Bool
+        /// It can run on any host; else it is bound to the one that it is on.
+        package var agile: Bool
+        /// Why it is bound.
+        package var agileObstacle: String?
+        /// Which VMs are started first.
+        package var order: Int
+        /// How many seconds the next order waits after it runs.
+        package var startDelay: Int
+        /// `Running`, `Halted`, `Paused` or `Suspended`.
+        package var powerState: String
+        /// VMs of one group are kept apart where that is possible.
+        package var antiAffinityGroup: String?
+        /// The host that it is put on where that is possible.
+        package var affinity: String?
+        /// How many CPUs it needs.
+        package var cpuCount: Int?
+        /// The CPU model that it needs.
+        package var cpuModel: String?
+        /// The storages that its disks are on.
+        package var storages: [String]
+        /// The networks that it is on.
+        package var networks: [String]
+
+        /// The memory that it takes where it runs.
+        package var sizeBytes: Int { memoryBytes + overheadBytes }
+        /// Whether it takes memory on its host.
+        package var isResident: Bool {
+            residentOn != nil && powerState != "Halted" && powerState != "Suspended"
+        }
+        /// Whether it is to survive the loss of its host.
+        package var isProtected: Bool { haRestartPriority == "restart" && haAlwaysRun }
+    }
+
+    /// The hosts.
+    package var hosts: [Host]
+    /// The VMs.
+    package var vms: [VM]
+
+    /// A pool with these parts.
+    package init(hosts: [Host], vms: [VM]) {
+        self.hosts = hosts
+        self.vms = vms
+    }
+}
+
+extension SavedPool.Host: Codable {
+    enum CodingKeys: String, CodingKey {
+        case id, enabled, live, storages, networks
+        case memoryTotalBytes = "memory_total_bytes"
+        case memoryOverheadBytes = "memory_overhead_bytes"
+        case cpuCount = "cpu_count"
+        case cpuModels = "cpu_models"
+    }
+
+    /// The host of a file.
+    package init(from decoder: any Decoder) throws {
+        let fields = try decoder.container(keyedBy: CodingKeys.self)
+        id = try fields.decode(String.self, forKey: .id)
+        memoryTotalBytes = try fields.whole(.memoryTotalBytes)
+        memoryOverheadBytes = try fields.wholeIfPresent(.memoryOverheadBytes) ?? 0
+        enabled = try fields.decodeIfPresent(Bool.self, forKey: .enabled) ?? true
+        live = try fields.decodeIfPresent(Bool.self, forKey: .live) ?? true
+        cpuCount = try fields.wholeIfPresent(.cpuCount)
+        cpuModels = try fields.decodeIfPresent([String].self, forKey: .cpuModels)
+        storages = try fields.decodeIfPresent([String].self, forKey: .storages)
+        networks = try fields.decodeIfPresent([String].self, forKey: .networks)
+    }
+}
+
+extension SavedPool.VM: Codable {
+    enum CodingKeys: String, CodingKey {
+        case id, agile, order, affinity, storages, networks
+        case memoryBytes = "memory_bytes"
+        case overheadBytes = "overhead_bytes"
+        case residentOn = "resident_on"
+        case haRestartPriority = "ha_restart_priority"
+        case haAlwaysRun = "ha_always_run"
+        case agileObstacle = "agile_obstacle"
+        case startDelay = "start_delay"
+        case powerState = "power_state"
+        case antiAffinityGroup = "anti_affinity_group"
+        case cpuCount = "cpu_count"
+        case cpuModel = "cpu_model"
+    }
+
+    /// The VM of a file.
+    package init(from decoder: any Decoder) throws {
+        let fields = try decoder.container(keyedBy: CodingKeys.self)
+        id = try fields.decode(String.self, forKey: .id)
+        memoryBytes = try fields.whole(.memoryBytes)
+        overheadBytes = try fields.wholeIfPresent(.overheadBytes) ?? 0
+        residentOn = try fields.decodeIfPresent(String.self, forKey: .residentOn)
+        haRestartPriority = try fields.decodeIfPresent(String.self, forKey: .haRestartPriority) ?? ""
+        let isRestart = haRestartPriority == "restart"
+        haAlwaysRun = try fields.decodeIfPresent(Bool.self, forKey: .haAlwaysRun) ?? isRestart
+        agile = try fields.decodeIfPresent(Bool.self, forKey: .agile) ?? true
+        agileObstacle = try fields.decodeIfPresent(String.self, forKey: .agileObstacle)
+        order = try fields.wholeIfPresent(.order) ?? 0
+        startDelay = try fields.wholeIfPresent(.startDelay) ?? 0
+        let usual = residentOn == nil ? "Halted" : "Running"
+        powerState = try fields.decodeIfPresent(String.self, forKey: .powerState) ?? usual
+        antiAffinityGroup = try fields.decodeIfPresent(String.self, forKey: .antiAffinityGroup)
+        affinity = try fields.decodeIfPresent(String.self, forKey: .affinity)
+        cpuCount = try fields.wholeIfPresent(.cpuCount)
+        cpuModel = try fields.decodeIfPresent(String.self, forKey: .cpuModel)
+        storages = try fields.decodeIfPresent([String].self, forKey: .storages) ?? []
+        networks = try fields.decodeIfPresent([String].self, forKey: .networks) ?? []
+    }
+}
+
+extension KeyedDecodingContainer {
+    /// A whole number.
+    ///
+    /// The decoder itself takes a file with 1.5 or 1e30 in such a place for no JSON at all, and does not say
+    /// where that stands.
+    fileprivate func whole(_ key: Key) throws -> Int {
+        do {
+            return try decode(Int.self, forKey: key)
+        } catch let error as DecodingError {
+            throw error
+        } catch {
+            guard let number = try? decode(Double.self, forKey: key) else { throw error }
+            let words = "\(number) is no whole number, or too large,"
+            throw DecodingError.dataCorruptedError(forKey: key, in: self, debugDescription: words)
+        }
+    }
+
+    /// A whole number; nil where there is none, or null.
+    fileprivate func wholeIfPresent(_ key: Key) throws -> Int? {
+        try contains(key) && !decodeNil(forKey: key) ? whole(key) : nil
+    }
+}

@@ -1,0 +1,96 @@
+/// What is wrong with a saved pool.
+package enum SavedPoolError: Error, Equatable, Sendable, CustomStringConvertible {
+    /// More hosts than a pool has.
+    case tooManyHosts(Int)
+    /// Two hosts of one name.
+    case hostTwice(String)
+    /// Two VMs of one name.
+    case vmTwice(String)
+    /// A memory size that cannot be.
+    case memory(owner: String, field: String, value: Int)
+    /// VMs that take more memory together than can be added up.
+    case memoryInTotal(vm: String)
+    /// A VM on a host that is not there.
+    case unknownHost(vm: String, host: String)
+    /// A host that was named and is not there.
+    case noSuchHost(String, known: [String])
+    /// A word that is none of the allowed ones.
+    case word(vm: String, field: String, value: String, allowed: [String])
+
+    /// The sentence, with what is allowed.
+    package var description: String {
+        switch self {
+        case .tooManyHosts(let count): "hosts: \(count) of them; a pool has 1 to 64"
+        case .hostTwice(let name): "hosts: '\(name)' stands there twice; ids are unique"
+        case .vmTwice(let name): "vms: '\(name)' stands there twice; ids are unique"
+        case .memory(let owner, let field, let value):
+            "\(owner): \(field) = \(value); it is a number of bytes, 0 to 2^53"
+        case .memoryInTotal(let vm):
+            "vms: up to '\(vm)' they take more than 2^60 bytes in total; memory_bytes is a number of bytes"
+        case .unknownHost(let vm, let host):
+            "vms: '\(vm)' is resident_on '\(host)', which is none of the hosts"
+        case .noSuchHost(let host, let known):
+            "there is no host '\(host)' in this pool: it has \(known.joined(separator: ", "))"
+        case .word(let vm, let field, let value, let allowed):
+            "vms: '\(vm)': \(field) = \"\(value)\"; allowed: "
+                + allowed.map { "\"\($0)\"" }.joined(separator: ", ")
+        }
+    }
+}
+
+extension SavedPool {
+    private static let mostBytes = 1 << 53
+    /// Of all VMs together, so that no sum that is made of them is too large for a number.
+    private static let mostBytesInTotal = 1 << 60
+
+    /// Throws the first thing that is wrong.
+    package func check() throws(SavedPoolError) {
+        guard (1...64).contains(hosts.count) else { throw .tooManyHosts(hosts.count) }
+        var names = Set<String>()
+        for host in hosts {
+            guard names.insert(host.id).inserted else { throw .hostTwice(host.id) }
+            try Self.check(host.memoryTotalBytes, "host '\(host.id)'", "memory_total_bytes")
+            try Self.check(host.memoryOverheadBytes, "host '\(host.id)'", "memory_overhead_bytes")
+        }
+        var (vmIDs, bytes) = (Set<String>(), 0)
+        for vm in vms {
+            guard vmIDs.insert(vm.id).inserted else { throw .vmTwice(vm.id) }
+            try Self.check(vm.memoryBytes, "vm '\(vm.id)'", "memory_bytes")
+            try Self.check(vm.overheadBytes, "vm '\(vm.id)'", "overhead_bytes")
+            bytes += vm.sizeBytes
+            guard bytes <= Self.mostBytesInTotal else { throw .memoryInTotal(vm: vm.id) }
+            if let host = vm.residentOn, !names.contains(host) {
+                throw .unknownHost(vm: vm.id, host: host)
+            }
+            try Self.check(
+                vm,
+                "ha_restart_priority",
+                vm.haRestartPriority,
+                ["restart", "best-effort", ""]
+            )
+            try Self.check(
+                vm,
+                "power_state",
+                vm.powerState,
+                ["Running", "Halted", "Paused", "Suspended"]
+            )
+        }
+    }
+
+    private static func check(_ value: Int, _ owner: String, _ field: String) throws(SavedPoolError) {
+        guard (0...mostBytes).contains(value) else {
+            throw .memory(owner: owner, field: field, value: value)
+        }
+    }
+
+    private static func check(
+        _ vm: VM,
+        _ field: String,
+        _ value: String,
+        _ allowed: [String]
+    ) throws(SavedPoolError) {
+        guard allowed.contains(value) else {
+            throw .word(vm: vm.id, field: field, value: value, allowed: allowed)
+        }
+    }
+}

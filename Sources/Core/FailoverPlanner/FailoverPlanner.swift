@@ -1,0 +1,64 @@
+import PoolModel
+
+/// Decides which host takes which VM: the one with the most free memory, the largest VM first.
+///
+/// Largest first onto the emptiest host ("biggest fit decreasing") packs well and leaves the load even. It is
+/// tried for all VMs at once; only when that leaves somebody out do ranks decide who gets the scarce
+/// memory, rank by rank, so that no large best-effort VM ever takes the place of a protected one.
+/// Deterministic: equal VMs go by name, equal hosts by row. Never moves or stops a VM that runs.
+package enum FailoverPlanner {
+    /// A plan for `VMs` on `hosts`.
+    package static func plan(_ vms: [PlannerVM], on hosts: [PlannerHost]) -> RestartPlan {
+        let together = pack([vms], on: hosts)
+        guard !together.unplaced.isEmpty else { return together }
+        return pack(byRank(vms), on: hosts)
+    }
+
+    /// The VMs in groups of equal rank, the first rank first.
+    static func byRank(_ vms: [PlannerVM]) -> [[PlannerVM]] {
+        Dictionary(grouping: vms, by: \.rank).sorted { $0.key < $1.key }.map(\.value)
+    }
+
+    private static func pack(_ groups: [[PlannerVM]], on hosts: [PlannerHost]) -> RestartPlan {
+        var left = hosts
+        var plan = RestartPlan()
+        for group in groups {
+            for vm in group.sorted(by: isLarger) {
+                guard let place = bestPlace(for: vm, among: left) else {
+                    plan.unplaced.append(unplaced(vm, among: left))
+                    continue
+                }
+                left[place].freeMiB -= vm.memoryMiB
+                plan.placements[vm.name] = left[place].index
+            }
+        }
+        return plan
+    }
+
+    private static func isLarger(_ left: PlannerVM, _ right: PlannerVM) -> Bool {
+        left.memoryMiB == right.memoryMiB ? left.name < right.name : left.memoryMiB > right.memoryMiB
+    }
+
+    private static func bestPlace(for vm: PlannerVM, among hosts: [PlannerHost]) -> Int? {
+        let fitting = hosts.indices.filter {
+            hosts[$0].freeMiB >= vm.memoryMiB && vm.barred[hosts[$0].index] == nil
+        }
+        for wish in [vm.preferred, vm.affinity].compactMap(\.self) {
+            if let place = fitting.first(where: { hosts[$0].index == wish }) { return place }
+        }
+        return fitting.min { left, right in
+            hosts[left].freeMiB == hosts[right].freeMiB
+                ? hosts[left].index < hosts[right].index : hosts[left].freeMiB > hosts[right].freeMiB
+        }
+    }
+
+    private static func unplaced(_ vm: PlannerVM, among hosts: [PlannerHost]) -> UnplacedVM {
+        let refusals = hosts.map { host in
+            if let reason = vm.barred[host.index] {
+                return HostRefusal.barred(host: host.name, reason: reason)
+            }
+            return HostRefusal.notEnoughMemory(host: host.name, freeMiB: host.freeMiB)
+        }
+        return UnplacedVM(name: vm.name, memoryMiB: vm.memoryMiB, refusals: refusals)
+    }
+}

@@ -1,0 +1,72 @@
+package import PoolModel
+
+/// A host on which VMs may be placed, with the memory that is left for them.
+package struct PlannerHost: Hashable, Sendable {
+    /// The host's row.
+    package var index: HostIndex
+    /// The host's name, for reasons.
+    package var name: String
+    /// Memory not taken by any VM that runs or may run there, in MiB; below zero when overcommitted.
+    package var freeMiB: Int
+
+    /// The host with this much memory left.
+    package init(index: HostIndex, name: String, freeMiB: Int) {
+        self.index = index
+        self.name = name
+        self.freeMiB = freeMiB
+    }
+}
+
+/// A VM that needs a host.
+package struct PlannerVM: Hashable, Sendable {
+    /// Its name, unique in the pool.
+    package var name: String
+    /// The memory it takes where it runs, in MiB.
+    package var memoryMiB: Int
+    /// Its class and order: lower ranks get scarce memory first.
+    package var rank: PlannerRank
+    /// Where it should go if it fits there: the operator's word for this start, or the host it ran on before.
+    package var preferred: HostIndex?
+    /// Where it should go where nothing else is preferred, and nothing is lost by it.
+    package var affinity: HostIndex?
+    /// Hosts it must not go to for now, each with the reason in words.
+    package var barred: [HostIndex: String]
+
+    /// The VM with these needs.
+    package init(
+        name: String,
+        memoryMiB: Int,
+        rank: PlannerRank,
+        preferred: HostIndex? = nil,
+        affinity: HostIndex? = nil,
+        barred: [HostIndex: String] = [:]
+    ) {
+        self.name = name
+        self.memoryMiB = memoryMiB
+        self.rank = rank
+        self.preferred = preferred
+        self.affinity = affinity
+        self.barred = barred
+    }
+}
+
+/// Which VMs come first when memory is scarce: `restart` before `best-effort`, then the lower order.
+package struct PlannerRank: Hashable, Comparable, Sendable {
+    /// Whether the VM is only restarted with what the protected ones leave.
+    package var isBestEffort: Bool
+    /// The VM's `order`; 0 comes first, a negative order last.
+    package var order: Int
+
+    /// The rank of a VM of this class and order.
+    package init(isBestEffort: Bool, order: Int) {
+        self.isBestEffort = isBestEffort
+        self.order = order
+    }
+
+    private var position: Int { order < 0 ? .max : order }
+
+    /// Whether `left` gets scarce memory before `right`.
+    package static func < (left: PlannerRank, right: PlannerRank) -> Bool {
+        left.isBestEffort == right.isBestEffort ? left.position < right.position : right.isBestEffort
+    }
+}

@@ -1,0 +1,115 @@
+import AdminProtocol
+import PoolModel
+
+/// A saved pool as the planner takes it: the VMs that have to survive and can move, and the memory that
+/// all others leave them.
+///
+/// VMs that are to be started and are bound to a host, or not protected, take memory as well: where the
+/// restart engine will put them, on the emptiest host that can run them, after protected VMs that can
+/// move.
+struct PlannedPool {
+    /// The question to the planner.
+    private(set) var load: PoolLoad
+    /// The VM of the file for each VM of the load.
+    let movable: [SavedPool.VM]
+    /// Protected VMs that are bound to one host; they do not spoil the plan of the others.
+    let bound: [SavedPool.VM]
+    /// Where VMs will be started that are no part of the load.
+    private(set) var starts: [String: HostIndex] = [:]
+    /// Which hosts a VM could run on.
+    let filter: HostFilter
+    private let hosts: [SavedPool.Host]
+
+    /// The pool as it stands in the file, which was checked.
+    init(_ pool: SavedPool) {
+        let filter = HostFilter(pool.hosts)
+        var rows: [String: HostIndex] = [:]
+        for (row, host) in pool.hosts.enumerated() { rows[host.id] = HostIndex(row) }
+        func home(_ vm: SavedPool.VM) -> HostIndex? {
+            vm.isResident ? vm.residentOn.flatMap { rows[$0] } : nil
+        }
+        var free = pool.hosts.map { $0.memoryTotalBytes - $0.memoryOverheadBytes }
+        var (movable, bound, others) = ([SavedPool.VM](), [SavedPool.VM](), [SavedPool.VM]())
+        for vm in pool.vms {
+            let home = home(vm)
+            if let home { free[home.row] -= vm.sizeBytes }
+            // A host that lives and takes no VMs is being emptied.
+            let leaves = home.map { pool.hosts[$0.row].live && !pool.hosts[$0.row].enabled } ?? false
+            let isBound = (vm.isProtected || leaves) && filter.migrationBlocker(of: vm) != nil
+            if vm.isProtected, !isBound {
+                movable.append(vm)
+                continue
+            }
+            if vm.isProtected { bound.append(vm) }
+            if vm.haAlwaysRun, home == nil || (leaves && !isBound) { others.append(vm) }
+        }
+        let vms = movable.map { vm in
+            LoadedVM(
+                name: vm.id,
+                size: vm.sizeBytes,
+                home: home(vm),
+                allowed: filter.allowed(vm)
+            )
+        }
+        load = PoolLoad(alive: Self.alive(pool.hosts), free: free, vms: vms)
+        (self.movable, self.bound, self.filter, hosts) = (movable, bound, filter, pool.hosts)
+        if !others.isEmpty { start(others) }
+    }
+
+    private static func alive(_ hosts: [SavedPool.Host]) -> HostSet {
+        var alive = HostSet()
+        for (row, host) in hosts.enumerated() where host.enabled && host.live { alive.insert(HostIndex(row)) }
+        return alive
+    }
+
+    private mutating func start(_ others: [SavedPool.VM]) {
+        var left = load.free
+        if !load.homeless.isEmpty {
+            let first = assignment(failures: 0).hosts
+            for vm in load.vms { first[vm.name].map { left[$0.row] -= vm.size } }
+        }
+        var taken = load.free
+        let sequence = others.sorted { one, two in
+            if one.isProtected != two.isProtected { return one.isProtected }
+            return one.sizeBytes == two.sizeBytes ? one.id < two.id : one.sizeBytes > two.sizeBytes
+        }
+        for vm in sequence {
+            let fitting = load.alive.filter { host in
+                // One that is bound and off lies on the host that is named with it.
+                let isElsewhere = !vm.agile && (vm.residentOn ?? name(host)) != name(host)
+                return !isElsewhere && left[host.row] >= vm.sizeBytes
+                    && filter.obstacle(vm, on: host.row) == nil
+            }
+            let wish = self.wish(of: vm).flatMap { fitting.contains($0) ? $0 : nil }
+            guard let host = wish ?? fitting.max(by: { left[$0.row] < left[$1.row] }) else { continue }
+            left[host.row] -= vm.sizeBytes
+            taken[host.row] -= vm.sizeBytes
+            starts[vm.id] = host
+        }
+        load = PoolLoad(alive: load.alive, free: taken, vms: load.vms)
+    }
+
+    /// Where the VMs of the load that have no host are to go.
+    func assignment(failures: Int) -> RestartAssignment {
+        RestartAssignment(
+            load,
+            failures: failures,
+            groups: movable.map(\.antiAffinityGroup),
+            orders: movable.map(\.order),
+            wishes: movable.map(wish)
+        )
+    }
+
+    private func wish(of vm: SavedPool.VM) -> HostIndex? {
+        vm.affinity.flatMap { wish in load.alive.first { name($0) == wish } }
+    }
+
+    /// Whether a bound VM neither runs nor has a host to be started on.
+    func isDown(_ vm: SavedPool.VM) -> Bool {
+        let isThere = vm.isResident && hosts.contains { $0.id == vm.residentOn && $0.live }
+        return !isThere && starts[vm.id] == nil
+    }
+
+    /// The host's name.
+    func name(_ host: HostIndex) -> String { hosts[host.row].id }
+}

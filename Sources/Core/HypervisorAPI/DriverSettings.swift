@@ -1,0 +1,22 @@
+
+
+/// What every driver is told of its host.
+package struct DriverSettings: Sendable {
+    /// The present boot; guests of another one are never adopted.
+    package var boot: String
+    /// Where the driver's own files about guests are.
+    package var directory: String
+    /// The cgroup v2 directory below which guests run, which a fence kills; nil for none.
+    package var guestCgroup: String?
+    /// Memory of this host for guests, in MiB.
+    package var totalMiB: Int
+
+    /// The settings with these values.
+    package init(boot: String, directory: String, guestCgroup: String?, totalMiB: Int) {
+        self.boot = boot
+        self.directory = directory
+        self.guestCgroup = guestCgroup
+        self.totalMiB = totalMiB
+    }
+
+}

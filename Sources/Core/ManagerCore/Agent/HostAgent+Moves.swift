@@ -1,0 +1,55 @@
+import AdminProtocol
+import HypervisorAPI
+
+extension HostAgent {
+    /// What to do about a guest that comes in, or that another host has prepared for.
+    func migration(_ guest: RunningGuest, _ record: PoolRecord, _ liveset: LivesetSnapshot) -> AgentAction? {
+        let vm = record.vm(guest.name)
+        let startOrder = vm?.startOrders.first {
+            $0.host == host && $0.number == number && $0.orderID == guest.orderID
+        }
+        switch guest.state {
+        case .incoming:
+            guard let vm, let startOrder, let arrival = startOrder.arrival, arrival.stage != .withdrawn else {
+                return .kill(vm: guest.name, why: "its move to this host was taken back")
+            }
+            guard vm.isWantedOn, hasWord(arrival) else { return nil }
+            guard liveset.isMember, record.version.epoch == epoch, arrival.epoch == epoch else { return nil }
+            return .resume(GuestSpec(vm, startOrder, definition: ""), startOrder)
+        case .running:
+            guard let vm, vm.isWantedOn, let startOrder else { return nil }
+            return successor(of: startOrder, vm)
+        case .starting, .paused, .stopping, .leaving: return nil
+        }
+    }
+
+    /// The old host has handed it over, by its own word or by what the master made of it.
+    private func hasWord(_ arrival: Arrival) -> Bool {
+        arrival.stage == .freed
+            || reports.values.contains { $0.result(of: arrival.of)?.outcome == .migratedOut }
+    }
+
+    /// The handover to the host that says it is ready; once for each order.
+    private func successor(of startOrder: StartOrder, _ vm: VMEntry) -> AgentAction? {
+        guard let next = vm.startOrders.first(where: { $0.arrival?.of == startOrder.orderID }),
+            next.arrival?.stage == .preparing, !results.contains(where: { $0.orderID == next.orderID }),
+            let report = reports[next.host], report.number == next.number,
+            let guest = report.running.first(where: { $0.name == vm.name }), guest.orderID == next.orderID,
+            guest.state == .incoming, let address = guest.address
+        else { return nil }
+        return .migrateOut(vm: vm.name, address: address, to: next.host)
+    }
+
+    /// An empty host in maintenance leaves the liveset, and comes back when it is over.
+    func maintenance(
+        _ running: [ListedGuest],
+        _ record: PoolRecord,
+        _ liveset: LivesetSnapshot
+    ) -> AgentAction? {
+        guard let entry = record.maintenance(of: host) else { return nil }
+        guard !entry.isOver else { return liveset.phase == "left" ? .rejoin : nil }
+        guard liveset.phase == "member", running.isEmpty, record.version.epoch == epoch else { return nil }
+        let isNamed = record.vms.contains { vm in vm.startOrders.contains { $0.host == host } }
+        return isNamed ? nil : .leave(by: entry.by)
+    }
+}

@@ -1,0 +1,117 @@
+package import AdminProtocol
+import FailoverPlanner
+package import PoolModel
+
+/// Finds what is worth an alert in what a member of the pool sees, each thing once when it begins and once
+/// when it ends.
+///
+/// Every member looks, so that each can show the alerts; who else tells them is the caller's business.
+package struct PoolAlerts: Sendable {
+    /// What the planner says, as far as it is told.
+    private struct Promise: Equatable {
+        var isBroken = false
+        var most = 0
+        var wanted = 0
+    }
+    private var certificates: Set<String> = []
+    private var down = OngoingCondition()
+    private var promise = Debounced(Promise())
+    private var hosts = HostAlerts()
+    private var doubles = DoubleRuns()
+    private var isFirst = true
+
+    /// A protected VM that has been down for so long is told.
+    package static let patience = TimeSpan.seconds(30)
+    /// What comes and goes within this time is not told.
+    static let settling = TimeSpan.seconds(5)
+
+    /// Alerts of a host that has seen nothing yet.
+    package init() {}
+
+    /// What is new.
+    ///
+    /// What was there before the first look is no news, unless it is still wrong.
+    package mutating func look(
+        _ view: ManagerView,
+        _ outlook: PoolOutlook?,
+        _ status: StatusReport?,
+        now: MonotonicInstant
+    ) -> [PoolAlert] {
+        // What happens while the daemon is slow to answer is told once it does.
+        guard let status else { return [] }
+        guard let core = view.core, let liveset = view.liveset, liveset.isMember,
+            let record = core.newestRecord
+        else {
+            // From outside of the pool nothing of it can be judged.
+            self = PoolAlerts()
+            return []
+        }
+        let events = hosts.look(status, now: now) + lostHosts(liveset, record)
+        let states =
+            doubles.look(record, liveset, now: now) + downVMs(record, now) + plan(outlook, now)
+        defer { isFirst = false }
+        return (isFirst ? [] : events) + states
+    }
+
+    private mutating func lostHosts(_ liveset: LivesetSnapshot, _ record: PoolRecord) -> [PoolAlert] {
+        liveset.certificates.compactMap { proof in
+            guard certificates.insert("\(proof.index)/\(proof.number)").inserted else { return nil }
+            let lost = record.vms.filter { vm in
+                vm.startOrders.contains { $0.host == proof.index && $0.number <= proof.number }
+                    || (vm.release?.proofs ?? []).contains {
+                        $0.index == proof.index && $0.number == proof.number
+                    }
+            }
+            // A host that left cleanly, or is in maintenance, is no loss.
+            let isExpected = proof.clause == .tombstone || record.maintenance(of: proof.index) != nil
+            guard !lost.isEmpty || !isExpected else { return nil }
+            let names = lost.map(\.name).joined(separator: ", ")
+            let vms = lost.isEmpty ? "it ran no VM" : "it ran \(names)"
+            return PoolAlert(.hostLost, proof.host, "\(proof.sentence); \(vms)")
+        }
+    }
+
+    private mutating func downVMs(_ record: PoolRecord, _ now: MonotonicInstant) -> [PoolAlert] {
+        record.vms.filter { $0.priority == .restart }.compactMap { vm in
+            let name = vm.name
+            guard vm.isWantedOn, !vm.startOrders.contains(where: \.isRunning) else {
+                guard down.end(name) else { return nil }
+                return PoolAlert(.vmBack, name, "\(name) is no longer down: it \(vm.note)")
+            }
+            guard down.isNews(name, after: PoolAlerts.patience, now: now) else { return nil }
+            let failure = vm.release.map { $0.cause == .failedStart ? "; \($0.text)" : "" } ?? ""
+            return PoolAlert(
+                .vmDown,
+                name,
+                "\(name) is protected and does not run: \(vm.note)\(failure)"
+            )
+        }
+    }
+
+    private mutating func plan(_ outlook: PoolOutlook?, _ now: MonotonicInstant) -> [PoolAlert] {
+        guard let outlook, let wanted = outlook.failuresToTolerate else {
+            promise = Debounced(Promise())
+            return []
+        }
+        let present = Promise(
+            isBroken: outlook.isOvercommitted,
+            most: outlook.answer.maxFailures,
+            wanted: wanted
+        )
+        guard let former = promise.take(present, after: PoolAlerts.settling, now: now) else { return [] }
+        let why = outlook.answer.breach.map { ": \($0.sentence)" } ?? ""
+        if present.isBroken != former.isBroken {
+            guard present.isBroken else {
+                return [PoolAlert(.planHolds, "", "the pool can take \(wanted) host failures again")]
+            }
+            let text = "the pool can take \(present.most) host failures, not \(wanted)\(why)"
+            return [PoolAlert(.overcommitted, "", text)]
+        }
+        // With a host away for maintenance it is to take one fewer as well.
+        guard !present.isBroken, present.most < former.most,
+            former.most - present.most > former.wanted - present.wanted
+        else { return [] }
+        let text = "the pool can take \(present.most) host failures, before it was \(former.most)\(why)"
+        return [PoolAlert(.planDropped, "", text)]
+    }
+}

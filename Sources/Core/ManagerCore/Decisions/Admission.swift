@@ -1,0 +1,81 @@
+import AdminProtocol
+import FailoverPlanner
+import PoolModel
+
+/// Whether the pool can still take the failures that it is to take once a request is carried out.
+enum Admission {
+    /// How much the search may try while an operator waits.
+    private static let budget = 800_000
+
+    /// Why `request` is refused for the plan's sake; nil when it is not.
+    ///
+    /// What is broken already stands in nobody's way: after a failure that the pool was to take it has taken
+    /// it, and VMs are started and changed as before.
+    static func refusal(of request: ManagerRequest, _ transaction: RecordTransaction) -> String? {
+        let before = transaction.record
+        guard isHeavier(request, before) else { return nil }
+        var after = before
+        after.carryOut(request, transaction.input.wallSeconds)
+        guard let wanted = after.failuresToTolerateNow, after.settings.allowsOvercommit != true else {
+            return nil
+        }
+        let allowing = "'holdfast pool set ha-allow-overcommit=true' does it all the same"
+        if let reason = awayAlready(request, after, transaction) { return "\(reason); \(allowing)" }
+        guard let breach = breach(after, failures: wanted, transaction) else { return nil }
+        if !isPromise(request), let former = before.failuresToTolerateNow,
+            self.breach(before, failures: former, transaction) != nil
+        {
+            return nil
+        }
+        let loss =
+            wanted == 0 ? "hold every protected VM" : "take \(PoolAnswer.Explanation.words(wanted))"
+        let remedy = breach.remedies.first.map { "; what would help: \($0)" } ?? ""
+        return "the pool could no longer \(loss): \(breach.sentence)\(remedy); \(allowing)"
+    }
+
+    /// What breaks the pool of this record; nil when it takes so many failures.
+    static func breach(
+        _ record: PoolRecord,
+        failures: Int,
+        _ transaction: RecordTransaction
+    ) -> PoolAnswer.Explanation? {
+        let pool = SavedPool(expecting: record, liveset: transaction.input.liveset, reports: transaction.input.reports)
+        return (try? PoolQuestion(pool))?.breach(failures: failures, budget: budget)
+    }
+
+    /// As many hosts are away for maintenance as the pool was to lose.
+    private static func awayAlready(_ request: ManagerRequest, _ after: PoolRecord, _ transaction: RecordTransaction) -> String?
+    {
+        guard case .maintenance(let wish) = request.kind, let promised = after.settings.failuresToTolerate,
+            promised > 0
+        else { return nil }
+        let others = (after.maintenance ?? []).filter { $0.host != wish.host }
+        guard others.count >= promised else { return nil }
+        let names = others.map { transaction.name($0.host) + ($0.isOver ? " (on its way back)" : "") }
+        return
+            "the pool is to take \(PoolAnswer.Explanation.words(promised)), and that many hosts are away for"
+            + " maintenance already:"
+            + " \(names.joined(separator: ", "))"
+    }
+
+    private static func isPromise(_ request: ManagerRequest) -> Bool {
+        if case .pool = request.kind { true } else { false }
+    }
+
+    /// Whether the request asks more of the pool than it gives now.
+    private static func isHeavier(_ request: ManagerRequest, _ record: PoolRecord) -> Bool {
+        switch request.kind {
+        case .register(let wish): return wish.isStarted
+        case .start(let name, _): return record.vm(name)?.isWantedOn == false
+        case .set(let settings):
+            guard let entry = record.vm(settings.name), entry.isWantedOn else { return false }
+            let isRaised = settings.priority == .restart && entry.priority != .restart
+            return isRaised || (settings.memoryMiB ?? 0) > entry.memoryMiB
+        case .pool(let wish):
+            return (wish.failuresToTolerate ?? -1) > (record.settings.failuresToTolerate ?? -1)
+        case .maintenance(let wish): return wish.isOn && !record.isInMaintenance(wish.host)
+        case .stop, .remove, .move, .restore: return false
+        }
+    }
+}
+

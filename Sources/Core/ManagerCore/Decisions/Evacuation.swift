@@ -1,0 +1,71 @@
+import FailoverPlanner
+import HypervisorAPI
+import PoolModel
+
+/// Where the VMs of a host can go when it is taken into maintenance.
+package struct Evacuation: Codable, Hashable, Sendable {
+    /// One VM of the host.
+    package struct Step: Codable, Hashable, Sendable {
+        /// The VM.
+        package var vm: String
+        /// The host that takes it; nil when none can.
+        package var target: Int?
+        /// Why it cannot move; nil when it can.
+        package var reason: String?
+    }
+    /// What runs on the host and is to go on, in the order in which it would move.
+    package var steps: [Step]
+
+    /// The VMs that cannot move.
+    package var stuck: [Step] { steps.filter { $0.target == nil } }
+
+    /// The plan for `host` as things are.
+    ///
+    /// A VM that is being stopped need not move.
+    init(of host: Int, _ transaction: RecordTransaction) {
+        let vms = transaction.record.vms(toLeave: host).sorted(by: Evacuation.isEarlier)
+        var reasons: [String: String] = [:]
+        for vm in vms { reasons[vm.name] = transaction.hindrance(of: vm) }
+        let needs = vms.filter { reasons[$0.name] == nil }.map {
+            transaction.need(of: $0, barred: [host: "is the host that it leaves"])
+        }
+        let plan = Placement(transaction).plan(needs)
+        for missing in plan.unplaced { reasons[missing.name] = missing.sentence }
+        steps = vms.map { vm in
+            Step(
+                vm: vm.name,
+                target: plan.placements[vm.name]?.row,
+                reason: reasons[vm.name]
+            )
+        }
+        // The host does not leave before they are gone as well.
+        let running = transaction.evidence.report(of: host)?.running ?? []
+        for guest in running where transaction.record.vm(guest.name) == nil {
+            let reason = "the pool does not know it: stop it there, or put it under the pool's care"
+            steps.append(Step(vm: guest.name, target: nil, reason: reason))
+        }
+    }
+
+    /// Protected VMs first, for them the pool answers; the large ones while there is room.
+    static func isEarlier(_ left: VMEntry, _ right: VMEntry) -> Bool {
+        if left.rank < right.rank { return true }
+        if right.rank < left.rank { return false }
+        return left.memoryMiB == right.memoryMiB ? left.name < right.name : left.memoryMiB > right.memoryMiB
+    }
+}
+
+extension PoolRecord {
+    /// What runs on a host, or is to, and goes on elsewhere when the host is emptied.
+    func vms(toLeave host: Int) -> [VMEntry] {
+        vms.filter { $0.isWantedOn && $0.startOrders.first?.host == host }
+    }
+}
+
+extension RecordTransaction {
+    /// Why a running VM cannot leave its host as things are; nil when it can.
+    func hindrance(of vm: VMEntry) -> String? {
+        if let migrationBlocker = migrationBlocker(of: vm) { return migrationBlocker }
+        guard evidence.guest(of: vm)?.state == .paused else { return nil }
+        return "somebody paused it: let it go on, or stop it"
+    }
+}

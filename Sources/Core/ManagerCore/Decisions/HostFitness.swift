@@ -1,0 +1,59 @@
+import AdminProtocol
+import FailoverPlanner
+import HypervisorAPI
+
+/// Which hosts could run which VM, whatever memory they have.
+struct HostFitness {
+    private let facts: [HostFacts?]
+    /// By row, what a host does not have and another one has.
+    ///
+    /// What no host has, as far as they say, is not there: then it is their look that fails, not they.
+    private let gaps: [HostGaps]
+
+    /// From the newest reports, those of dead hosts among them: what was on a dead host alone is missing.
+    init(_ reports: [Int: AgentReport], hostCount: Int) {
+        facts = (0..<hostCount).map { reports[$0]?.facts }
+        var nowhere: HostGaps?
+        for gaps in facts.compactMap({ $0?.gaps }) {
+            guard let common = nowhere else {
+                nowhere = gaps
+                continue
+            }
+            var next = HostGaps()
+            next.storages = common.storages.filter(gaps.storages.contains)
+            next.networks = common.networks.filter(gaps.networks.contains)
+            next.cpuModels = common.cpuModels.filter(gaps.cpuModels.contains)
+            nowhere = next
+        }
+        gaps = facts.map { facts in
+            guard var gaps = facts?.gaps, let nowhere else { return HostGaps() }
+            gaps.storages.removeAll(where: nowhere.storages.contains)
+            gaps.networks.removeAll(where: nowhere.networks.contains)
+            gaps.cpuModels.removeAll(where: nowhere.cpuModels.contains)
+            return gaps
+        }
+    }
+
+    /// Why a VM with these needs cannot run on `host`; nil when nothing but memory could keep it away.
+    func objection(_ needs: GuestNeeds?, on host: Int) -> String? {
+        guard let needs, let facts = facts[host] else { return nil }
+        if let has = facts.cpuCount, let count = needs.cpuCount, count > has {
+            return HostFilter.fewCPUs(has, count)
+        }
+        let gaps = gaps[host]
+        if let lack = needs.storages.first(where: gaps.storages.contains) {
+            return HostFilter.noStorage(lack)
+        }
+        if let lack = needs.networks.first(where: gaps.networks.contains) {
+            return HostFilter.noNetwork(lack)
+        }
+        if let model = needs.cpuModel, gaps.cpuModels.contains(model) { return HostFilter.noModel(model) }
+        return nil
+    }
+
+    /// How many processors a host has; nil when it does not say.
+    func cpuCount(of host: Int) -> Int? { facts[host]?.cpuCount }
+
+    /// What a host does not have and another one has.
+    func gaps(of host: Int) -> HostGaps { gaps[host] }
+}

@@ -1,0 +1,88 @@
+package import AdminProtocol
+
+/// What the daemon of this host says of the pool at one moment: the only source of who is alive.
+///
+/// It may be old by the time it is used. That is safe for everything built on it: a certificate stays true
+/// for ever, and an order carries its epoch, which the daemon of the host that starts the VM checks once
+/// more ([ACT-1]).
+package struct LivesetSnapshot: Hashable, Sendable {
+    /// The names of the hosts, by row.
+    package var hosts: [String]
+    /// The row of this host.
+    package var own: Int
+    /// The kernel boot of this host.
+    package var boot: String
+    /// The incarnation number that this daemon run works under, admitted or not.
+    package var ownNumber: UInt32
+    /// This host adopted a view that includes it, and has not left since.
+    package var isMember: Bool
+    /// What this host is doing, for people.
+    package var phase: String
+    /// What the pool as a whole does.
+    package var poolState: PoolStateWord
+    /// The adopted view.
+    package var epoch: UInt64
+    /// The members of the adopted view, with the incarnation number that it admits of each.
+    package var members: [Int: UInt32]
+    /// Members and removed hosts that are not certified dead ([SAFE-1]).
+    package var liveset: Set<Int>
+    /// Members whose slot changes: the only targets for restarts ([FAULT-4]).
+    package var storageLive: Set<Int>
+    /// The master of the adopted view.
+    package var master: Int?
+    /// The incarnation number of that master.
+    package var masterNumber: UInt32
+    /// This host acts as master ([VIEW-6]).
+    package var isActingMaster: Bool
+    /// Certificates that this host issued: one a host, the newest.
+    package var certificates: [CertificateReport]
+    /// This host is stopping itself: no guest may run on.
+    package var isFencing: Bool
+    /// The generation of the statefile on which all of this rests, as a UUID; empty where it is not told.
+    package var generation = ""
+    /// Where that statefile is.
+    package var statefile = ""
+
+    /// The snapshot of a host that knows of nobody yet.
+    package init(hosts: [String], own: Int, boot: String) {
+        self.hosts = hosts
+        self.own = own
+        self.boot = boot
+        (ownNumber, isMember, phase) = (0, false, "joining")
+        (poolState, epoch) = (.enabling, 0)
+        (members, liveset, storageLive) = ([:], [], [])
+        (master, masterNumber, isActingMaster) = (nil, 0, false)
+        (certificates, isFencing) = ([], false)
+    }
+
+    /// The name of a host; its row where the table has no such row.
+    package func name(_ row: Int) -> String { hosts.indices.contains(row) ? hosts[row] : "host #\(row)" }
+
+    /// The certificate for a life of `host`, if this host issued one for it or a later one.
+    func certificate(for host: Int, number: UInt32) -> CertificateReport? {
+        certificates.first { $0.index == host && $0.number >= number }
+    }
+}
+
+extension LivesetSnapshot {
+    /// The snapshot that the daemon's reply describes.
+    package init(_ report: LivesetReport) {
+        self.init(hosts: report.hosts, own: report.own, boot: report.incarnation.boot)
+        ownNumber = report.incarnation.number
+        isMember =
+            (report.phase == .member || report.phase == .leaving) && report.members.contains(report.own)
+        phase = report.phase.rawValue
+        poolState = report.poolState
+        epoch = report.epoch
+        members = report.memberNumbers
+        liveset = Set(report.liveset)
+        storageLive = Set(report.storageLive)
+        master = report.master
+        masterNumber = report.masterIncarnation ?? 0
+        isActingMaster = report.isActingMaster
+        isFencing = report.isFencing
+        (generation, statefile) = (report.generation, report.statefilePath)
+        certificates = report.certificates
+    }
+}
+

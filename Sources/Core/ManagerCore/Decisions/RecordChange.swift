@@ -1,0 +1,138 @@
+package import AdminProtocol
+
+/// One change of the pool record, decided by the acting master.
+package enum RecordChange: Hashable, Sendable {
+    /// A host shall start a VM.
+    case order(vm: String, StartOrder)
+    /// A host reported it running: the restart is done.
+    case running(vm: String, StartOrderID, detail: String)
+    /// A claim is over, for this reason; the VM may be started again if it is wanted.
+    case release(vm: String, StartOrderID, Release, LedgerKind, failures: Int)
+    /// The record follows the fact that a host runs a VM.
+    case found(vm: String, StartOrder)
+    /// Somebody started it past the pool: it is on from now on.
+    case turnOn(vm: String, text: String)
+    /// It is not protected, or was stopped: it stays off from now on.
+    case leaveOff(vm: String, text: String)
+    /// A step of its move to another host.
+    case move(vm: String, MoveChange)
+    /// A host whose maintenance was over is back.
+    case returned(host: Int)
+    /// Every host has said what it runs since VMs came from a backup.
+    case restored
+    /// Why it is where it is, or why it does not run.
+    case note(vm: String, String)
+    /// An operator's request was carried out or refused.
+    case answer(ManagerRequest, RequestAnswer)
+    /// Answers that nobody waits for any more.
+    case forgetAnswers([String])
+}
+
+extension PoolRecord {
+    /// Carries out `change`; `version` must already be that of the record being made.
+    mutating func apply(_ change: RecordChange, wallSeconds: Int64, name: (Int) -> String) {
+        let version = self.version
+        switch change {
+        case .order(let vm, let startOrder):
+            precondition(
+                self.vm(vm)?.startOrders.isEmpty == true,
+                "a VM that may be running is not ordered again"
+            )
+            update(vm) { $0.startOrders = [startOrder] }
+            ledger.add(
+                .ordered,
+                vm: vm,
+                host: startOrder.host,
+                orderID: startOrder.orderID,
+                proofs: startOrder.proofs,
+                text: "\(name(startOrder.host)) is to start it: \(orderReason(vm, startOrder))",
+                wallSeconds: wallSeconds
+            )
+        case .running(let vm, let orderID, let detail):
+            markRunning(vm, orderID, detail, wallSeconds, name)
+        case .release(let vm, let orderID, let release, let kind, let failures):
+            update(vm) { entry in
+                entry.startOrders.removeAll { $0.orderID == orderID }
+                entry.release = release
+                entry.failures = failures
+            }
+            ledger.add(
+                kind,
+                vm: vm,
+                host: release.host,
+                orderID: orderID,
+                proofs: release.proofs,
+                text: release.text,
+                wallSeconds: wallSeconds
+            )
+        case .found(let vm, let startOrder):
+            update(vm) { $0.startOrders.append(startOrder) }
+            ledger.add(
+                .found,
+                vm: vm,
+                host: startOrder.host,
+                orderID: startOrder.orderID,
+                text: "\(name(startOrder.host)) reports that it runs; the record did not know and follows",
+                wallSeconds: wallSeconds
+            )
+        case .turnOn(let vm, let text):
+            update(vm) { ($0.isWantedOn, $0.wantedSince, $0.isStopForced) = (true, version, false) }
+            ledger.add(.found, vm: vm, host: nil, text: text, wallSeconds: wallSeconds)
+        case .leaveOff(let vm, let text):
+            update(vm) { ($0.isWantedOn, $0.wantedSince) = (false, version) }
+            ledger.add(.leftOff, vm: vm, host: nil, text: text, wallSeconds: wallSeconds)
+        case .move(let vm, let step):
+            apply(step, on: vm, wallSeconds: wallSeconds, name: name)
+        case .returned(let host):
+            maintenance?.removeAll { $0.host == host }
+            if maintenance?.isEmpty == true { maintenance = nil }
+        case .restored:
+            restoredIn = nil
+        case .note(let vm, let text):
+            update(vm) { $0.note = text }
+        case .answer(let request, let answer):
+            if answer.isAccepted { carryOut(request, wallSeconds) }
+            answers.append(answer)
+        case .forgetAnswers(let ids):
+            answers.removeAll { ids.contains($0.id) }
+        }
+    }
+
+    /// The most answers kept; while so many wait to be seen, no further request is answered, so none is done
+    /// twice.
+    static let answerLimit = 64
+
+    private func orderReason(_ vm: String, _ startOrder: StartOrder) -> String {
+        switch startOrder.cause {
+        case .requested: "the operator wants it on"
+        case .hostLost, .crashed, .failedStart, .orderVoid, .found, .moved:
+            self.vm(vm)?.release?.text ?? startOrder.cause.rawValue
+        }
+    }
+
+    private mutating func markRunning(
+        _ vm: String,
+        _ orderID: StartOrderID,
+        _ detail: String,
+        _ wallSeconds: Int64,
+        _ name: (Int) -> String
+    ) {
+        var host: Int?
+        update(vm) { entry in
+            guard let index = entry.startOrders.firstIndex(where: { $0.orderID == orderID }) else { return }
+            entry.startOrders[index].isRunning = true
+            entry.startOrders[index].arrival = nil
+            host = entry.startOrders[index].host
+            if entry.moveTo?.host == host { entry.moveTo = nil }
+        }
+        guard let host else { return }
+        ledger.add(
+            .running,
+            vm: vm,
+            host: host,
+            orderID: orderID,
+            text: "runs on \(name(host)) (\(detail))",
+            wallSeconds: wallSeconds
+        )
+    }
+}

@@ -1,0 +1,135 @@
+import AdminProtocol
+
+extension PoolRecord {
+    /// Carries out a request that was accepted.
+    mutating func carryOut(_ request: ManagerRequest, _ wallSeconds: Int64) {
+        switch request.kind {
+        case .register(let wish): register(wish)
+        case .set(let settings): set(settings)
+        case .start(let name, let host): start(name, on: host)
+        case .stop(let name, let isForced):
+            let version = self.version
+            update(name) { entry in
+                (entry.isWantedOn, entry.wantedSince, entry.isStopForced) = (false, version, isForced)
+                (entry.moveTo, entry.movedFrom) = (nil, nil)
+            }
+        case .remove(let name): remove(name)
+        case .move(let name, let host): update(name) { $0.moveTo = MoveRequest(host: host) }
+        case .pool(let wish): set(wish)
+        case .maintenance(let wish): setMaintenance(wish, by: request.by, wallSeconds)
+        case .restore(let backup): restore(backup)
+        }
+        ledger.add(
+            .request,
+            vm: request.vm,
+            host: nil,
+            text: "\(request.by) asked: \(request.words)",
+            wallSeconds: wallSeconds
+        )
+    }
+
+    private mutating func register(_ wish: Registration) {
+        var entry = VMEntry(
+            name: wish.name,
+            memoryMiB: wish.memoryMiB,
+            definitionHash: ContentHash.of(wish.definition)
+        )
+        (entry.priority, entry.order, entry.startDelaySeconds) = (
+            wish.priority, wish.order, wish.startDelaySeconds
+        )
+        (entry.homeHost, entry.isWantedOn, entry.wantedSince) = (wish.host, wish.isStarted, version)
+        (entry.onGuestShutdown, entry.antiAffinityGroup, entry.migrationBlocker) = (
+            wish.onGuestShutdown, wish.antiAffinityGroup, wish.migrationBlocker
+        )
+        (entry.affinity, entry.needs) = (wish.affinity, wish.needs)
+        add(entry, definition: wish.definition)
+    }
+
+    private mutating func set(_ settings: VMSettingsChange) {
+        update(settings.name) { entry in
+            if let priority = settings.priority { entry.priority = priority }
+            if let order = settings.order { entry.order = order }
+            if let delay = settings.startDelaySeconds { entry.startDelaySeconds = delay }
+            if let memory = settings.memoryMiB { entry.memoryMiB = memory }
+            if let rule = settings.onGuestShutdown {
+                entry.onGuestShutdown = rule == .restart ? nil : rule
+            }
+            if let group = settings.antiAffinityGroup {
+                entry.antiAffinityGroup = group.isEmpty ? nil : group
+            }
+            if let host = settings.affinity {
+                entry.affinity = host < 0 ? nil : host
+                // The newer wish counts, also for its next start.
+                if host >= 0 { entry.homeHost = nil }
+            }
+            if let isAgile = settings.isAgile {
+                entry.migrationBlocker = isAgile ? nil : "the operator says that it is bound to its host"
+            }
+        }
+    }
+
+    private mutating func start(_ name: String, on host: Int?) {
+        let version = self.version
+        update(name) { entry in
+            // A host is named for one start; the next one goes where the VM belongs.
+            if host != nil || entry.affinity != nil { entry.homeHost = host }
+            if !entry.isWantedOn { entry.release = nil }
+            // It waits for the promise's sake; the operator's word counts more.
+            if entry.priority == .bestEffort { entry.release?.cause = .requested }
+            (entry.isWantedOn, entry.wantedSince, entry.isStopForced, entry.failures) = (
+                true, version, false, 0
+            )
+        }
+    }
+
+    private mutating func set(_ wish: PoolSettingsChange) {
+        if let failures = wish.failuresToTolerate {
+            settings.failuresToTolerate = failures < 0 ? nil : failures
+        }
+        if let allows = wish.allowsOvercommit { settings.allowsOvercommit = allows ? true : nil }
+        if let moves = wish.parallelMoves { settings.parallelMoves = moves }
+        if let grace = wish.stopGraceSeconds { settings.stopGraceSeconds = grace }
+    }
+
+    private mutating func setMaintenance(_ wish: MaintenanceRequest, by: String, _ wallSeconds: Int64) {
+        guard wish.isOn else {
+            guard let index = maintenance?.firstIndex(where: { $0.host == wish.host }) else { return }
+            maintenance?[index].isOver = true
+            for vm in vms where vm.movedFrom == wish.host {
+                update(vm.name) { entry in
+                    if wish.movesBack { entry.moveTo = MoveRequest(host: wish.host, isReturn: true) }
+                    entry.movedFrom = nil
+                }
+            }
+            return
+        }
+        var entries = maintenance ?? []
+        entries.removeAll { $0.host == wish.host }
+        entries.append(Maintenance(host: wish.host, by: by, wallSeconds: wallSeconds))
+        maintenance = entries
+    }
+
+    /// VMs that are there already keep what they are; the others come in as they were.
+    private mutating func restore(_ backup: PoolBackup) {
+        set(backup.settings)
+        for wish in backup.vms where vm(wish.name) == nil { register(wish) }
+        restoredIn = version
+    }
+}
+
+extension ManagerRequest {
+    /// The request in words, for the ledger.
+    var words: String {
+        switch kind {
+        case .register(let wish): "register it (\(wish.memoryMiB) MiB, \(wish.priority.label))"
+        case .set: "change its settings"
+        case .start: "start it"
+        case .stop(_, let isForced): isForced ? "stop it by force" : "stop it"
+        case .remove: "remove it"
+        case .move: "move it to another host"
+        case .pool: "change the pool's settings"
+        case .maintenance(let wish): wish.isOn ? "take a host into maintenance" : "end a host's maintenance"
+        case .restore(let backup): "bring in \(backup.vms.count) VMs from a backup"
+        }
+    }
+}

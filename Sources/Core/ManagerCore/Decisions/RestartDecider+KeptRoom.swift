@@ -1,0 +1,64 @@
+import AdminProtocol
+import FailoverPlanner
+import PoolModel
+
+/// Which best-effort VMs of a lost host wait, worked out once for each state of the pool.
+struct KeptRoom: Sendable {
+    /// All that the answer hangs on.
+    struct State: Hashable, Sendable {
+        var version: RecordVersion
+        var hosts: [PlannerHost]
+    }
+    /// What it was worked out for; nil before the first time.
+    var state: State?
+    /// The reason for each VM that waits.
+    var reasons: [String: String] = [:]
+}
+
+extension RestartDecider {
+    /// Holds back best-effort VMs whose memory the next failures need.
+    ///
+    /// A pool that is to take two failures has to take the second one after the first. What is broken already
+    /// holds nothing back.
+    mutating func keepRoom(_ ready: [VMEntry], _ transaction: RecordTransaction) -> [String: String] {
+        let optional = ready.filter { $0.priority == .bestEffort && $0.release?.cause == .hostLost }
+        guard let failures = failuresToCome(transaction), failures > 0, !optional.isEmpty,
+            transaction.record.settings.allowsOvercommit != true
+        else { return [:] }
+        let state = KeptRoom.State(version: transaction.input.record.version, hosts: transaction.plannerHosts())
+        if room.state != state { room = KeptRoom(state: state, reasons: held(optional, failures, transaction)) }
+        return room.reasons
+    }
+
+    /// How many of the promised failures have not happened yet.
+    private func failuresToCome(_ transaction: RecordTransaction) -> Int? {
+        let liveset = transaction.input.liveset
+        let lost = liveset.hosts.indices.count {
+            liveset.members[$0] == nil && transaction.record.maintenance(of: $0) == nil
+        }
+        return transaction.record.failuresToTolerateNow.map { $0 - lost }
+    }
+
+    private func held(_ optional: [VMEntry], _ failures: Int, _ transaction: RecordTransaction) -> [String: String] {
+        func holds(_ record: PoolRecord) -> Bool { Admission.breach(record, failures: failures, transaction) == nil }
+        guard !holds(transaction.record) else { return [:] }
+        var record = transaction.record
+        for vm in optional { record.update(vm.name) { $0.isWantedOn = false } }
+        guard holds(record) else { return [:] }
+        var held: [String: String] = [:]
+        var least = Int.max
+        for vm in optional.sorted(by: { $0.memoryMiB < $1.memoryMiB }) {
+            var next = record
+            next.update(vm.name) { $0.isWantedOn = true }
+            // What is larger than one that is held waits as well: nobody searches long for it.
+            if vm.memoryMiB < least, holds(next) {
+                record = next
+                continue
+            }
+            least = min(least, vm.memoryMiB)
+            held[vm.name] =
+                "it is best-effort, and its memory is kept for the next host failure that the pool is to take"
+        }
+        return held
+    }
+}

@@ -1,0 +1,165 @@
+import AdminProtocol
+import HypervisorAPI
+package import PoolModel
+
+/// Everything that one decision is made from.
+package struct DecisionInput: Sendable {
+    /// Who is alive.
+    package var liveset: LivesetSnapshot
+    /// The record in force: written by this master and acknowledged ([ACT-2]).
+    package var record: PoolRecord
+    /// The newest report of each host, all read after this host became acting master.
+    package var reports: [Int: AgentReport]
+    /// Hosts whose manager has shown no sign of life for long.
+    package var silent: Set<Int> = []
+    /// Set when a record area could not be used as this master took over, so that a newer record may be lost:
+    /// the first version that is beyond doubt.
+    package var doubtedBefore: RecordVersion?
+    /// What definitions and entries may take in a record area.
+    package var budgetBytes = 256 << 10
+    /// This host's clock.
+    package var now: MonotonicInstant
+    /// Seconds since 1970, for people.
+    package var wallSeconds: Int64
+
+    /// The input with these parts.
+    package init(
+        liveset: LivesetSnapshot,
+        record: PoolRecord,
+        reports: [Int: AgentReport],
+        now: MonotonicInstant,
+        wallSeconds: Int64
+    ) {
+        self.liveset = liveset
+        self.record = record
+        self.reports = reports
+        self.now = now
+        self.wallSeconds = wallSeconds
+    }
+}
+
+/// The restart engine of the acting master: looks at what is and says what to change in the record.
+///
+/// Level-triggered: it keeps nothing but its pacing, so that it may be called at any time, by any master, and
+/// goes on where another stopped. A VM is ordered to a host only when it has no claim; `StartOrderStatus`
+/// says when a claim ends. What it decides counts once it stands in the record, acknowledged.
+package struct RestartDecider: Sendable {
+    var pacing = StartPacing()
+    var room = KeptRoom()
+
+    /// A decider that has decided nothing yet.
+    package init() {}
+
+    /// What to change now; carried out already on the copy that is returned.
+    ///
+    /// Nothing is decided unless this host acts as master in the epoch of the record.
+    package mutating func decide(_ input: DecisionInput) -> (changes: [RecordChange], record: PoolRecord) {
+        let liveset = input.liveset
+        guard liveset.isActingMaster, input.record.version.epoch == liveset.epoch else {
+            return ([], input.record)
+        }
+        var transaction = RecordTransaction(input)
+        answerRequests(&transaction)
+        settleStartOrders(&transaction)
+        followFacts(&transaction)
+        if transaction.record.restoredIn != nil, transaction.doubtAboutRecord() == nil { transaction.add(.restored) }
+        var ordering = orders(&transaction)
+        moves(&transaction, &ordering)
+        takeNotes(&transaction, ordering)
+        let orderIDs = transaction.record.vms.flatMap(\.startOrders).map(\.orderID)
+        pacing.keep(vms: Set(transaction.record.vms.map(\.name)), orderIDs: Set(orderIDs))
+        return transaction.changes.isEmpty ? ([], input.record) : (transaction.changes, transaction.record)
+    }
+
+    // MARK: Requests
+
+    private mutating func answerRequests(_ transaction: inout RecordTransaction) {
+        let reports = transaction.input.reports.sorted { $0.key < $1.key }
+        let asked = Set(reports.flatMap { $0.value.requests.map(\.id) })
+        // First, for the next answers need the room.
+        let seen = transaction.record.answers.map(\.id).filter { !asked.contains($0) }
+        if !seen.isEmpty { transaction.add(.forgetAnswers(seen)) }
+        let answered = Set(transaction.record.answers.map(\.id))
+        for (host, report) in reports {
+            let isMember = transaction.evidence.report(of: host) != nil
+            for request in report.requests where !answered.contains(request.id) {
+                guard isMember || request.endsMaintenance(of: host) else { continue }
+                guard transaction.record.answers.count < PoolRecord.answerLimit else { return }
+                let answer = RequestRules.answer(request, transaction)
+                transaction.add(.answer(request, answer))
+                guard answer.isAccepted else { continue }
+                switch request.kind {
+                case .start, .move: pacing.forgive(request.vm)
+                case .register, .set, .stop, .remove, .pool, .maintenance, .restore: break
+                }
+            }
+        }
+    }
+
+    /// A guest that runs without a claim gets one before anything else is decided about it.
+    private func followFacts(_ transaction: inout RecordTransaction) {
+        for (host, report) in transaction.input.reports.sorted(by: { $0.key < $1.key })
+        where transaction.evidence.report(of: host) != nil {
+            for guest in report.running {
+                guard let vm = transaction.record.vm(guest.name) else { continue }
+                guard !vm.startOrders.contains(where: { $0.host == host && $0.number == report.number })
+                else { continue }
+                let orderID = guest.orderID ?? transaction.record.takeOrderID()
+                let startOrder = transaction.startOrder(
+                    host: host,
+                    number: report.number,
+                    orderID: orderID,
+                    cause: .found,
+                    proofs: []
+                )
+                transaction.add(.found(vm: guest.name, startOrder))
+                followWish(vm, guest, on: host, &transaction)
+            }
+        }
+    }
+
+    // MARK: Notes
+
+    private func takeNotes(_ transaction: inout RecordTransaction, _ ordering: Ordering) {
+        for vm in transaction.record.vms {
+            let text = note(for: vm, transaction, ordering)
+            if text != vm.note { transaction.add(.note(vm: vm.name, text)) }
+        }
+    }
+
+    private func note(for vm: VMEntry, _ transaction: RecordTransaction, _ ordering: Ordering) -> String {
+        guard let startOrder = vm.startOrders.first else {
+            guard vm.isWantedOn else { return "is off" }
+            return ordering.reasons[vm.name]
+                ?? "is to be started; the pool is \(transaction.input.liveset.poolState.rawValue)"
+        }
+        let host = transaction.name(startOrder.host)
+        if let next = vm.startOrders.first(where: { $0.arrival != nil }) {
+            let isFreed = next.arrival?.stage == .freed
+            return isFreed
+                ? "comes to \(transaction.name(next.host))" : "moves from \(host) to \(transaction.name(next.host))"
+        }
+        switch transaction.evidence.standing(of: startOrder, on: vm) {
+        case .running(let guest):
+            let stays =
+                ordering.reasons[vm.name].map { "; it cannot leave: \($0)" }
+                ?? ordering.delays[vm.name].map { "; it is to move, and waits: \($0)" } ?? ""
+            switch guest.state {
+            case .stopping: return "is being stopped on \(host)"
+            case .paused: return "is paused on \(host), by somebody else, and left alone"
+            case .starting, .running, .incoming, .leaving: return "runs on \(host)" + stays
+            }
+        case .pending(let text), .unknown(let text): return text
+        case .hostDead(let proof): return proof.sentence
+        case .done, .lapsed, .withdrawn: return "no longer runs on \(host)"
+        }
+    }
+}
+
+extension ManagerRequest {
+    /// A host that left for maintenance is no member, and may ask to come back all the same.
+    func endsMaintenance(of host: Int) -> Bool {
+        guard case .maintenance(let wish) = kind else { return false }
+        return !wish.isOn && wish.host == host
+    }
+}

@@ -1,0 +1,29 @@
+import AdminProtocol
+package import HypervisorAPI
+package import PoolModel
+
+/// The daemon of this host, as the manager's loop sees it.
+///
+/// One thread uses it; every call may block up to its time-out.
+package protocol DaemonPort: AnyObject {
+    /// What the daemon says of the pool at this moment.
+    func liveset() throws(DaemonTrouble) -> LivesetSnapshot
+    /// Tells whether any guest runs here, is being started, or may be running.
+    func report(guestsRunning: Bool) throws(DaemonTrouble)
+    /// May a guest be started here now, on this order? Gives the end of this host's lease ([ACT-1]).
+    func permit(epoch: UInt64, masterNumber: UInt32) throws(StartRefusal) -> MonotonicInstant
+    /// Asks the daemon to leave the liveset ([LEAVE-1]).
+    func leave(by: String) throws(DaemonTrouble)
+    /// Asks a daemon that has left to join again.
+    func rejoin() throws(DaemonTrouble)
+}
+
+/// The daemon did not answer.
+package struct DaemonTrouble: Error, Hashable, Sendable, CustomStringConvertible {
+    /// The sentence for the operator.
+    package let description: String
+
+    /// The trouble in these words.
+    package init(_ description: String) { self.description = description }
+}
+

@@ -1,0 +1,209 @@
+import AdminProtocol
+import HypervisorAPI
+import PoolModel
+
+extension ManagerLoop {
+    func takeEnds() {
+        earlyEnds += driver.ended()
+        guard core != nil else { return }
+        for end in earlyEnds {
+            log.notice("'\(end.name)' \(end.text)", metadata: ["vm": end.name, "reason": "ended"])
+            core?.ended(
+                end.name,
+                end.orderID.flatMap { StartOrderID($0) },
+                StartOrderResult.Outcome(end.cause),
+                ranSeconds: end.ran.nanoseconds / 1_000_000_000,
+                end.text
+            )
+        }
+        earlyEnds = []
+        for failure in driver.failedMigrations() {
+            log.warning(
+                "'\(failure.name)' was not handed over and runs on here: \(failure.text)",
+                metadata: ["vm": failure.name, "reason": "move-failed"]
+            )
+            core?.notMigrated(failure.name, failure.text)
+        }
+    }
+
+    func listed() -> [ListedGuest] { driver.guests().map { ListedGuest($0) } }
+
+    func dealWithGuests() {
+        settle("hypervisor", driver.trouble)
+        if let record = core?.agent.record {
+            for text in driver.disableAutostart(Set(record.vms.map(\.name))) { log.warning(text) }
+        }
+        let running = listed()
+        for action in core?.actions(running) ?? earlyActions(running) {
+            switch action {
+            case .start(let spec, let order): start(spec, order)
+            case .adopt(let spec, let order): adopt(spec, order)
+            case .stop(let vm, let grace, let why):
+                log.notice("'\(vm)' is asked to stop: \(why)", metadata: ["vm": vm])
+                attempt(vm) { () throws(HypervisorError) in
+                    try driver.stop(vm, grace: .milliseconds(grace * 1000))
+                }
+            case .kill(let vm, let why):
+                log.warning("'\(vm)' is stopped at once: \(why)", metadata: ["vm": vm])
+                attempt(vm) { () throws(HypervisorError) in try driver.kill(vm) }
+            case .prepareIncoming(let spec, let order): prepareIncoming(spec, order)
+            case .resume(let spec, let order): resume(spec, order)
+            case .migrateOut(let vm, let address, let host): migrateOut(vm, address, to: host)
+            case .leave(let by): leave(by)
+            case .rejoin: rejoin()
+            }
+        }
+    }
+
+    /// Before the record is open nothing is started; a host that fences or is in another life stops its
+    /// guests.
+    private func earlyActions(_ running: [ListedGuest]) -> [AgentAction] {
+        guard let liveset = view.liveset else { return [] }
+        var agent = HostAgent(host: liveset.own, boot: settings.boot, previous: nil)
+        agent.learn(liveset)
+        return agent.actions(running)
+    }
+
+    private func attempt(_ vm: String, _ body: () throws(HypervisorError) -> Void) {
+        do throws(HypervisorError) { try body() } catch {
+            log.error("'\(vm)': \(error)", metadata: ["vm": vm])
+        }
+    }
+
+    private func adopt(_ spec: GuestSpec, _ order: StartOrder) {
+        do throws(HypervisorError) {
+            try driver.adopt(spec)
+            let text = "'\(spec.name)', started by somebody else, runs by order \(order.orderID) from now on"
+            log.notice(text, metadata: ["vm": spec.name])
+        } catch {
+            // It runs whatever comes of this: the order has not failed.
+            if case .preparing = error { return }
+            log.error("\(error)", metadata: ["vm": spec.name])
+        }
+    }
+
+    private func start(_ spec: GuestSpec, _ order: StartOrder) {
+        carryOut(spec, order, "is started here") { () throws(HypervisorError) in
+            try driver.start(spec) { () throws(StartRefusal) in try permit(order) }
+        }
+    }
+
+    /// Told before the permit is asked for, so that no clean leave slips in between.
+    private func permit(_ order: StartOrder) throws(StartRefusal) -> MonotonicInstant {
+        tell(running: true)
+        return try daemon.permit(epoch: order.permitEpoch, masterNumber: order.masterNumber)
+    }
+
+    private func carryOut(
+        _ spec: GuestSpec, _ order: StartOrder,
+        _ deed: String,
+        _ body: () throws(HypervisorError) -> Void
+    ) {
+        do throws(HypervisorError) {
+            try body()
+            let text = "'\(spec.name)' \(deed) by order \(order.orderID)"
+            log.notice(text, metadata: ["vm": spec.name, "epoch": "\(order.permitEpoch)"])
+        } catch {
+            switch error {
+            case .notPermitted(let reason), .preparing(_, let reason):
+                if core?.agent.waiting[spec.name] != reason {
+                    log.info("'\(spec.name)' waits: \(reason)")
+                }
+                core?.refused(spec.name, reason)
+            case .stillRuns(_, let detail):
+                core?.refused(spec.name, "something of it is still being cleared away (\(detail))")
+            case .badDefinition, .failed, .unusable:
+                log.error("\(error)", metadata: ["vm": spec.name, "epoch": "\(order.permitEpoch)"])
+                core?.failed(spec.name, order.orderID, error.description)
+            }
+        }
+        // A permit that was not used is given back at once: a fence need not fear that it still comes.
+        tell(running: !driver.guests().isEmpty)
+    }
+
+    // MARK: Moves
+
+    private func prepareIncoming(_ spec: GuestSpec, _ order: StartOrder) {
+        carryOut(spec, order, "is expected here from another host") { () throws(HypervisorError) in
+            try driver.prepareIncoming(spec)
+        }
+    }
+
+    private func resume(_ spec: GuestSpec, _ order: StartOrder) {
+        carryOut(spec, order, "has come here and runs on") { () throws(HypervisorError) in
+            try driver.resume(spec.name) { () throws(StartRefusal) in try permit(order) }
+        }
+    }
+
+    private func migrateOut(_ vm: String, _ address: String, to host: Int) {
+        do throws(HypervisorError) {
+            try driver.migrateOut(vm, to: address)
+            log.notice("'\(vm)' is being handed over to \(name(host))", metadata: ["vm": vm])
+        } catch {
+            core?.notMigrated(vm, error.description)
+        }
+    }
+
+    /// How often the daemon is asked to leave or to join again.
+    private static let leavingInterval = TimeSpan.seconds(5)
+
+    private func leave(_ by: String) {
+        guard host.now() >= nextLeaving else { return }
+        nextLeaving = host.now() + ManagerLoop.leavingInterval
+        // The daemon leaves only when it knows that no guest runs here.
+        tell(running: false)
+        do throws(DaemonTrouble) {
+            try daemon.leave(by: by)
+            log.notice("this host is empty and leaves the liveset for its maintenance")
+        } catch {
+            log.warning("this host cannot leave the liveset for its maintenance: \(error)")
+        }
+    }
+
+    private func rejoin() {
+        guard host.now() >= nextLeaving else { return }
+        nextLeaving = host.now() + ManagerLoop.leavingInterval
+        do throws(DaemonTrouble) {
+            try daemon.rejoin()
+            log.notice("the maintenance of this host is over: it joins the liveset again")
+        } catch {
+            log.warning("this host cannot join the liveset again: \(error)")
+        }
+    }
+}
+
+
+extension StartOrderResult.Outcome {
+    /// The end as the driver tells it.
+    init(_ cause: GuestEnd.Cause) {
+        switch cause {
+        case .stopped: self = .stopped
+        case .shutDown: self = .shutDown
+        case .crashed: self = .ended
+        case .saved: self = .saved
+        case .migratedOut: self = .migratedOut
+        }
+    }
+}
+
+extension ListedGuest {
+    /// The guest as the driver lists it.
+    init(_ guest: Guest) {
+        let number = guest.incarnation == .none ? nil : guest.incarnation.rawValue
+        self.init(guest: RunningGuest(guest), number: number)
+    }
+}
+
+extension RunningGuest {
+    /// The guest as the driver lists it.
+    init(_ guest: Guest) {
+        self.init(
+            name: guest.name,
+            orderID: guest.orderID.flatMap { StartOrderID($0) },
+            state: guest.state,
+            memoryMiB: guest.memoryMiB,
+            detail: guest.detail
+        )
+        (address, migrationBlocker) = (guest.address, guest.migrationBlocker)
+    }
+}

@@ -1,0 +1,333 @@
+import AdminProtocol
+package import HypervisorAPI
+package import PoolModel
+
+/// The manager's loop: asks the daemon, reads and writes the record, drives the guests, decides as master.
+///
+/// One ordinary thread owns it, the driver and the core; so a start and a report are always one after the
+/// other.
+package final class ManagerLoop {
+    /// What the loop is told.
+    package struct Settings: Sendable {
+        /// This host's name in the host table.
+        package var host: String
+        /// The present boot.
+        package var boot: String
+        /// How often the record areas are read: half a statefile round.
+        package var readInterval: TimeSpan
+
+        /// The settings with these values.
+        package init(host: String, boot: String, readInterval: TimeSpan) {
+            self.host = host
+            self.boot = boot
+            self.readInterval = readInterval
+        }
+    }
+
+    let settings: Settings
+    let daemon: any DaemonPort
+    let driver: any HypervisorDriver
+    let operators: any OperatorPort
+    var log: LoopLog
+    var core: ManagerState?
+    /// What is wrong, by part: told once when it begins and once when it ends.
+    var troubles: [String: String] = [:]
+    private let store: any RecordPort
+    let host: any HostPort
+    /// The generation of the statefile whose areas are open; nil before.
+    private var generation: PoolGeneration?
+    private var needs = (of: RecordVersion.zero, all: PoolNeeds())
+    var view: ManagerView
+    var earlyEnds: [GuestEnd] = []
+    private var askedAt: [String: MonotonicInstant] = [:]
+    private var nextPoll = MonotonicInstant.distantPast
+    private var nextReading = MonotonicInstant.distantPast
+    private var isReading = false
+    /// The areas are being opened on another statefile.
+    private var isMoving = false
+    var nextLeaving = MonotonicInstant.distantPast
+    private var toldRunning: Bool?
+    private var toldRunningAt = MonotonicInstant.distantPast
+
+    /// How often the daemon is asked.
+    package static let pollInterval = TimeSpan.milliseconds(200)
+    /// How often the daemon is told again whether guests run, although it did not change.
+    private static let retellInterval = TimeSpan.seconds(2)
+    /// How long a request waits for a master before it is taken back.
+    package static let requestPatience = TimeSpan.seconds(600)
+    /// The same while high availability is off, when no host acts as master.
+    private static let disabledPatience = TimeSpan.seconds(5)
+
+    /// A loop that has not begun.
+    package init(
+        settings: Settings,
+        daemon: any DaemonPort,
+        driver: any HypervisorDriver,
+        store: any RecordPort,
+        host: any HostPort,
+        operators: any OperatorPort,
+        log: LoopLog
+    ) {
+        self.settings = settings
+        self.daemon = daemon
+        self.driver = driver
+        self.store = store
+        self.host = host
+        self.operators = operators
+        self.log = log
+        view = ManagerView(host: settings.host)
+    }
+
+    /// Finds the guests that run already.
+    ///
+    /// To be called once, before the first turn.
+    package func begin() throws(HypervisorError) {
+        for sentence in try driver.recoverGuests() { log.notice("\(sentence)") }
+        log.info("\(driver.summary)")
+    }
+
+    /// One turn; returns when the next is due unless the waker is called before.
+    package func turn() -> MonotonicInstant {
+        for event in store.takeEvents() { take(event) }
+        let now = host.now()
+        if now >= nextPoll {
+            pollDaemon(now)
+            nextPoll = now + ManagerLoop.pollInterval
+        }
+        takeRequests(now)
+        takeEnds()
+        dealWithGuests()
+        tellGuests(now)
+        decide(now)
+        exchange(now)
+        publish()
+        return core == nil || isReading ? nextPoll : min(nextPoll, nextReading)
+    }
+
+    /// How many guests run here, or may.
+    package var guestCount: Int { driver.guests().count }
+
+    // MARK: Storage
+
+    private func take(_ event: RecordEvent) {
+        switch event {
+        case .opened(let opened):
+            open(opened)
+        case .reading(let reading):
+            isReading = false
+            view.readAt = host.now()
+            settle("record-reading", nil)
+            core?.learn(reading, now: host.now())
+            noteDamage()
+        case .readingFailed(let reason):
+            isReading = false
+            settle("record-reading", reason)
+        case .written:
+            view.writtenAt = host.now()
+            settle("record-writing", nil)
+            core?.writeEnded(succeeded: true)
+            // What was written is to be acted upon at once, here as well.
+            nextReading = .distantPast
+        case .writingFailed(let reason):
+            settle("record-writing", reason)
+            core?.writeEnded(succeeded: false)
+        case .waiting(let reason):
+            settle("record-opening", reason)
+        }
+    }
+
+    private func open(_ opened: OpenedAreas) {
+        settle("record-opening", nil)
+        (generation, view.hosts) = (opened.generation, opened.hostNames)
+        (isReading, isMoving, nextReading) = (false, false, .distantPast)
+        settle("record-place", nil)
+        let limit = opened.payloadLimit
+        // A quarter is left for reports, the ledger and growth within an entry.
+        var core =
+            core
+            ?? ManagerState(
+                host: opened.own,
+                boot: settings.boot,
+                content: opened.areas[opened.own],
+                budgetBytes: limit / 4 * 3
+            )
+        core.areasChanged()
+        if let liveset = view.liveset, isOfOpenAreas(liveset) { core.learn(liveset) }
+        self.core = core
+        let newest = opened.areas.compactMap { area in
+            if case .payload(_, let payload) = area { payload.master?.version } else { nil }
+        }.max()
+        log.info(
+            "pool record open: \(view.hosts.count) areas of \(limit) bytes, newest record \(newest ?? .zero)"
+        )
+    }
+
+    /// Whether the daemon speaks of the pool whose areas are open: a master that wrote its decisions to the
+    /// areas of a former statefile would decide for nobody.
+    private func isOfOpenAreas(_ liveset: LivesetSnapshot) -> Bool {
+        guard let generation, !liveset.generation.isEmpty else { return true }
+        return liveset.generation == generation.uuid
+    }
+
+    /// The daemon works on another statefile than the one whose areas are open here.
+    private func follow(_ liveset: LivesetSnapshot) {
+        settle("record-place", "the pool's statefile is \(liveset.statefile) now: its record is opened there")
+        if !isMoving { isMoving = store.move(to: liveset.statefile) }
+    }
+
+    private func noteDamage() {
+        guard let damaged = core?.damaged else { return }
+        let words = damaged.sorted { $0.key < $1.key }.map {
+            "the record area of \(name($0.key)) is damaged: \($0.value)"
+        }
+        settle("record-damage", words.isEmpty ? nil : words.joined(separator: "; "))
+    }
+
+    private func exchange(_ now: MonotonicInstant) {
+        guard core != nil, !isMoving else { return }
+        if let write = core?.nextWrite() { store.write(write.payload) }
+        guard !isReading, now >= nextReading, let number = core?.beginReading() else { return }
+        isReading = true
+        nextReading = now + settings.readInterval
+        store.read(number)
+    }
+
+    // MARK: Daemon
+
+    private func pollDaemon(_ now: MonotonicInstant) {
+        do throws(DaemonTrouble) {
+            let liveset = try daemon.liveset()
+            view.daemonAnsweredAt = now
+            settle("daemon", nil)
+            checkName(liveset)
+            if liveset.epoch != view.liveset?.epoch || liveset.isActingMaster != view.liveset?.isActingMaster
+            {
+                nextReading = .distantPast
+            }
+            view.liveset = liveset
+            guard isOfOpenAreas(liveset) else { return follow(liveset) }
+            core?.learn(liveset)
+        } catch {
+            settle("daemon", error.description)
+            toldRunning = nil
+        }
+    }
+
+    private func checkName(_ liveset: LivesetSnapshot) {
+        let isSame = core == nil || liveset.own == core?.agent.host
+        settle(
+            "host-table",
+            isSame
+                ? nil
+                : "the daemon says that this host is row \(liveset.own) of the host table, the statefile says another"
+        )
+    }
+
+    private func tellGuests(_ now: MonotonicInstant) {
+        let running = !driver.guests().isEmpty
+        guard running != toldRunning || now - toldRunningAt > ManagerLoop.retellInterval else { return }
+        tell(running: running)
+    }
+
+    func tell(running: Bool) {
+        do throws(DaemonTrouble) {
+            try daemon.report(guestsRunning: running)
+            (toldRunning, toldRunningAt) = (running, host.now())
+        } catch {
+            toldRunning = nil
+        }
+    }
+
+    // MARK: Deciding
+
+    private func takeRequests(_ now: MonotonicInstant) {
+        guard let waiting = core?.requests.count else { return }
+        for (request, at) in operators.takeInbox(most: ManagerState.requestLimit - waiting) {
+            let isTaken = core?.ask(withNeeds(request)) ?? false
+            precondition(isTaken, "no more requests are taken than there is room for")
+            askedAt[request.id] = at
+        }
+        for request in core?.requests ?? [] {
+            if let answer = core?.answer(to: request.id) {
+                finish(request, answer)
+            } else if let reason = hopelessness(of: request, now) {
+                finish(request, RequestAnswer(id: request.id, isAccepted: false, text: reason))
+            }
+        }
+    }
+
+    private func finish(_ request: ManagerRequest, _ answer: RequestAnswer) {
+        operators.settle(answer)
+        core?.forget(request.id)
+        askedAt[request.id] = nil
+    }
+
+    /// Why nobody need wait any longer for what the master makes of a request; nil while it may still come.
+    private func hopelessness(of request: ManagerRequest, _ now: MonotonicInstant) -> String? {
+        let age = now - (askedAt[request.id] ?? now)
+        // One that was asked a moment ago may have been answered just before the pool went off.
+        if view.liveset?.poolState == .disabled, age > ManagerLoop.disabledPatience {
+            return "\(RequestRules.whileDisabled); the request was taken back"
+        }
+        guard age > ManagerLoop.requestPatience else { return nil }
+        return "no master answered within \(ManagerLoop.requestPatience); the request was taken back"
+    }
+
+    /// The driver alone can read a definition.
+    private func withNeeds(_ request: ManagerRequest) -> ManagerRequest {
+        var request = request
+        switch request.kind {
+        case .register(var wish):
+            wish.needs = driver.needs(of: wish.definition)
+            request.kind = .register(wish)
+        case .restore(var backup):
+            for index in backup.vms.indices {
+                backup.vms[index].needs = driver.needs(of: backup.vms[index].definition)
+            }
+            request.kind = .restore(backup)
+        case .set, .start, .stop, .remove, .move, .pool, .maintenance: break
+        }
+        return request
+    }
+
+    private func decide(_ now: MonotonicInstant) {
+        // Told before the core is touched: it is read for them.
+        core?.trial = operators.trial(now: now)
+        let facts = facts()
+        core?.facts = facts
+        core?.turn(listed(), totalMiB: driver.totalMiB, now: now, wallSeconds: host.wallSeconds)
+        for change in core?.takeJournal() ?? [] { tell(change) }
+        if let role = core?.role, role != view.core?.role ?? .none { tell(role) }
+    }
+
+    /// What this host is like, with what the record's VMs would miss on it.
+    private func facts() -> HostFacts? {
+        guard var facts = operators.facts else { return nil }
+        facts.trial = core?.wantedTrial.flatMap { host.answer(to: $0) }
+        guard let record = core?.agent.record else { return facts }
+        if needs.of != record.version { needs = (record.version, PoolNeeds(record)) }
+        let capabilities = driver.capabilities
+        facts.cpuCount = capabilities.cpuCount
+        facts.gaps = needs.all.gaps(capabilities, missing: host.missingStorages(of: needs.all.storages))
+        return facts
+    }
+
+    private func publish() {
+        (view.core, view.troubles) = (core, troubles)
+        (view.guests, view.totalMiB) = (driver.guests().map { RunningGuest($0) }, driver.totalMiB)
+        operators.publish(view)
+    }
+
+    /// Notes that something began or ceased to be wrong.
+    func settle(_ part: String, _ trouble: String?) {
+        guard troubles[part] != trouble else { return }
+        if let trouble {
+            log.warning("\(trouble)", metadata: ["reason": part])
+        } else {
+            log.info("\(part) works again", metadata: ["reason": part])
+        }
+        troubles[part] = trouble
+    }
+
+    func name(_ row: Int) -> String { view.hosts.indices.contains(row) ? view.hosts[row] : "host #\(row)" }
+}

@@ -1,0 +1,30 @@
+package import AdminProtocol
+package import PoolModel
+
+/// What the manager's loop knows at one moment, as a value for the control socket's thread.
+package struct ManagerView: Sendable {
+    /// This host's name.
+    package var host: String
+    /// Everything that was decided and read; nil before the record areas are open.
+    package var core: ManagerState?
+    /// The names of the hosts, by row.
+    package var hosts: [String] = []
+    /// The newest liveset; nil before the daemon's first answer.
+    package var liveset: LivesetSnapshot?
+    /// What runs here.
+    package var guests: [RunningGuest] = []
+    /// Memory for guests.
+    package var totalMiB = 0
+    /// When the daemon answered last.
+    package var daemonAnsweredAt: MonotonicInstant?
+    /// When the areas were read last.
+    package var readAt: MonotonicInstant?
+    /// When the own area was written last.
+    package var writtenAt: MonotonicInstant?
+    /// What is wrong, by part.
+    package var troubles: [String: String] = [:]
+
+    /// The view of a host that knows nothing yet.
+    package init(host: String) { self.host = host }
+}
+

@@ -1,0 +1,52 @@
+package import PoolModel
+
+/// The record areas on the statefile. No call blocks; results arrive as events.
+package protocol RecordPort: AnyObject {
+    /// Asks for a reading of all areas. Its event carries `number`.
+    func read(_ number: UInt64)
+    /// Asks for a write of this host's area. At most one write is in flight.
+    func write(_ payload: RecordPayload)
+    /// Opens the areas on another statefile. Returns false when the address is invalid.
+    func move(to address: String) -> Bool
+    /// The events since the last call, in order.
+    func takeEvents() -> [RecordEvent]
+}
+
+/// What the storage thread tells the manager's loop.
+package enum RecordEvent: Sendable {
+    /// The areas are open and the own one is ours: what stands in them, and the most bytes that the own one
+    /// takes.
+    case opened(OpenedAreas)
+    /// A reading that was asked for.
+    case reading(AreaReading)
+    /// A reading failed.
+    case readingFailed(String)
+    /// The write that was asked for is on the medium.
+    case written
+    /// The write that was asked for failed; it may have landed.
+    case writingFailed(String)
+    /// The areas cannot be opened yet, for this reason; it is tried again.
+    case waiting(String)
+}
+
+/// The record areas of a statefile, once they were taken over.
+package struct OpenedAreas: Sendable {
+    /// The host table.
+    package var hostNames: [String]
+    /// This host's row.
+    package var own: Int
+    /// What stands in the areas.
+    package var areas: [AreaContent]
+    /// The most bytes that the own one takes.
+    package var payloadLimit: Int
+    /// The generation of the statefile.
+    package var generation: PoolGeneration
+
+package init(hostNames: [String], own: Int, areas: [AreaContent], payloadLimit: Int, generation: PoolGeneration) {
+self.hostNames = hostNames
+self.own = own
+self.areas = areas
+self.payloadLimit = payloadLimit
+self.generation = generation
+}
+

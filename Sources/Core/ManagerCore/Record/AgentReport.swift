@@ -1,0 +1,88 @@
+package import AdminProtocol
+package import HypervisorAPI
+
+/// What became of an order on the host that it was for; once reported, the order is never carried out again.
+package struct StartOrderResult: Codable, Hashable, Sendable {
+    /// How it went.
+    package enum Outcome: String, Codable, Sendable {
+        /// It could not be started.
+        case failed
+        /// It ran and crashed, or nobody knows why it ended.
+        case ended
+        /// Its guest shut itself down.
+        case shutDown = "shut-down"
+        /// Somebody took it away: its memory waits in a file, or went to a host of his own choice.
+        case saved
+        /// It was handed over to the next host and never runs here again by this order.
+        case migratedOut = "handed-over"
+        /// Said by the host that runs the VM, of the order on the other host: the handover did not come
+        /// about.
+        case notMigrated = "not-handed-over"
+        /// It ran and was stopped on request.
+        case stopped
+    }
+    /// The order.
+    package var orderID: StartOrderID
+    /// The VM.
+    package var vm: String
+    /// How it went.
+    package var outcome: Outcome
+    /// How long it ran, in seconds; 0 for a start that failed.
+    package var ranSeconds: Int64
+    /// In words.
+    package var text: String
+
+    /// The result with these fields.
+    package init(orderID: StartOrderID, vm: String, outcome: Outcome, ranSeconds: Int64, text: String) {
+        self.orderID = orderID
+        self.vm = vm
+        self.outcome = outcome
+        self.ranSeconds = ranSeconds
+        self.text = text
+    }
+}
+
+/// What one host's manager says of its host: the evidence on which the master decides ([ACT-1], [ACT-3]).
+package struct AgentReport: Codable, Hashable, Sendable {
+    /// The host's row.
+    package var host: Int
+    /// The boot in which it was written.
+    package var boot: String
+    /// The admitted incarnation number; 0 when the host was not admitted in this life.
+    package var number: UInt32 = 0
+    /// The newest epoch that this manager has seen its host adopt: it starts nothing for an earlier one any
+    /// more.
+    package var epoch: UInt64 = 0
+    /// The newest record that it acts on: it acts on nothing older any more.
+    package var seen = RecordVersion.zero
+    /// What runs, with every start begun or pending.
+    package var running: [RunningGuest] = []
+    /// What became of the orders that the record still holds.
+    package var results: [StartOrderResult] = []
+    /// Per VM: why an order of this epoch waits here.
+    package var waiting: [String: String] = [:]
+    /// The memory for guests on this host, in MiB; 0 while it takes none.
+    package var totalMiB = 0
+    /// What operators asked through this host and the master has not answered yet.
+    package var requests: [ManagerRequest] = []
+    /// Counts on while the manager lives, so that others see that it does.
+    package var beat: UInt64 = 0
+    /// This host's clock at that beat, in seconds since 1970.
+    package var beatWallSeconds: Int64?
+    /// What the host is like; nil from a manager that does not tell.
+    package var facts: HostFacts?
+    /// Another statefile that every host is to try; nil when nobody asked for that through this host.
+    package var trial: StatefileTrial?
+
+    /// A report that says nothing yet.
+    package init(host: Int, boot: String) {
+        self.host = host
+        self.boot = boot
+    }
+
+    /// Whether the host runs the VM, or may be.
+    package func runs(_ vm: String) -> Bool { running.contains { $0.name == vm } }
+
+    /// What became of an order.
+    package func result(of orderID: StartOrderID) -> StartOrderResult? { results.first { $0.orderID == orderID } }
+}

@@ -1,0 +1,67 @@
+import AdminProtocol
+
+/// The restart ledger: the newest lines of what was decided and why, carried from master to master.
+///
+/// Beyond the newest of the pool it keeps the newest of each kind for each VM: a host that is lost with
+/// many VMs would else push out what explains the first of them before anybody reads it.
+package struct Ledger: Codable, Hashable, Sendable {
+    /// The newest lines, which are kept whatever they tell.
+    package static let newestCount = 64
+    /// The most lines kept; the oldest go first.
+    package static let limit = 512
+    /// The lines, oldest first.
+    package private(set) var entries: [LedgerEntry] = []
+    /// How many lines were ever written.
+    package private(set) var count: UInt64 = 0
+
+    /// An empty ledger.
+    package init() {}
+
+    /// Adds a line.
+    mutating func add(
+        _ kind: LedgerKind,
+        vm: String,
+        host: Int?,
+        orderID: StartOrderID? = nil,
+        proofs: [CertificateReport] = [],
+        text: String,
+        wallSeconds: Int64
+    ) {
+        count += 1
+        entries.append(
+            LedgerEntry(
+                number: count,
+                wallSeconds: wallSeconds,
+                vm: vm,
+                kind: kind,
+                host: host,
+                orderID: orderID,
+                proofs: proofs,
+                text: text
+            )
+        )
+        dropSuperseded()
+        shorten(to: Ledger.limit)
+    }
+
+    /// Drops older lines that a newer one of the same kind about the same VM stands for.
+    private mutating func dropSuperseded() {
+        guard entries.count > Ledger.newestCount else { return }
+        struct Topic: Hashable {
+            let vm: String
+            let kind: LedgerKind
+        }
+        var told: Set<Topic> = []
+        var kept: [LedgerEntry] = []
+        for (age, entry) in entries.reversed().enumerated() {
+            let isNewest = told.insert(Topic(vm: entry.vm, kind: entry.kind)).inserted
+            if isNewest || age < Ledger.newestCount { kept.append(entry) }
+        }
+        entries = kept.reversed()
+    }
+
+    /// Drops the oldest lines until at most `limit` are left.
+    package mutating func shorten(to limit: Int) {
+        if entries.count > limit { entries.removeFirst(entries.count - limit) }
+    }
+}

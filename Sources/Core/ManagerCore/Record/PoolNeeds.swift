@@ -1,0 +1,29 @@
+import AdminProtocol
+import HypervisorAPI
+
+/// What the VMs of a record need of their hosts, all together.
+struct PoolNeeds: Hashable {
+    private(set) var storages: Set<String> = []
+    private(set) var networks: Set<String> = []
+    private(set) var cpuModels: Set<String> = []
+
+    init() {}
+
+    init(_ record: PoolRecord) {
+        for needs in record.vms.compactMap(\.needs) {
+            storages.formUnion(needs.storages)
+            networks.formUnion(needs.networks)
+            if let model = needs.cpuModel { cpuModels.insert(model) }
+        }
+    }
+
+    /// What a host with this `offer` does not have; `missing` are the storages that were looked for in vain.
+    func gaps(_ capabilities: HostCapabilities, missing: Set<String>) -> HostGaps {
+        var gaps = HostGaps()
+        gaps.storages = missing.sorted()
+        if let has = capabilities.networks { gaps.networks = networks.subtracting(has).sorted() }
+        if let has = capabilities.cpuModels { gaps.cpuModels = cpuModels.subtracting(has).sorted() }
+        return gaps
+    }
+}
+

@@ -1,0 +1,121 @@
+import AdminProtocol
+
+/// What the master alone writes: the VMs of the pool, where each may run, and why ("the pool record").
+package struct PoolRecord: Codable, Hashable, Sendable {
+    /// Which of two is newer.
+    package var version: RecordVersion
+    /// The row of the master that wrote it.
+    package var master: Int
+    /// The incarnation number of that master.
+    package var masterNumber: UInt32
+    /// How the pool restarts.
+    package var settings = PoolSettings()
+    /// The VMs, by name.
+    package private(set) var vms: [VMEntry] = []
+    /// The definitions by content hash: the driver's own text.
+    package private(set) var definitions: [String: String] = [:]
+    /// What was decided and why.
+    package var ledger = Ledger()
+    /// The number of the next order.
+    package var nextOrderID: UInt64 = 1
+    /// What became of operators' requests, newest last; a host takes its request back once it sees the
+    /// answer.
+    package var answers: [RequestAnswer] = []
+    /// Hosts in maintenance.
+    package var maintenance: [Maintenance]?
+    /// Set when VMs were brought in from a backup: the first record with them.
+    ///
+    /// Nothing is started before every host that may be alive has acted on it and said what it runs.
+    package var restoredIn: RecordVersion?
+
+    /// The record of a pool that has no VM yet.
+    package init(version: RecordVersion, master: Int, masterNumber: UInt32) {
+        self.version = version
+        self.master = master
+        self.masterNumber = masterNumber
+    }
+
+    /// The VM of that name.
+    package func vm(_ name: String) -> VMEntry? { index(of: name).map { vms[$0] } }
+
+    /// The VMs are in the order of their names.
+    private func index(of name: String) -> Int? {
+        var (low, high) = (0, vms.count)
+        while low < high {
+            let middle = (low + high) / 2
+            if vms[middle].name < name { low = middle + 1 } else { high = middle }
+        }
+        return low < vms.count && vms[low].name == name ? low : nil
+    }
+
+    /// The definition of a VM; nil when it is missing or does not fit its hash.
+    package func definition(of entry: VMEntry) -> String? {
+        guard let text = definitions[entry.definitionHash] else { return nil }
+        return ContentHash.of(text) == entry.definitionHash ? text : nil
+    }
+
+    /// Changes the VM of that name, if there is one.
+    mutating func update(_ name: String, _ change: (inout VMEntry) -> Void) {
+        guard let index = index(of: name) else { return }
+        change(&vms[index])
+    }
+
+    /// Adds a VM that is not there yet, with its definition.
+    mutating func add(_ entry: VMEntry, definition: String) {
+        precondition(vm(entry.name) == nil, "a VM is registered once")
+        definitions[entry.definitionHash] = definition
+        let place = vms.firstIndex { $0.name > entry.name } ?? vms.endIndex
+        vms.insert(entry, at: place)
+    }
+
+    /// Forgets a VM, and its definition when no other uses it.
+    mutating func remove(_ name: String) {
+        vms.removeAll { $0.name == name }
+        let used = Set(vms.map(\.definitionHash))
+        definitions = definitions.filter { used.contains($0.key) }
+    }
+
+    /// Gives an order its number.
+    mutating func takeOrderID() -> StartOrderID {
+        let orderID = StartOrderID(epoch: version.epoch, number: nextOrderID)
+        nextOrderID += 1
+        return orderID
+    }
+}
+
+/// How the pool restarts VMs.
+package struct PoolSettings: Codable, Hashable, Sendable {
+    /// The most starts under way at once in the whole pool.
+    package var parallelStarts = 16
+    /// How long a guest is given to stop by itself before it is stopped, in seconds.
+    package var stopGraceSeconds = 60
+    /// How long a VM must have run for its end to count as no quick one, in seconds.
+    package var stableRunSeconds = 60
+    /// The longest wait between two tries, in seconds.
+    package var longestWaitSeconds = 300
+    /// How many host failures the pool is to take; nil: no operation is refused for the plan's sake.
+    package var failuresToTolerate: Int?
+    /// Operations that break the plan are carried out all the same.
+    package var allowsOvercommit: Bool?
+    /// The most VMs that move at once; nil: 2.
+    package var parallelMoves: Int?
+
+    /// The defaults.
+    package init() {}
+}
+
+/// A hash by which equal definitions are stored once and damaged ones noticed: FNV-1a, 128 bits, in hex.
+///
+/// No protection against forgery: that is the record's message code.
+package enum ContentHash {
+    private static let offset: UInt128 = 0x6c62_272e_07bb_0142_62b8_2175_6295_c58d
+    private static let prime: UInt128 = 0x0000_0000_0100_0000_0000_0000_0000_013b
+
+    /// The hash of `text`.
+    package static func of(_ text: String) -> String {
+        var hash = offset
+        for byte in text.utf8 { hash = (hash ^ UInt128(byte)) &* prime }
+        let digits = String(hash, radix: 16)
+        return String(repeating: "0", count: 32 - digits.count) + digits
+    }
+}

@@ -1,0 +1,63 @@
+package import AdminProtocol
+package import HypervisorAPI
+
+/// One VM of the pool, as the record holds it.
+package struct VMEntry: Codable, Hashable, Sendable {
+    /// Unique in the pool.
+    package var name: String
+    /// The memory it takes, in MiB.
+    package var memoryMiB: Int
+    /// The content hash of its definition.
+    package var definitionHash: String
+    /// What happens when its host is lost.
+    package var priority = RestartPriority.unprotected
+    /// Groups of the restart: 0 first; a negative order last.
+    package var order = 0
+    /// How long the next order waits after this machine runs, in seconds.
+    package var startDelaySeconds = 0
+    /// Whether it ought to run.
+    package var isWantedOn = false
+    /// The record that said so first: a host that has seen it acts on nothing older.
+    package var wantedSince = RecordVersion.zero
+    /// Stop without asking the guest.
+    package var isStopForced = false
+    /// The operator's wish where it runs first; nil for none.
+    package var homeHost: Int?
+    /// Where it may be running: none, or one; more only where the record had to follow facts.
+    package var startOrders: [StartOrder] = []
+    /// What the last claim left behind.
+    package var release: Release?
+    /// Failed starts and quick ends in a row.
+    package var failures = 0
+    /// Why it is where it is, or why it does not run: a sentence of the master.
+    package var note = ""
+    // What later versions added is optional, so that a record without it can be read.
+    /// What happens when its guest shuts itself down; nil: it is started again.
+    package var onGuestShutdown: GuestShutdownRule?
+    /// VMs of one group are kept on different hosts where that is possible.
+    package var antiAffinityGroup: String?
+    /// The row of the host that it is put on wherever there is a choice; nil for none.
+    package var affinity: Int?
+    /// The operator's word that it cannot run on another host than its own, and why.
+    package var migrationBlocker: String?
+    /// What it needs of a host besides memory; nil: not known.
+    package var needs: GuestNeeds?
+    /// It is to go to another host.
+    package var moveTo: MoveRequest?
+    /// The host in maintenance that it was moved away from.
+    package var movedFrom: Int?
+
+    /// A VM that is off and was never started.
+    package init(name: String, memoryMiB: Int, definitionHash: String) {
+        self.name = name
+        self.memoryMiB = memoryMiB
+        self.definitionHash = definitionHash
+    }
+
+    /// Why it cannot run on another host than its own, by the operator's word or by its definition; nil:
+    /// nothing is known against it.
+    package var agileObstacle: String? { migrationBlocker ?? needs?.migrationBlocker }
+
+    /// It ought to run and may be started: no host may be running it.
+    package var needsStart: Bool { isWantedOn && startOrders.isEmpty }
+}

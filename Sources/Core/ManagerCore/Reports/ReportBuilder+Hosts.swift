@@ -1,0 +1,46 @@
+import AdminProtocol
+import FailoverPlanner
+import PoolModel
+
+extension ReportBuilder {
+    /// Every host, told at `now` by the boot clock and `wallSeconds` by the clock on the wall.
+    package func hosts(now: MonotonicInstant, wallSeconds: Int64) -> HostListReport {
+        var report = HostListReport()
+        report.hosts = liveset.hosts.indices.map { summary(of: $0, now, wallSeconds) }
+        report.warnings = warnings()
+        return report
+    }
+
+    private func summary(of row: Int, _ now: MonotonicInstant, _ wallSeconds: Int64) -> HostSummary {
+        var summary = HostSummary()
+        (summary.name, summary.isMaster) = (name(row), liveset.master == row)
+        guard let core = view.core else { return summary }
+        let report = core.payloads[row]?.report
+        let lastSign = core.lastSign(of: row)
+        let isSilent = report == nil || core.silentHosts(now: now).contains(row)
+        summary.reportAgeMilliseconds = lastSign.map { (now - $0).nanoseconds / 1_000_000 }
+        summary.facts = isSilent ? nil : report?.facts
+        summary.state = state(of: row, summary.facts, isSilent: isSilent)
+        summary.totalMiB = report?.totalMiB ?? 0
+        if let record {
+            let transaction = transaction(record)
+            summary.isInMaintenance = record.isInMaintenance(row)
+            summary.objection = transaction.targetObjection(row)
+            summary.freeMiB = max(0, transaction.plannerHosts()[row].freeMiB)
+            summary.vmCount = record.vms.filter { $0.startOrders.contains { $0.host == row } }.count
+        }
+        if !isSilent, row != liveset.own, let lastSign, let beat = report?.beatWallSeconds {
+            summary.clockAheadSeconds = beat - (wallSeconds - (now - lastSign).nanoseconds / 1_000_000_000)
+        }
+        return summary
+    }
+
+    /// Its own word, as long as it is heard and the liveset does not know better.
+    private func state(of row: Int, _ facts: HostFacts?, isSilent: Bool) -> String {
+        let isMember = liveset.members[row] != nil
+        let isStale = !isMember && facts?.phase == "member"
+        if let phase = facts?.phase, !phase.isEmpty, !isStale { return phase }
+        if isMember { return isSilent ? "silent" : "member" }
+        return liveset.liveset.contains(row) ? "removed" : "lost"
+    }
+}

@@ -1,0 +1,50 @@
+import AdminProtocol
+import FailoverPlanner
+import PoolModel
+
+extension ReportBuilder {
+    package func plan(_ outlook: PoolOutlook) -> PoolPlanReport {
+        var report = PoolPlanReport()
+        (report.pool, report.answer) = (outlook.pool, outlook.answer)
+        report.failuresToTolerate = record?.settings.failuresToTolerate
+        report.failuresToTolerateNow = outlook.failuresToTolerate
+        report.isOvercommitted = outlook.isOvercommitted
+        report.allowsOvercommit = record?.settings.allowsOvercommit ?? false
+        report.maintenance = (record?.maintenance ?? []).map(\.host).sorted().map(name)
+        report.master = liveset.master.map(name)
+        report.warnings = warnings()
+        return report
+    }
+
+    /// Where the VMs of a host go, or would.
+    package func evacuation(of row: Int) -> EvacuationReport? {
+        guard let record else { return nil }
+        var report = EvacuationReport()
+        report.host = name(row)
+        report.isInMaintenance = record.isInMaintenance(row)
+        report.isMember = liveset.members[row] != nil
+        report.steps = Evacuation(of: row, transaction(record)).steps.map { step in
+            let next = record.vm(step.vm)?.startOrders.first { $0.arrival != nil }
+            return EvacuationReport.Step(
+                vm: step.vm,
+                target: (next?.host ?? step.target).map(name),
+                reason: next == nil ? step.reason : nil,
+                isMoving: next != nil
+            )
+        }
+        report.refusal = refusal(ofMaintenance: row, record)
+        return report
+    }
+
+    /// What the master would say against it, by the rules that it goes by.
+    private func refusal(ofMaintenance row: Int, _ record: PoolRecord) -> String? {
+        guard !record.isInMaintenance(row) else { return nil }
+        guard liveset.poolState != .disabled else { return RequestRules.whileDisabled }
+        let wish = MaintenanceRequest(host: row, isOn: true)
+        let answer = RequestRules.answer(
+            ManagerRequest(id: "", by: "", kind: .maintenance(wish)),
+            transaction(record)
+        )
+        return answer.isAccepted ? nil : answer.text
+    }
+}

@@ -1,0 +1,204 @@
+// The records of the model as words: what hosts tell each other, and what they conclude.
+
+extension LastWords: StateCodable {
+    /// Carries the count, then eight bytes a word.
+    public mutating func code(in coder: inout StateCoder) {
+        var byteCount = UInt8(count)
+        coder.code(&byteCount)
+        if Int(byteCount) > LastWords.limit { coder.refuse() }
+        var text = LastWords()
+        for place in 0..<LastWords.limit / 8 {
+            var word: UInt64 = 0
+            for index in 0..<8 where place * 8 + index < count {
+                word |= UInt64(self[place * 8 + index]) << UInt64(8 * index)
+            }
+            coder.code(&word)
+            for index in 0..<8 where place * 8 + index < Int(byteCount) {
+                text.append(UInt8(truncatingIfNeeded: word >> UInt64(8 * index)))
+            }
+        }
+        self = text
+    }
+}
+
+extension PoolRequests: StateCodable {
+    /// Carries every request.
+    public mutating func code(in coder: inout StateCoder) {
+        coder.code(&asksOut)
+        coder.code(&asksMaster, blank: HostIndex(0))
+        coder.code(&asksDisable)
+        coder.code(&asksEnable)
+    }
+}
+
+extension Slot: StateCodable {
+    /// Carries every field.
+    public mutating func code(in coder: inout StateCoder) {
+        coder.code(&owner)
+        coder.code(&sequence, .slots, of: owner)
+        coder.code(&incarnation)
+        coder.code(&phase)
+        coder.code(&epoch)
+        coder.code(&certainlyDead)
+        coder.code(&grace)
+        coder.code(&watchdog)
+        coder.code(&ballotInstance)
+        coder.code(&netOK)
+        coder.code(&hold)
+        coder.code(&quarantineOver)
+        coder.code(&hasGuests)
+        coder.code(&isOnlyLife)
+        coder.code(&weight)
+        coder.code(&recentRemovals)
+        coder.code(&selfFences)
+        coder.code(&lastFence)
+        coder.code(&featureLevel)
+        coder.code(&requests)
+        coder.code(&hears)
+        coder.code(&vouches)
+        coder.code(&grantAges)
+        coder.code(&lastWords)
+        coder.code(&origin)
+    }
+}
+
+extension SlotOrigin: StateCodable {
+    /// Carries address and machine.
+    public mutating func code(in coder: inout StateCoder) {
+        coder.code(&address)
+        coder.code(&machine)
+    }
+}
+
+extension ViewEntry: StateCodable {
+    /// Carries every field.
+    public mutating func code(in coder: inout StateCoder) {
+        coder.code(&number)
+        coder.code(&standing)
+        coder.code(&reason)
+        coder.code(&removedIn)
+    }
+}
+
+extension View: StateCodable {
+    /// Carries every field.
+    public mutating func code(in coder: inout StateCoder) {
+        coder.code(&epoch)
+        coder.code(&state)
+        coder.code(&configurationEpoch)
+        coder.code(&featureLevel)
+        coder.code(&master, blank: HostIndex(0))
+        coder.code(&entries)
+    }
+}
+
+extension BallotRecord: StateCodable {
+    /// Carries every field.
+    public mutating func code(in coder: inout StateCoder) {
+        coder.code(&owner)
+        coder.code(&run)
+        coder.code(&sequence, .ballots, of: owner)
+        coder.code(&instance)
+        coder.code(&mbal)
+        coder.code(&bal)
+        coder.code(&proposal)
+        coder.code(&decided)
+    }
+}
+
+extension BallotWrite: StateCodable {
+    /// Carries sub-block and record.
+    public mutating func code(in coder: inout StateCoder) {
+        coder.code(&subBlock)
+        coder.code(&record)
+    }
+}
+
+extension SlotReading: StateCodable {
+    /// Carries every field.
+    public mutating func code(in coder: inout StateCoder) {
+        coder.code(&verdict)
+        coder.code(&fingerprint, .slots, of: slot.owner)
+        coder.code(&slot)
+    }
+}
+
+extension BallotReading: StateCodable {
+    /// Carries every field.
+    public mutating func code(in coder: inout StateCoder) {
+        coder.code(&validCount)
+        coder.code(&newestSubBlock)
+        coder.code(&newest)
+    }
+}
+
+extension RoundRequest: StateCodable {
+    /// Carries every field.
+    public mutating func code(in coder: inout StateCoder) {
+        coder.code(&id)
+        coder.code(&slot, blank: Slot(emptyFor: HostIndex(0)))
+        coder.code(
+            &ballot,
+            blank: BallotWrite(subBlock: 0, record: BallotRecord(formattedFor: HostIndex(0)))
+        )
+        coder.code(&readsBallots)
+        coder.code(&yields)
+        coder.code(&replaced, blank: SlotMark(Slot(emptyFor: HostIndex(0))))
+    }
+}
+
+extension SlotMark: StateCodable {
+    /// Carries every field.
+    public mutating func code(in coder: inout StateCoder) {
+        coder.code(&incarnation)
+        coder.code(&sequence, .slots)
+        coder.code(&phase)
+        coder.code(&origin)
+    }
+}
+
+extension Echo {
+    /// Carries every field of an echo to `host`.
+    fileprivate mutating func code(in coder: inout StateCoder, to host: HostIndex) {
+        coder.code(&kind)
+        coder.code(&number)
+        coder.code(&nonce)
+        coder.code(&sequence, .heartbeats, of: host)
+    }
+}
+
+extension Heartbeat: StateCodable {
+    /// Carries every field.
+    public mutating func code(in coder: inout StateCoder) {
+        coder.code(&sender)
+        coder.code(&incarnation)
+        coder.code(&sequence, .heartbeats, of: sender)
+        coder.code(&phase)
+        coder.code(&epoch)
+        coder.code(&isRoundOld)
+        coder.code(&isStorageLost)
+        coder.code(&wantsGrant)
+        coder.code(&netOK)
+        coder.code(&hold)
+        coder.code(&acknowledgedSlot, .slots, of: sender)
+        coder.code(&certainlyDead)
+        for row in 0..<coder.rowCount {
+            let host = HostIndex(row)
+            echoes[host].code(in: &coder, to: host)
+        }
+        coder.code(&view, blank: .zero)
+    }
+}
+
+extension DeathCertificate: StateCodable {
+    /// Carries every field.
+    public mutating func code(in coder: inout StateCoder) {
+        coder.code(&host)
+        coder.code(&number)
+        coder.code(&clause)
+        coder.code(&issuedAt)
+        coder.code(&evidenceFrom)
+        coder.code(&bound)
+        coder.code(&removedIn)
+    }
+}

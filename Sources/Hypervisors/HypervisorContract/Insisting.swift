@@ -1,0 +1,45 @@
+package import HypervisorAPI
+package import PoolModel
+
+/// What the manager does about an order that takes its time, for tests: it asks again.
+extension HypervisorDriver {
+    /// Starts a guest, and asks again while the driver only prepares it.
+    package func begin(
+        _ order: GuestSpec,
+        patience: Patience,
+        permit: () throws(StartRefusal) -> MonotonicInstant = { .distantFuture },
+        between: () -> Void = {}
+    ) throws(HypervisorError) {
+        try insist(on: order.name, patience: patience, between: between) { () throws(HypervisorError) in
+            try start(order, permit: permit)
+        }
+    }
+
+    /// Tries until it succeeds, fails for good, or the guest runs; `between` is called after each try that
+    /// only needed time.
+    package func insist(
+        on name: String,
+        patience: Patience,
+        between: () -> Void = {},
+        _ attempt: () throws(HypervisorError) -> Void
+    ) throws(HypervisorError) {
+        var failure: HypervisorError?
+        _ = patience.wait {
+            failure = nil
+            do throws(HypervisorError) {
+                try attempt()
+                return true
+            } catch {
+                failure = error
+                guard case .preparing = error else { return true }
+            }
+            between()
+            _ = ended()
+            // It may run by now, only later than the driver waited: then nobody asks again.
+            guard guests().contains(where: { $0.name == name && $0.state == .running }) else { return false }
+            failure = nil
+            return true
+        }
+        if let failure { throw failure }
+    }
+}

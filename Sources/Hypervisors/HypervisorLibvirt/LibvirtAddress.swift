@@ -1,0 +1,16 @@
+/// Where the libvirt of a host is.
+package struct LibvirtAddress: Sendable {
+    /// Its own address: `qemu:///system`.
+    package var uri: String
+    /// Where it keeps the emulators' pid files; nil for a driver without emulators (`test:///default`).
+    package var runDirectory: String?
+    /// Where other hosts' libvirtd reach it for live migration: `qemu+tls://host1/system`.
+    package var migrationURI: String
+
+    /// The libvirt with these addresses.
+    package init(uri: String, runDirectory: String? = "/run/libvirt/qemu", migrationURI: String) {
+        self.uri = uri
+        self.runDirectory = runDirectory
+        self.migrationURI = migrationURI
+    }
+}

@@ -1,0 +1,138 @@
+import DomainXML
+package import HypervisorAPI
+import LibvirtClient
+import LinuxPlatform
+package import PoolModel
+
+/// Live migration, from libvirtd to libvirtd.
+///
+/// libvirt alone could let both halves run: when the answer to its last step but one is lost, the source goes
+/// on and the destination as well. So the destination's half always stands still when it has arrived, and
+/// only `resume` wakes it, after the source's manager has said that its half is gone.
+extension LibvirtDriver {
+    /// Expects a domain; libvirt itself makes it when the source sends it.
+    package func prepareIncoming(_ order: GuestSpec) throws(HypervisorError) {
+        if let run = runs[order.name] {
+            guard run.step == .incoming, run.record.orderID == order.orderID else {
+                throw .stillRuns(name: order.name, detail: run.guest.detail)
+            }
+            return
+        }
+        let definition = try definition(of: order)
+        let now = clock.now()
+        let record = DomainRecord(
+            order,
+            uuid: definition.uuid,
+            boot: settings.boot,
+            now: now,
+            phase: .incoming
+        )
+        try files.write(record)
+        let run = DomainRun(record, .incoming, now: now)
+        run.address = address.migrationURI
+        runs[order.name] = run
+    }
+
+    /// Has libvirt send the domain; returns at once.
+    package func migrateOut(_ name: String, to address: String) throws(HypervisorError) {
+        guard let run = runs[name], run.step == .running, !run.wasStopped else {
+            throw .failed(name: name, reason: "it does not run here, so it cannot be handed over")
+        }
+        guard let connection = watch.connection else {
+            throw .failed(name: name, reason: "libvirt does not answer, so it cannot be handed over now")
+        }
+        let now = clock.now()
+        var record = run.record
+        record.sentAt = now
+        // Kept: should it leave while no manager runs, the next one has to know that the pool sent it.
+        try files.write(record)
+        (run.record, run.step, run.isAwaited, run.changedAt) = (record, .migratingOut, true, now)
+        let (answers, watch, uuid, orderID) = (answers, watch, record.uuid, record.orderID)
+        desk.add {
+            var failure: LibvirtError?
+            do throws(LibvirtError) { try connection.migrate(uuid, to: address) } catch {
+                failure = error
+            }
+            answers.put(Answers.Letter(name: name, orderID: orderID, answer: .migratedOut(failure)))
+            watch.look()
+        }
+    }
+
+    func migratedOut(_ run: DomainRun, _ failure: LibvirtError?) {
+        guard let failure else {
+            run.hasMigratedOut = true
+            return
+        }
+        // Whether it is here is told by the next list: an answer that was lost is an error as well.
+        run.migrationFailure = failure.description
+    }
+
+    /// A handover has failed, and the domain is still here: it goes on here, its other half never does.
+    func stay(_ run: DomainRun, _ domain: LibvirtDomain) {
+        guard let reason = run.migrationFailure else { return }
+        run.migrationFailure = nil
+        (run.step, run.record.sentAt) = (.running, nil)
+        // Should the file not be written, it counts as sent by the pool for an hour.
+        try? files.write(run.record)
+        lostMigrations.append(FailedMigration(name: run.record.name, text: reason))
+        // libvirt lets it go on by itself, unless it was interrupted, too.
+        if domain.state == .paused { run.isStranded = true }
+    }
+
+    /// Lets a domain go on that an interrupted handover left standing still.
+    ///
+    /// Tried until it runs: the other half may hold the disks' locks until the master has had it ended.
+    func wake(_ run: DomainRun, _ now: MonotonicInstant) {
+        guard run.isStranded, !run.wasStopped else { return }
+        guard run.isPaused else {
+            run.isStranded = false
+            return
+        }
+        guard now - run.pressedAt > .seconds(1), let connection = watch.connection else { return }
+        run.pressedAt = now
+        let (watch, uuid) = (watch, run.record.uuid)
+        desk.add {
+            try? connection.resume(uuid)
+            watch.look()
+        }
+    }
+
+    /// The handovers that failed since the last call.
+    package func failedMigrations() -> [FailedMigration] {
+        defer { lostMigrations = [] }
+        return lostMigrations
+    }
+
+    /// Lets a domain go that has come in.
+    package func resume(_ name: String, permit: () throws(StartRefusal) -> MonotonicInstant)
+        throws(HypervisorError)
+    {
+        takeAnswers()
+        guard let run = runs[name], run.step == .incoming || run.step == .released, !run.wasStopped else {
+            throw .failed(name: name, reason: "it has not come in")
+        }
+        guard run.step == .incoming else {
+            throw .preparing(name: name, reason: "libvirt does not say whether it runs; it counts as running")
+        }
+        guard hasArrived(run) else {
+            throw .preparing(name: name, reason: "libvirt has not finished its transfer")
+        }
+        run.isMade = true
+        do throws(HypervisorError) { try enclose(run) } catch {
+            try kill(name)
+            throw error
+        }
+        try release(run, permit)
+    }
+
+    /// Whether all of it is here; looked at anew for a moment, since the source's word may be quicker.
+    private func hasArrived(_ run: DomainRun) -> Bool {
+        let deadline = clock.now() + LibvirtDriver.releaseLimit
+        while true {
+            if let domain = watch.sight?.domain(run.record.uuid), !domain.isIncoming { return true }
+            guard clock.now() < deadline else { return false }
+            watch.look()
+            clock.sleep(until: clock.now() + .milliseconds(50))
+        }
+    }
+}

@@ -1,0 +1,205 @@
+import DomainXML
+package import HypervisorAPI
+import LibvirtClient
+import LinuxPlatform
+package import PoolModel
+
+/// Starting.
+extension LibvirtDriver {
+    /// Begins a start, or goes on with it.
+    ///
+    /// Throws `preparing` until the VM runs. The daemon is asked twice: before libvirt opens the
+    /// VM's disks, and before its processors are let go.
+    package func start(_ order: GuestSpec, permit: () throws(StartRefusal) -> MonotonicInstant)
+        throws(HypervisorError)
+    {
+        takeAnswers()
+        guard let run = runs[order.name] else {
+            try begin(order, permit)
+            throw .preparing(name: order.name, reason: "libvirt makes its domain")
+        }
+        let now = clock.now()
+        guard !run.isUnmanaged, run.record.orderID == order.orderID, !run.wasStopped else {
+            throw .stillRuns(name: order.name, detail: run.guest.detail)
+        }
+        run.askedAt = now
+        switch run.step {
+        case .creating:
+            let span = TimeSpan.milliseconds((now - run.record.startedAt).inMilliseconds)
+            throw .preparing(name: order.name, reason: "libvirt makes its domain, for \(span) now")
+        case .parked: try release(run, permit)
+        case .released:
+            throw .preparing(
+                name: order.name,
+                reason: "libvirt does not say whether it runs; it counts as running"
+            )
+        case .failing:
+            // Told as a failure once nothing of it is left: then another host may try.
+            throw .preparing(
+                name: order.name,
+                reason: "it could not be started; what is left of it is taken away"
+            )
+        case .running, .incoming, .migratingOut, .leaving:
+            throw .stillRuns(name: order.name, detail: run.guest.detail)
+        }
+    }
+
+    // MARK: Making
+
+    private func begin(_ order: GuestSpec, _ permit: () throws(StartRefusal) -> MonotonicInstant)
+        throws(HypervisorError)
+    {
+        if let failure = failures.removeValue(forKey: order.name), failure.orderID == order.orderID {
+            throw failure.error
+        }
+        let definition = try definition(of: order)
+        let now = clock.now()
+        guard let connection = watch.connection, watch.trouble(now: now) == nil else {
+            throw silence(order.name, now)
+        }
+        if let other = watch.sight?.domain(definition.uuid) {
+            throw .stillRuns(name: order.name, detail: "as the domain '\(other.name)', which has its uuid")
+        }
+        try LeaseCheck.require(for: order.name, permit, now: clock.now)
+        let record = DomainRecord(
+            order,
+            uuid: definition.uuid,
+            boot: settings.boot,
+            now: now,
+            phase: .starting
+        )
+        try files.write(record)
+        let run = DomainRun(record, .creating, now: now)
+        run.migrationBlocker = definition.migrationBlocker
+        // What libvirt told of an earlier run, too late for it, is not how this one ends.
+        _ = watch.takeEnding(definition.uuid)
+        run.isAwaited = true
+        runs[order.name] = run
+        let (answers, watch, xml) = (answers, watch, order.definition)
+        desk.add {
+            let result = Result { () throws(LibvirtError) in try connection.createPaused(xml) }
+            answers.put(Answers.Letter(name: record.name, orderID: record.orderID, answer: .made(result)))
+            watch.look()
+        }
+    }
+
+    func definition(of order: GuestSpec) throws(HypervisorError) -> DomainXML {
+        let definition: DomainXML
+        do throws(DomainXMLError) { definition = try DomainXML(order.definition) } catch {
+            throw .badDefinition(name: order.name, reason: error.description)
+        }
+        guard definition.name == order.name else {
+            throw .badDefinition(name: order.name, reason: "its <name> is '\(definition.name)'")
+        }
+        guard definition.memoryMiB <= order.memoryMiB else {
+            throw .badDefinition(
+                name: order.name,
+                reason:
+                    "it takes \(definition.memoryMiB) MiB, and the pool reserves \(order.memoryMiB) MiB for it; "
+                    + "register it with --memory \(definition.memoryMiB)MiB"
+            )
+        }
+        return definition
+    }
+
+    /// Nothing was begun: after a while the order may go to another host.
+    private func silence(_ name: String, _ now: MonotonicInstant) -> HypervisorError {
+        let trouble = watch.trouble(now: now) ?? ("it was not reached yet", .zero)
+        let reason = "libvirt on this host does not answer: \(trouble.text); see 'systemctl status libvirtd'"
+        return trouble.span > LibvirtDriver.silenceLimit
+            ? .failed(name: name, reason: reason) : .notPermitted(reason)
+    }
+
+    // MARK: Letting go
+
+
+    func release(_ run: DomainRun, _ permit: () throws(StartRefusal) -> MonotonicInstant)
+        throws(HypervisorError)
+    {
+        let name = run.record.name
+        guard let connection = watch.connection else { throw silence(name, clock.now()) }
+        try LeaseCheck.require(for: name, permit, now: clock.now)
+        // From here on it may run, whatever libvirt answers.
+        (run.step, run.isAwaited, run.changedAt) = (.released, true, clock.now())
+        let (answers, watch, record) = (answers, watch, run.record)
+        desk.add {
+            var failure: LibvirtError?
+            do throws(LibvirtError) { try connection.resume(record.uuid) } catch { failure = error }
+            answers.put(Answers.Letter(name: name, orderID: record.orderID, answer: .released(failure)))
+            watch.look()
+        }
+        let deadline = clock.now() + LibvirtDriver.releaseLimit
+        while run.isAwaited, clock.now() < deadline {
+            clock.sleep(until: clock.now() + .milliseconds(2))
+            takeAnswers()
+        }
+        guard run.step == .running else {
+            throw .preparing(name: name, reason: "libvirt does not say whether it runs; it counts as running")
+        }
+    }
+
+    // MARK: Answers
+
+    func takeAnswers() {
+        for letter in answers.takeAll() {
+            guard let run = runs[letter.name], run.record.orderID == letter.orderID else { continue }
+            (run.isAwaited, run.changedAt) = (false, clock.now())
+            do throws(HypervisorError) {
+                switch letter.answer {
+                case .made(let result): try made(run, result)
+                case .released(let failure): try released(run, failure)
+                case .migratedOut(let failure): migratedOut(run, failure)
+                }
+            } catch {
+                run.step = .failing(error)
+            }
+            // The list that counts is one that was begun after this.
+            watch.look()
+        }
+    }
+
+    private func made(_ run: DomainRun, _ result: Result<LibvirtDomain, LibvirtError>) throws(HypervisorError)
+    {
+        let name = run.record.name
+        do throws(LibvirtError) { _ = try result.get() } catch {
+            throw error.kind == .definition
+                ? .badDefinition(name: name, reason: error.description)
+                : .failed(name: name, reason: "libvirt could not make it: \(error)")
+        }
+        run.isMade = true
+        try enclose(run)
+        run.step = run.wasStopped ? .leaving : .parked
+    }
+
+    /// Finds the domain's emulator, sees to it that a fence stops it, and writes down who it is.
+    func enclose(_ run: DomainRun) throws(HypervisorError) {
+        let name = run.record.name
+        if let directory = address.runDirectory {
+            guard let process = emulator.process(of: name) else {
+                throw .failed(
+                    name: name,
+                    reason: "its emulator has ended, or has no pid file in \(directory)"
+                )
+            }
+            run.record.process = process
+            try emulator.enclose(process, name: name)
+        }
+        try files.write(run.record)
+    }
+
+    private func released(_ run: DomainRun, _ failure: LibvirtError?) throws(HypervisorError) {
+        if let failure {
+            // A connection that broke says nothing of what was done: the next list tells.
+            guard failure.kind != .connection else { return }
+            throw .failed(name: run.record.name, reason: "libvirt did not let it go: \(failure)")
+        }
+        try confirm(run)
+    }
+
+    /// It was seen running.
+    func confirm(_ run: DomainRun) throws(HypervisorError) {
+        (run.step, run.record.phase) = (.running, .running)
+        // Should the file not be written, the next manager looks whether it runs: nothing is lost.
+        try? files.write(run.record)
+    }
+}

@@ -1,0 +1,131 @@
+package import HypervisorAPI
+import LibvirtClient
+import LinuxPlatform
+package import PoolModel
+
+/// Stopping, and following what libvirt says.
+extension LibvirtDriver {
+    /// Presses the power button, again and again, and ends the domain after `grace`.
+    package func stop(_ name: String, grace: TimeSpan) throws(HypervisorError) {
+        guard let run = runs[name], !run.wasStopped else { return }
+        let now = clock.now()
+        (run.wasStopped, run.killAt) = (true, now + grace)
+        if run.step == .parked { run.step = .leaving }
+        press(run, now)
+    }
+
+    /// Ends the emulator's process, and the domain.
+    package func kill(_ name: String) throws(HypervisorError) {
+        guard let run = runs[name] else { return }
+        (run.wasStopped, run.killAt) = (true, nil)
+        press(run, clock.now())
+    }
+
+    /// Asks libvirt for what is wanted of it: to shut down, or to be gone.
+    private func press(_ run: DomainRun, _ now: MonotonicInstant) {
+        guard run.step != .creating else { return }
+        run.pressedAt = now
+        let isAsked = run.killAt != nil && !run.isCondemned
+        if !isAsked { Emulator.kill(run.record.process) }
+        guard let connection = watch.connection else { return }
+        let (watch, uuid) = (watch, run.record.uuid)
+        desk.add {
+            // What fails is tried again, until the domain is gone.
+            if isAsked { try? connection.shutDown(uuid) } else { try? connection.destroy(uuid) }
+            watch.look()
+        }
+    }
+
+    /// Draws the consequences of time and of libvirt's newest list.
+    func follow(_ run: DomainRun, _ sight: Sight?, _ now: MonotonicInstant) {
+        if run.step == .parked, now - run.askedAt > LibvirtDriver.parkingLimit { run.step = .leaving }
+        if let killAt = run.killAt, now >= killAt {
+            (run.killAt, run.pressedAt) = (nil, .distantPast)
+        }
+        guard let sight, sight.begun > run.changedAt, !run.isAwaited else { return }
+        let domain = sight.domain(run.record.uuid)
+        run.isPaused = domain?.state == .paused
+        if run.step == .incoming, let domain {
+            run.isMade = true
+            // Somebody let it go by hand, or a former manager did.
+            if domain.state == .running { try? confirm(run) }
+        }
+        if run.step == .migratingOut, let domain { stay(run, domain) }
+        wake(run, now)
+        if run.step == .released, let domain {
+            if domain.state == .paused {
+                run.step = .failing(.failed(name: run.record.name, reason: "libvirt did not let it go"))
+            } else {
+                try? confirm(run)
+            }
+        }
+        // What nobody here made and what runs is somebody else's.
+        if run.isCondemned, !run.isMade, let domain, domain.state != .paused {
+            return disown(run, domain, now)
+        }
+        let isOver = domain?.state == .crashed
+        guard run.wasStopped || run.isCondemned || isOver else { return }
+        if isOver { run.killAt = nil }
+        if now - run.pressedAt > LibvirtDriver.pressInterval { press(run, now) }
+    }
+
+    private func disown(_ run: DomainRun, _ domain: LibvirtDomain, _ now: MonotonicInstant) {
+        if case .failing(let error) = run.step { failures[run.record.name] = (run.record.orderID, error) }
+        files.remove(run.record.name)
+        let process = emulator.process(of: domain.name)
+        runs[run.record.name] = DomainRun(unmanaged: domain, process: process, now: now)
+    }
+
+    /// Nothing of it is left: libvirt does not list it, and its emulator has ended.
+    func isGone(_ run: DomainRun, _ sight: Sight?) -> Bool {
+        guard !run.isAwaited, let sight, sight.begun > run.changedAt else { return false }
+        // One that is expected may not have come yet.
+        if run.step == .incoming, !run.isMade, !run.wasStopped { return false }
+        return sight.domain(run.record.uuid) == nil && run.record.process?.isRunning != true
+    }
+
+    /// Whether libvirt has said how it ended, or had the time to: its word may come after a list without it.
+    ///
+    /// One that was sent to another host by hand would else be taken for crashed, and started a second time.
+    func isToldOrLate(_ run: DomainRun, _ now: MonotonicInstant) -> Bool {
+        guard !watch.knowsEnding(run.record.uuid) else { return true }
+        let since = run.goneSince ?? now
+        run.goneSince = since
+        return now - since > LibvirtDriver.wordLimit
+    }
+
+    /// What is told of a domain that is gone; nil when nobody is to be told.
+    func ending(of run: DomainRun, _ now: MonotonicInstant) -> GuestEnd? {
+        let record = run.record
+        let how = watch.takeEnding(record.uuid) ?? .unknown
+        guard !run.isUnmanaged else { return nil }
+        if case .failing(let error) = run.step, !run.wasStopped {
+            // The agent asks for the start again, and is given the reason.
+            failures[record.name] = (record.orderID, error)
+            return nil
+        }
+        guard run.step != .leaving || run.wasStopped else { return nil }
+        let cause = cause(of: run, how, now)
+        let isTaken = how == .migrated && cause == .saved
+        return GuestEnd(
+            name: record.name,
+            orderID: record.orderID,
+            cause: cause,
+            ran: now - record.startedAt,
+            text: isTaken ? "was sent to another host by somebody, and may run there" : how.rawValue
+        )
+    }
+
+    private func cause(of run: DomainRun, _ how: DomainEnding.How, _ now: MonotonicInstant) -> GuestEnd.Cause
+    {
+        if run.hasMigratedOut { return .migratedOut }
+        // Without an order it was 'virsh migrate', to a host that the pool may not even know.
+        if how == .migrated { return run.record.isSent(now) ? .migratedOut : .saved }
+        if run.wasStopped { return .stopped }
+        return switch how {
+        case .shutDown: .shutDown
+        case .saved: .saved
+        case .destroyed, .crashed, .migrated, .failed, .unknown: .crashed
+        }
+    }
+}

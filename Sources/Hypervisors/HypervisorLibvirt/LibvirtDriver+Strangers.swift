@@ -1,0 +1,58 @@
+import DomainXML
+package import HypervisorAPI
+import LibvirtClient
+import LinuxPlatform
+import PoolModel
+
+/// Domains that somebody else started.
+///
+/// Each counts as running here and is left alone, whether the pool cares for it or not: a VM that
+/// somebody started by hand runs, and a second one would destroy its disks.
+extension LibvirtDriver {
+    /// Lists what libvirt has and nobody ordered.
+    func findUnmanaged(_ sight: Sight?, _ now: MonotonicInstant) {
+        for domain in sight?.domains ?? [] where !domain.isIncoming {
+            // One that was known by libvirt's files alone is now known by its uuid.
+            guard runs[domain.name]?.record.uuid.isEmpty ?? true else { continue }
+            let process = emulator.process(of: domain.name)
+            runs[domain.name] = DomainRun(unmanaged: domain, process: process, now: now)
+        }
+    }
+
+    /// Lists what runs while libvirt has not answered this manager yet.
+    ///
+    /// A former manager may have reported it; were it missing now, another host would start it.
+    func meetUnlisted() -> [String] {
+        emulator.domains().compactMap { name in
+            guard runs[name] == nil, let process = emulator.process(of: name), process.isRunning else {
+                return nil
+            }
+            let domain = LibvirtDomain(name: name, uuid: "", id: 0, state: .running)
+            let run = DomainRun(unmanaged: domain, process: process, now: clock.now())
+            run.migrationBlocker = "libvirt there does not answer"
+            runs[name] = run
+            return "'\(name)' runs as process \(process.pid), as libvirt's files say; it does not answer yet"
+        }
+    }
+
+    /// Writes down the order, and sees to it that a fence stops the domain.
+    ///
+    /// Without its file the next manager finds it as a stranger again, and is told to take charge again.
+    package func adopt(_ order: GuestSpec) throws(HypervisorError) {
+        guard let run = runs[order.name], run.isUnmanaged else { return }
+        let definition = try? DomainXML(order.definition)
+        if run.migrationBlocker == nil, definition?.uuid != run.record.uuid {
+            // Another host would wait for the registered domain and never see it come.
+            run.migrationBlocker = "its domain has another uuid than the registered one"
+        }
+        if let migrationBlocker = run.migrationBlocker { throw .preparing(name: order.name, reason: migrationBlocker) }
+        run.follow(order, boot: settings.boot)
+        run.migrationBlocker = definition?.migrationBlocker
+        try enclose(run)
+    }
+}
+
+extension DomainXML {
+    /// What keeps the domain on its host, as a sentence; nil when nothing does.
+    var migrationBlocker: String? { ties.first.map { "it has a \($0)" } }
+}

@@ -1,0 +1,165 @@
+import DomainXML
+package import HypervisorAPI
+import LibvirtClient
+import LinuxPlatform
+import PoolModel
+import Synchronization
+
+/// The hypervisor of plain Linux hosts: QEMU/KVM guests through libvirt.
+///
+/// A protected VM is a transient domain: libvirt forgets it when it ends and never starts it by itself,
+/// so that nothing but an order does. A start has two steps, and `start` is called again in between: libvirt
+/// makes the domain with its processors standing still; then, with the daemon's permit and a current lease,
+/// they are let go. No call here waits longer for libvirt than `releaseLimit`. While libvirt does not answer,
+/// everything that may run counts as running.
+package final class LibvirtDriver: HypervisorDriver {
+    let address: LibvirtAddress
+    let settings: DriverSettings
+    let files: DomainFiles
+    let emulator: Emulator
+    let watch: LibvirtWatch
+    let desk: CallDesk
+    let clock = BootClock()
+    var runs: [String: DomainRun] = [:]
+    /// Starts that failed, until they are asked for again.
+    var failures: [String: (orderID: String, error: HypervisorError)] = [:]
+    /// Handovers that failed, until they are told.
+    var lostMigrations: [FailedMigration] = []
+    /// What libvirt answered since the last turn.
+    let answers = Answers()
+
+    /// How long a start waits for libvirt to let a domain go; making it is waited for by nobody.
+    static let releaseLimit = TimeSpan.seconds(3)
+    /// How long libvirt may be silent before an order is given back, to be tried on another host.
+    static let silenceLimit = TimeSpan.seconds(30)
+    /// A domain that stands still and that nobody asks for any more is taken away.
+    static let parkingLimit = TimeSpan.seconds(20)
+    /// How long libvirt has to say how a domain ended, once nothing is left of it.
+    static let wordLimit = TimeSpan.seconds(1)
+    /// How often libvirt is asked again to shut a domain down or to end it.
+    static let pressInterval = TimeSpan.seconds(5)
+
+    /// A driver that begins to connect to libvirt.
+    package init(_ address: LibvirtAddress, _ settings: DriverSettings) throws(HypervisorError) {
+        self.address = address
+        self.settings = settings
+        files = DomainFiles(directory: settings.directory)
+        emulator = Emulator(runDirectory: address.runDirectory, guestCgroup: settings.guestCgroup)
+        do throws(SystemError) {
+            watch = try LibvirtWatch(uri: address.uri)
+            desk = try CallDesk(threadCount: 8)
+        } catch {
+            throw .unusable("no threads for libvirt: \(error)")
+        }
+    }
+
+    deinit {
+        watch.close()
+        desk.close()
+    }
+
+    /// What it is.
+    package var summary: String {
+        let group =
+            settings.guestCgroup.map { "a fence kills \($0)" }
+            ?? "without a cgroup: their end cannot be proved"
+        return
+            "libvirt driver at \(address.uri), \(settings.totalMiB) MiB for guests, files in \(settings.directory),"
+            + " \(group)"
+    }
+
+    /// As configured.
+    package var totalMiB: Int { settings.totalMiB }
+
+    /// Its processors, their models, and the networks that are up.
+    package var capabilities: HostCapabilities { watch.capabilities }
+
+    /// What the domain XML names.
+    package func needs(of definition: String) -> GuestNeeds {
+        var needs = GuestNeeds()
+        guard let domain = try? DomainXML(definition) else { return needs }
+        (needs.cpuCount, needs.cpuModel) = (domain.cpuCount, domain.cpuModel)
+        needs.overheadMiB = domain.overheadMiB
+        (needs.storages, needs.networks, needs.migrationBlocker) = (domain.disks, domain.networks, domain.migrationBlocker)
+        return needs
+    }
+
+    /// What is wrong with libvirt; what ran counts as running meanwhile.
+    package var trouble: String? {
+        watch.trouble(now: clock.now()).map {
+            "libvirt does not answer at \(address.uri) (\($0.text)): what ran on this host counts as running, and "
+                + "nothing is started here; see 'systemctl status libvirtd'"
+        }
+    }
+
+    /// Switches off that libvirt starts them by itself when the host boots.
+    package func disableAutostart(_ vms: Set<String>) -> [String] {
+        watch.guardNames(vms)
+        return watch.takeSentences()
+    }
+
+    // MARK: Adopting
+
+    /// Finds the domains of a former run by their files; those of an earlier boot went with it.
+    ///
+    /// Waits a moment for libvirt, and goes on without it: by its files it is known what runs.
+    package func recoverGuests() throws(HypervisorError) -> [String] {
+        try settings.prepare(
+            "with systemd it is /sys/fs/cgroup/machine.slice, which is there when a first domain has run:"
+                + " 'systemctl start machine.slice' makes it"
+        )
+        var sentences: [String] = []
+        for name in try files.names() { if let sentence = try recoverGuests(name) { sentences.append(sentence) } }
+        let deadline = clock.now() + .seconds(5)
+        while watch.sight == nil, clock.now() < deadline {
+            clock.sleep(until: clock.now() + .milliseconds(50))
+        }
+        if watch.sight == nil { sentences += meetUnlisted() }
+        return sentences
+    }
+
+    private func recoverGuests(_ name: String) throws(HypervisorError) -> String? {
+        guard let record = files.read(name) else {
+            throw .unusable(
+                "the file \(settings.directory)/\(name).domain is damaged, so nothing tells whether '\(name)' runs; "
+                    + "make sure that it does not ('virsh list'), then remove the file"
+            )
+        }
+        guard record.boot == settings.boot else {
+            files.remove(name)
+            return nil
+        }
+        // One that was being started is looked at: if it still stands still, it was never let go.
+        let steps: [DomainRecord.Phase: DomainRun.Step] = [.running: .running, .incoming: .incoming]
+        let run = DomainRun(record, steps[record.phase] ?? .released, now: clock.now())
+        if record.phase == .incoming { run.address = address.migrationURI }
+        runs[name] = run
+        return "'\(name)' may run on as domain \(record.uuid), order \(record.orderID)"
+    }
+
+    // MARK: Listing
+
+    /// Every domain that runs or may, those that somebody else started among them.
+    package func guests() -> [Guest] { runs.values.map(\.guest).sorted { $0.name < $1.name } }
+
+    /// The guests that are gone since the last call.
+    package func ended() -> [GuestEnd] {
+        takeAnswers()
+        let now = clock.now()
+        let sight = watch.sight
+        findUnmanaged(sight, now)
+        var ends: [GuestEnd] = []
+        for (name, run) in runs {
+            follow(run, sight, now)
+            guard isGone(run, sight) else {
+                run.goneSince = nil
+                continue
+            }
+            guard isToldOrLate(run, now) else { continue }
+            runs[name] = nil
+            if !run.isUnmanaged { files.remove(name) }
+            if let end = ending(of: run, now) { ends.append(end) }
+        }
+        return ends
+    }
+}

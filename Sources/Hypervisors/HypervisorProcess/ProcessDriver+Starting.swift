@@ -1,0 +1,145 @@
+import Glibc
+package import HypervisorAPI
+import LinuxPlatform
+package import PoolModel
+
+extension ProcessDriver {
+    // MARK: Starting
+
+    /// Parks the guest, asks for the permit, and lets it go while the lease is current.
+    ///
+    /// Takes some 10 ms.
+    package func start(_ order: GuestSpec, permit: () throws(StartRefusal) -> MonotonicInstant)
+        throws(HypervisorError)
+    {
+        try prepare(order) { (process) throws(HypervisorError) in
+            try LeaseCheck.require(for: order.name, permit, now: clock.now)
+            process.resume()
+        }
+    }
+
+    /// Parks the guest, registers it, does the last step, and clears everything away when one of these fails.
+    private func prepare(
+        _ order: GuestSpec,
+        _ lastStep: (RunningProcess) throws(HypervisorError) -> Void
+    ) throws(HypervisorError) {
+        if let process = running[order.name] {
+            throw .stillRuns(name: order.name, detail: "process \(process.record.identity.pid)")
+        }
+        let definition = try GuestDefinition(order, host: host)
+        let cgroup = try makeCgroup(order.name)
+        let child = RunningProcess.ChildHolder(try park(order, definition, cgroup))
+        do throws(HypervisorError) {
+            let record = try register(order, child)
+            let process = RunningProcess(record, cgroup: cgroup, child: child, phase: .parked)
+            try lastStep(process)
+            running[order.name] = process
+        } catch {
+            abandon(order.name, child, cgroup)
+            throw error
+        }
+    }
+
+    private func park(
+        _ order: GuestSpec,
+        _ definition: GuestDefinition,
+        _ cgroup: GuestCgroup?
+    ) throws(HypervisorError) -> ChildProcess {
+        do throws(SystemError) {
+            let log = try Descriptor.open(files.freshLog(order.name), [.write, .create, .truncate])
+            return try ChildProcess.start(
+                "/bin/sh",
+                ["-c", ProcessDriver.parkingScript, ProcessDriver.parkedName] + definition.command,
+                environment: definition.variables(order, host: host),
+                output: log.number,
+                errors: log.number,
+                cgroup: cgroup?.path,
+                inNewSession: true
+            )
+        } catch {
+            throw .failed(name: order.name, reason: "its process could not be started: \(error)")
+        }
+    }
+
+    /// Waits until the shell has parked, and writes down who it is; from then on no manager forgets it.
+    private func register(
+        _ order: GuestSpec,
+        _ child: RunningProcess.ChildHolder
+    ) throws(HypervisorError) -> RuntimeRecord {
+        let begun = clock.now()
+        var state = ProcessIdentity.state(of: child.process.pid)
+        while state?.letter != "T" {
+            guard state != nil, state?.letter != "Z", clock.now() - begun < ProcessDriver.parkingLimit else {
+                throw .failed(name: order.name, reason: "its process ended or hung before it was let go")
+            }
+            clock.sleep(until: clock.now() + .milliseconds(1))
+            state = ProcessIdentity.state(of: child.process.pid)
+        }
+        let identity = ProcessIdentity(pid: child.process.pid, startTicks: state?.startTicks ?? 0)
+        let record = RuntimeRecord(
+            name: order.name,
+            boot: settings.boot,
+            identity: identity,
+            orderID: order.orderID,
+            incarnation: order.incarnation,
+            memoryMiB: order.memoryMiB,
+            startedAt: begun
+        )
+        do throws(OwnFileError) {
+            try files.write(record)
+        } catch {
+            throw .failed(name: order.name, reason: "its runtime file: \(error)")
+        }
+        return record
+    }
+
+
+    private func abandon(_ name: String, _ child: RunningProcess.ChildHolder, _ cgroup: GuestCgroup?) {
+        child.process.signal(SIGKILL)
+        if let cgroup { try? cgroup.kill() }
+        _ = child.process.ending(deadline: clock.now() + .seconds(1))
+        files.remove(name)
+    }
+
+    // MARK: Handing over
+
+    /// How long a guest that is handed over may take to end.
+    private static let leavingLimit = TimeSpan.seconds(30)
+    private static let addressPrefix = "process:"
+
+    /// What another host's driver is told: this host's name, for there is nothing to send.
+    var ownAddress: String { ProcessDriver.addressPrefix + host }
+
+    /// Parks the guest; it executes nothing until `resume`.
+    package func prepareIncoming(_ order: GuestSpec) throws(HypervisorError) {
+        try prepare(order) { (_) throws(HypervisorError) in }
+    }
+
+    /// Ends the guest for good, so that the one parked on the other host can take over.
+    ///
+    /// A process has no memory that could be sent: it begins anew there, as after a quick restart.
+    package func migrateOut(_ name: String, to address: String) throws(HypervisorError) {
+        guard address.hasPrefix(ProcessDriver.addressPrefix), address != ownAddress else {
+            throw .failed(name: name, reason: "'\(address)' is no other host with a process driver")
+        }
+        guard let process = running[name], process.phase == .running else {
+            throw .failed(name: name, reason: "it does not run here and so cannot be handed over")
+        }
+        process.leave(deadline: clock.now() + ProcessDriver.leavingLimit)
+    }
+
+    /// A process that was told to end for its successor ends: no handover fails once begun.
+    package func failedMigrations() -> [FailedMigration] { [] }
+
+    /// Lets the parked guest go while the lease is current.
+    package func resume(
+        _ name: String,
+        permit: () throws(StartRefusal) -> MonotonicInstant
+    ) throws(HypervisorError) {
+        guard let process = running[name], process.state == .incoming else {
+            throw .failed(name: name, reason: "nothing of it is parked here any more")
+        }
+        try LeaseCheck.require(for: name, permit, now: clock.now)
+        process.resume()
+    }
+}

@@ -1,0 +1,36 @@
+import CLibvirt
+private import Glibc
+
+/// What the host behind a connection has for domains.
+extension LibvirtConnection {
+    /// The names of the networks that are up.
+    ///
+    /// The corresponding C function is `virConnectListAllNetworks`.
+    package func activeNetworks() throws(LibvirtError) -> [String] {
+        var found: UnsafeMutablePointer<virNetworkPtr?>?
+        let flags = VIR_CONNECT_LIST_NETWORKS_ACTIVE.rawValue
+        let count = unsafe virConnectListAllNetworks(connection, &found, flags)
+        guard count >= 0, let list = unsafe found else { throw LibvirtError.last("list networks") }
+        // `count` networks stand in the list; each, and then the list, is this function's to free.
+        defer { unsafe free(list) }
+        var names: [String] = []
+        for index in 0..<Int(count) {
+            guard let network = unsafe list[index] else { continue }
+            if let name = unsafe virNetworkGetName(network) { names.append(unsafe String(cString: name)) }
+            unsafe virNetworkFree(network)
+        }
+        return names
+    }
+
+    /// What `virsh domcapabilities` shows: XML.
+    ///
+    /// The corresponding C function is `virConnectGetDomainCapabilities`.
+    package func domainCapabilities() throws(LibvirtError) -> String {
+        guard let text = unsafe virConnectGetDomainCapabilities(connection, nil, nil, nil, nil, 0) else {
+            throw LibvirtError.last("ask for domain capabilities")
+        }
+        // The text is this function's to free.
+        defer { unsafe free(text) }
+        return unsafe String(cString: text)
+    }
+}

@@ -1,0 +1,189 @@
+import CLibvirt
+private import Glibc
+
+/// A connection to libvirt; any thread may call it, and each call waits for libvirt.
+///
+/// A libvirtd that does not answer for `patienceSeconds` breaks the connection, and with it every call that
+/// waits; only `init` can wait longer, for as long as libvirtd lives without answering. Domains are looked up
+/// by their uuid for each call: nothing of libvirt's outlives one, but the connection itself.
+@safe package final class LibvirtConnection: @unchecked Sendable {
+    // libvirt guards its connections with locks of its own: "all APIs are thread safe" (libvirt.org/threads).
+    let connection: OpaquePointer
+
+    /// How long libvirtd may be silent.
+    package static let patienceSeconds = 15
+    private static let keepaliveInterval: Int32 = 3
+    private static let keepaliveCount: UInt32 = 4
+
+    /// Connects; `changed` is called on a thread of libvirt's for each change of a domain's life.
+    ///
+    /// The corresponding C function is `virConnectOpen`.
+    package init(uri: String, changed: @escaping @Sendable (DomainEnding?) -> Void) throws(LibvirtError) {
+        try LibvirtEvents.begin()
+        guard let connection = unsafe virConnectOpen(uri) else {
+            throw LibvirtError.last("connect to \(uri)")
+        }
+        unsafe self.connection = connection
+        // Not every driver has keepalive: the test driver is no daemon, and cannot hang.
+        _ = unsafe virConnectSetKeepAlive(
+            connection,
+            LibvirtConnection.keepaliveInterval,
+            LibvirtConnection.keepaliveCount
+        )
+        let listener = unsafe Unmanaged.passRetained(DomainListener(changed))
+        let number = unsafe hf_libvirt_watch(
+            connection,
+            DomainListener.callback,
+            listener.toOpaque(),
+            DomainListener.release
+        )
+        guard number >= 0 else {
+            // Nothing was registered, so nobody else gives it back; the connection is closed by deinit.
+            unsafe listener.release()
+            throw LibvirtError.last("watch domains")
+        }
+    }
+
+    deinit { _ = unsafe virConnectClose(connection) }
+
+    /// Whether libvirtd still answers, as far as is known.
+    package var isAlive: Bool { unsafe virConnectIsAlive(connection) == 1 }
+
+    // MARK: Listing
+
+    /// The active domains, those that are being received among them.
+    ///
+    /// The corresponding C function is `virConnectListAllDomains`.
+    package func domains() throws(LibvirtError) -> [LibvirtDomain] {
+        try unsafe list(VIR_CONNECT_LIST_DOMAINS_ACTIVE.rawValue) { domain in
+            unsafe LibvirtConnection.describe(domain)
+        }
+    }
+
+    /// The definitions that libvirt would start by itself.
+    package func autostarted() throws(LibvirtError) -> [AutostartedDomain] {
+        let flags = VIR_CONNECT_LIST_DOMAINS_PERSISTENT.rawValue | VIR_CONNECT_LIST_DOMAINS_AUTOSTART.rawValue
+        return try unsafe list(flags) { domain in
+            guard let uuid = unsafe LibvirtConnection.uuid(of: domain),
+                let name = unsafe virDomainGetName(domain)
+            else { return nil }
+            return unsafe AutostartedDomain(name: String(cString: name), uuid: uuid)
+        }
+    }
+
+    private func list<Item>(_ flags: UInt32, _ take: (OpaquePointer) -> Item?) throws(LibvirtError) -> [Item]
+    {
+        var found: UnsafeMutablePointer<virDomainPtr?>?
+        let count = unsafe virConnectListAllDomains(connection, &found, flags)
+        guard count >= 0, let list = unsafe found else { throw LibvirtError.last("list domains") }
+        // `count` domains stand in the list; each, and then the list, is this function's to free.
+        defer { unsafe free(list) }
+        var items: [Item] = []
+        for index in 0..<Int(count) {
+            guard let domain = unsafe list[index] else { continue }
+            if let item = unsafe take(domain) { items.append(item) }
+            unsafe virDomainFree(domain)
+        }
+        return items
+    }
+
+    /// The domain; nil when it ended meanwhile.
+    private static func describe(_ domain: OpaquePointer) -> LibvirtDomain? {
+        guard let uuid = unsafe uuid(of: domain), let name = unsafe virDomainGetName(domain) else {
+            return nil
+        }
+        var (state, reason): (Int32, Int32) = (0, 0)
+        guard unsafe virDomainGetState(domain, &state, &reason, 0) == 0 else { return nil }
+        let known: LibvirtDomain.State
+        switch virDomainState(rawValue: UInt32(bitPattern: state)) {
+        case VIR_DOMAIN_PAUSED, VIR_DOMAIN_PMSUSPENDED: known = .paused
+        case VIR_DOMAIN_SHUTDOWN: known = .shuttingDown
+        case VIR_DOMAIN_CRASHED: known = .crashed
+        case VIR_DOMAIN_SHUTOFF: return nil
+        default: known = .running
+        }
+        let isIncoming = known == .paused && reason == Int32(VIR_DOMAIN_PAUSED_MIGRATION.rawValue)
+        return unsafe LibvirtDomain(
+            name: String(cString: name),
+            uuid: uuid,
+            id: Int32(bitPattern: virDomainGetID(domain)),
+            state: known,
+            isIncoming: isIncoming,
+            memoryMiB: Int(virDomainGetMaxMemory(domain) / 1024)
+        )
+    }
+
+    static func uuid(of domain: OpaquePointer) -> String? {
+        // libvirt writes 36 characters and a zero byte: VIR_UUID_STRING_BUFLEN is 37.
+        var text = [CChar](repeating: 0, count: 37)
+        guard unsafe virDomainGetUUIDString(domain, &text) == 0 else { return nil }
+        return String(decoding: text.prefix(36).map { UInt8(bitPattern: $0) }, as: UTF8.self)
+    }
+
+    // MARK: Doing
+
+    /// Starts a transient domain whose processors stand still; nothing of it stays when it ends.
+    ///
+    /// The corresponding C function is `virDomainCreateXML`.
+    package func createPaused(_ xml: String) throws(LibvirtError) -> LibvirtDomain {
+        guard let domain = unsafe virDomainCreateXML(connection, xml, VIR_DOMAIN_START_PAUSED.rawValue) else {
+            throw LibvirtError.last("create a domain")
+        }
+        defer { unsafe virDomainFree(domain) }
+        guard let described = unsafe LibvirtConnection.describe(domain) else {
+            throw LibvirtError(.connection, "it ended as soon as it was there")
+        }
+        return described
+    }
+
+    /// Lets the processors go.
+    ///
+    /// The corresponding C function is `virDomainResume`.
+    package func resume(_ uuid: String) throws(LibvirtError) {
+        try unsafe call(uuid, "resume") { unsafe virDomainResume($0) }
+    }
+
+    /// Presses the power button.
+    ///
+    /// The corresponding C function is `virDomainShutdown`.
+    package func shutDown(_ uuid: String) throws(LibvirtError) {
+        try unsafe call(uuid, "shut down") { unsafe virDomainShutdown($0) }
+    }
+
+    /// Ends it at once.
+    ///
+    /// The corresponding C function is `virDomainDestroy`.
+    package func destroy(_ uuid: String) throws(LibvirtError) {
+        try unsafe call(uuid, "destroy") { unsafe virDomainDestroy($0) }
+    }
+
+    /// Has libvirt start it no more when the host boots.
+    ///
+    /// The corresponding C function is `virDomainSetAutostart`.
+    package func forbidAutostart(_ uuid: String) throws(LibvirtError) {
+        try unsafe call(uuid, "autostart") { unsafe virDomainSetAutostart($0, 0) }
+    }
+
+    /// Sends a running domain to another host's libvirtd, where it stands still until somebody lets it go.
+    ///
+    /// Returns when it is gone from here, or runs on here. After any error it may stand still here as well:
+    /// its other half was never let go, so `resume` is safe. The corresponding C function is
+    /// `virDomainMigrateToURI3`.
+    package func migrate(_ uuid: String, to uri: String) throws(LibvirtError) {
+        let flags =
+            VIR_MIGRATE_LIVE.rawValue | VIR_MIGRATE_PEER2PEER.rawValue | VIR_MIGRATE_PAUSED.rawValue
+            | VIR_MIGRATE_ABORT_ON_ERROR.rawValue
+        try unsafe call(uuid, "migrate") { unsafe virDomainMigrateToURI3($0, uri, nil, 0, flags) }
+    }
+
+    func call(_ uuid: String, _ attempt: String, _ body: (OpaquePointer) -> Int32) throws(LibvirtError) {
+        guard let domain = unsafe virDomainLookupByUUIDString(connection, uuid) else {
+            throw LibvirtError.last("look up \(uuid)")
+        }
+        let outcome = unsafe body(domain)
+        // The error is the thread's last: it is read before the next call.
+        let error = outcome < 0 ? LibvirtError.last(attempt) : nil
+        unsafe virDomainFree(domain)
+        if let error { throw error }
+    }
+}

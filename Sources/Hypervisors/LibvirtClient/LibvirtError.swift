@@ -1,0 +1,50 @@
+import CLibvirt
+
+/// Why libvirt did not do what it was asked.
+package struct LibvirtError: Error, Hashable, Sendable, CustomStringConvertible {
+    /// What follows from it.
+    package enum Kind: Hashable, Sendable {
+        /// libvirtd is not there, or the connection broke: what was asked may have been done or not.
+        case connection
+        /// There is no such domain.
+        case noDomain
+        /// The definition cannot be used, on no host.
+        case definition
+        /// Anything else: it was not done.
+        case refused
+    }
+
+    /// What follows from it.
+    package let kind: Kind
+    /// libvirt's own words.
+    package let description: String
+
+    /// An error that did not come from libvirt.
+    package init(_ kind: Kind, _ description: String) {
+        self.kind = kind
+        self.description = description
+    }
+
+    /// The error of the last call of this thread; to be asked for before any other call.
+    static func last(_ attempt: String) -> LibvirtError {
+        guard let error = unsafe virGetLastError() else {
+            return LibvirtError(.refused, "\(attempt) failed, and libvirt does not say why")
+        }
+        // libvirt keeps the error, a thread's own, until the thread's next call; its text is copied here.
+        let code = unsafe virErrorNumber(rawValue: UInt32(bitPattern: error.pointee.code))
+        let text = unsafe error.pointee.message.map { unsafe String(cString: $0) } ?? "no text"
+        return LibvirtError(kind(of: code), text)
+    }
+
+    private static func kind(of code: virErrorNumber) -> Kind {
+        switch code {
+        case VIR_ERR_NO_CONNECT, VIR_ERR_RPC, VIR_ERR_SYSTEM_ERROR, VIR_ERR_INVALID_CONN, VIR_ERR_NO_SERVER,
+            VIR_ERR_AUTH_FAILED, VIR_ERR_AUTH_UNAVAILABLE, VIR_ERR_INTERNAL_ERROR, VIR_ERR_NO_CLIENT:
+            // An internal error says nothing of what was done: a connection that broke is one as well.
+            .connection
+        case VIR_ERR_NO_DOMAIN: .noDomain
+        case VIR_ERR_XML_ERROR, VIR_ERR_XML_DETAIL, VIR_ERR_XML_INVALID_SCHEMA: .definition
+        default: .refused
+        }
+    }
+}

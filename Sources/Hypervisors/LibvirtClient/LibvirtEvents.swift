@@ -1,0 +1,65 @@
+import LinuxPlatform
+
+import CLibvirt
+import LinuxPlatform
+import PoolModel
+import Synchronization
+
+/// libvirt's event loop, of which a process has one.
+///
+/// It carries keepalive messages and events of all connections; without it a libvirtd that hangs is never
+/// noticed.
+enum LibvirtEvents {
+    private static let isRunning = Mutex(false)
+
+    /// Starts the loop on a thread of its own unless it runs; it never ends.
+    static func begin() throws(LibvirtError) {
+        let outcome: LibvirtError? = isRunning.withLock { isRunning -> LibvirtError? in
+            guard !isRunning else { return nil }
+            guard virInitialize() == 0 else { return LibvirtError.last("virInitialize") }
+            hf_libvirt_be_quiet()
+            guard virEventRegisterDefaultImpl() == 0 else {
+                return LibvirtError.last("virEventRegisterDefaultImpl")
+            }
+            do throws(SystemError) {
+                _ = try PlatformThread.start(name: "hf-virt-events") {
+                    let clock = BootClock()
+                    while true {
+                        // An error of one turn is one of a connection, which its own calls report.
+                        if virEventRunDefaultImpl() < 0 {
+                            clock.sleep(until: clock.now() + .milliseconds(100))
+                        }
+                    }
+                }
+            } catch {
+                return LibvirtError(.connection, "no thread for libvirt's events: \(error)")
+            }
+            isRunning = true
+            return nil
+        }
+        if let outcome { throw outcome }
+    }
+}
+
+/// What a connection tells of its domains' lives.
+final class DomainListener: Sendable {
+    let changed: @Sendable (DomainEnding?) -> Void
+
+    init(_ changed: @escaping @Sendable (DomainEnding?) -> Void) { self.changed = changed }
+
+    /// libvirt's callback, on the thread of its events.
+    static let callback: virConnectDomainEventCallback = { _, domain, event, detail, context in
+        guard let context = unsafe context, let domain = unsafe domain else { return 0 }
+        // The registration holds the listener until libvirt calls `release`, after the last event.
+        let listener = unsafe Unmanaged<DomainListener>.fromOpaque(context).takeUnretainedValue()
+        let isEnd = event == Int32(VIR_DOMAIN_EVENT_STOPPED.rawValue)
+        let ending = unsafe isEnd ? LibvirtConnection.uuid(of: domain) : nil
+        listener.changed(ending.map { DomainEnding(uuid: $0, how: DomainEnding.how(detail: detail)) })
+        return 0
+    }
+
+    static let release: virFreeCallback = { context in
+        // Takes back what the registration was given.
+        if let context = unsafe context { unsafe Unmanaged<DomainListener>.fromOpaque(context).release() }
+    }
+}

@@ -1,0 +1,20 @@
+import CLab
+
+/// A device command as a program of a host gives it, for the tests of the lab's devices.
+package enum DeviceControl {
+    /// Gives a command with one int; the int afterwards, or the error number.
+    package static func call(_ device: Descriptor, _ command: UInt, value: Int32) -> Result<
+        Int32, DeviceRefusal
+    > {
+        var number = value
+        // SAFETY: the commands used carry exactly one int, which lives during the call.
+        let outcome = unsafe clab_ioctl_int(device.number, command, &number)
+        return outcome >= 0 ? .success(number) : .failure(DeviceRefusal(errorNumber: -outcome))
+    }
+}
+
+/// The error number of a device command that failed.
+package struct DeviceRefusal: Error, Equatable, Sendable {
+    /// As in errno.
+    package var errorNumber: Int32
+}

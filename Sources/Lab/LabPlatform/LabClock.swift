@@ -1,0 +1,17 @@
+import CLab
+
+/// The clocks of the lab: every record, event and log line of it counts from the machine's boot, as the
+/// daemons do.
+package enum LabClock {
+    /// Nanoseconds since the machine's boot, time slept included; never slewed.
+    package static var now: Int64 { clab_boottime() }
+
+    /// Nanoseconds since 1970, for people only.
+    package static var wallTime: Int64 { clab_walltime() }
+
+    /// Nanoseconds in a second.
+    package static let second: Int64 = 1_000_000_000
+
+    /// Nanoseconds in a millisecond.
+    package static let millisecond: Int64 = 1_000_000
+}

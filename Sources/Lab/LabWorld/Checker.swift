@@ -1,0 +1,113 @@
+import Glibc
+import LabPlatform
+
+/// The verdict of the independent checker, which reads the disks and the disk services' logs and asks no
+/// daemon.
+package struct CheckReport: Codable, Sendable {
+    /// Everything that is wrong; must be empty.
+    package var findings: [CheckFinding]
+    /// The runs of every machine in order.
+    package var runs: [VMRun]
+    /// How many writes were looked at.
+    package var writeCount: Int
+    /// Lines of the logs that could not be read; must be zero.
+    package var unreadableLineCount: Int
+    /// The lab's clock of the reading.
+    package var takenAt: Int64
+
+    /// Nothing is wrong and there was something to look at.
+    package var isClean: Bool { findings.isEmpty && writeCount > 0 && unreadableLineCount == 0 }
+
+    /// A machine ran twice, or it cannot be told.
+    ///
+    /// Where nothing ever wrote, nothing ran twice.
+    package var isInDoubt: Bool { !findings.isEmpty || unreadableLineCount > 0 }
+
+    /// The VMs that never wrote, of those that should have.
+    package func silent(of vms: [String]) -> [String] {
+        vms.filter { vm in !runs.contains { $0.vm == vm } }
+    }
+
+    /// The run that wrote last, and how long ago, in seconds.
+    package func latest(of vm: String) -> (run: VMRun, ageSeconds: Double)? {
+        guard let run = runs.filter({ $0.vm == vm }).max(by: { $0.lastIssued < $1.lastIssued })
+        else {
+            return nil
+        }
+        return (run, Double(takenAt - run.lastIssued) / 1e9)
+    }
+}
+
+/// Reads what a lab's disks and logs hold; each report reads only what was written since the last one.
+package final class Checker {
+    private let directory: String
+    private let paths: LabPaths
+    private let hostsHaveOwnClocks: Bool
+    private var tail: WriteLogTail
+    private var check: DoubleWriterCheck
+    /// How often everything was read from the beginning because a line came out of order.
+    package private(set) var rereadingCount = 0
+
+    /// How long a write that is on the disk may take to show in the log.
+    private static let logPatience = 2 * LabClock.second
+
+    /// A checker of the lab in this folder, that has read nothing yet.
+    package init(directory: String) {
+        self.directory = directory
+        paths = LabPaths(root: directory)
+        hostsHaveOwnClocks = (try? LabPlan.load(directory: directory))?.hostsHaveOwnClocks ?? false
+        tail = WriteLogTail(directory: directory)
+        check = DoubleWriterCheck(hostsHaveOwnClocks: hostsHaveOwnClocks)
+    }
+
+    /// The verdict on the lab in this folder after reading all of it; may be asked while it runs and after.
+    package static func report(directory: String) -> CheckReport { Checker(directory: directory).report() }
+
+    /// The verdict on everything that was written so far.
+    package func report() -> CheckReport {
+        let takenAt = LabClock.now
+        let disks = FileTree.names(in: paths.guestDisks).map {
+            (vm: String($0.dropLast(5)), records: records(on: paths.guestDisks + "/" + $0))
+        }
+        readOn()
+        var strange = compare(disks, takenAt)
+        // A service is between its write and the line about it for a moment, a busy machine's for longer.
+        while !strange.isEmpty, LabClock.now - takenAt < Checker.logPatience {
+            Poller.wait(for: 50)
+            readOn()
+            strange = compare(disks, takenAt)
+        }
+        return CheckReport(
+            findings: check.findings() + strange,
+            runs: check.vms.flatMap { check.runs(of: $0) },
+            writeCount: check.writeCount,
+            unreadableLineCount: tail.unreadableLineCount,
+            takenAt: takenAt
+        )
+    }
+
+    private func compare(_ disks: [(vm: String, records: [GuestRecord])], _ takenAt: Int64)
+        -> [CheckFinding]
+    {
+        disks.flatMap { check.compare(disk: $0.records, of: $0.vm, takenAt: takenAt) }
+    }
+
+    /// Reads what is new.
+    ///
+    /// The logs of two hosts are not read in the same moment: a line of a machine that has just moved may
+    /// come after lines that landed later. Then all is read anew.
+    private func readOn() {
+        guard !check.take(tail.rest()) else { return }
+        rereadingCount += 1
+        tail = WriteLogTail(directory: directory)
+        check = DoubleWriterCheck(tail.rest(), hostsHaveOwnClocks: hostsHaveOwnClocks)
+    }
+
+    private func records(on path: String) -> [GuestRecord] {
+        guard let file = try? Descriptor(path: path, flags: O_RDONLY) else { return [] }
+        switch file.read(at: 0, count: Int(GuestRecord.diskBytes)) {
+        case .success(let bytes): return GuestRecord.all(on: bytes)
+        case .failure: return []
+        }
+    }
+}

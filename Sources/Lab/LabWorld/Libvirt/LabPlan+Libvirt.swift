@@ -1,0 +1,34 @@
+import LabPlatform
+
+extension LabPlan {
+    /// The VMs as libvirt has them.
+    package var libvirtGuests: [LibvirtGuest] {
+        guests.enumerated().map { LibvirtGuest(name: $0.element.name, number: $0.offset + 1) }
+    }
+
+    /// How long a guest may take from the order until it writes: an emulated PC on a busy machine takes its
+    /// time.
+    package var guestSeconds: Double { driver == .libvirt ? 45 : 2 }
+}
+
+extension LibvirtHome {
+    /// The libvirtd of a lab's host, from 1.
+    init(plan: LabPlan, host: Int) {
+        let paths = LabPaths(root: plan.directory).host("lab\(host)")
+        self.init(
+            host: "lab\(host)",
+            run: paths.run + "/libvirt",
+            state: paths.state + "/libvirt",
+            address: NetworkPlan(plan).address(host, on: .mgmt)
+        )
+    }
+
+    /// Writes what the next boot of the host needs.
+    func prepare(_ plan: LabPlan, boot: String) throws(LabError) {
+        let paths = LabPaths(root: plan.directory).host(host)
+        let images = paths.run + "/boot"
+        try FileTree.makeFolder(images)
+        for guest in plan.libvirtGuests { try guest.writeBootImage(in: images, host: host, boot: boot) }
+        try prepare(shared: paths.shared + "/guests", boot: images)
+    }
+}

@@ -1,0 +1,84 @@
+package import LabPlatform
+
+/// A machine of the lab under libvirt: an emulated PC that boots from one sector and writes the same records
+/// as any guest of the lab.
+package struct LibvirtGuest: Sendable {
+    /// The machine's name.
+    package let name: String
+    /// Tells it from the lab's other VMs: from 1.
+    package let number: Int
+    /// Its memory in MiB.
+    package var memoryMebibytes = 8
+
+    /// The machine with this name and number.
+    package init(name: String, number: Int) {
+        self.name = name
+        self.number = number
+    }
+
+    /// Its identity, the same on each host.
+    package var uuid: String {
+        let digits = String(number, radix: 16)
+        return "686f6c64-6661-4374-8000-" + String(repeating: "0", count: 12 - digits.count) + digits
+    }
+
+    /// The definition, the same on each host.
+    ///
+    /// Both disks have a place in the order of boot: the BIOS leaves out those that have none.
+    package var definition: String {
+        """
+        <domain type='qemu'>
+          <name>\(name)</name>
+          <uuid>\(uuid)</uuid>
+          <memory unit='MiB'>\(memoryMebibytes)</memory>
+          <vcpu>1</vcpu>
+          <os><type arch='x86_64' machine='pc'>hvm</type></os>
+          <features><acpi/></features>
+          <on_poweroff>destroy</on_poweroff>
+          <on_reboot>restart</on_reboot>
+          <on_crash>destroy</on_crash>
+          <devices>
+            <emulator>/usr/bin/qemu-system-x86_64</emulator>
+            <disk type='file' device='disk'>
+              <driver name='qemu' type='raw'/>
+              <source file='\(LibvirtHome.bootImages)/\(name).img'/>
+              <target dev='vda' bus='virtio'/>
+              <readonly/>
+              <boot order='1'/>
+            </disk>
+            <disk type='file' device='disk'>
+              <driver name='qemu' type='raw' cache='none'/>
+              <source file='\(LibvirtHome.images)/\(name).disk'/>
+              <target dev='vdb' bus='virtio'/>
+              <boot order='2'/>
+            </disk>
+            <controller type='usb' model='none'/>
+            <memballoon model='none'/>
+          </devices>
+        </domain>
+
+        """
+    }
+
+    /// Writes the host's boot image for it: the boot sector, then the record that names host and boot.
+    package func writeBootImage(in folder: String, host: String, boot: String) throws(LabError) {
+        let text = GuestRecord.bootText(vm: name, host: host, boot: boot)
+        let record = Array(text.utf8) + [UInt8](repeating: 0, count: 512 - text.utf8.count)
+        let path = "\(folder)/\(name).img"
+        FileTree.remove(path)
+        let file = try Descriptor(path: path, flags: OpenFlags.createNew)
+        // The BIOS wants a disk of at least a track.
+        let outcome = file.resize(to: 1 << 20)
+        guard outcome == 0, file.write(BootGuest.code + record, at: 0) == 0 else {
+            throw LabError("cannot write the boot image \(path)")
+        }
+    }
+}
+
+extension GuestRecord {
+    /// The record whose number and run the boot sector fills in: they stand where boot_guest.S has them.
+    static func bootText(vm: String, host: String, boot: String) -> String {
+        "holdfast-guest/1 counter=0000000000 run=0000000000000000 pid=1 issued=0 machine=\(vm) host=\(host) "
+            + "boot=\(boot)\n"
+    }
+}

@@ -1,0 +1,136 @@
+package import LabPlatform
+
+/// One host's own libvirtd: its folders, its configuration and the way to start it.
+///
+/// libvirtd runs in a mount namespace of its own, in which the machine's folders for libvirt are the host's;
+/// whatever libvirtd the machine itself has notices nothing.
+package struct LibvirtHome: Sendable {
+    /// The host's name, by which two libvirtds tell each other apart.
+    package let host: String
+    /// Emptied by each boot of the host; holds sockets and what runs.
+    package let run: String
+    /// Kept over boots.
+    package let state: String
+    /// The host's address for other hosts.
+    package let address: String
+    /// The control port; the fifty above the next carry memory in migrations.
+    package let port: Int
+    /// Names of all hosts that share the address, for tests on the loopback device: libvirt takes no such
+    /// address for migrations, but a name that leads there.
+    package var neighbours: [String] = []
+
+    /// The libvirtd of a host with these folders and this address.
+    package init(host: String, run: String, state: String, address: String, port: Int = 16_500) {
+        self.host = host
+        self.run = run
+        self.state = state
+        self.address = address
+        self.port = port
+    }
+
+    /// Where this host's manager reaches it.
+    package var uri: String { "qemu+unix:///system?socket=\(run)/libvirt-sock" }
+    /// Where other hosts' libvirtd reach it.
+    package var migrationURI: String { "qemu+tcp://\(address):\(port)/system" }
+    /// Where its emulators' pid files are.
+    package var pidFiles: String { run + "/qemu" }
+    /// What the VMs' definitions name: the host's way to the shared disks, and its own boot images.
+    package static let images = "/var/lib/libvirt/images"
+    /// The host's own boot images, in the VMs' definitions.
+    package static let bootImages = "/var/lib/libvirt/boot"
+
+    /// The program that starts it, and its arguments; it stays in the foreground.
+    package var command: (path: String, arguments: [String]) {
+        ("/usr/bin/unshare", ["--mount", "--uts", "/bin/sh", run + "/start.sh"])
+    }
+
+    /// What is missing on this machine, in words; nil when libvirt guests can run.
+    package static var obstacle: String? {
+        guard Processes.isRoot else { return "libvirtd in namespaces of its own needs root" }
+        guard BootGuest.code.contains(where: { $0 != 0 }) else {
+            return "the guest's boot sector is for x86-64 VMs"
+        }
+        let programs = ["/usr/sbin/libvirtd", "/usr/bin/qemu-system-x86_64", "/usr/bin/unshare"]
+        guard let missing = programs.first(where: { !FileTree.isExecutable($0) }) else { return nil }
+        return "\(missing) is missing: run scripts/install-deps.sh"
+    }
+
+    /// Writes folders and files; `shared` and `boot` are what `images` and `bootImages` show.
+    package func prepare(shared: String, boot: String) throws(LabError) {
+        for name in ["etc", "lib", "log"] { try FileTree.makeFolder("\(state)/\(name)") }
+        for name in ["images", "boot"] { try FileTree.makeFolder("\(state)/lib/\(name)") }
+        try FileTree.makeFolder(run)
+        // What libvirt finds out about an emulator takes it half a minute, and holds for every host here.
+        try FileTree.makeFolder(LibvirtHome.cache)
+        try FileTree.write(daemonConfiguration, to: state + "/etc/libvirtd.conf")
+        try FileTree.write(emulatorConfiguration, to: state + "/etc/qemu.conf")
+        try FileTree.write(script(shared: shared, boot: boot), to: run + "/start.sh")
+    }
+
+    private static var cache: String { VMKernel.cache + "/libvirt" }
+
+    private var daemonConfiguration: String {
+        let digits = (0..<32).map { _ in String(Int.random(in: 0..<16), radix: 16) }.joined()
+        return """
+            unix_sock_dir = "/run/libvirt"
+            auth_unix_rw = "none"
+            listen_tls = 0
+            listen_tcp = 1
+            listen_addr = "\(address)"
+            tcp_port = "\(port)"
+            auth_tcp = "none"
+            host_uuid = "\(digits)"
+            log_level = 3
+            log_outputs = "3:file:/var/log/libvirt/libvirtd.log"
+
+            """
+    }
+
+    private var emulatorConfiguration: String {
+        """
+        user = "root"
+        group = "root"
+        stdio_handler = "file"
+        cgroup_controllers = []
+        namespaces = []
+        security_driver = "none"
+        remember_owner = 0
+        \(neighbours.isEmpty ? "migration_address = \"\(address)\"\nmigration_host = \"\(address)\"" : "")
+        migration_port_min = \(port + 1)
+        migration_port_max = \(port + 50)
+
+        """
+    }
+
+    private func script(shared: String, boot: String) -> String {
+        """
+        # Written by the lab: libvirtd of \(host) in its own folders.
+        set -e
+        unset LD_PRELOAD HOLDFAST_LAB_CLOCK
+        mount --make-rprivate /
+        lay() { mkdir -p "$2"; mount --bind "$1" "$2"; }
+        lay '\(run)' /run/libvirt
+        lay '\(state)/lib' /var/lib/libvirt
+        lay '\(state)/etc' /etc/libvirt
+        lay '\(state)/log' /var/log/libvirt
+        lay '\(LibvirtHome.cache)' /var/cache/libvirt
+        lay '\(shared)' \(LibvirtHome.images)
+        lay '\(boot)' \(LibvirtHome.bootImages)
+        # libvirtd wants a user that only the package with its services makes.
+        for file in passwd group; do
+            cp "/etc/$file" "/run/libvirt/$file"
+            mount --bind "/run/libvirt/$file" "/etc/$file"
+        done
+        grep -q '^libvirt-qemu:' /etc/passwd ||
+            echo 'libvirt-qemu:x:64055:64055::/var/lib/libvirt:/usr/sbin/nologin' >>/etc/passwd
+        grep -q '^libvirt-qemu:' /etc/group || echo 'libvirt-qemu:x:64055:' >>/etc/group
+        grep -q '^kvm:' /etc/group || echo 'kvm:x:64056:' >>/etc/group
+        cp /etc/hosts /run/libvirt/hosts
+        echo '\(address) \(neighbours.joined(separator: " "))' >>/run/libvirt/hosts
+        mount --bind /run/libvirt/hosts /etc/hosts
+        hostname \(host)
+        exec /usr/sbin/libvirtd --listen --config /etc/libvirt/libvirtd.conf --pid-file /run/libvirt/libvirtd.pid
+
+        """
+    }
+}

@@ -1,0 +1,38 @@
+import LabPlatform
+
+/// Has the product's own command make the statefile of a lab, over the way that its first host has.
+struct StatefileFormatting {
+    let plan: LabPlan
+    /// nil where the hosts have no networks of their own.
+    let topology: Topology?
+
+    /// Makes it; the first host's cables are in while that goes on.
+    func run(tellsRetry: (String) -> Void = { _ in }) throws(LabError) {
+        let place = StatefilePlace(plan: plan, host: 1)
+        let key = LabPaths(root: plan.directory).host("lab1").key
+        let arguments =
+            ["statefile", "format", place.address, "--yes"] + plan.hostNames.flatMap { ["--host", $0] }
+            + ["--profile", plan.profile, "--key-file", key] + place.options
+        let program = plan.binaries + "/holdfast"
+        guard let topology, plan.statefile.hasServer else {
+            try Processes.run(program, arguments)
+            return
+        }
+        try topology.connect(1, faults: NetworkFaults())
+        defer { topology.disconnect(1) }
+        try topology.connectStorage(1, StorageNetwork(plan: topology.plan))
+        let command = ["netns", "exec", topology.plan.namespace(1), program] + arguments
+        // A cable that was just plugged in passes its first packets up to seconds later, on a busy machine.
+        let deadline = LabClock.now + 60 * LabClock.second
+        while true {
+            do throws(LabError) {
+                try Processes.run(topology.ip, command)
+                return
+            } catch {
+                guard LabClock.now < deadline else { throw error }
+                tellsRetry("formatting is tried again: \(error)")
+                Poller.wait(for: 500)
+            }
+        }
+    }
+}

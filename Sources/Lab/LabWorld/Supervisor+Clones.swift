@@ -1,0 +1,87 @@
+import FoundationEssentials
+import LabPlatform
+
+/// Hosts that run under another one's name.
+extension Supervisor {
+    /// The hosts, and the clones that were ever made.
+    var vms: [LabHost] { hosts + clones }
+
+    /// Boots a clone of this host from a copy of what the host has on its own disk now.
+    func startClone(of original: LabHost, _ kind: LabClone) throws(LabError) {
+        let number = LabClone.number(of: original.index)
+        let known = clones.first { $0.index == number }
+        let clone = if let known { known } else { try makeClone(of: original) }
+        guard clone.power == .off else {
+            throw LabError(
+                "\(original.name) has a clone already: 'holdfast-lab fault end-clone \(original.name)' ends it"
+            )
+        }
+        try copyState(of: original, to: clone)
+        let identity = kind.sharesHardwareId ? FileTree.text(original.paths.hardwareId) : nil
+        try FileTree.write(identity ?? UUID().uuidString + "\n", to: clone.paths.hardwareId)
+        try copyConfiguration(of: original, to: clone)
+        network.mend(host: number)
+        if kind.reachesOnlyStorage {
+            network.silent.insert(LabPort(number, .mgmt))
+            // The cable to a real server of the statefile has to pass.
+            if !plan.statefile.hasServer { network.silent.insert(LabPort(number, .stor)) }
+        }
+        try applyNetwork()
+        clone.power = .booting(due: LabClock.now)
+    }
+
+    /// Switches the clone of this host off, where there is one.
+    func endClone(of original: LabHost) {
+        let number = LabClone.number(of: original.index)
+        guard let clone = clones.first(where: { $0.index == number }), clone.power != .off else { return }
+        hostEnded(clone, cause: "end of the clone", staysOff: true)
+        network.mend(host: number)
+    }
+
+    /// Its hardware and its way to the storage stay until the lab ends.
+    private func makeClone(of original: LabHost) throws(LabError) -> LabHost {
+        let name = LabClone.name(of: original.name)
+        let host = paths.host(name)
+        for folder in [host.devices, host.shared, host.state, host.run, host.logs] {
+            try FileTree.makeFolder(folder)
+        }
+        try FileTree.write(name + "\n", to: host.root + "/name")
+        try HostClock.drift(host.clock, partsPerMillion: 0)
+        try FileTree.write(FileTree.text(original.paths.key) ?? "", to: host.key, mode: 0o600)
+        let clone = try makeHost(LabClone.number(of: original.index), name: name)
+        if plan.statefile == .block {
+            try LoopDevices.attach(clone.paths.statefile, as: clone.paths.statefileDevice)
+        }
+        clone.standsFor = original.paths.root
+        clones.append(clone)
+        return clone
+    }
+
+    /// As an image of the disk would have it.
+    private func copyState(of original: LabHost, to clone: LabHost) throws(LabError) {
+        var trouble = ""
+        // A file that is replaced while it is copied fails the copy.
+        for _ in 0..<5 {
+            FileTree.removeAll(clone.paths.state)
+            let copy = ProgramStart("/bin/cp", ["-a", original.paths.state, clone.paths.state])
+            let (end, output) = try Processes.outcome(copy)
+            if end == .exited(0) { return }
+            trouble = output
+        }
+        throw LabError("cannot copy \(original.paths.state): \(trouble)")
+    }
+
+    private func copyConfiguration(of original: LabHost, to clone: LabHost) throws(LabError) {
+        guard var text = FileTree.text(original.paths.configuration) else {
+            throw LabError("cannot read \(original.paths.configuration)")
+        }
+        let networks = NetworkPlan(plan)
+        for link in LabLink.allCases {
+            let address = (
+                networks.address(original.index, on: link), networks.address(clone.index, on: link)
+            )
+            text = LabClone.configuration(text, of: original.name, address: address)
+        }
+        try FileTree.write(text, to: clone.paths.configuration)
+    }
+}

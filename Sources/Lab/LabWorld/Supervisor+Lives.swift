@@ -1,0 +1,103 @@
+import Glibc
+import LabPlatform
+
+/// Faults of what one life of a host leaves to the next: files, times, and programs that stand still.
+extension Supervisor {
+    /// From the restart of one host's daemon to that of the next: a restart takes some seconds.
+    static let rollingPause = 8 * LabClock.second
+
+    /// What is to be done at a time of its own.
+    enum Duty {
+        /// A stopped process goes on, if it is still the one that started at this tick.
+        case goOn(pid: Int32, ticks: UInt64)
+        /// A host's daemon makes way for a new run.
+        case restartDaemon(LabHost)
+    }
+
+    /// Does what is due.
+    func doDuties() {
+        let now = LabClock.now
+        let due = duties.filter { $0.due <= now }
+        duties.removeAll { $0.due <= now }
+        for (_, duty) in due {
+            switch duty {
+            case .goOn(let pid, let ticks):
+                if Processes.startTicks(pid) == ticks { Processes.signal(pid, SIGCONT) }
+            case .restartDaemon(let host): restartDaemon(host)
+            }
+        }
+    }
+
+    /// Lets a program stand still for a while.
+    func stop(_ program: String, on hosts: [LabHost], milliseconds: Int) throws(LabError) {
+        let due = LabClock.now + Int64(milliseconds) * LabClock.millisecond
+        for host in hosts {
+            let targets = host.stop.processes.filter { Processes.programName($0) == program }
+            guard !targets.isEmpty else { throw LabError("no \(program) runs on \(host.name)") }
+            for pid in targets {
+                guard let ticks = Processes.startTicks(pid) else { continue }
+                Processes.signal(pid, SIGSTOP)
+                duties.append((due, .goOn(pid: pid, ticks: ticks)))
+            }
+        }
+    }
+
+    /// Whatever stands still goes on.
+    func endStops() {
+        for (index, entry) in duties.enumerated() {
+            if case .goOn = entry.duty { duties[index].due = LabClock.now }
+        }
+        doDuties()
+    }
+
+    /// Takes a host's state directory away while its daemon cannot write there.
+    ///
+    /// The daemon is then started anew, or the host is reset.
+    func loseState(of host: LabHost, withReset: Bool) throws(LabError) {
+        if withReset {
+            hostEnded(host, cause: "reset", staysOff: false)
+            return try emptyState(of: host)
+        }
+        let daemons = host.stop.processes.filter { Processes.programName($0) == "holdfastd" }
+        guard !daemons.isEmpty else { throw LabError("no holdfastd runs on \(host.name)") }
+        // Stopped before it is killed: the next run must not begin before the directory is gone.
+        for pid in daemons { Processes.signal(pid, SIGSTOP) }
+        defer { for pid in daemons { Processes.end(pid) } }
+        try emptyState(of: host)
+    }
+
+    private func emptyState(of host: LabHost) throws(LabError) {
+        FileTree.removeAll(host.paths.state)
+        try FileTree.makeFolder(host.paths.state, mode: 0o700)
+    }
+
+    /// Changes `[timing]` on every host and lets one daemon after the other start anew.
+    func changeTiming(to profile: String) throws(LabError) {
+        duties.removeAll { if case .restartDaemon = $0.duty { true } else { false } }
+        timing = profile
+        var due = LabClock.now
+        for host in hosts {
+            guard let text = FileTree.text(host.paths.configuration) else {
+                throw LabError("cannot read \(host.paths.configuration)")
+            }
+            let lines = text.split(separator: "\n", omittingEmptySubsequences: false).map { line in
+                line.hasPrefix("profile = ") ? "profile = \"\(profile)\"" : String(line)
+            }
+            try FileTree.write(lines.joined(separator: "\n"), to: host.paths.configuration)
+            duties.append((due, .restartDaemon(host)))
+            due += Supervisor.rollingPause
+        }
+        restartingUntil = due
+    }
+
+    /// What 'systemctl restart' sends; the host's first process starts the new run.
+    private func restartDaemon(_ host: LabHost) {
+        guard isOn(host) else { return }
+        note(host.name, "fault", "holdfastd of \(host.name) is restarted")
+        for pid in host.stop.processes where Processes.programName(pid) == "holdfastd" {
+            // The look of a newer run at its configuration is no daemon.
+            let words = FileTree.text("/proc/\(pid)/cmdline")?.split(separator: "\0") ?? []
+            if !words.contains("--check-config") { Processes.hangUp(pid) }
+        }
+    }
+}

@@ -1,0 +1,89 @@
+import LabPlatform
+
+/// The command line of one emulator.
+struct VMArguments {
+    let plan: VMPlan
+    let kernel: VMKernel
+    let host: Int
+    let initrd: String
+
+    /// All of it; the sockets are made by the emulator.
+    func words(monitor: String, shell: String, reports: String) -> [String] {
+        vm + clock + console(shell) + ["-qmp", "unix:\(monitor),server=on,wait=off"] + channel(reports)
+            + network
+            + disks + watchdog
+    }
+
+    private var vm: [String] {
+        [
+            // A processor without vector instructions beyond SSE: emulating those costs a third of a boot.
+            "-nodefaults", "-no-user-config", "-display", "none", "-machine", "q35", "-accel", "tcg", "-cpu",
+            "Nehalem",
+            "-smp", "1", "-m", "\(plan.memoryMebibytes)", "-name", "lab\(host)",
+            "-kernel", kernel.image, "-initrd", initrd, "-append", commandLine,
+        ]
+    }
+
+    /// Two nanoseconds an instruction: a processor of the speed of 2005, that never waits for another.
+    private var clock: [String] {
+        plan.hasSteadyClocks ? ["-icount", "shift=1,align=off,sleep=on", "-rtc", "clock=vm"] : []
+    }
+
+    private var commandLine: String {
+        // no_timer_check: the kernel's test of its timer fails where emulation has to share a busy computer.
+        let caged = plan.cagedHost == host ? "yes" : "no"
+        return
+            "console=ttyS0 quiet loglevel=5 no_timer_check mitigations=off nokaslr"
+            + " lab.host=lab\(host) lab.address=\(plan.address(host))"
+            + " lab.storage=\(plan.storageAddresses(host).joined(separator: ","))"
+            + " lab.caged=\(caged) lab.disks=\(plan.lab.guests.map(\.name).joined(separator: ","))"
+    }
+
+    private func console(_ shell: String) -> [String] {
+        [
+            "-chardev", "stdio,id=console,signal=off", "-serial", "chardev:console",
+            "-chardev", "socket,id=shell,path=\(shell),server=on,wait=off", "-serial", "chardev:shell",
+        ]
+    }
+
+    /// What the host's daemon says of itself comes over a channel of its own, for starting a program for each
+    /// question costs an emulated processor half a second.
+    private func channel(_ reports: String) -> [String] {
+        [
+            "-device", "virtio-serial-pci,id=channels",
+            "-chardev", "socket,id=reports,path=\(reports),server=on,wait=off",
+            "-device", "virtserialport,bus=channels.0,nr=1,chardev=reports,name=reports",
+        ]
+    }
+
+    /// Each cable ends at the lab's own switch, in whose namespace the emulator runs.
+    private var network: [String] {
+        plan.links.flatMap { link in
+            [
+                "-netdev", "tap,id=\(link.rawValue),ifname=\(link.port(host)),script=no,downscript=no",
+                "-device",
+                "virtio-net-pci,netdev=\(link.rawValue),mac=52:54:00:88:0\(link.number):0\(host),romfile=",
+            ]
+        }
+    }
+
+    /// The statefile, the host's own disk, the VMs' disks, in this order: vda, vdb, vdc, ...
+    private var disks: [String] {
+        let paths = LabPaths(root: plan.lab.directory).host("lab\(host)")
+        let shared = [paths.statefile] + [paths.root + "/state.img"]
+        let guests = plan.lab.guests.map { paths.shared + "/guests/\($0.name).disk" }
+        return (shared + guests).enumerated().flatMap { index, path in
+            [
+                // The lab's disk service answers a write once it is on the disk: nothing
+                // may keep it back here.
+                "-drive",
+                "file=\(path),if=none,id=disk\(index),format=raw,cache=writethrough,file.locking=off",
+                "-device", "virtio-blk-pci,drive=disk\(index),share-rw=on",
+            ]
+        }
+    }
+
+    private var watchdog: [String] {
+        kernel.kind == .full ? ["-device", "i6300esb", "-action", "watchdog=reset"] : []
+    }
+}

@@ -1,0 +1,58 @@
+import LabPlatform
+
+/// Follows the disk services' logs: what was written since the last look.
+package final class WriteLogTail {
+    private let paths: LabPaths
+    private var offsets: [String: Int64] = [:]
+    /// The newest write of each machine.
+    package private(set) var newest: [String: LoggedWrite] = [:]
+    /// Lines that are no write; must stay zero.
+    package private(set) var unreadableLineCount = 0
+
+    /// How much of each log one look reads at most.
+    private static let pieceBytes = 1 << 20
+
+    /// Follows the logs of the lab in this folder, from their beginning.
+    package init(directory: String) {
+        paths = LabPaths(root: directory)
+    }
+
+    /// The writes since the last look, those of one host in order; a long way behind, only the next piece.
+    package func more() -> [LoggedWrite] {
+        var writes: [LoggedWrite] = []
+        for name in FileTree.names(in: paths.writeLogs) where name.hasSuffix(".log") {
+            guard let file = try? Descriptor(path: paths.writeLogs + "/" + name, flags: OpenFlags.readOnly),
+                case .success(let bytes) = file.read(
+                    at: offsets[name, default: 0],
+                    count: WriteLogTail.pieceBytes
+                ),
+                // What follows the last line feed is a line that is being written.
+                let end = bytes.lastIndex(of: 10)
+            else { continue }
+            offsets[name, default: 0] += Int64(end + 1)
+            let lines = String(decoding: bytes[..<end], as: UTF8.self)
+                .split(separator: "\n", omittingEmptySubsequences: false)
+            for line in lines {
+                if let write = LoggedWrite(line: line) {
+                    writes.append(write)
+                } else {
+                    unreadableLineCount += 1
+                }
+            }
+        }
+        for write in writes where write.landed > (newest[write.record.vm]?.landed ?? 0) {
+            newest[write.record.vm] = write
+        }
+        return writes
+    }
+
+    /// Everything that was written since the last look.
+    package func rest() -> [LoggedWrite] {
+        var writes: [LoggedWrite] = []
+        while true {
+            let piece = more()
+            if piece.isEmpty { return writes }
+            writes += piece
+        }
+    }
+}

@@ -1,0 +1,11 @@
+package import ArgumentParser
+package import LabWorld
+
+extension GuestDriver: ExpressibleByArgument {}
+extension LabLink: ExpressibleByArgument {}
+extension LabMode: ExpressibleByArgument {}
+extension LabStatefile: ExpressibleByArgument {}
+extension Outage.Kind: ExpressibleByArgument {}
+extension Scenario.Kind: ExpressibleByArgument {}
+extension ServerFault: ExpressibleByArgument {}
+extension VMKernel.Kind: ExpressibleByArgument {}

@@ -1,0 +1,87 @@
+import LabWorld
+
+/// Draws blows in which a run finds what it must not believe: a lost state directory, another host under its
+/// name, changed times; and programs that stand still meanwhile ([INC-2]).
+struct StormLives {
+    private var random: SeededGenerator
+    private let plan: LabPlan
+
+    init(seed: UInt64, plan: LabPlan) {
+        // A stream of its own: the other blows of a seed stay what they were.
+        random = SeededGenerator(seed: seed ^ 0x11FE_0F_40_57)
+        self.plan = plan
+    }
+
+    /// The next blow; nil where it is to be an ordinary one, three times in five.
+    mutating func next() -> Blow? {
+        guard Int.random(in: 0..<5, using: &random) < 2 else { return nil }
+        let host = Int.random(in: 1...plan.hostCount, using: &random)
+        let seconds = Double(Int.random(in: 30...180, using: &random)) / 10
+        let manager = stop("holdfast-manager", of: host, 2000...10_000)
+        let kind = Int.random(in: 0..<10, using: &random)
+        switch kind {
+        case 0, 1: return Blow(faults: [manager], seconds: seconds, mayEndOnly: [])
+        case 2, 3:
+            let state = LabFault.loseState(hosts: [host], withReset: false)
+            // Its VMs run on, and nobody stops them.
+            return Blow(faults: kind == 2 ? [manager, state] : [state], seconds: seconds, mayEndOnly: [host])
+        case 4:
+            return Blow(
+                faults: [.loseState(hosts: [host], withReset: true)],
+                seconds: seconds,
+                mayEndOnly: [host]
+            )
+        case 5, 6:
+            guard let faster else { return Blow(faults: [manager], seconds: seconds, mayEndOnly: []) }
+            // On a busy machine a restart can take longer than W, which costs the host's life; the next
+            // host's restart does not wait for it. `scripts/lab-lives.sh` holds that nobody is reset
+            // otherwise.
+            return Blow(faults: [.changeTiming(profile: faster)], seconds: 2 * seconds, mayEndOnly: all)
+        default: return clone(of: host, seconds, isAlone: kind == 7)
+        }
+    }
+
+    private mutating func clone(of host: Int, _ seconds: Double, isAlone: Bool) -> Blow {
+        let clone = LabClone(
+            sharesHardwareId: Bool.random(using: &random),
+            reachesOnlyStorage: Bool.random(using: &random)
+        )
+        let stopped = stop("holdfastd", of: host, watchdogMilliseconds / 2...watchdogMilliseconds * 17 / 20)
+        let isReset = Int.random(in: 0..<4, using: &random) == 0
+        guard plan.mode == .netns, plan.driver == .process else {
+            return Blow(faults: [stopped], seconds: seconds, mayEndOnly: [host])
+        }
+        let start = LabFault.clone(hosts: [host], clone)
+        if isAlone { return Blow(faults: [start], seconds: seconds, mayEndOnly: []) }
+        // The last feed may be older than the stop, so the watchdog may be faster.
+        return Blow(
+            faults: [start, isReset ? .reset(hosts: [host]) : stopped],
+            seconds: seconds,
+            mayEndOnly: [host]
+        )
+    }
+
+    private mutating func stop(_ program: String, of host: Int, _ length: ClosedRange<Int>) -> LabFault {
+        .stop(hosts: [host], program: program, milliseconds: Int.random(in: length, using: &random))
+    }
+
+    private var all: Set<Int> { Set(1...plan.hostCount) }
+
+    /// W of the lab's profile (docs/TIMING.md).
+    private var watchdogMilliseconds: Int {
+        switch plan.profile {
+        case "fast": 2000
+        case "default": 4000
+        default: 15_000
+        }
+    }
+
+    /// The next faster profile; the header of the statefile allows no slower one.
+    private var faster: String? {
+        switch plan.profile {
+        case "conservative": "default"
+        case "default": "fast"
+        default: nil
+        }
+    }
+}

@@ -1,0 +1,56 @@
+import AdminProtocol
+import LabPlatform
+import LabWorld
+
+/// What operators do while a storm blows: VMs move, hosts go into maintenance.
+struct StormMoves {
+    private var random: SeededGenerator
+    private let plan: LabPlan
+    private var resting: String?
+
+    init(seed: UInt64, plan: LabPlan) {
+        // A stream of its own: the faults of a seed are the same with and without moves.
+        random = SeededGenerator(seed: seed ^ 0x5EED_0F_30_7E)
+        self.plan = plan
+    }
+
+    /// VMs with every mixture of priority, order and size.
+    static func guests(_ count: Int) -> [GuestPlan] {
+        (1...max(1, count)).map { number in
+            GuestPlan(
+                name: "vm-\(number)",
+                restartPriority: number % 5 == 0 ? "best-effort" : "restart",
+                order: number % 4,
+                memoryMebibytes: 32 + number % 3 * 32
+            )
+        }
+    }
+
+    /// Asks for a few moves, or for a host's maintenance, and lets them get under way.
+    mutating func begin(_ drill: Drill) throws(LabError) {
+        guard let master = drill.watch.actingMaster else { return }
+        if Int.random(in: 0..<3, using: &random) == 0 {
+            let host = "lab\(Int.random(in: 1...plan.hostCount, using: &random))"
+            var command = HostMaintenanceCommand(host: host, isOn: true)
+            command.by = "storm"
+            // Refused is fine: the pool may not be able to.
+            if (try? master.ask(command)) != nil { resting = host }
+        } else {
+            for guest in plan.guests.shuffled(using: &random).prefix(4) {
+                var command = VMMoveCommand(vm: guest.name)
+                command.by = "storm"
+                _ = try? master.ask(command)
+            }
+        }
+        try drill.watch(seconds: Double(Int.random(in: 0...20, using: &random)) / 10)
+    }
+
+    /// A host in maintenance comes back.
+    mutating func end(_ drill: Drill) throws(LabError) {
+        guard let host = resting else { return }
+        resting = nil
+        var command = HostMaintenanceCommand(host: host, isOn: false)
+        command.by = "storm"
+        try drill.request(command)
+    }
+}

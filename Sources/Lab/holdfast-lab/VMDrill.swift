@@ -1,0 +1,212 @@
+import AdminProtocol
+import PoolModel
+
+import AdminProtocol
+import LabPlatform
+import LabWorld
+import PoolModel
+
+/// A pool of virtual machines that is put through one trial after the other, and watched from outside.
+final class VMDrill {
+    let pool: VMPool
+    let timing: Timing
+    private let writes: WriteLogTail
+    private let interrupt: Interrupt
+    /// Seconds from power on to a whole pool with its VMs; 0 before.
+    var formedAfter = 0.0
+
+    init(_ plan: VMPlan, interrupt: Interrupt) throws(LabError) {
+        pool = try VMPool(plan)
+        writes = WriteLogTail(directory: plan.lab.directory)
+        timing = VMDrill.timing(of: plan.lab.profile)
+        self.interrupt = interrupt
+    }
+
+    private static func timing(of profile: String) -> Timing {
+        switch profile {
+        case "fast": Timing(.fast)
+        case "conservative": Timing(.conservative)
+        default: Timing(.standard)
+        }
+    }
+
+    private var plan: LabPlan { pool.plan.lab }
+
+    /// How much longer all may take: VMs with clocks of their own are late, not slow.
+    private var patience: Double { pool.plan.hasSteadyClocks ? 4 : 1 }
+
+    /// The lab's time so many seconds from now.
+    private func deadline(_ seconds: Double) -> Int64 { LabClock.now + Int64(seconds * patience * 1e9) }
+
+    func host(_ number: Int) -> VMHost { pool.hosts[number - 1] }
+
+    // MARK: how the pool is
+
+    /// What a host's daemon says of itself; nil when it says nothing.
+    func status(of host: VMHost) -> StatusReport? {
+        let oldest = Int64(3 * patience * 1e9)
+        let isFresh = { (host.newestReport?.at ?? 0) > LabClock.now - oldest }
+        guard pool.wait(seconds: 3 * patience, until: isFresh), let report = host.newestReport else {
+            return nil
+        }
+        return try? LabJSON.decode(StatusReport.self, from: report.line)
+    }
+
+    /// When the lease ends that a host's daemon told of last, on its own boot clock.
+    func lastLeaseEnd(of host: VMHost) -> Int64? {
+        guard let line = host.lastReport else { return nil }
+        return (try? LabJSON.decode(StatusReport.self, from: line))?.lease.untilNanoseconds
+    }
+
+    /// What keeps the pool from being whole; empty when nothing does.
+    private func obstacle(vms: [String]) -> String? {
+        for host in pool.hosts {
+            guard let status = status(of: host) else { return "\(host.name) does not answer" }
+            guard status.members == plan.hostNames, status.poolState == .active else {
+                return "\(host.name) sees members \(status.members), pool \(status.poolState)"
+            }
+            guard status.fencing.isArmed, status.statefile.isLive, status.lease.leftMilliseconds ?? 0 > 0
+            else {
+                return "\(host.name) is not armed, has no statefile or no lease"
+            }
+        }
+        _ = writes.more()
+        let silent = vms.filter { (writes.newest[$0]?.landed ?? 0) < LabClock.now - LabClock.second }
+        return silent.isEmpty ? nil : "not running: \(silent.joined(separator: ", "))"
+    }
+
+    /// Waits until every host is a member and every machine runs; what is missing at the end, nil
+    /// when nothing is.
+    func obstacleAfterWaiting(seconds: Double, vms: [String]? = nil) throws(LabError) -> String? {
+        let deadline = deadline(seconds)
+        while let obstacle = obstacle(vms: vms ?? self.vms) {
+            try interrupt.check()
+            try checkPrograms()
+            guard LabClock.now < deadline else { return obstacle }
+            // An emulated kernel now and then hangs in the calibration of its timers, before
+            // anything of ours runs.
+            for host in pool.hosts where host.hangsInBoot(longerThan: 90) { host.powerCycle() }
+            pool.look(milliseconds: 300)
+        }
+        return nil
+    }
+
+    /// Nothing is to be waited for where a program cannot even be loaded.
+    private func checkPrograms() throws(LabError) {
+        for host in pool.hosts {
+            guard let line = host.text(with: "ended with 127", since: 0) else { continue }
+            let cause = host.text(with: "error while loading shared libraries", since: 0) ?? line
+            throw LabError("\(host.name) cannot start its programs: \(cause)")
+        }
+    }
+
+    /// Waits until every host is a member and every machine runs.
+    func waitUntilWhole(seconds: Double, vms: [String]) throws(LabError) {
+        guard let obstacle = try obstacleAfterWaiting(seconds: seconds, vms: vms) else { return }
+        throw LabError("the pool is not whole after \(Int(seconds)) s: \(obstacle)")
+    }
+
+    /// The VMs that the pool cares for.
+    var vms: [String] { plan.guests.map(\.name) }
+
+    /// Whether every machine's kernel and first program started in this time.
+    func boots(within seconds: Double) throws(LabError) -> Bool {
+        try wait(seconds: seconds) {
+            // One that hangs in the calibration of its timers while others are up is started again.
+            if pool.hosts.contains(where: { $0.bootCount > 0 }) {
+                for host in pool.hosts where host.hangsInBoot(longerThan: 40) { host.powerCycle() }
+            }
+            return pool.hosts.allSatisfy { $0.bootCount > 0 }
+        }
+    }
+
+    /// Waits for the first view and starts the VMs.
+    func form() throws(LabError) {
+        try waitUntilWhole(seconds: 300, vms: [])
+        for (index, guest) in plan.guests.enumerated() {
+            let home = "lab\(index % plan.hostCount + 1)"
+            let command =
+                "holdfast vm register \(guest.name) --memory \(guest.memoryMebibytes)MiB --host \(home)"
+                + " --ha-restart-priority \(guest.restartPriority) --by holdfast-lab"
+                + " -- /lab/bin/holdfast-lab-guest {guest} /lab"
+            guard let answer = pool.ask(host(1), command, seconds: 40 * patience), answer.status == 0 else {
+                throw LabError("\(guest.name) could not be registered")
+            }
+        }
+        try waitUntilWhole(seconds: 180, vms: vms)
+    }
+
+    /// On which host a machine wrote last.
+    func writer(of vm: String) -> String? {
+        _ = writes.more()
+        return writes.newest[vm]?.path
+    }
+
+    /// Resets every host, for the next trial, after one that went wrong.
+    func powerCycle() throws(LabError) {
+        for host in pool.hosts { host.powerCycle() }
+        try waitUntilWhole(seconds: 300, vms: vms)
+    }
+
+    // MARK: what trials do
+
+    /// Runs a command that has to succeed.
+    func order(_ host: VMHost, _ command: String, seconds: Double = 60) throws(LabError) {
+        guard let answer = pool.ask(host, command, seconds: seconds * patience) else {
+            throw LabError("\(host.name) does not answer")
+        }
+        guard answer.status == 0 else {
+            throw LabError("\(host.name): '\(command)' ended with \(answer.status): \(answer.output)")
+        }
+    }
+
+    /// Has the pool fence a host.
+    func fence(_ host: VMHost) throws(LabError) {
+        try order(self.host(1), "holdfast host fence \(host.name) --yes --by holdfast-lab")
+    }
+
+    /// Looks on until something is so; false when the time is over.
+    func wait(seconds: Double, until isSo: () throws(LabError) -> Bool) throws(LabError) -> Bool {
+        let deadline = deadline(seconds)
+        while try !isSo() {
+            try interrupt.check()
+            guard LabClock.now < deadline else { return false }
+            pool.look()
+        }
+        return true
+    }
+
+    /// Starts something that may take the command line of the host with it.
+    func launch(_ host: VMHost, _ command: String) throws(LabError) {
+        try order(host, "(sleep 0.5; echo 'LAB: begins' >/dev/console; \(command)) >/dev/null 2>&1 &")
+    }
+
+    /// When what was launched at `since` began, as the host's console says.
+    func beginning(of host: VMHost, since: Int64) -> Int64 {
+        host.line(with: "LAB: begins", since: since) ?? since
+    }
+
+    /// Waits for the end of a host.
+    func waitForEnd(of host: VMHost, since: Int64, seconds: Double) throws(LabError)
+        -> (how: VMHappening.End, at: Int64)?
+    {
+        var found: (how: VMHappening.End, at: Int64)?
+        let deadline = deadline(seconds)
+        while found == nil, LabClock.now < deadline {
+            try interrupt.check()
+            pool.look()
+            found = host.end(since: since)
+        }
+        return found
+    }
+
+    /// Looks on for a while; the hosts that ended meanwhile.
+    func watch(seconds: Double, since: Int64) throws(LabError) -> [String] {
+        let deadline = LabClock.now + Int64(seconds * 1e9)
+        while LabClock.now < deadline {
+            try interrupt.check()
+            pool.look()
+        }
+        return pool.hosts.filter { $0.end(since: since) != nil }.map(\.name)
+    }
+}

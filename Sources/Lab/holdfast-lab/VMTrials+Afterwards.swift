@@ -1,0 +1,104 @@
+import AdminProtocol
+import LabPlatform
+import LabWorld
+import PoolModel
+
+// What can be read after the boot that follows a fence.
+extension VMTrials {
+    static func toldAfterwards(_ drill: VMDrill) -> VMTrial {
+        VMTrial(
+            name: "told-afterwards",
+            expected: "after a fence every host tells reason and time, and the flight recording replays"
+        ) { drill throws(LabError) in
+            let host = drill.host(victim)
+            let since = LabClock.now
+            try drill.fence(host)
+            guard let end = try drill.waitForEnd(of: host, since: since, seconds: 90) else {
+                return VMTrial.Outcome(seen: "not reset within 90 s", seconds: 90, isAsExpected: false)
+            }
+            var wrong: [String] = []
+            if let obstacle = try drill.obstacleAfterWaiting(seconds: 300) { wrong.append(obstacle) }
+            for asked in drill.pool.hosts {
+                let answer = drill.pool.ask(asked, "holdfast why \(host.name) --host")?.output ?? "nothing"
+                if !answer.contains("\"fenced itself at 20") { wrong.append("\(asked.name) says: \(answer)") }
+            }
+            if host.line(with: "this host fenced itself; its last words: fenced itself at 20", since: end.at)
+                == nil
+            {
+                wrong.append("\(host.name) does not tell it in its log")
+            }
+            if let trouble = try recordingTrouble(drill, host) { wrong.append(trouble) }
+            return VMTrial.Outcome(
+                seen: wrong.isEmpty
+                    ? "told by all, replayed with the same decisions" : wrong.joined(separator: "; "),
+                seconds: Double(LabClock.now - since) / 1e9,
+                isAsExpected: wrong.isEmpty
+            )
+        }
+    }
+
+    /// Takes the newest recording of a fence off the host's disk and plays it; what is wrong with it.
+    private static func recordingTrouble(_ drill: VMDrill, _ host: VMHost) throws(LabError) -> String? {
+        let folder = "/state/holdfast/flight"
+        let newest = "ls \(folder) 2>/dev/null | grep self-fence | tail -n 1"
+        let listing = drill.pool.ask(host, newest)?.output ?? ""
+        guard let name = listing.split(separator: "\n").last else { return "there is no flight recording" }
+        let file = drill.pool.plan.lab.directory + "/" + name
+        // The journal was played when the host booted: what is on the disk is whole.
+        let image = LabPaths(root: drill.pool.plan.lab.directory).host(host.name).root + "/state.img"
+        let inside = folder.dropFirst("/state".count)
+        try Processes.run("/usr/sbin/debugfs", ["-R", "dump \(inside)/\(name) \(file)", image])
+        let start = ProgramStart(
+            drill.pool.plan.lab.binaries + "/holdfast-sim",
+            ["replay", file, "--decisions-only", "--from", "-5s"]
+        )
+        let (end, output) = try Processes.outcome(start)
+        guard end == .exited(0) else { return "the recording does not replay: \(output.suffix(300))" }
+        return output.contains("selfFence") || output.contains("stops itself")
+            ? nil : "the recording ends before the fence: \(output.suffix(300))"
+    }
+
+    static func watchdogTest(_ drill: VMDrill) -> VMTrial {
+        let bound = watchdogBound(drill)
+        return VMTrial(
+            name: "watchdog-test",
+            expected:
+                "'holdfast watchdog test' on a host that left: reset within \(words(bound)), told by 'info'"
+        ) { drill throws(LabError) in
+            let host = drill.host(victim)
+            let refused = drill.pool.ask(host, "holdfast watchdog test --yes --config /lab/holdfast.toml")
+            guard let refused, refused.status != 0 else {
+                return VMTrial.Outcome(seen: "a member was tested", seconds: 0, isAsExpected: false)
+            }
+            let moved = drill.vms.filter { drill.writer(of: $0)?.contains(host.name) == true }
+            try drill.order(
+                host,
+                "holdfast host leave --stop-machines --wait 90 --by holdfast-lab",
+                seconds: 120
+            )
+            for vm in moved {
+                try drill.order(drill.host(1), "holdfast vm start \(vm) --by holdfast-lab")
+            }
+            let since = LabClock.now
+            try drill.launch(
+                host,
+                "holdfast watchdog test --yes --config /lab/holdfast.toml >/dev/console 2>&1"
+            )
+            var outcome = try judge(
+                drill,
+                host,
+                since: since,
+                by: [.softdog, .card],
+                from: .armed,
+                bound: bound
+            )
+            if let obstacle = try drill.obstacleAfterWaiting(seconds: 300) { outcome.seen += "; \(obstacle)" }
+            let told =
+                drill.pool.ask(host, "holdfast watchdog info --config /lab/holdfast.toml")?.output ?? ""
+            let line = told.split(separator: "\n").first { $0.hasPrefix("last test: ") }.map(String.init)
+            outcome.seen += "; \(line ?? "'info' tells nothing: \(told)")"
+            outcome.isAsExpected = outcome.isAsExpected && line?.contains("reset this host after") == true
+            return outcome
+        }
+    }
+}

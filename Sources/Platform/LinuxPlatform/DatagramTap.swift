@@ -1,0 +1,39 @@
+import CLinux
+
+/// Listens in on the datagrams that come to an address and port of this host, without taking them from the
+/// socket that is bound there.
+///
+/// A second UDP socket on the same port would take some of them away; this one is given copies (raw(7)). The
+/// kernel's packet filter has passed them, as for any socket. Needs CAP_NET_RAW.
+package struct DatagramTap: ~Copyable {
+    private let socket: Descriptor
+    private let family: Int32
+
+    /// Listens from now on; EADDRNOTAVAIL where this host has no such address.
+    package init(_ address: SocketAddress) throws(SystemError) {
+        var native = address.native
+        // The address is read only.
+        let number = unsafe hf_udp_tap_open(&native)
+        guard number >= 0 else { throw SystemError("bind", address.description, result: number) }
+        socket = Descriptor(owning: number)
+        family = native.family
+    }
+
+    /// Readable when a datagram waits; for a poller.
+    package var descriptor: Int32 { socket.number }
+
+    /// The next datagram and who sent it; nil when none waits.
+    ///
+    /// `byteCount` is its whole length, of which `bytes` holds what it has room for.
+    package borrowing func next(
+        into bytes: inout MutableSpan<UInt8>
+    ) -> (byteCount: Int, from: SocketAddress)? {
+        var from = hf_address()
+        // At most `count` bytes are written into the span's memory.
+        let result = unsafe bytes.withUnsafeMutableBufferPointer { buffer in
+            unsafe hf_udp_tap_receive(socket.number, family, buffer.baseAddress, buffer.count, &from)
+        }
+        guard result >= 0 else { return nil }
+        return (result, SocketAddress(from))
+    }
+}

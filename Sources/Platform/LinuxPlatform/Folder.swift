@@ -1,0 +1,31 @@
+import CLinux
+
+/// What stands in folders, and where links lead: /proc, sysfs.
+package enum Folder {
+    /// Where a symbolic link leads, as it says itself; nil where there is none.
+    package static func target(ofLink path: String) -> String? {
+        var room = [CChar](repeating: 0, count: 1024)
+        // At most `count` characters are written.
+        let length = unsafe hf_read_link(path, &room, room.count)
+        guard length > 0 else { return nil }
+        return String(decoding: room.prefix(length).map { UInt8(bitPattern: $0) }, as: UTF8.self)
+    }
+
+    /// The names in a folder, without `.` and `..`, in the kernel's order.
+    package static func names(in path: String) throws(SystemError) -> [String] {
+        var error: Int32 = 0
+        // The handle is used by this function alone and closed by it.
+        guard let handle = unsafe hf_directory_open(path, &error) else {
+            throw SystemError(call: "opendir", subject: path, code: error)
+        }
+        defer { unsafe hf_directory_close(handle) }
+        var names: [String] = []
+        var room = [CChar](repeating: 0, count: 256)
+        while unsafe hf_directory_next(handle, &room, room.count) == 1 {
+            names.append(
+                String(decoding: room.prefix { $0 != 0 }.map { UInt8(bitPattern: $0) }, as: UTF8.self)
+            )
+        }
+        return names
+    }
+}

@@ -1,0 +1,30 @@
+import CLinux
+
+/// A call to one of this host's own services that failed: which call, and with which errno.
+package struct LocalError: Error, Hashable, Sendable, CustomStringConvertible {
+    /// The call, as its manual page is named.
+    package let call: String
+    /// The errno value.
+    package let code: Int32
+
+    /// The failure in a result of the C side, which is -errno.
+    init(_ call: String, result: Int) {
+        self.call = call
+        code = Int32(truncatingIfNeeded: -result)
+    }
+
+    init(_ call: String, result: Int32) { self.init(call, result: Int(result)) }
+
+    /// Whether the call would have had to wait: a full queue, nothing there yet.
+    package var wouldWait: Bool { code == 11 }
+
+    /// `connect: No such file or directory (ENOENT)`.
+    package var description: String {
+        var text = [UInt8](repeating: 0, count: 160)
+        unsafe text.withUnsafeMutableBytes { room in
+            // Writes at most `count` characters and always ends them with 0.
+            unsafe ls_error_text(code, room.baseAddress, room.count)
+        }
+        return "\(call): \(String(decoding: text.prefix { $0 != 0 }, as: UTF8.self))"
+    }
+}

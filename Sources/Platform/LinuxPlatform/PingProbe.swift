@@ -1,0 +1,138 @@
+import CLinux
+package import PoolModel
+
+/// Asks the configured witnesses for ICMP echoes and tells the engine loop when *all answer* changes
+/// ([FAULT-3]).
+///
+/// A request every Tn/4; a witness that has not answered for 3/4 Tn does not answer: interval and time-out
+/// together are Tn, as FAULT-3 wants, and one lost packet changes nothing. One that has never answered is no
+/// evidence: its address may be wrong, or there is no way to it. Runs on an ordinary thread of its own.
+package struct PingProbe: ~Copyable {
+    private struct PingTarget {
+        var number: Int32
+        var isRaw: Bool
+        let pingTarget: SocketAddress
+        let ownAddress: SocketAddress?
+        var address: hf_address
+        var lastAnswer: MonotonicInstant
+    }
+
+    private var pingTargets: [PingTarget]
+    private let identifier: UInt16
+    private var sequence: UInt16 = 0
+    private let interval: TimeSpan
+    private let timeout: TimeSpan
+    private var nextRequest = MonotonicInstant.distantPast
+    private var reported: Bool?
+
+    /// Probes these witnesses, each from this host's address on its network.
+    package init(
+        _ list: [(pingTarget: SocketAddress, source: SocketAddress?)],
+        networkTimeout: TimeSpan,
+        now: MonotonicInstant
+    ) {
+        interval = networkTimeout / 4
+        timeout = networkTimeout * 3 / 4
+        identifier = UInt16(truncatingIfNeeded: KernelRandom.bits64())
+        pingTargets = list.map { pair in
+            PingTarget(
+                number: -1,
+                isRaw: false,
+                pingTarget: pair.pingTarget,
+                ownAddress: pair.source,
+                address: pair.pingTarget.native,
+                lastAnswer: .distantPast
+            )
+        }
+    }
+
+    deinit {
+        for pingTarget in pingTargets where pingTarget.number >= 0 { _ = hf_close(pingTarget.number) }
+    }
+
+    /// When each witness answered last, in the order given; `distantPast` for never.
+    package func lastAnswer(of place: Int) -> MonotonicInstant { pingTargets[place].lastAnswer }
+
+    /// One turn: takes answers, asks when it is time.
+    ///
+    /// Returns the new state of *all answer* when it changed.
+    package mutating func turn(now: MonotonicInstant) -> Bool? {
+        for place in pingTargets.indices { takeAnswers(place, now: now) }
+        if now >= nextRequest {
+            nextRequest = now + interval
+            sequence &+= 1
+            for place in pingTargets.indices { ask(place) }
+        }
+        let allAnswer = pingTargets.allSatisfy {
+            $0.lastAnswer == .distantPast || now - $0.lastAnswer < timeout
+        }
+        guard allAnswer != reported else { return nil }
+        reported = allAnswer
+        return allAnswer
+    }
+
+    /// Waits on this thread for answers or for the next thing to do, at most `limit`.
+    package func waitForWork(limit: TimeSpan) {
+        let milliseconds = Int32(clamping: max(1, min(limit, interval / 4).inMilliseconds))
+        if let first = pingTargets.first(where: { $0.number >= 0 }) {
+            _ = hf_poll(first.number, true, false, milliseconds)
+        } else {
+            BootClock().sleep(until: BootClock().now() + .milliseconds(Int(milliseconds)))
+        }
+    }
+
+    private mutating func ask(_ place: Int) {
+        if pingTargets[place].number < 0 { open(place) }
+        guard pingTargets[place].number >= 0 else { return }
+        // The address is read only. A failed send is a missing answer.
+        let result = unsafe hf_echo_send(
+            pingTargets[place].number,
+            &pingTargets[place].address,
+            identifier,
+            sequence
+        )
+        if result < 0, !hf_is_again(Int(result)) { reopen(place) }
+    }
+
+    private mutating func takeAnswers(_ place: Int, now: MonotonicInstant) {
+        guard pingTargets[place].number >= 0 else { return }
+        for _ in 0..<64 {
+            var answered: UInt16 = 0
+            // Reads into a buffer of its own; the address is read only.
+            let result = unsafe hf_echo_receive(
+                pingTargets[place].number,
+                pingTargets[place].address.family,
+                pingTargets[place].isRaw,
+                &pingTargets[place].address,
+                identifier,
+                &answered
+            )
+            if result < 0 { return }
+            // Answers to the last few requests count; older ones are too old to say anything.
+            if result == 1, sequence &- answered < 3 { pingTargets[place].lastAnswer = now }
+        }
+    }
+
+    /// A source address that went away and came back, or a new route: a fresh socket finds it.
+    private mutating func reopen(_ place: Int) {
+        _ = hf_close(pingTargets[place].number)
+        pingTargets[place].number = -1
+    }
+
+    private mutating func open(_ place: Int) {
+        var isRaw = false
+        // The port behind which a link-local address is may be another by now.
+        pingTargets[place].address = pingTargets[place].pingTarget.native
+        let family = pingTargets[place].address.family
+        let number: Int32
+        if var source = pingTargets[place].ownAddress?.native, source.family == family {
+            // Both are read or written for the time of the call only.
+            number = unsafe hf_echo_open(family, &source, &isRaw)
+        } else {
+            number = unsafe hf_echo_open(family, nil, &isRaw)
+        }
+        guard number >= 0 else { return }
+        pingTargets[place].number = number
+        pingTargets[place].isRaw = isRaw
+    }
+}

@@ -1,0 +1,72 @@
+import CLinux
+
+/// Who has a watchdog device open; for messages and the command line, on an ordinary thread.
+package struct WatchdogHolder: Hashable, Sendable, CustomStringConvertible {
+    /// The process.
+    package let process: Int32
+    /// Its name.
+    package let name: String
+
+    /// `systemd (1): RuntimeWatchdogSec= in /etc/systemd/system.conf`.
+    package var description: String {
+        let hint = WatchdogHolder.hints[name].map { ": " + $0 } ?? ""
+        return "\(name) (process \(process))\(hint)"
+    }
+
+    private static let hints = [
+        "systemd": "set RuntimeWatchdogSec=off in /etc/systemd/system.conf, then 'systemctl daemon-reexec'",
+        "sbd": "another fencing agent; only one may own the watchdog",
+        "wdmd": "sanlock's watchdog daemon; only one may own the watchdog",
+        "watchdog-mux": "the host belongs to another HA stack",
+        "watchdogd": "stop and disable it",
+        "watchdog": "stop and disable it",
+        "holdfastd": "another or a former daemon of Holdfast",
+    ]
+
+    /// The processes that hold the device at `path`, under whichever of its names; empty when none is seen.
+    ///
+    /// Looks at the descriptors of every process, which needs root.
+    package static func all(of path: String) -> [WatchdogHolder] {
+        guard let device = try? FileStatus.of(path), device.kind == .character else { return [] }
+        var names = [device]
+        // The first watchdog has two device nodes: /dev/watchdog and /dev/watchdog0.
+        for other in ["/dev/watchdog", "/dev/watchdog0"] {
+            guard let status = try? FileStatus.of(other), status.kind == .character else { continue }
+            let isPair =
+                WatchdogSysfs.isLegacy(device) || (WatchdogSysfs.isLegacy(status) && path == "/dev/watchdog0")
+            if isPair { names.append(status) }
+        }
+        return (try? Folder.names(in: "/proc"))?.compactMap { Int32($0) }.filter { holds($0, names) }
+            .map {
+                WatchdogHolder(process: $0, name: SmallFile.firstLine(of: "/proc/\($0)/comm") ?? "unknown")
+            } ?? []
+    }
+
+    /// Whether both paths lead to one device; false where one of them leads nowhere.
+    package static func isSameDevice(_ path: String, _ other: String) -> Bool {
+        guard let left = try? FileStatus.of(path), let right = try? FileStatus.of(other) else { return false }
+        if left.kind == .character, right.kind == .character {
+            if left.device == right.device { return true }
+            // The first watchdog has two device nodes.
+            let first = try? FileStatus.of("/dev/watchdog0")
+            let names = [left, right]
+            return names.contains(where: WatchdogSysfs.isLegacy)
+                && names.contains { $0.device == first?.device ?? (0, 0) }
+        }
+        return left == right
+    }
+
+    /// Reads where the links lead, and looks only at those into /dev: what is open on a dead server
+    /// is left alone.
+    private static func holds(_ process: Int32, _ devices: [FileStatus]) -> Bool {
+        let folder = "/proc/\(process)/fd"
+        for name in (try? Folder.names(in: folder)) ?? [] {
+            guard let target = Folder.target(ofLink: folder + "/" + name), target.hasPrefix("/dev/") else {
+                continue
+            }
+            guard let status = try? FileStatus.of(target), status.kind == .character else { continue }
+            if devices.contains(where: { $0.device == status.device }) { return true }
+        }
+        return false
+    }
+}

@@ -1,0 +1,93 @@
+package import ByteFormat
+import CCrypto
+
+/// HMAC-SHA256 (RFC 2104, FIPS 198-1) with libcrypto's SHA-256, under one key or two.
+///
+/// The hash states after the inner and the outer key block are computed once and copied for each message, so
+/// a code costs no allocation, no lock and two compressions less than from the key. Measured here (OpenSSL
+/// 3.0.19, 1,200 bytes): 0.63 us and no allocation, against 0.71 us and two allocations with EVP_MAC and a
+/// reused context; that is why the older SHA256_* functions are used (docs/FORMATS.md, section 7). One a
+/// thread; no call blocks.
+///
+/// Rotating the key without a gap takes three steps, each done on all hosts before the next: old + new as
+/// previous; new + old as previous; new alone.
+@safe
+package struct HMACAuthenticator: MessageAuthenticator, ~Copyable {
+    private var current: KeyStates
+    private var previous: KeyStates?
+
+    /// Signs with `current`; checks with `current`, then with `previous` where there is one.
+    package init(current: PoolKey, previous: PoolKey? = nil) {
+        self.current = KeyStates(current)
+        self.previous = previous.map { KeyStates($0) }
+    }
+
+    /// The code of `message` under the current key.
+    package mutating func code(of message: Span<UInt8>) -> MessageCode { current.code(of: message) }
+
+    /// Which key makes `code` from `message`; nil when none does.
+    package mutating func key(making code: MessageCode, of message: Span<UInt8>) -> AuthenticationKey? {
+        if current.code(of: message).isEqualInConstantTime(to: code) { return .current }
+        guard let previous else { return nil }
+        return previous.code(of: message).isEqualInConstantTime(to: code) ? .previous : nil
+    }
+}
+
+/// The SHA-256 states that every code of one key starts from.
+private struct KeyStates {
+    private let inner: SHA256_CTX
+    private let outer: SHA256_CTX
+
+    init(_ key: PoolKey) {
+        inner = KeyStates.state(key, pad: 0x36)
+        outer = KeyStates.state(key, pad: 0x5C)
+    }
+
+    private static func state(_ key: PoolKey, pad: UInt8) -> SHA256_CTX {
+        var block = InlineArray<64, UInt8>(repeating: pad)
+        for index in 0..<PoolKey.byteCount { block[index] = key.bytes[index] ^ pad }
+        var state = SHA256_CTX()
+        KeyStates.start(&state)
+        KeyStates.add(block.span, to: &state)
+        return state
+    }
+
+    func code(of message: Span<UInt8>) -> MessageCode {
+        var state = inner
+        KeyStates.add(message, to: &state)
+        let digest = KeyStates.finish(&state)
+        state = outer
+        KeyStates.add(digest.span, to: &state)
+        let bytes = KeyStates.finish(&state)
+        var code = MessageCode()
+        for index in 0..<MessageCode.byteCount { code[index] = bytes[index] }
+        return code
+    }
+
+    /// The corresponding C function is `SHA256_Init`.
+    private static func start(_ state: inout SHA256_CTX) {
+        // The pointer is valid for the call; the function only writes the fixed-size struct.
+        let result = unsafe SHA256_Init(&state)
+        precondition(result == 1, "SHA256_Init does not fail")
+    }
+
+    /// The corresponding C function is `SHA256_Update`.
+    private static func add(_ bytes: Span<UInt8>, to state: inout SHA256_CTX) {
+        // Both pointers are valid for the call, which reads `count` bytes; an empty span may have no address,
+        // and the function does nothing for a length of 0.
+        let result = unsafe bytes.withUnsafeBytes { unsafe SHA256_Update(&state, $0.baseAddress, $0.count) }
+        precondition(result == 1, "SHA256_Update does not fail")
+    }
+
+    /// The corresponding C function is `SHA256_Final`.
+    private static func finish(_ state: inout SHA256_CTX) -> InlineArray<32, UInt8> {
+        var digest = InlineArray<32, UInt8>(repeating: 0)
+        var span = digest.mutableSpan
+        // The function writes exactly 32 bytes, which the span has.
+        let result = unsafe span.withUnsafeMutableBytes { bytes in
+            unsafe SHA256_Final(bytes.baseAddress?.assumingMemoryBound(to: UInt8.self), &state)
+        }
+        precondition(result == 1, "SHA256_Final does not fail")
+        return digest
+    }
+}

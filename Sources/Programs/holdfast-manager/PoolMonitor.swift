@@ -1,0 +1,171 @@
+import AdminProtocol
+import AdminSocket
+import DaemonConfig
+import FailoverPlanner
+import JournalLog
+import LinuxPlatform
+import ManagerCore
+import ManagerRuntime
+import PoolModel
+
+/// Watches the pool beside the manager's loop, which never waits for it: the plan, alerts, and the hooks for
+/// both and for what the daemon tells.
+final class PoolMonitor: Sendable {
+    private let host: String
+    private let shared: ManagerSharedState
+    private let log: ManagerLog
+    private let hooks: HookRunner
+    private let settings: DaemonSettings
+    private let rearming: Rearming
+    /// What `events` shows.
+    let history = EventHistory()
+
+    /// How often it looks.
+    private static let interval = TimeSpan.seconds(1)
+
+    init(
+        settings: DaemonSettings,
+        shared: ManagerSharedState,
+        log: ManagerLog,
+        hooks: HookRunner,
+        rearming: Rearming
+    ) {
+        (self.settings, self.shared, self.log, self.hooks) = (settings, shared, log, hooks)
+        (host, self.rearming) = (settings.host.name, rearming)
+    }
+
+    /// Starts its threads, which live as long as the process.
+    ///
+    /// The planner has one of its own: it may take long for a large pool, just when a host was lost.
+    func start() throws(SystemError) {
+        _ = try PlatformThread.start(name: "hf-planner", stackByteCount: 8 << 20) {
+            let clock = BootClock()
+            while true {
+                self.plan()
+                clock.sleep(until: clock.now() + PoolMonitor.interval)
+            }
+        }
+        _ = try PlatformThread.start(name: "hf-lookout", stackByteCount: 8 << 20) { self.run() }
+    }
+
+    private func run() {
+        let clock = BootClock()
+        let daemon = AdminClient(path: settings.paths.daemonSocket, timeout: .seconds(2))
+        var survey = HostSurvey(settings)
+        var alerts = PoolAlerts()
+        var owed = OwedEvents()
+        var next: UInt64?
+        while true {
+            shared.note(survey.look(daemon, now: clock.now()))
+            let view = shared.view
+            let found = alerts.look(view, shared.outlook, survey.status, now: clock.now()).map(makeEvent)
+            for event in found { history.append(event) }
+            owed.add(found, now: clock.now())
+            if speaks(view.liveset, survey.status) { owed.takeAll().forEach(tell) }
+            next = follow(daemon, from: next)
+            if let status = survey.status { rearm(daemon, status, clock.now()) }
+            clock.sleep(until: clock.now() + PoolMonitor.interval)
+        }
+    }
+
+    /// Whether this host tells the pool's alerts: the acting master, or the one that lacks only the storage.
+    private func speaks(_ liveset: LivesetSnapshot?, _ status: StatusReport?) -> Bool {
+        guard let liveset, let status else { return false }
+        return liveset.isActingMaster || (liveset.master == liveset.own && !status.statefile.isLive)
+    }
+
+    /// Asks the planner again when the pool has changed.
+    private func plan() {
+        let view = shared.view
+        guard let core = view.core, let liveset = view.liveset, let record = core.newestRecord else { return }
+        let reports = core.payloads.mapValues(\.report)
+        let pool = SavedPool(expecting: record, liveset: liveset, reports: reports)
+        let failures = record.failuresToTolerateNow
+        if let known = shared.outlook, known.pool == pool, known.failuresToTolerate == failures { return }
+        if let outlook = PoolOutlook(pool, failuresToTolerate: failures) { shared.note(outlook) }
+    }
+
+    private func makeEvent(_ alert: PoolAlert) -> EventReport {
+        let (kind, level): (EventKind, EventLevel) =
+            switch alert.kind {
+            case .hostLost: (.hostLost, .error)
+            case .hostFenced: (.hostFenced, .error)
+            case .hostStorageLost: (.hostStorageLost, .error)
+            case .hostStorageBack: (.hostStorageBack, .notice)
+            case .statefileLost: (.statefileLost, .critical)
+            case .statefileBack: (.statefileBack, .notice)
+            case .masterChanged: (.masterChanged, .notice)
+            case .vmDown: (.vmDown, .error)
+            case .vmBack: (.vmBack, .notice)
+            case .vmTwice: (.vmTwice, .critical)
+            case .overcommitted: (.overcommitted, .warning)
+            case .planHolds: (.planHolds, .notice)
+            case .planDropped: (.planDropped, .notice)
+            }
+        return makeEvent(kind, level, alert.sentence, subject: alert.subject)
+    }
+
+    private func makeEvent(
+        _ kind: EventKind,
+        _ level: EventLevel,
+        _ sentence: String,
+        subject: String = ""
+    ) -> EventReport {
+        var fields = ["HOST": host]
+        if !subject.isEmpty { fields["SUBJECT"] = subject }
+        return EventReport(
+            sequence: 0,
+            atNanoseconds: BootClock().now().nanoseconds,
+            wallMilliseconds: WallClock.nanosecondsSince1970 / 1_000_000,
+            level: level.rawValue,
+            name: kind.rawValue,
+            messageID: kind.messageID,
+            sentence: sentence,
+            fields: fields
+        )
+    }
+
+    /// To the journal and to the hooks.
+    private func tell(_ event: EventReport) {
+        if let kind = EventKind(rawValue: event.name), let level = EventLevel(rawValue: event.level) {
+            let record = EventRecord(kind, level, event.sentence, fields: event.fields)
+            log.record(record, wallNanoseconds: event.wallMilliseconds * 1_000_000)
+        }
+        hooks.push(event)
+    }
+
+    /// Runs the hooks for what the daemon told since the last time; what was before the manager is past.
+    private func follow(_ daemon: AdminClient, from next: UInt64?) -> UInt64? {
+        guard let report = try? daemon.call(EventsCommand(since: next ?? .max / 2)) else { return next }
+        guard let next else { return report.next }
+        // A new run of the daemon counts anew.
+        guard report.next >= next else { return 0 }
+        for event in report.events where event.level != "debug" && event.level != "info" { hooks.push(event) }
+        return report.next
+    }
+
+    /// Switches high availability on again when its time has come, unless somebody was faster.
+    private func rearm(_ daemon: AdminClient, _ status: StatusReport, _ now: MonotonicInstant) {
+        guard let plan = rearming.plan else { return }
+        let wallSeconds = WallClock.secondsSince1970
+        switch plan.step(status.poolState, wallSeconds: wallSeconds) {
+        case .wait: break
+        case .noteOff:
+            var next = plan
+            next.hasBeenOff = true
+            rearming.replace(plan, by: next)
+        case .switchOn:
+            // Again and again until it is on: a wish does not outlive the daemon that heard it.
+            if rearming.mayAsk(now: now) { _ = try? daemon.call(EnableCommand(by: plan.by)) }
+        case .forget:
+            rearming.replace(plan, by: nil)
+            let text =
+                plan.isDue(wallSeconds)
+                ? "high availability is on again, as \(plan.by) asked when it was disabled"
+                : "high availability is on again before the time that \(plan.by) asked for: that is forgotten"
+            let event = makeEvent(.manager, .notice, text)
+            history.append(event)
+            tell(event)
+        }
+    }
+}

@@ -1,0 +1,109 @@
+import AdminProtocol
+import LinuxPlatform
+import PoolModel
+
+/// Follows a pool that is being armed, and disarms it again when that does not come about.
+struct Arming {
+    let pool: Connection
+    /// Whether each step is told.
+    let says: Bool
+    /// What the hosts said of themselves before anybody was armed.
+    let before: HostListReport
+    /// What it waited for last, in words.
+    private(set) var obstacle = "the pool did not begin to arm"
+    /// The hosts that were not armed when it was looked at last.
+    private(set) var missing: [String] = []
+    /// The members, once it is armed.
+    private(set) var members = ""
+    /// A host has said why it cannot be armed: `obstacle` tells it, and waiting would not help.
+    private(set) var isRefused = false
+    private let clock = BootClock()
+    private var told = ""
+    private var hindered: [String: MonotonicInstant] = [:]
+
+    private static let interval = TimeSpan.milliseconds(500)
+    /// For how long a pool is watched that was told to stay disabled: a view may have been under way.
+    private static let aftermath = TimeSpan.seconds(5)
+    /// What speaks against a host for so long does not go away while others wait for it: a watchdog that was
+    /// refused is tried again within this time.
+    private static let settling = TimeSpan.seconds(30)
+
+    init(pool: Connection, says: Bool, before: HostListReport) {
+        (self.pool, self.says, self.before) = (pool, says, before)
+    }
+
+    /// Waits until the pool is active; false when a host refused, or when it fell back or took longer than
+    /// `limit`.
+    mutating func succeeds(within limit: TimeSpan) throws(CommandFailure) -> Bool {
+        let deadline = clock.now() + limit
+        var hasBegun = false
+        while clock.now() < deadline {
+            let status = try pool.ask(.daemon, StatusCommand())
+            switch status.poolState {
+            case .active where status.phase == .member:
+                members = status.members.joined(separator: ", ")
+                return true
+            case .enabling where status.epoch > 0:
+                hasBegun = true
+                let armed = status.hosts.filter { $0.phase == .member }.map(\.name)
+                missing = status.hosts.filter { $0.phase != .member }.map(\.name)
+                obstacle = "\(missing.joined(separator: ", ")) did not arm"
+                tell("\(armed.count) of \(status.hosts.count) hosts are armed")
+            case .disabled where hasBegun: return false
+            case .active, .enabling, .disabled:
+                if let found = status.joinObstacle { obstacle = found.sentence }
+                tell("the hosts come together")
+            }
+            if let refusal = refusal() {
+                (obstacle, isRefused) = (refusal, true)
+                return false
+            }
+            clock.sleep(until: clock.now() + Arming.interval)
+        }
+        return false
+    }
+
+    /// What a host says that will not be armed; nil while none does, or while the manager does not answer.
+    private mutating func refusal() -> String? {
+        guard let report = try? pool.ask(.manager, HostListCommand()) else { return nil }
+        let refusals = EnableCheck.refusals(in: report, since: before)
+        guard refusals.isEmpty else { return refusals.joined(separator: "; ") }
+        let now = clock.now()
+        let check = EnableCheck(report)
+        let refused = Set(report.hosts.filter { $0.facts?.watchdogTrouble != nil }.map(\.name))
+        let hosts = check.hosts.filter { !$0.obstacles.isEmpty || refused.contains($0.name) }.map(\.name)
+        let found = check.reasonsByHost(of: hosts.filter(missing.contains))
+        hindered = found.reduce(into: [:]) { $0[$1.key] = hindered[$1.key] ?? now }
+        let lasting = found.filter { now - (hindered[$0.key] ?? now) >= Arming.settling }
+        guard !lasting.isEmpty else { return nil }
+        return lasting.sorted { $0.key < $1.key }.map { "\($0.key) could not be armed: \($0.value)" }
+            .joined(separator: "; ")
+    }
+
+    /// Has every host disarmed again, and the wish to be armed forgotten.
+    func takeBack(by name: String?) throws(CommandFailure) {
+        let deadline = clock.now() + Arming.aftermath
+        var refusal: CommandFailure?
+        var isTaken = false
+        while clock.now() < deadline {
+            let state = try pool.ask(.daemon, StatusCommand()).poolState
+            if !isTaken || state != .disabled {
+                do throws(CommandFailure) {
+                    _ = try pool.ask(.daemon, DisableCommand(by: name))
+                    isTaken = true
+                } catch {
+                    // Between two phases it cannot take the order: it is asked again.
+                    refusal = error
+                }
+            }
+            clock.sleep(until: clock.now() + Arming.interval)
+        }
+        if !isTaken, let refusal { throw refusal }
+    }
+
+    private mutating func tell(_ step: String) {
+        guard says, step != told else { return }
+        told = step
+        print(step)
+    }
+}

@@ -1,0 +1,74 @@
+import ArgumentParser
+import AdminProtocol
+
+/// `holdfast pool set`.
+struct PoolSet: VMRequest {
+    static let configuration = CommandConfiguration(
+        commandName: "set",
+        abstract: "Change what the pool promises, and how it restarts.",
+        discussion: """
+            Settings: ha-host-failures-to-tolerate (a number, or none: while it is set, what would break the \
+            promise is refused), ha-allow-overcommit (true or false), parallel-moves (how many VMs move \
+            at once), stop-grace (how long 'vm stop' gives a guest to shut down before it is stopped; 60s unless set). \
+            What is not named stays as it is.
+
+            EXAMPLE: holdfast pool set ha-host-failures-to-tolerate=1
+            EXAMPLE: holdfast pool set ha-allow-overcommit=true
+            EXAMPLE: holdfast pool set stop-grace=10min
+            """
+    )
+
+    @Argument(help: ArgumentHelp("One or more settings.", valueName: "key=value"))
+    var settings: [PoolSetting]
+
+    @OptionGroup var asker: Operator
+    @OptionGroup var waiting: Waiting
+    @OptionGroup var connection: Connection
+    @OptionGroup var output: Output
+
+    func run() throws {
+        var wish = PoolSettingsChange()
+        for setting in settings {
+            switch setting {
+            case .failures(let count): wish.failuresToTolerate = count
+            case .overcommit(let isAllowed): wish.allowsOvercommit = isAllowed
+            case .moves(let count): wish.parallelMoves = count
+            case .stopGrace(let time): wish.stopGraceSeconds = time.seconds
+            }
+        }
+        var command = PoolSetCommand(wish)
+        command.by = asker.name
+        try request(command)
+    }
+}
+
+/// One setting of the pool: `key=value`.
+enum PoolSetting: ExpressibleByArgument {
+    case failures(Int)
+    case overcommit(Bool)
+    case moves(Int)
+    case stopGrace(StartDelay)
+
+    init?(argument: String) {
+        guard let mark = argument.firstIndex(of: "=") else { return nil }
+        let value = String(argument[argument.index(after: mark)...])
+        let setting: PoolSetting? =
+            switch argument[..<mark] {
+            case "ha-host-failures-to-tolerate":
+                value == "none" ? .failures(-1) : Int(value).flatMap { $0 >= 0 ? .failures($0) : nil }
+            case "ha-allow-overcommit": Bool(value).map(PoolSetting.overcommit)
+            case "parallel-moves": Int(value).map(PoolSetting.moves)
+            case "stop-grace": StartDelay(argument: value).map(PoolSetting.stopGrace)
+            default: nil
+            }
+        guard let setting else { return nil }
+        self = setting
+    }
+
+    static var allValueStrings: [String] {
+        [
+            "ha-host-failures-to-tolerate=1", "ha-allow-overcommit=true", "parallel-moves=2",
+            "stop-grace=10min",
+        ]
+    }
+}

@@ -1,0 +1,99 @@
+import ArgumentParser
+import AdminProtocol
+
+/// `holdfast pool status`.
+struct PoolStatus: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "status",
+        abstract: "Say how many host failures the pool can take, what breaks it beyond, and what would help.",
+        discussion: """
+            Ends with 3 when the pool cannot take the failures that it is to take.
+
+            EXAMPLE: holdfast pool status
+            """
+    )
+
+    @OptionGroup var connection: Connection
+    @OptionGroup var output: Output
+
+    func run() throws {
+        let report = try connection.ask(.manager, PoolPlanCommand())
+        try output.show(report) { PoolStatusText(report: report, ink: $0).text }
+        if report.isOvercommitted { throw ExitCode(ExitStatus.reduced.rawValue) }
+    }
+}
+
+/// The pool's plan as text.
+struct PoolStatusText {
+    let report: PoolPlanReport
+    let ink: Ink
+
+    var text: String {
+        var lines = [promise, possible]
+        lines += report.answer.notRestartable.map { vm in
+            ink.bad("! ")
+                + "no place for \(vm): \(report.answer.reasons[vm] ?? "no reason is known")"
+        }
+        let bound = report.answer.notAgile.filter { !report.answer.notRestartable.contains($0) }
+        lines += bound.map { vm in
+            ink.warning("~ ") + "\(vm): \(report.answer.reasons[vm] ?? "it is not agile")"
+        }
+        if let breach = report.answer.breach {
+            lines.append("what breaks it \(breach.occasion): \(breach.sentence)")
+            lines += breach.remedies.map { "what would help: \($0)" }
+        }
+        if !report.maintenance.isEmpty {
+            lines.append("in maintenance: \(report.maintenance.joined(separator: ", "))")
+        }
+        return (lines + report.warnings.map { ink.warning("! ") + $0 }).joined(separator: "\n")
+    }
+
+    private var promise: String {
+        guard let failures = report.failuresToTolerate else {
+            return
+                "no host failures are promised; 'holdfast pool set ha-host-failures-to-tolerate=1' promises one"
+        }
+        let now = report.failuresToTolerateNow ?? failures
+        let less = now < failures ? " (\(failures) promised, less the hosts in maintenance)" : ""
+        let words = PoolAnswer.Explanation.words(now) + less
+        let may = report.allowsOvercommit ? "; operations that break the plan are allowed" : ""
+        return report.isOvercommitted
+            ? ink.bad("over-committed: the pool is to take \(words), and cannot") + may
+            : ink.good("the pool can take \(words), as it is to") + may
+    }
+
+    private var possible: String {
+        report.answer.holdsNow
+            ? "the most that it can take: \(report.answer.maxFailures)"
+            : ink.bad("the most that it can take: 0, and not even now")
+    }
+}
+
+/// `holdfast pool ha-compute-max-host-failures-to-tolerate`.
+struct PoolComputeMax: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "ha-compute-max-host-failures-to-tolerate",
+        abstract: "Print the most host failures that the pool can take as it is.",
+        discussion: """
+            Prints a number. 0 may mean that a protected VM has no place even now: the command then ends with 3 \
+            and says so.
+
+            EXAMPLE: holdfast pool ha-compute-max-host-failures-to-tolerate
+            """
+    )
+
+    @OptionGroup var connection: Connection
+    @OptionGroup var output: Output
+
+    func run() throws {
+        let report = try connection.ask(.manager, PoolPlanCommand())
+        let answer = report.answer
+        try output.show(answer) { _ in "\(answer.maxFailures)" }
+        guard !answer.holdsNow else { return }
+        let vms = answer.notRestartable.filter { !answer.notAgile.contains($0) }.joined(separator: ", ")
+        throw CommandFailure(
+            .reduced,
+            "not even now: there is no place for \(vms); see 'holdfast pool status'"
+        )
+    }
+}

@@ -1,0 +1,126 @@
+import ArgumentParser
+import AdminProtocol
+import DomainXML
+import FoundationEssentials
+
+/// `holdfast vm register`.
+struct VMRegister: VMRequest {
+    static let configuration = CommandConfiguration(
+        commandName: "register",
+        abstract: "Put a VM under the pool's care, and start it.",
+        discussion: """
+            With the process driver a VM is a program of the host; what it needs stands after '--'. The \
+            program has to be there on every host under the same path, and its disk has to be shared.
+
+            With the libvirt driver a VM is a domain, and its XML the definition; a domain that runs already \
+            runs on, and libvirt no longer starts it by itself.
+
+            EXAMPLES:
+              holdfast vm register database --memory 4GiB --ha-restart-priority restart -- /usr/bin/db /srv/db
+              virsh dumpxml --inactive --security-info web | holdfast vm register web --definition -
+            """
+    )
+
+    @Argument(help: "The VM's name, unique in the pool.")
+    var name: String
+
+    @Option(
+        help: ArgumentHelp(
+            "The memory that it takes: 512MiB, 4GiB; a domain's XML tells it.",
+            valueName: "size"
+        )
+    )
+    var memory: MemorySize?
+
+    @Option(help: "What happens when its host is lost: restart, best-effort or none.")
+    var haRestartPriority = Priority.none
+
+    @Option(help: "Its group in a restart: 0 first, -1 last.")
+    var order = 0
+
+    @Option(help: ArgumentHelp("How long the next order waits after it runs: 30s, 2min.", valueName: "delay"))
+    var startDelay: StartDelay?
+
+    @Option(help: "The host that it should run on first; without it the one with the most free memory.")
+    var host: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "A file with the driver's own definition, instead of a program; '-' for standard input.",
+            valueName: "file"
+        ),
+        completion: .file()
+    )
+    var definition: String?
+
+    @Flag(inversion: .prefixedNo, help: "Start it at once.")
+    var start = true
+
+    @Argument(
+        parsing: .postTerminator,
+        help: ArgumentHelp("The program and its arguments.", valueName: "program")
+    )
+    var program: [String] = []
+
+    @OptionGroup var asker: Operator
+    @OptionGroup var waiting: Waiting
+    @OptionGroup var connection: Connection
+    @OptionGroup var output: Output
+
+    func validate() throws {
+        guard program.isEmpty != (definition == nil) else {
+            throw ValidationError("give either a program after '--' or --definition FILE")
+        }
+        guard program.isEmpty || memory != nil else {
+            throw ValidationError("--memory is missing: nothing else tells what a program takes")
+        }
+    }
+
+    func run() throws {
+        let text: String? = if let definition { try text(of: definition) } else { nil }
+        var command = VMRegisterCommand(
+            vm: name,
+            memoryMiB: try memory?.mebibytes ?? memoryMiB(of: text ?? "")
+        )
+        command.haRestartPriority = haRestartPriority.rawValue
+        command.order = order
+        command.startDelaySeconds = startDelay?.seconds
+        command.host = host
+        command.start = start
+        command.by = asker.name
+        if let text { command.definition = text } else { command.command = program }
+        try request(command)
+    }
+
+    /// Tells at once what every host would say later.
+    private func memoryMiB(of definition: String) throws(CommandFailure) -> Int {
+        do throws(DomainXMLError) {
+            let domain = try DomainXML(definition)
+            guard domain.name == name else {
+                throw DomainXMLError.badValue("name", "\(domain.name), and the VM is to be '\(name)'")
+            }
+            return domain.memoryMiB
+        } catch {
+            throw CommandFailure(
+                .usage,
+                "the definition does not tell the VM's memory (\(error)); nothing was registered. Give --memory"
+            )
+        }
+    }
+
+    private func text(of file: String) throws(CommandFailure) -> String {
+        if file == "-" {
+            var text = ""
+            while let line = readLine(strippingNewline: false) { text += line }
+            return text
+        }
+        do {
+            return try String(contentsOf: URL(filePath: file), encoding: .utf8)
+        } catch {
+            throw CommandFailure(
+                .missing,
+                "\(file) cannot be read: \(FileWords.of(error)); nothing was registered"
+            )
+        }
+    }
+}

@@ -1,0 +1,91 @@
+import ArgumentParser
+import AdminProtocol
+
+/// `holdfast vm set`.
+struct VMSet: VMRequest {
+    static let configuration = CommandConfiguration(
+        commandName: "set",
+        abstract: "Change how a VM is protected.",
+        discussion: """
+            Settings: ha-restart-priority (restart, best-effort, or nothing for not protected), order \
+            (groups of the restart, 0 first, -1 last), start-delay (how long the next order waits after this \
+            VM runs), on-guest-shutdown (restart or stay-off: what follows when the guest shuts itself down), \
+            anti-affinity-group (VMs of one group are kept on different hosts where that is possible), affinity \
+            (the host that it is put on wherever there is a choice and nothing is lost by it, or nothing for none), \
+            agile (false for one that is bound to its host), memory (from its next start on). What is not named stays \
+            as it is.
+
+            EXAMPLE: holdfast vm set database ha-restart-priority=restart order=0 start-delay=30s
+            EXAMPLE: holdfast vm set scratch ha-restart-priority=
+            """
+    )
+
+    @Argument(help: "The VM.")
+    var name: String
+
+    @Argument(help: ArgumentHelp("One or more settings.", valueName: "key=value"))
+    var settings: [Setting]
+
+    @OptionGroup var asker: Operator
+    @OptionGroup var waiting: Waiting
+    @OptionGroup var connection: Connection
+    @OptionGroup var output: Output
+
+    func run() throws {
+        var command = VMSetCommand(VMSettingsChange(name: name))
+        command.by = asker.name
+        for setting in settings {
+            switch setting {
+            case .priority(let priority): command.change.priority = RestartPriority(rawValue: priority.rawValue)
+            case .order(let order): command.change.order = order
+            case .startDelay(let delay): command.change.startDelaySeconds = delay.seconds
+            case .memory(let size): command.change.memoryMiB = size.mebibytes
+            case .onGuestShutdown(let rule): command.change.onGuestShutdown = rule
+            case .group(let group): command.change.antiAffinityGroup = group
+            case .affinity(let host): command.affinity = host
+            case .agile(let isAgile): command.change.isAgile = isAgile
+            }
+        }
+        try request(command)
+    }
+}
+
+/// One setting of a VM: `key=value`.
+enum Setting: ExpressibleByArgument {
+    case priority(Priority)
+    case order(Int)
+    case startDelay(StartDelay)
+    case memory(MemorySize)
+    case onGuestShutdown(GuestShutdownRule)
+    case group(String)
+    case affinity(String)
+    case agile(Bool)
+
+    init?(argument: String) {
+        guard let mark = argument.firstIndex(of: "=") else { return nil }
+        let value = String(argument[argument.index(after: mark)...])
+        let setting: Setting? =
+            switch argument[..<mark] {
+            case "ha-restart-priority": Priority(argument: value).map(Setting.priority)
+            case "order": Int(value).map(Setting.order)
+            case "start-delay": StartDelay(argument: value).map(Setting.startDelay)
+            case "memory": MemorySize(argument: value).map(Setting.memory)
+            case "on-guest-shutdown": GuestShutdownRule(rawValue: value).map(Setting.onGuestShutdown)
+            case "anti-affinity-group": .group(value)
+            case "affinity": .affinity(value)
+            case "agile": Bool(value).map(Setting.agile)
+            default: nil
+            }
+        guard let setting else { return nil }
+        self = setting
+    }
+
+    /// For help texts and completion.
+    static var allValueStrings: [String] {
+        Priority.allValueStrings.map { "ha-restart-priority=" + ($0 == "none" ? "" : $0) }
+            + [
+                "order=0", "start-delay=30s", "memory=4GiB", "on-guest-shutdown=stay-off",
+                "anti-affinity-group=web", "affinity=", "agile=false",
+            ]
+    }
+}

@@ -1,0 +1,386 @@
+import AdminProtocol
+import AdminSocket
+import DaemonConfig
+import DaemonRules
+import FoundationEssentials
+import JournalLog
+import LinuxPlatform
+import LivesetEngine
+import NodeRuntime
+import PoolModel
+import StatefileLayout
+
+/// The daemon from its start to its end: the order in which things must happen.
+///
+/// Signals before threads; log before anything that can fail; control socket before the statefile, so that a
+/// host without its statefile can say so; the engine once the header is there; then the bridge, on this
+/// thread.
+struct Daemon {
+    let settings: DaemonSettings
+    let keys: PoolKeyPair
+    private let signals: StopSignals
+    private let log: DaemonLog
+    private let logWaker: Waker
+    /// Wakes once the last line was written.
+    private let logEnd: Waker
+    private let notice: @Sendable (String, Int32?) -> Void
+
+    /// Prepares what everything else needs: signals, log.
+    init(settings: DaemonSettings, keys: PoolKeyPair) throws(StartFailure) {
+        self.settings = settings
+        self.keys = keys
+        do {
+            signals = try StopSignals()
+            let waker = try Waker()
+            logWaker = waker
+            let queue = LogQueue { waker.wake() }
+            log = DaemonLog(queue: queue, history: EventHistory(), host: settings.host.name)
+            let environment = ProcessInfo.processInfo.environment
+            let writer = LogWriter(queue: queue, destination: DaemonOutlets.log(environment))
+            let end = try Waker()
+            logEnd = end
+            _ = try PlatformThread.start(name: "hf-log") {
+                while writer.drain() { _ = waker.wait(until: BootClock().now() + .seconds(60)) }
+                end.wake()
+            }
+            notice = DaemonOutlets.serviceNotice(environment)
+        } catch {
+            throw StartFailure(.system, "the daemon cannot start: \(error)")
+        }
+    }
+
+    /// Runs until the daemon may exit; every way out of here has told its reason to the log.
+    func run() -> ExitStatus {
+        let status: ExitStatus
+        do throws(StartFailure) {
+            status = try serve()
+        } catch {
+            log.note(.daemonStopping, .critical, error.description, ["EXIT": "\(error.status.rawValue)"])
+            status = error.status
+        }
+        notice("STOPPING=1", nil)
+        log.queue.close()
+        // A journal that stands still keeps nobody from ending, least of all a restart.
+        _ = logEnd.wait(until: BootClock().now() + .seconds(1))
+        return status
+    }
+
+    private func serve() throws(StartFailure) -> ExitStatus {
+        let startedAt = BootClock().now()
+        try OwnDirectories.make(settings.paths)
+        guard let boot = BootID(readingFrom: settings.host.bootIDFile) else {
+            throw StartFailure(
+                .configuration,
+                "host.boot-id-file = \(settings.host.bootIDFile): holds no boot id (a UUID); without it a"
+                    + " new boot cannot"
+                    + " be told from a daemon restart"
+            )
+        }
+        let returns = ReturnKeeper(
+            directory: settings.paths.stateDirectory,
+            policy: ReturnPolicy(
+                removalLimit: settings.policy.removalLimit,
+                selfFenceLimit: settings.policy.selfFenceLimit
+            ),
+            log: log
+        )
+        let former = FormerLife(reading: settings.paths.stateDirectory, log)
+        let resumes = former.resumes(in: boot)
+        let shared = DaemonSharedState(
+            settings: settings,
+            startedAt: startedAt,
+            guests: GuestLedger(mayHaveInherited: resumes)
+        )
+        tellStart(shared)
+        if let record = former.found?.record, record.mark == .held, record.boot != boot {
+            returns.noteUncleanEnd(record.number)
+        }
+        let (server, serverThread) = try startServer(shared, returns)
+        defer {
+            server.stop()
+            serverThread.join()
+        }
+        // From here on no other daemon runs here: before that, a second one would count as a crash.
+        let runs = RunKeeper(
+            directory: settings.paths.runDirectory,
+            boot: String(boot.rawValue, radix: 16),
+            isResuming: resumes,
+            limit: settings.policy.crashLimit,
+            log: log
+        )
+        defer { runs.noteEnd() }  // Whatever ends this run by itself is no crash.
+        if !resumes, try !hasPorts(shared) { return .stopped }
+        notice("READY=1\nSTATUS=reading the statefile's header", nil)
+        let disarmed = DisarmedWatchdog(settings: settings, log: log)
+        let stored = stored(DisarmedWatchdog.storedName)
+        try disarmed.takeOver(stored: stored, isResuming: resumes || former.found == nil)
+        var restartsGracefully = false
+        defer { if !restartsGracefully { disarmed.leaveFeeder(ifHeldBy: shared.parts?.fence) } }
+        let bridgeWaker = try waker()
+        guard let found = try waitForHeader(shared, bridgeWaker, disarmed) else { return .stopped }
+        let recordings = FlightFolder(
+            directory: settings.paths.flightDirectory,
+            limit: settings.flight.fileLimit
+        )
+        let formerEnd = FormerEnd(
+            former.found?.record,
+            presentBoot: boot,
+            returns: returns.current,
+            recordings: recordings
+        )
+        let run = runStart(boot, former, pool: found.header.generation.uuid, returns, disarmed)
+        shared.use(found.statefile)
+        try Assembly(shared: shared, log: log, keys: keys, bridgeWaker: bridgeWaker).start(found, run: run)
+        let isHeldOut = run.engine.holdOut != nil
+        restartsGracefully = try bridge(shared, returns, runs, bridgeWaker, isHeldOut: isHeldOut, formerEnd)
+        return .stopped
+    }
+
+    /// Locks the memory, and tells what starts and what weakens it.
+    private func tellStart(_ shared: DaemonSharedState) {
+        log.note(
+            .daemonStarted,
+            .info,
+            "holdfastd \(HoldfastVersion.text) starts on \(settings.host.name), \(settings.timing.words), D ="
+                + " \(settings.timing.derived.certainlyDead), configuration \(settings.file)"
+        )
+        if let error = MemoryLock.lockAll() { shared.warn(SafetyWarnings.notLocked(error)) }
+        for warning in shared.warnings { log.weakened(warning) }
+    }
+
+    // MARK: former lives
+
+    private func runStart(
+        _ boot: BootID,
+        _ former: FormerLife,
+        pool: String,
+        _ returns: ReturnKeeper,
+        _ disarmed: DisarmedWatchdog
+    ) -> RunStart {
+        let binding = IncarnationBinding(
+            host: settings.host.name,
+            pool: pool,
+            hardware: MachineIdentity.hardware(settings.host.hardwareIDFile)
+        )
+        let proof =
+            former.isReadable
+            ? FormerLifeProof.of(former.found, present: binding, boot: boot) : FormerLifeProof.unreadable
+        var engine = EngineStart(boot: boot, nonce: RunNonce(KernelRandom.bits64()), persisted: proof.record)
+        engine.isPersistedReadable = proof.isReadable
+        engine.isPersistedHere = proof.isOfThisMachine
+        engine.wasHeldElsewhere = proof.wasHeldElsewhere
+        engine.endedUncleanly = proof.record.map { returns.endedUncleanly($0.number) } ?? false
+        let decision = returns.decide()
+        engine.holdOut = decision.holdOut
+        engine.earlierHoldOut = decision.earlierHoldOut
+        engine.recentRemovals = decision.recentRemovals
+        engine.selfFences = decision.selfFences
+        if let holdOut = decision.holdOut {
+            let reason = holdOut == .bootLoop ? "boot-loop" : "flapping"
+            log.note(
+                .heldOut,
+                .error,
+                "this host stays out, with fencing disarmed (\(reason)): \(decision.recentRemovals) unclean"
+                    + " ends within an"
+                    + " hour, \(decision.selfFences) self-fences in a row; find the cause, then run"
+                    + " 'holdfast host"
+                    + " clear-hold-out'",
+                ["REASON": reason]
+            )
+        }
+        engine.bootedAtWallSeconds =
+            WallClock.secondsSince1970 - BootClock().now().nanoseconds / 1_000_000_000
+        // For the engine one that was disarmed is closed, whether it could be stopped or not.
+        if let number = disarmed.handOver() {
+            return RunStart(engine: engine, binding: binding, disarmedWatchdog: number)
+        }
+        let inherited = inheritedWatchdog()
+        engine.inheritedWatchdog = inherited?.timeout
+        return RunStart(engine: engine, binding: binding, inheritedWatchdog: inherited?.number)
+    }
+
+    /// The descriptor that systemd kept under this name over a restart.
+    private func stored(_ name: String) -> Int32? {
+        let environment = ProcessInfo.processInfo.environment
+        return InheritedDescriptors.number(named: name, in: environment, ownProcess: OwnProcess.number)
+    }
+
+    /// The watchdog that systemd kept over a restart; not fed before a lease is in hand ([LEASE-2]).
+    private func inheritedWatchdog() -> (number: Int32, timeout: TimeSpan)? {
+        guard let number = stored("watchdog") else { return nil }
+        let kept = Descriptor(owning: number)
+        do {
+            let device = try WatchdogDevice.adopt(
+                try kept.duplicate(),
+                path: settings.fencing.watchdog,
+                isTimeMeasured: settings.fencing.isWatchdogTimeMeasured
+            )
+            let timeout = device.timeout(askedFor: settings.timing.derived.watchdog)
+            log.note(
+                .watchdogArmed,
+                .notice,
+                "the watchdog \(settings.fencing.watchdog) is still armed from before the restart, W ="
+                    + " \(timeout); it is"
+                    + " fed once a lease is in hand"
+            )
+            return (kept.release(), timeout)
+        } catch {
+            log.note(.watchdogFailed, .error, "\(error)", ["REASON": "watchdog"])
+            return nil
+        }
+    }
+
+    // MARK: socket
+
+    private func startServer(_ shared: DaemonSharedState, _ returns: ReturnKeeper) throws(StartFailure)
+        -> (AdminServer, PlatformThread)
+    {
+        let requests = OperatorRequests(shared: shared, log: log)
+        let router = DaemonRouter.make(requests: requests) { returns.clear() }
+        let server = AdminServer(
+            path: settings.paths.daemonSocket,
+            router: router,
+            lookers: DaemonSettings.lookers
+        )
+        do throws(AdminServerError) {
+            try server.probe()
+        } catch {
+            throw StartFailure(.alreadyRuns, error.description)
+        }
+        let log = self.log
+        do throws(SystemError) {
+            let thread = try PlatformThread.start(name: "hf-admin") {
+                do throws(AdminServerError) { try server.run() } catch {
+                    log.note(.weakenedSafety, .error, "\(error): this host cannot be asked or steered")
+                }
+            }
+            return (server, thread)
+        } catch {
+            throw StartFailure(.system, "the daemon cannot start: \(error)")
+        }
+    }
+
+    private func waker() throws(StartFailure) -> Waker {
+        do throws(SystemError) { return try Waker() } catch {
+            throw StartFailure(.system, "the daemon cannot start: \(error)")
+        }
+    }
+
+    // MARK: the main thread's waits
+
+    /// Waits for the ports that the configuration names; false when the daemon was asked to stop meanwhile.
+    private func hasPorts(_ shared: DaemonSharedState) throws(StartFailure) -> Bool {
+        let ports = NamedPorts(shared: shared, log: log, notice: notice)
+        return try ports.wait(signals, try poller(try waker()))
+    }
+
+    private func poller(_ waker: Waker) throws(StartFailure) -> Poller {
+        do throws(SystemError) {
+            let poller = try Poller(waker: waker)
+            try poller.watch(signals.descriptor)
+            return poller
+        } catch {
+            throw StartFailure(.system, "the daemon cannot start: \(error)")
+        }
+    }
+
+    /// Waits for the statefile's header; nil when the daemon was asked to stop meanwhile.
+    private func waitForHeader(
+        _ shared: DaemonSharedState,
+        _ waker: Waker,
+        _ disarmed: DisarmedWatchdog
+    ) throws(StartFailure) -> HeaderFound? {
+        let reading = HeaderReading(waker: waker)
+        do throws(SystemError) {
+            try reading.start(StatefileSearch(settings, log: log, keys: keys), keys: keys)
+        } catch {
+            throw StartFailure(.system, "the daemon cannot start: \(error)")
+        }
+        var poller = try poller(waker)
+        var told: String?
+        while true {
+            switch reading.current {
+            case .found(let found): return found
+            case .moving(let words):
+                shared.note(statefileTrouble: words)
+                guard told != words else { break }
+                told = words
+                notice("STATUS=\(words)", nil)
+            case .waiting(let trouble):
+                shared.note(statefileTrouble: trouble)
+                guard told != trouble, told != nil || trouble != HeaderReading.notYet else { break }
+                told = trouble
+                log.note(
+                    .waitingToJoin,
+                    .error,
+                    "\(JoinSentence.noStatefile) \(trouble)",
+                    ["REASON": "no-statefile"]
+                )
+                notice("STATUS=cannot access the heartbeat disk: \(trouble)", nil)
+            }
+            if let signal = signals.next() {
+                let state =
+                    shared.guests.mayHaveInherited
+                    ? "it could not resume; a watchdog that a former daemon armed resets this host"
+                    : "it was no member"
+                log.note(.daemonStopping, .notice, "the daemon stops (\(signal)): \(state)")
+                return nil
+            }
+            let now = BootClock().now()
+            poller.wait(until: min(now + .seconds(5), disarmed.feed(now: now)))
+        }
+    }
+
+    /// Runs the bridge until the daemon may end; whether it makes way for a newer run.
+    private func bridge(
+        _ shared: DaemonSharedState,
+        _ returns: ReturnKeeper,
+        _ runs: RunKeeper,
+        _ waker: Waker,
+        isHeldOut: Bool,
+        _ formerEnd: FormerEnd?
+    ) throws(StartFailure) -> Bool {
+        guard let parts = shared.parts else {
+            preconditionFailure("the assembly has put the parts on the board")
+        }
+        var bridge = Bridge(
+            shared: shared,
+            parts: parts,
+            log: log,
+            returns: returns,
+            runs: runs,
+            isHeldOut: isHeldOut,
+            formerEnd: formerEnd,
+            notice: notice
+        )
+        var carriers = CarrierDisplay(settings, now: BootClock().now())
+        var poller = try poller(waker)
+        while true {
+            switch bridge.turn(now: BootClock().now()) {
+            case .goOn: break
+            case .stop:
+                log.note(.daemonStopping, .info, "the daemon stops: nothing here needs it")
+                return false
+            case .restartGracefully:
+                log.note(
+                    .daemonStopping,
+                    .notice,
+                    "the daemon makes way for a newer run: nothing is left or disarmed; it has to be back within"
+                        + " \(settings.timing.derived.restartBudget)"
+                )
+                return true
+            }
+            carriers.show(on: shared, log, now: BootClock().now())
+            MachineTwins.show(parts.engine.status.read(), parts.header.hostNames, on: shared, log)
+            if let signal = signals.next() {
+                if signal == StopSignals.handOver {
+                    bridge.askForGracefulRestart()
+                } else {
+                    bridge.askToStop(signal: signal)
+                }
+                continue
+            }
+            poller.wait(until: BootClock().now() + .milliseconds(500))
+        }
+    }
+}

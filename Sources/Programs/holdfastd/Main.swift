@@ -1,0 +1,55 @@
+import ArgumentParser
+import DaemonConfig
+import LinuxPlatform
+
+/// `holdfastd`: heartbeats, statefile rounds, liveset, fencing, master election.
+@main
+struct Holdfastd: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "holdfastd",
+        abstract:
+            "Guard this host: agree with the pool's other hosts who is alive, and stop this host when it"
+            + " must.",
+        discussion: """
+            Exit status: 0 stopped cleanly, or --check-config found nothing wrong; 3 --check-config: the file is \
+            right, and this host or the pool is not as it says; 69 another daemon runs on this host; 70 or 71 the \
+            system refused something; 73 a directory cannot be made; 78 the configuration is wrong.
+            """,
+        version: HoldfastVersion.text
+    )
+
+    @OptionGroup var options: DaemonOptions
+
+    func run() throws {
+        if options.feedWatchdog {
+            try WatchdogFeeding.run()
+            return
+        }
+        let settings: DaemonSettings
+        let keys: PoolKeys
+        do throws(ConfigError) {
+            settings = try DaemonSettings(contentsOf: options.config)
+            keys = try PoolKeys(contentsOf: settings.keyFile)
+        } catch {
+            try end(.configuration, error.description)
+        }
+        guard let pair = PoolKeyPair(keys) else { try end(.failed, "the pool's keys are not 32 bytes long") }
+        if options.checkConfig {
+            let status = ConfigCheck.run(settings, keys: keys, pair)
+            guard status == .stopped else { throw ExitCode(status.rawValue) }
+            return
+        }
+        let status: ExitStatus
+        do throws(StartFailure) {
+            status = try Daemon(settings: settings, keys: pair).run()
+        } catch {
+            try end(error.status, error.description)
+        }
+        throw ExitCode(status.rawValue)
+    }
+
+    private func end(_ status: ExitStatus, _ text: String) throws -> Never {
+        StandardError.write("holdfastd: \(text)\n")
+        throw ExitCode(status.rawValue)
+    }
+}

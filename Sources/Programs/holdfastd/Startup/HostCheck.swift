@@ -1,0 +1,205 @@
+import AdminProtocol
+import AdminSocket
+import DaemonConfig
+import FoundationEssentials
+import LinuxPlatform
+import LivesetEngine
+import PoolModel
+import StatefileLayout
+import StatefileMedium
+
+/// Holds a configuration against the real things that it names: ports, addresses, watchdog, statefile, peers,
+/// and the daemon that runs here.
+///
+/// Changes nothing, and disturbs no running daemon. An operator asks by `--check-config`, and so does a
+/// daemon before it makes way for a newer run (`GracefulRestart`): nobody feeds the watchdog in between.
+struct HostCheck {
+    private let settings: DaemonSettings
+    private let keys: PoolKeyPair
+    private let socket: String
+    private var running: StatusReport?
+
+    /// With these the daemon would not start.
+    private(set) var refusals: [ConfigMistake] = []
+    /// With these it would start, and could not do its work.
+    private(set) var mistakes: [ConfigMistake] = []
+    /// What was looked at and is well, for people.
+    private(set) var seen: [String] = []
+    /// What could not be looked at, and why.
+    private(set) var unseen: [String] = []
+
+    /// Looks at everything; takes some seconds where peers are silent or the storage is slow.
+    ///
+    /// The daemon that runs here is looked for in `runDirectory`, else in that of the settings.
+    init(_ settings: DaemonSettings, keys: PoolKeyPair, runDirectory: String?) {
+        self.settings = settings
+        self.keys = keys
+        socket = (runDirectory ?? settings.paths.runDirectory) + "/holdfastd.sock"
+        running = askDaemon()
+        lookAtPorts()
+        mistakes += OwnDirectories.mistakes(settings.paths)
+        lookAtFormerLife()
+        lookAtWatchdog()
+        lookAtPool()
+    }
+
+    /// The daemon that runs here has an armed watchdog, which nobody feeds while a newer run starts.
+    private var isArmed: Bool { running?.fencing.isArmed == true && running?.fencing.isUnstoppable != true }
+
+    private func askDaemon() -> StatusReport? {
+        try? AdminClient(path: socket, timeout: .seconds(2)).call(StatusCommand())
+    }
+
+    // MARK: this host
+
+    private mutating func lookAtPorts() {
+        let ports: OwnPorts
+        do throws(SystemError) { ports = try OwnPorts() } catch {
+            unseen.append("ports and addresses of this host: \(error)")
+            return
+        }
+        mistakes += settings.foreignAddresses(among: ports)
+        for (name, mistake) in settings.missingPorts(among: ports) {
+            // A member whose port has vanished is restarted all the same (`NamedPorts`).
+            let isKnown = isArmed && running?.networks.contains { $0.interfaces[name] != nil } == true
+            if isKnown { unseen.append("\(mistake)") } else { refusals.append(mistake) }
+        }
+    }
+
+    /// A newer run takes up the membership under the number that the own file holds ([INC-1]).
+    private mutating func lookAtFormerLife() {
+        let host = settings.host
+        guard let boot = BootID(readingFrom: host.bootIDFile) else {
+            let problem = "holds no boot id (a UUID); without it a new boot cannot be told from a restart"
+            refusals.append(
+                ConfigMistake(key: "host.boot-id-file", value: "\"\(host.bootIDFile)\"", problem: problem)
+            )
+            return
+        }
+        guard isArmed, let life = running?.incarnation else { return }
+        if Hexadecimal.text(boot.rawValue) != life.boot {
+            let problem = "holds another boot id than the running daemon has"
+            mistakes.append(
+                ConfigMistake(key: "host.boot-id-file", value: "\"\(host.bootIDFile)\"", problem: problem)
+            )
+        }
+        let directory = settings.paths.stateDirectory
+        let record = try? IncarnationFile(directory: directory).read()
+        guard record?.number.rawValue != life.number else { return }
+        let problem =
+            "does not hold the record of this host's life \(life.number), without which a newer run cannot take up the"
+            + " membership; change it while high availability is off, and take the files along"
+        mistakes.append(
+            ConfigMistake(key: "paths.state-directory", value: "\"\(directory)\"", problem: problem)
+        )
+    }
+
+    private mutating func lookAtWatchdog() {
+        let path = settings.fencing.watchdog
+        var problems: [String]
+        if isArmed, let armed = running?.fencing.path, !WatchdogHolder.isSameDevice(path, armed) {
+            problems = [
+                "is not the watchdog that the running daemon has armed, \(armed), which counts on; change it while high"
+                    + " availability is off ('holdfast pool ha-disable')"
+            ]
+        } else {
+            problems = settings.watchdogObstacles(of: path)
+        }
+        mistakes += problems.map { ConfigMistake(key: "fencing.watchdog", value: "\"\(path)\"", problem: $0) }
+        if problems.isEmpty { seen.append("watchdog \(path)") }
+    }
+
+    // MARK: the pool
+
+    private mutating func lookAtPool() {
+        let proof: StatefileProof
+        do throws(StatefileError) { proof = try StatefileProof(settings, keys: keys) } catch {
+            mistakes.append(ConfigMistake(key: "", value: nil, problem: error.description))
+            unseen.append("heartbeats of the other hosts: which they are stands in the statefile")
+            return
+        }
+        let header = proof.header
+        let own: HostIndex
+        do throws(ConfigError) {
+            let facts = HeaderFacts(hosts: header.hostNames, largestD: header.largestD)
+            own = try settings.engineSettings(header: facts).own
+        } catch {
+            refusals += error.mistakes
+            return
+        }
+        seen.append(
+            "statefile \(proof.statefile.path) of the hosts \(header.hostNames.joined(separator: ", "))"
+        )
+        lookAtPeers(proof.header, own)
+        if isArmed, let running, !isWritten(proof, own, by: running) {
+            let problem =
+                "\(proof.statefile.path) is not the statefile that the running daemon writes to,"
+                + " \(running.statefile.path); change it while high availability is off, or by"
+                + " 'holdfast statefile move'"
+            mistakes.append(ConfigMistake(key: "statefile", value: nil, problem: problem))
+        }
+    }
+
+    /// Whether the running daemon writes its slot there.
+    ///
+    /// A copy, or a statefile that the pool has left, has the same generation and an old slot of this host.
+    private func isWritten(_ proof: StatefileProof, _ own: HostIndex, by running: StatusReport) -> Bool {
+        let before = proof.slots[own.row]?.sequence
+        for _ in 0..<3 {
+            let slot = (try? StatefileProof(settings, keys: keys))?.slots[own.row]
+            if let slot, Hexadecimal.text(slot.incarnation.nonce.rawValue) == running.incarnation.nonce,
+                slot.sequence != before
+            {
+                return true
+            }
+            BootClock().sleep(until: BootClock().now() + settings.timing.derived.roundInterval)
+        }
+        return false
+    }
+
+    private mutating func lookAtPeers(_ header: StatefileHeader, _ own: HostIndex) {
+        let networks = settings.heartbeat.networks
+        let patience = settings.timing.derived.heartbeatInterval * 3
+        let hearing: HeartbeatHearing
+        do throws(SystemError) {
+            hearing = try HeartbeatHearing(networks, header, own: own, keys: keys, patience: patience)
+        } catch {
+            unseen.append("heartbeats of the other hosts: \(error)")
+            return
+        }
+        // What the running daemon heard within the same time.
+        if running != nil { running = askDaemon() ?? running }
+        let rule = HearingRule(
+            networks: networks,
+            sources: hearing.sources,
+            deaf: Set(hearing.troubles.keys),
+            running: running,
+            patienceMilliseconds: patience.inMilliseconds
+        )
+        // Where the address itself is wrong nothing more has to be said of it.
+        var told = Set(mistakes.map(\.key))
+        mistakes += rule.mistakes.filter { !told.contains($0.key) }
+        told = Set(mistakes.map(\.key))
+        for (index, network) in networks.enumerated()
+        where !told.contains("heartbeat.network[\(index + 1)].bind") {
+            tellHeard(network, hearing.sources[index], hearing.troubles[index], patience)
+        }
+    }
+
+    private mutating func tellHeard(
+        _ network: HeartbeatNetwork,
+        _ sources: [String: SocketAddress],
+        _ trouble: SystemError?,
+        _ patience: TimeSpan
+    ) {
+        if let trouble { return unseen.append("heartbeats over \(network.name): \(trouble)") }
+        let heard = sources.keys.sorted().joined(separator: ", ")
+        if !heard.isEmpty { seen.append("heartbeats over \(network.name) of \(heard)") }
+        let silent = network.peers.keys.filter { sources[$0] == nil }.sorted().joined(separator: ", ")
+        guard !silent.isEmpty else { return }
+        unseen.append(
+            "the address of \(silent) on \(network.name): no heartbeat came within \(patience); does the daemon run"
+                + " there?"
+        )
+    }
+}

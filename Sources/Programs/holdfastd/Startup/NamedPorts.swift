@@ -1,0 +1,55 @@
+import AdminProtocol
+import DaemonConfig
+import JournalLog
+import LinuxPlatform
+import PoolModel
+
+/// Holds the start of a host that has nothing to guard yet until it has every port that `interfaces` names.
+///
+/// A port that is not there would say nothing of the network for ever ([FAULT-3]). At a boot a bond or a late
+/// driver may need some seconds. Whoever may still be a member starts without it, warned, for the watchdog
+/// counts.
+struct NamedPorts {
+    let shared: DaemonSharedState
+    let log: DaemonLog
+    let notice: @Sendable (String, Int32?) -> Void
+
+    /// How long a port may take to appear; within the unit's TimeoutStartSec.
+    static let patience = TimeSpan.seconds(30)
+
+    /// Waits; false when the daemon was asked to stop meanwhile.
+    func wait(_ signals: StopSignals, _ poller: consuming Poller) throws(StartFailure) -> Bool {
+        let settings = shared.settings
+        let end = BootClock().now() + NamedPorts.patience
+        var isTold = false
+        while true {
+            // Where the ports cannot be listed nothing is known against them.
+            let missing = (try? OwnPorts()).map { settings.missingPorts(among: $0).map(\.mistake) } ?? []
+            guard !missing.isEmpty else { return true }
+            let error = ConfigError(file: settings.file, mistakes: missing)
+            if !isTold {
+                log.note(
+                    .configuration,
+                    .error,
+                    "the daemon waits for a port, \(NamedPorts.patience) at most, and does not start without it:"
+                        + " \(error)",
+                    ["REASON": "port-missing"]
+                )
+                let warnings = missing.map {
+                    WarningReport(code: "port-missing", message: "\(settings.file): \($0)")
+                }
+                _ = shared.replacePassing(warnings, of: .links)
+                notice("STATUS=waits for a port: \(missing[0])", nil)
+                isTold = true
+            }
+            if let signal = signals.next() {
+                log.note(.daemonStopping, .notice, "the daemon stops (\(signal)): it had not started yet")
+                return false
+            }
+            let now = BootClock().now()
+            // Not the status of a wrong configuration: the port may still come, and the next start finds it.
+            guard now < end else { throw StartFailure(.system, "the daemon does not start: \(error)") }
+            poller.wait(until: now + .milliseconds(500))
+        }
+    }
+}

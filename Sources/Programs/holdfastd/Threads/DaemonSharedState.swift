@@ -1,0 +1,191 @@
+import AdminProtocol
+import DaemonConfig
+import DaemonRules
+import JournalLog
+import LinuxPlatform
+import LivesetEngine
+import NodeRuntime
+import PoolModel
+import StatefileLayout
+import StatefileMedium
+import Synchronization
+
+/// The parts of the daemon that exist once the statefile's header was read.
+struct RunningParts: Sendable {
+    let header: StatefileHeader
+    let engine: EngineLink
+    let fence: FenceLink
+    let engineClient: EngineClient
+    let storage: Snapshot<StatefileStatistics>
+    let statefile: StatefileMedium.StatefileReport
+    let watchdog: WatchdogReport
+    let counters: [NetworkCounters]
+    let wasWatchdogInherited: Bool
+    let flight: FlightParts?
+}
+
+/// Whose warnings end with their cause.
+enum PassingWarnings: CaseIterable {
+    /// Ports and witnesses that say nothing.
+    case links
+    /// A restart that waits.
+    case restart
+    /// Hosts with the machine-id of this one.
+    case clones
+}
+
+/// Where the daemon's ordinary threads put what others show: one lock, short copies.
+///
+/// The engine, fence and storage threads never touch it; they publish through their own links.
+final class DaemonSharedState: Sendable {
+    private struct State {
+        var settings: DaemonSettings
+        var parts: RunningParts?
+        var statefileTrouble: String?
+        var carriers: [[String: Bool]]
+        var pingTargetAnswers: [Bool?]
+        var warnings: [WarningReport]
+        var passing: [PassingWarnings: [WarningReport]] = [:]
+        var guests: GuestLedger
+
+        var allWarnings: [WarningReport] { warnings + PassingWarnings.allCases.flatMap { passing[$0] ?? [] } }
+    }
+
+    /// What the configuration says, with the statefile that the pool uses now.
+    var settings: DaemonSettings { state.withLock { $0.settings } }
+    /// When the daemon started.
+    let startedAt: MonotonicInstant
+    private let state: Mutex<State>
+    private let hasRecordedFence = Atomic<Bool>(false)
+
+    /// A board of a daemon that just started.
+    init(settings: DaemonSettings, startedAt: MonotonicInstant, guests: GuestLedger) {
+        self.startedAt = startedAt
+        let count = settings.heartbeat.networks.count
+        state = Mutex(
+            State(
+                settings: settings,
+                parts: nil,
+                statefileTrouble: nil,
+                carriers: Array(repeating: [:], count: count),
+                pingTargetAnswers: Array(repeating: nil, count: count),
+                warnings: SafetyWarnings.ofConfiguration(settings) + SafetyWarnings.ofHost(settings),
+                guests: guests
+            )
+        )
+    }
+
+    /// Whether the reason of a self-fence is in the log and in the return record.
+    var isFenceRecorded: Bool { hasRecordedFence.load(ordering: .acquiring) }
+
+    /// The bridge has told why this host stops itself.
+    func noteFenceRecorded() { hasRecordedFence.store(true, ordering: .releasing) }
+
+    /// The running parts, nil before the header was read.
+    var parts: RunningParts? { state.withLock { $0.parts } }
+
+    /// The statefile was found here, which may be another place than before.
+    func use(_ statefile: StatefileSettings) { state.withLock { $0.settings.statefile = statefile } }
+
+    /// The engine runs from now on.
+    func begin(_ parts: RunningParts) {
+        state.withLock { state in
+            state.parts = parts
+            state.statefileTrouble = nil
+        }
+    }
+
+    /// What keeps the header from being read; nil when nothing does.
+    func note(statefileTrouble: String?) { state.withLock { $0.statefileTrouble = statefileTrouble } }
+
+    /// The carrier of each physical port of a network.
+    func note(carriers: [String: Bool], of network: Int) {
+        state.withLock { $0.carriers[network] = carriers }
+    }
+
+    /// Whether a network's witness answers; nil before its first answer.
+    func note(pingTargetAnswers: Bool?, of network: Int) {
+        state.withLock { $0.pingTargetAnswers[network] = pingTargetAnswers }
+    }
+
+    /// Whether each network's witness answers; nil without one, or before its first answer.
+    var pingTargetAnswers: [Bool?] { state.withLock { $0.pingTargetAnswers } }
+
+    /// Adds a warning; false when the same one is there already.
+    @discardableResult
+    func warn(_ warning: WarningReport) -> Bool {
+        state.withLock { state in
+            guard !state.warnings.contains(warning) else { return false }
+            state.warnings.append(warning)
+            return true
+        }
+    }
+
+    /// Replaces the warnings from one source that hold only while their cause lasts; returns the new ones.
+    func replacePassing(_ warnings: [WarningReport], of source: PassingWarnings) -> [WarningReport] {
+        state.withLock { state in
+            let former = state.passing[source] ?? []
+            state.passing[source] = warnings
+            return warnings.filter { !former.contains($0) }
+        }
+    }
+
+    /// The warnings now.
+    var warnings: [WarningReport] { state.withLock { $0.allWarnings } }
+
+    /// The guests now.
+    var guests: GuestLedger { state.withLock { $0.guests } }
+
+    /// Changes what is known of guests.
+    func withGuests<Result>(_ body: (inout GuestLedger) -> sending Result) -> sending Result {
+        state.withLock { body(&$0.guests) }
+    }
+
+    /// Everything at this moment.
+    func facts(now: MonotonicInstant = BootClock().now()) -> DaemonFacts {
+        let copy = state.withLock { $0 }
+        var facts = DaemonFacts(settings: copy.settings, now: now, startedAt: startedAt)
+        facts.statefileTrouble = copy.statefileTrouble
+        facts.hasGuests = copy.guests.mayRun
+        facts.warnings = copy.allWarnings
+        facts.networks = copy.settings.heartbeat.networks.indices.map { index in
+            var network = NetworkFacts()
+            network.carriers = copy.carriers[index]
+            network.pingTargetAnswers = copy.pingTargetAnswers[index]
+            return network
+        }
+        guard let parts = copy.parts else { return facts }
+        facts.take(parts)
+        return facts
+    }
+}
+
+extension DaemonFacts {
+    fileprivate mutating func take(_ parts: RunningParts) {
+        header = parts.header
+        engine = parts.engine.status.read()
+        loop = parts.engine.statistics.read()
+        storage = parts.storage.read()
+        let statefile = parts.statefile.current
+        device = statefile.facts
+        paths = parts.statefile.paths
+        activity = parts.statefile.activity
+        statefileTrouble =
+            statefile.trouble?.description ?? statefile.quarantine?.description ?? statefile.openPath
+        for (index, counters) in parts.counters.enumerated() where index < networks.count {
+            let figures = counters.figures
+            networks[index].openError = figures.openError
+            networks[index].lastSendError = figures.lastSendError
+            networks[index].notSent.noRoom = figures.full
+            networks[index].notSent.noRoute = figures.unreachable
+            networks[index].notSent.failed = figures.failed
+        }
+        let report = parts.watchdog.current
+        watchdog = WatchdogState(
+            phase: parts.fence.phase,
+            facts: report.facts,
+            trouble: report.error?.description,
+            wasInherited: parts.wasWatchdogInherited
+        )
+    }
+}

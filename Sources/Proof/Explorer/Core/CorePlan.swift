@@ -1,0 +1,112 @@
+/// Whether a path below the statefile may execute a slot write more than once.
+package enum WriteRepeats: UInt8, Hashable, Sendable, CaseIterable {
+    /// Each write lands at most once.
+    case never
+    /// Each write may land a second time, at any later moment.
+    case once
+    /// A write may land again and again.
+    case always
+}
+
+/// A deliberate mistake in the core, to show that the search finds it (model-check.md (c)).
+package struct CoreSlips: OptionSet, Hashable, Sendable {
+    /// The bits.
+    package let rawValue: UInt16
+
+    /// The slips with these bits.
+    package init(rawValue: UInt16) { self.rawValue = rawValue }
+
+    /// The victim dates a grant by when it arrives, not by when it sent what the grant echoes ([TIME-2]).
+    package static let grantDatedAtReceipt = CoreSlips(rawValue: 1 << 0)
+    /// A grant is dated by when the voucher composed it.
+    package static let grantDatedWhenSent = CoreSlips(rawValue: 1 << 1)
+    /// A certificate counts a read by its completion, not by its issue ([DEAD-1]).
+    package static let readIssuedEarlier = CoreSlips(rawValue: 1 << 2)
+    /// The literal E of the first draft: the certifier's own sight of the victim's slot and nothing else.
+    package static let literalEvidence = CoreSlips(rawValue: 1 << 3)
+    /// A voucher grants although its own storage is lost ([LEASE-M]).
+    package static let grantWithoutStorage = CoreSlips(rawValue: 1 << 4)
+    /// H2: the voucher's term counts only while its slot shows the vouch ([DEAD-1] (c)).
+    package static let voucherTermDropped = CoreSlips(rawValue: 1 << 5)
+    /// H12: the voucher checks first and fills the newest evidence in afterwards ([TIME-4]).
+    package static let checkBeforeEvidence = CoreSlips(rawValue: 1 << 6)
+    /// A restarted voucher does not count its start as a promise ([DEAD-1] (c)).
+    package static let startIsNoPromise = CoreSlips(rawValue: 1 << 7)
+    /// The certifier's own promises do not count ([DEAD-1] (b)).
+    package static let ownPromiseIgnored = CoreSlips(rawValue: 1 << 8)
+    /// A restarted voucher grants before its former life's writes have landed or failed ([VIEW-3]).
+    package static let quarantineSkipped = CoreSlips(rawValue: 1 << 9)
+    /// A voucher grants without having its vouch on disk ([LEASE-M]).
+    package static let vouchNotOnDisk = CoreSlips(rawValue: 1 << 10)
+}
+
+/// One search of the core of leases, vouches and certificates: its times in ticks, and what may happen.
+package struct CorePlan: Hashable, Sendable {
+    /// G: how long a proof carries a lease.
+    package var grace: Int
+    /// W: how long a feed lasts.
+    package var watchdog: Int
+    /// D: how long the certifier waits.
+    package var bound: Int
+    /// Ts of the voucher; G is the most that the rules allow.
+    package var storageTimeout: Int
+    /// After so many ticks a read of the certifier has failed.
+    package var longestRead = 2
+    /// The voucher may hear, vouch and grant.
+    package var hasVoucher = true
+    /// The voucher's daemon may restart.
+    package var voucherRestarts = true
+    /// The certifier grants as well, until it adopts the removal.
+    package var certifierGrants = false
+    /// Slot writes may land after their writer gave them up, also after newer ones.
+    package var lateWrites = true
+    /// Whether writes may land twice.
+    package var repeats = WriteRepeats.never
+    /// The setting `pathMayRepeatWrites`: E is not before the certifier learnt of the removal.
+    package var pathMayRepeatWrites = false
+    /// A round of the victim is no good one once the removal is published ([LEASE-S]); else it ignores views.
+    package var victimReadsViews = false
+    /// E counts the end of the certifier's last gap over Ts; D has to cover Ts then.
+    package var countsGaps = false
+    /// The victim may stop between the check of its lease and the feed.
+    package var stopsBeforeFeed = true
+    /// Leaves out what a bolder move makes superfluous (docs/EXHAUSTIVE.md gives the reason for each);
+    /// otherwise every move is taken literally.
+    package var isReduced = true
+    /// Deliberate mistakes.
+    package var slips: CoreSlips = []
+
+    /// The plan with these times, in which everything may happen that the protocol allows for without
+    /// settings.
+    package init(grace: Int, watchdog: Int, bound: Int) {
+        self.grace = grace
+        self.watchdog = watchdog
+        self.bound = bound
+        storageTimeout = grace
+    }
+
+    /// The least D that is enough in whole ticks.
+    ///
+    /// The last check that passes is at G - 1, the stop after it lasts W - 1 at most, the feed W: dead at G
+    /// + 2W - 2. Without a stop between check and feed: G + W - 1. Where gaps count, Ts comes on top.
+    package static func leastBound(grace: Int, watchdog: Int, stopsBeforeFeed: Bool = true) -> Int {
+        stopsBeforeFeed ? grace + 2 * watchdog - 2 : grace + watchdog - 1
+    }
+
+    /// This plan with another D.
+    package func with(bound: Int) -> CorePlan {
+        var plan = self
+        plan.bound = bound
+        return plan
+    }
+
+    /// This plan with these mistakes in it.
+    package func with(_ slips: CoreSlips) -> CorePlan {
+        var plan = self
+        plan.slips = slips
+        return plan
+    }
+
+    /// Ages above this decide nothing any more: the longest sum that a certificate compares.
+    var oldest: Int { bound + max(grace, longestRead) + 1 }
+}

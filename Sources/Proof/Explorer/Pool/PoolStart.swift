@@ -1,0 +1,97 @@
+import LivesetEngine
+import PoolModel
+
+/// Where a search of whole engines begins.
+package enum PoolStart: String, Hashable, Sendable, CaseIterable {
+    /// Every host is a member and runs VMs, and has done so for long.
+    case whole
+    /// The last host lost its path to the disk and lives on vouches.
+    case vouched
+    /// Every path is lost, and the pool lives on all-lost echoes.
+    case allLost = "all-lost"
+    /// The last host runs no machine and is asked to leave.
+    case leaving
+    /// The last host lost its power, was removed and certified dead, has booted, and asks to be let in.
+    case joining
+    /// The statefile is freshly formatted, and every host boots.
+    case forming
+
+    /// Longer than every age that a rule compares: what was before is forgotten.
+    private static let calm = 20
+
+    /// Whether a pool of so many hosts can come there: one of two that loses its storage is not vouched for.
+    package func exists(hosts: Int) -> Bool { self != .vouched || hosts > 2 }
+
+    /// Brings a fresh pool there; false when it does not come about, which is a defect.
+    func prepare(_ pool: Pool) -> Bool {
+        let last = pool.state.hosts.count - 1
+        pool.state.hosts[last].isIdle = self == .leaving
+        for row in pool.state.hosts.indices { pool.boot(row) }
+        guard self != .forming else { return true }
+        guard pool.run(until: { $0.isWhole }) else { return false }
+        pool.pass(steps: PoolStart.calm)
+        guard lead(pool, HostIndex(last)), pool.violation == nil else { return false }
+        pool.state.stopped = HostSet()
+        return true
+    }
+
+    private func lead(_ pool: Pool, _ last: HostIndex) -> Bool {
+        switch self {
+        case .forming, .whole:
+            return true
+        case .joining:
+            pool.switchOff(last.row)
+            guard pool.run(until: { $0.views.last?.members.contains(last) == false }) else { return false }
+            pool.pass(steps: PoolStart.calm * 2)
+            pool.boot(last.row)
+            return pool.run { $0.slots[last.row].slot.phase == .joining }
+        case .leaving:
+            pool.step(last.row) { engine, now, orders in
+                _ = engine.requested(.leave, now: now, into: &orders)
+            }
+            return true
+        case .vouched:
+            pool.state.hosts[last.row].pathIsLost = true
+            pool.pass(steps: PoolStart.calm)
+            return pool.ground(of: last) == .vouched
+        case .allLost:
+            for row in pool.state.hosts.indices { pool.state.hosts[row].pathIsLost = true }
+            pool.pass(steps: PoolStart.calm)
+            return pool.state.hosts.allSatisfy { pool.ground(of: $0.row) == .allLost }
+        }
+    }
+}
+
+extension Pool {
+    /// Lets steps pass in which all goes well.
+    func pass(steps: Int) {
+        for _ in 0..<steps {
+            var script = Script(budget: 0)
+            advance(&script)
+        }
+    }
+
+    /// Lets them pass until `isThere`; false when it never is.
+    fileprivate func run(until isThere: (PoolState) -> Bool) -> Bool {
+        for _ in 0..<100 {
+            if isThere(state) { return violation == nil }
+            pass(steps: 1)
+        }
+        return false
+    }
+
+    /// What the lease of `host` rests on.
+    fileprivate func ground(of host: HostIndex) -> LeaseGround {
+        runs[host.row]?.engine.status(now: now).leaseGround ?? .none
+    }
+}
+
+extension PoolState {
+    /// Every host is a member of the newest view, the pool is active, and one host acts as master.
+    var isWhole: Bool {
+        guard let view = views.last, view.state == .active, view.members.count == hosts.count else {
+            return false
+        }
+        return hosts.allSatisfy { $0.adopted == view.epoch } && hosts.count(where: \.isActing) == 1
+    }
+}

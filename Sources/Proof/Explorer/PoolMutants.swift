@@ -1,0 +1,23 @@
+import PoolModel
+
+#if HOLDFAST_MUTANTS
+    package import LivesetEngine
+
+    /// Deliberate breakages of the engine (docs/MUTANTS.md) against the bounded search of whole engines.
+    package enum PoolMutants {
+        /// Those that the quick searches are known to find.
+        package static let known: [Mutant] = [
+            .slotChangeNoNews, .tombstoneOfAnotherLife, .grantOutsideView, .ballotsUnread,
+            .higherBallotIgnored, .adoptedUnpublished,
+        ]
+
+        /// The first of the quick searches in which a promise breaks; nil when none does.
+        package static func find(_ mutant: Mutant) -> ExplorerRow? {
+            for tried in PoolCases.quick {
+                let row = Explorer.run([tried], mutation: Mutation(mutant)).rows.first
+                if let row, row.report.end == .violated { return row }
+            }
+            return nil
+        }
+    }
+#endif

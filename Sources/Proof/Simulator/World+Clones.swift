@@ -1,0 +1,67 @@
+package import PoolModel
+
+/// Machines that were given the name of a host: a cloned disk, a copied configuration, a restored image.
+extension World {
+    /// A machine starts under the name of `host`, which may live.
+    ///
+    /// It has the host's own file where its disk was cloned. Without a network it reaches the statefile
+    /// alone; with one it has the host's address, and each datagram finds its way to one of the two.
+    package func startClone(of host: Int, withFile: Bool = true, reachesOnlyStorage: Bool = false) {
+        guard hosts.count + clones.count < Int(UInt8.max) else { return }
+        let original = hosts[host]
+        let clone = SimulatedHost(
+            index: original.index,
+            place: hosts.count + clones.count,
+            settings: original.settings,
+            time: course
+        )
+        clone.file = withFile ? original.file : nil
+        clone.isFileOwn = false
+        clone.reachesOnlyStorage = reachesOnlyStorage
+        clone.provesGuestStop = original.provesGuestStop
+        (clone.key, clone.previousKey) = (original.key, original.previousKey)
+        clones.append(clone)
+        note(.cloned(reachesOnlyStorage: reachesOnlyStorage), on: original)
+        givePower(clone)
+    }
+
+    /// Somebody finds the clones of these hosts and switches them off for good.
+    package func removeClones(of hosts: HostSet = HostSet(bits: .max)) {
+        for clone in clones where clone.hasPower && hosts.contains(clone.index) {
+            losePower(clone)
+            note(.cloneRemoved, on: self.hosts[clone.index.row])
+        }
+    }
+
+    /// Whether another machine under the name of this host has power.
+    package func hasClone(_ host: Int) -> Bool {
+        clones.contains { $0.index.row == host && $0.hasPower }
+    }
+
+    /// The machine at this place.
+    func machine(_ place: UInt8) -> SimulatedHost {
+        Int(place) < hosts.count ? hosts[Int(place)] : clones[Int(place) - hosts.count]
+    }
+
+    /// The machine of this name whose daemon runs under `number`; the host itself where none does.
+    func machine(running number: IncarnationNumber, of host: HostIndex) -> SimulatedHost {
+        clones.first { $0.index == host && $0.number == number && $0.daemonRuns } ?? hosts[host.row]
+    }
+
+    /// A number up to `number` under which a machine of this name may run guests.
+    func livingNumber(of host: HostIndex, upTo number: IncarnationNumber) -> IncarnationNumber? {
+        if let alive = hosts[host.row].dangerous, alive <= number { return alive }
+        for clone in clones where clone.index == host {
+            if let alive = clone.dangerous, alive <= number { return alive }
+        }
+        return nil
+    }
+
+    /// To which machine a datagram for this host comes: with two of one address, chance decides.
+    func owner(ofAddressOf host: SimulatedHost) -> SimulatedHost {
+        for clone in clones where clone.index == host.index && clone.isUp && !clone.reachesOnlyStorage {
+            if !host.isUp || random.oneIn(2) { return clone }
+        }
+        return host
+    }
+}

@@ -1,0 +1,44 @@
+import LivesetEngine
+import PoolModel
+
+/// Claims against the evidence that the world saw itself, which is sharper than what their owners say of it.
+extension World {
+    /// A heartbeat left `host`, `oracle.heartbeat`: what it shows of itself, and what it promises to others.
+    func noteEvidence(of host: SimulatedHost, at now: MonotonicInstant) {
+        host.evidence.note(oracle.heartbeat.incarnation.nonce, oracle.heartbeat.sequence, at: now)
+        for row in 0..<settings.hostCount {
+            let echo = oracle.heartbeat.echoes[HostIndex(row)]
+            guard echo.kind == .grant || echo.kind == .allLost else { continue }
+            hosts[row].evidence.take(echo)
+            for clone in clones where clone.index.row == row { clone.evidence.take(echo) }
+        }
+    }
+
+    /// [DEAD-1]: the read that a certificate rests on was issued at or after E + D ([TIME-2]).
+    func checkRead(behind certificate: DeathCertificate, of observer: SimulatedHost) {
+        guard certificate.clause == .leaseExpiry, let result = observer.run?.shared.result else { return }
+        let due = certificate.evidenceFrom + certificate.bound
+        guard result.readIssuedAt < due else { return }
+        broken("DEAD-1", "\(observer.index) certified \(certificate.host) on a read issued before \(due)")
+    }
+
+    /// [LEASE-S]: a round that shows a newer view than the adopted one gives no lease.
+    func checkNewestView(_ host: SimulatedHost, until end: MonotonicInstant) {
+        guard let result = host.run?.shared.result, result.slotsRead, result.slotWrite == .succeeded,
+            end == result.issuedAt + host.timing.grace
+        else { return }
+        for row in 0..<settings.hostCount where row != host.index.row {
+            guard result.slots[row].verdict == .valid, result.slots[row].slot.epoch > host.view.epoch else {
+                continue
+            }
+            let epoch = result.slots[row].slot.epoch
+            broken("LEASE-S", "\(host.index) has a lease from a round that showed view \(epoch)")
+        }
+    }
+
+    /// [VIEW-6]: a master acts only while a lease by storage carries it.
+    func checkCarriedMaster(_ host: SimulatedHost, at now: MonotonicInstant) {
+        guard host.isActing, now > host.lastGoodRound + host.timing.grace else { return }
+        broken("VIEW-6", "\(host.index) acts as master without a lease by storage")
+    }
+}

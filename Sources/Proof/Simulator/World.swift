@@ -1,0 +1,212 @@
+import HeartbeatWire
+package import LivesetEngine
+package import PoolModel
+import RuntimeFakes
+import StatefileLayout
+
+/// A pool of hosts whose daemons' loops, the shipped ones, run over a simulated disk, network, watchdog and
+/// clock.
+///
+/// One seed decides everything, and time passes only in `run`. Faults are methods with names in words
+/// (World+Faults.swift). What the engines claim is checked after every step (World+Oracles.swift), and the
+/// first claim that does not hold stops the world: see `violation` and `report`.
+package final class World {
+    /// What the world was made of.
+    package internal(set) var settings: WorldSettings
+    /// What happened so far.
+    package internal(set) var trace = Trace()
+    /// The first promise that was broken, as a sentence; nil while all hold.
+    package internal(set) var violation: String?
+    let course = WorldTime()
+    var random: SeededRandom
+    var queue = EventQueue()
+    let hosts: [SimulatedHost]
+    /// Machines that run under the name of a host that is another one (World+Clones.swift).
+    var clones: [SimulatedHost] = []
+    let disk: SharedDisk
+    /// The statefile as it once was.
+    var snapshot: SharedDisk?
+    let operations: OperationPool
+    var fabric: NetworkFabric
+    let datagrams: DatagramPool
+    let archive: DatagramArchive
+    let heartbeatCodec: HeartbeatCodec
+    var oracle: OracleMemory
+    var guests: GuestBook
+    var scripts: [@Sendable (World) -> Void] = []
+    /// The clauses that ended runs and the world's own parts have passed; see `reached`.
+    var passed = ClauseSet()
+    /// Every death certificate that any host issued.
+    package internal(set) var certificates: [DeathCertificate] = []
+    /// How often hosts were reset, by cause.
+    var resets: [ResetCause: Int] = [:]
+    var fencedPerHost: [Int]
+    /// How often a ballot record landed whose proposal differs from another host's in the same instance.
+    package internal(set) var rivalProposals = 0
+    /// How many events were carried out.
+    package private(set) var eventCount = 0
+
+    /// A calm world of `hosts` hosts, which all get power at its start.
+    package convenience init(seed: UInt64, hosts: Int, timing: Timing = Timing(.fast)) {
+        self.init(WorldSettings(seed: seed, hosts: hosts, timing: timing))
+    }
+
+    /// The world that `settings` describe.
+    package init(_ settings: WorldSettings) {
+        self.settings = settings
+        random = SeededRandom(seed: settings.seed)
+        let generation = PoolGeneration(UInt128(settings.seed) << 64 | 0xF00D)
+        disk = SharedDisk(
+            hostCount: settings.hostCount,
+            blockBytes: settings.storage.blockBytes,
+            generation: generation,
+            key: World.keyAtStart,
+            largestD: settings.timing.certainlyDead
+        )
+        let geometry = disk.codec.geometry
+        operations = OperationPool(recordBytes: max(geometry.slotBytes, geometry.ballotBytes))
+        fabric = NetworkFabric(
+            hostCount: settings.hostCount,
+            networkCount: settings.network.count,
+            seed: settings.seed
+        )
+        heartbeatCodec = HeartbeatCodec(generation: generation, hostCount: settings.hostCount)
+        datagrams = DatagramPool(largestBytes: heartbeatCodec.largestBytes)
+        archive = DatagramArchive(hostCount: settings.hostCount, room: datagrams.room)
+        oracle = OracleMemory(hostCount: settings.hostCount)
+        guests = GuestBook(count: settings.hosts.guests)
+        fencedPerHost = Array(repeating: 0, count: settings.hostCount)
+        hosts = (0..<settings.hostCount).map { [course] in
+            SimulatedHost(
+                index: HostIndex($0),
+                place: $0,
+                settings: EngineSettings(
+                    own: HostIndex($0),
+                    hostCount: settings.hostCount,
+                    timing: settings.timing,
+                    largestD: settings.timing.certainlyDead
+                ),
+                time: course
+            )
+        }
+        if settings.hosts.areCountersAged { ageCounters() }
+        for host in hosts {
+            host.provesGuestStop = settings.hosts.provesGuestStop
+            givePower(host)
+        }
+    }
+
+    /// The key that all hosts of the pool have at its start.
+    package static let keyAtStart: UInt64 = 0x5EED
+
+    /// What makes and checks the message codes of a host's daemon.
+    func authenticator(of host: SimulatedHost) -> SumAuthenticator {
+        SumAuthenticator(key: host.key, previous: host.previousKey)
+    }
+
+    /// Nanoseconds since the start of the world.
+    var time: Int64 {
+        get { course.nanoseconds }
+        set { course.nanoseconds = newValue }
+    }
+
+    /// How much time has passed.
+    package var now: TimeSpan { TimeSpan(nanoseconds: time) }
+
+    /// The pool's hosts.
+    package var all: HostSet { HostSet(first: settings.hostCount) }
+
+    /// Changes what a host's engine is told at its next start: policy, weight, limits.
+    package func configure(_ host: Int, _ change: (inout EngineSettings) -> Void) {
+        change(&hosts[host].settings)
+    }
+
+    /// Lets time pass, until `length` is over or a promise is broken.
+    package func run(for length: TimeSpan) {
+        let end = time + length.nanoseconds
+        while violation == nil, let event = queue.next(upTo: end) { carryOut(event) }
+        if violation == nil { time = end }
+    }
+
+    /// Lets time pass until `condition` holds, asked after every event; false when `limit` was over first.
+    @discardableResult
+    package func run(atMost limit: TimeSpan, until condition: (World) -> Bool) -> Bool {
+        if condition(self) { return true }
+        let end = time + limit.nanoseconds
+        while violation == nil, let event = queue.next(upTo: end) {
+            carryOut(event)
+            if condition(self) { return true }
+        }
+        if violation == nil { time = end }
+        return false
+    }
+
+    /// Has `act` done so long after the world's start, or at once when that is past.
+    package func at(_ instant: TimeSpan, do act: @escaping @Sendable (World) -> Void) {
+        scripts.append(act)
+        queue.schedule(.script, at: max(time, instant.nanoseconds), item: scripts.count - 1)
+    }
+
+    private func carryOut(_ event: WorldEvent) {
+        time = event.time
+        eventCount += 1
+        let host = machine(event.host)
+        switch event.kind {
+        case .script:
+            scripts[Int(event.item)](self)
+            for host in hosts + clones { settle(host) }
+        case .ioReachesDisk: reachDisk(Int(event.item))
+        case .ioCompletes: completeOperation(Int(event.item))
+        case .tearMends: mendTear(Int(event.item))
+        case .deliver: deliver(Int(event.item), to: host)
+        case .startOrderArrives: startOrderArrives(Int(event.item), at: host)
+        case .watchdogExpires: watchdogExpires(host, epoch: event.run)
+        case .boots, .daemonStarts, .engineTurn, .fenceTurn, .roundDeadline, .thaws, .threadRuns,
+            .persistDone, .persistFailed, .guestsStopped, .linksSeen, .managerLooks:
+            if event.run == host.runNumber { carryOut(event, on: host) }
+        }
+        settle(host)
+    }
+
+    /// Events that belong to one run of a host's daemon or to one life of its power.
+    private func carryOut(_ event: WorldEvent, on host: SimulatedHost) {
+        switch event.kind {
+        case .boots: kernelIsUp(host)
+        case .daemonStarts: daemonStarts(host)
+        case .engineTurn: engineTurnIsDue(host, at: event.time)
+        case .fenceTurn: fenceTurnIsDue(host, at: event.time)
+        case .roundDeadline: roundDeadline(host, round: event.item)
+        case .threadRuns: runNow(DaemonThreads(rawValue: UInt8(event.item)), of: host)
+        case .thaws: thaw(host)
+        case .persistDone: persistIsDone(host)
+        case .persistFailed: persistHasFailed(host)
+        case .guestsStopped: guestsAreStopped(host)
+        case .linksSeen: seeLinks(host)
+        case .managerLooks: managerLooks(host)
+        case .script, .ioReachesDisk, .ioCompletes, .tearMends, .deliver, .startOrderArrives,
+            .watchdogExpires:
+            preconditionFailure("events of the world are carried out by the world")
+        }
+    }
+
+    /// Keeps what happened on a host; what a clone of it does is told by `World+Clones.swift` alone.
+    func note(_ what: Happening, on host: SimulatedHost) {
+        guard host.place < settings.hostCount else { return }
+        trace.note(what, on: host.index, at: time)
+    }
+
+    /// Records the first broken promise; the world stops there.
+    func broken(_ promise: String, _ figures: @autoclosure () -> String) {
+        guard violation == nil else { return }
+        violation = "[\(promise)] \(figures()) at \(now), seed \(settings.seed)"
+    }
+
+    /// What went wrong and the last events before it; for failure messages of tests.
+    package var report: String { reportTail(80) }
+
+    /// As `report`, with `count` events.
+    package func reportTail(_ count: Int) -> String {
+        "seed \(settings.seed), \(settings.hostCount) hosts, \(now): \(violation ?? "no promise broken")\n"
+            + trace.tail(count) + "\n" + standings
+    }
+}

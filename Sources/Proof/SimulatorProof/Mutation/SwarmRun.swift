@@ -1,0 +1,15 @@
+import LivesetEngine
+package import PoolModel
+import SimulatorScenarios
+
+/// One swarm seed with a mutation.
+package struct SwarmRun: Sendable {
+    /// What went wrong, `[ORACLE] sentence`; nil when all held.
+    package let failure: String?
+
+    /// Plays the seed.
+    package init(hosts: Int, seed: UInt64, mutation: Mutation = Mutation()) {
+        let scenario = Swarm.scenario(of: Swarm.Plan(seed: seed, hosts: hosts))
+        failure = scenario.play(mutation: mutation).failures.first?.reason
+    }
+}

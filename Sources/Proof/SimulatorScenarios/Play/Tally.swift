@@ -1,0 +1,69 @@
+import LivesetEngine
+package import PoolModel
+
+/// Sums over runs: what happened how often.
+package struct Tally: Sendable {
+    /// How many runs.
+    package private(set) var runs = 0
+    /// How many of them broke a promise or an expectation.
+    package private(set) var failed = 0
+    /// Simulated time of pools.
+    package private(set) var simulated = TimeSpan.zero
+    /// Events carried out.
+    package private(set) var events = 0
+    /// Views decided.
+    package private(set) var views: UInt64 = 0
+    /// Fences by reason.
+    package private(set) var fences: [FenceReason: Int] = [:]
+    /// Certificates by clause.
+    package private(set) var certificates: [CertificateClause: Int] = [:]
+    /// VMs that were restarted after their host was lost.
+    package private(set) var restarts = 0
+
+    /// How many runs reached each clause of the protocol.
+    package private(set) var coverage = ClauseCoverage()
+
+    /// No run yet.
+    package init() {}
+
+    /// The sums of one run.
+    package init(_ playback: Playback) {
+        runs = 1
+        failed = playback.holds ? 0 : 1
+        simulated = playback.simulated
+        events = playback.events
+        views = playback.chronicle.epoch.rawValue
+        for fence in playback.chronicle.fences { fences[fence.reason, default: 0] += 1 }
+        for (_, _, certificate) in playback.chronicle.certificates {
+            certificates[certificate.clause, default: 0] += 1
+        }
+        restarts = playback.chronicle.lost.count { $0.restart != nil }
+        coverage.add(playback.reached)
+    }
+
+    /// Adds other runs.
+    package mutating func add(_ other: Tally) {
+        runs += other.runs
+        failed += other.failed
+        simulated = simulated + other.simulated
+        events += other.events
+        views += other.views
+        fences.merge(other.fences, uniquingKeysWith: +)
+        certificates.merge(other.certificates, uniquingKeysWith: +)
+        restarts += other.restarts
+        coverage.add(other.coverage)
+    }
+
+    /// Simulated hours of pools.
+    package var poolHours: Double { simulated.inSeconds / 3600 }
+
+    /// Fences by the words of their reasons, each reason of the protocol once.
+    package var fencesInWords: [(reason: String, count: Int)] {
+        Words.reason.pairs.map { ($0.phrase, fences[$0.value] ?? 0) }
+    }
+
+    /// Certificates by the words of their clauses, each clause once.
+    package var certificatesInWords: [(clause: String, count: Int)] {
+        Words.clause.pairs.map { ($0.phrase, certificates[$0.value] ?? 0) }
+    }
+}

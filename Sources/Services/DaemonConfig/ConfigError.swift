@@ -1,0 +1,42 @@
+/// One mistake in a configuration file, told so that a person can mend it.
+package struct ConfigMistake: Error, Equatable, Sendable, CustomStringConvertible {
+    /// Where it is: `heartbeat.port`, `heartbeat.network[2].peers.lab3`; empty for the file as a whole.
+    package var key: String
+    /// What stands there, as written; nil when nothing does.
+    package var value: String?
+    /// What is wrong, what is allowed and why.
+    package var problem: String
+
+    /// The mistake at `key`.
+    package init(key: String, value: String?, problem: String) {
+        self.key = key
+        self.value = value
+        self.problem = problem
+    }
+
+    /// `heartbeat.port = 70000: must be 1 ... 65535, a UDP port`.
+    package var description: String {
+        guard !key.isEmpty else { return problem }
+        guard let value else { return "\(key): \(problem)" }
+        return "\(key) = \(value): \(problem)"
+    }
+}
+
+/// Everything that is wrong with one configuration file; never empty.
+package struct ConfigError: Error, Equatable, Sendable, CustomStringConvertible {
+    /// The file.
+    package var file: String
+    /// The mistakes in the order of the file's sections.
+    package var mistakes: [ConfigMistake]
+
+    /// The error of `file` with these mistakes.
+    package init(file: String, mistakes: [ConfigMistake]) {
+        self.file = file
+        self.mistakes = mistakes
+    }
+
+    /// One line a mistake, each with the file's name.
+    package var description: String {
+        mistakes.map { "\(file): \($0)" }.joined(separator: "\n")
+    }
+}

@@ -1,0 +1,35 @@
+package import LinuxPlatform
+
+// What the configuration says of this host's ports and addresses, held against those that it has.
+extension DaemonSettings {
+    /// Each port that `interfaces` names and this host has not: nothing could be read there.
+    package func missingPorts(among ports: OwnPorts) -> [(port: String, mistake: ConfigMistake)] {
+        heartbeat.networks.enumerated().flatMap { index, network in
+            network.interfaces.filter { !ports.names.contains($0) }.map { name in
+                var problem = "this host has no such port"
+                if let near = NearestWord.of(name, among: ports.names) {
+                    problem += "; did you mean '\(near)'?"
+                } else if ports.names.count <= 12 {
+                    problem += ", only \(ports.names.joined(separator: ", "))"
+                }
+                let key = "heartbeat.network[\(index + 1)].interfaces"
+                return (name, ConfigMistake(key: key, value: "\"\(name)\"", problem: problem))
+            }
+        }
+    }
+
+    /// Each bind address that is none of this host's.
+    package func foreignAddresses(among ports: OwnPorts) -> [ConfigMistake] {
+        heartbeat.networks.enumerated().compactMap { index, network in
+            let address = network.bind.address
+            guard ports.port(having: address.bytes, zone: address.zone) == nil else { return nil }
+            let own = ports.list(ofByteCount: address.bytes.count)
+            let list = own.isEmpty ? "has none of this kind" : "has " + own.prefix(8).joined(separator: ", ")
+            return ConfigMistake(
+                key: "heartbeat.network[\(index + 1)].bind",
+                value: "\"\(address)\"",
+                problem: "is no address of this host, which \(list)"
+            )
+        }
+    }
+}

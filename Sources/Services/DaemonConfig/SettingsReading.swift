@@ -1,0 +1,273 @@
+import LivesetEngine
+import PoolModel
+import StatefileMedium
+
+extension DaemonSettings {
+    /// Reads the text of a configuration file.
+    ///
+    /// `file` is its name for messages. Throws every mistake that was found, not only the first.
+    package init(toml: String, file: String) throws(ConfigError) {
+        self.init()
+        self.file = file
+        let mistakes = ConfigMistakes()
+        let root: ConfigReader
+        do throws(ConfigMistake) {
+            root = ConfigReader(try ConfigValue.parse(toml: toml), at: "", mistakes: mistakes)
+        } catch {
+            throw ConfigError(file: file, mistakes: [error])
+        }
+        host = HostSettings(reading: root.table("host", isRequired: true))
+        let pool = root.table("pool")
+        keyFile = pool.path("key-file", default: "/etc/holdfast/pool.key")
+        pool.close()
+        timing = TimingSettings(reading: root.table("timing"))
+        heartbeat = HeartbeatSettings(reading: root.table("heartbeat", isRequired: true), own: host.name)
+        statefile = StatefileSettings(reading: root.table("statefile", isRequired: true))
+        statefile.source.hostName = host.name
+        fencing = FencingSettings(
+            reading: root.table("fencing"),
+            watchdogTimeout: timing.derived.watchdog
+        )
+        policy = PolicySettings(reading: root.table("policy"))
+        paths = PathSettings(reading: root.table("paths"))
+        flight = FlightSettings(reading: root.table("flight-recorder"))
+        statefile.source.stateDirectory = paths.stateDirectory
+        manager = ManagerSettings(reading: root.table("manager"))
+        root.close()
+        guard mistakes.list.isEmpty else { throw ConfigError(file: file, mistakes: mistakes.list) }
+    }
+}
+
+extension HostSettings {
+    init(reading table: ConfigReader) {
+        name = table.requiredText("name", "this host's name in the statefile header's host table")
+        weight = UInt16(
+            table.integer(
+                "weight",
+                default: 100,
+                in: 1...65535,
+                "it is added up with the other hosts' in a partition"
+            )
+        )
+        bootIDFile = table.path("boot-id-file", default: bootIDFile)
+        hardwareIDFile = table.path("hardware-id-file", default: hardwareIDFile)
+        machineIDFile = table.path("machine-id-file", default: machineIDFile)
+        table.close()
+    }
+}
+
+extension TimingSettings {
+    init(reading table: ConfigReader) {
+        let profiles: [(String, TimingChoice)] = [
+            ("conservative", .conservative), ("default", .standard), ("fast", .fast),
+        ]
+        let profile = table.text("profile")
+        let stall = table.timeSpan(
+            "storage-stall-tolerance",
+            in: TimeSpan.zero...TimeSpan.seconds(600),
+            "the longest stall to survive"
+        )
+        table.close()
+        if profile != nil, table.value("storage-stall-tolerance") != nil {
+            table.complain(
+                "storage-stall-tolerance",
+                "give either this or profile; every time is derived from one of them"
+            )
+        }
+        if let stall {
+            choice = .storageStallTolerance(stall)
+            words = "storage-stall-tolerance \(stall)"
+        } else if let profile {
+            choice = table.word("profile", default: .standard, among: profiles)
+            words = "profile \"\(profile)\""
+        }
+        derived = Timing(choice)
+        do throws(TimingError) {
+            try derived.check()
+        } catch {
+            let least = TimingSettings.leastStall().map { "; the least that holds is \($0)" } ?? ""
+            table.complain("storage-stall-tolerance", "\(error)\(least)")
+        }
+    }
+
+    /// The smallest tolerance in whole seconds whose derived times pass every check.
+    static func leastStall() -> TimeSpan? {
+        for seconds in 1...600 {
+            let span = TimeSpan.seconds(Double(seconds))
+            if (try? Timing(.storageStallTolerance(span)).check()) != nil { return span }
+        }
+        return nil
+    }
+}
+
+extension HeartbeatSettings {
+    /// The protocol's most networks.
+    static let networkLimit = 4
+
+    init(reading table: ConfigReader, own: String) {
+        let why = "a UDP port that is free on every network"
+        port = UInt16(table.integer("port", default: 7694, in: 1...65535, why))
+        var names: Set<String> = []
+        var binds: Set<NetworkEndpoint> = []
+        for inner in table.tables("network") {
+            guard let network = HeartbeatNetwork(reading: inner, port: port, own: own) else { continue }
+            if !names.insert(network.name).inserted {
+                inner.complain(
+                    "name",
+                    "another network has the same name; names must differ, for messages and status"
+                )
+            }
+            if !binds.insert(network.bind).inserted {
+                inner.complain(
+                    "bind",
+                    "another network binds the same address; one socket cannot serve two networks"
+                )
+            }
+            networks.append(network)
+        }
+        if case .list(let list)? = table.value("network"), list.count > HeartbeatSettings.networkLimit {
+            table.complain(
+                "network",
+                "\(list.count) networks; at most \(HeartbeatSettings.networkLimit) are carried"
+            )
+        }
+        if table.value("network") == nil {
+            table.complain(
+                "network",
+                "at least one [[heartbeat.network]] is needed: without one nobody hears this host"
+            )
+        }
+        table.close()
+    }
+}
+
+extension FencingSettings {
+    init(reading table: ConfigReader, watchdogTimeout: TimeSpan) {
+        watchdog = table.path("watchdog", default: watchdog)
+        allowSoftdog = table.truth("allow-softdog", default: false)
+        isWatchdogTimeMeasured = table.truth("watchdog-time-measured", default: false)
+        sysrq = table.path("sysrq", default: sysrq)
+        guestCgroup = table.optionalPath("guest-cgroup")
+        end = table.word(
+            "end",
+            default: .reset,
+            among: [("reset", FenceEnd.reset), ("power-off", .powerOff), ("crash-dump", .crashDump)]
+        )
+        // More than half of W would make a panic of every feed that is a little late.
+        watchdogPretimeout =
+            table.timeSpan(
+                "watchdog-pretimeout",
+                in: TimeSpan.seconds(1)...max(.seconds(1), watchdogTimeout / 2),
+                "half of W at most: what is left is the time in which a late feed does no harm"
+            ) ?? .zero
+        table.close()
+    }
+}
+
+extension PolicySettings {
+    init(reading table: ConfigReader) {
+        onStorageLoss = table.word(
+            "on-storage-loss",
+            default: .stay,
+            among: [("stay", StorageLossPolicy.stay), ("fence", .fence)]
+        )
+        onEvenPartition = table.word(
+            "on-even-partition",
+            default: .hold,
+            among: [("hold", EvenPartitionPolicy.hold), ("tie-break", .tieBreak)]
+        )
+        if case .text("never")? = table.value("storage-loss-limit") {
+            storageLossLimit = .forever
+        } else {
+            storageLossLimit =
+                table.timeSpan(
+                    "storage-loss-limit",
+                    in: TimeSpan.seconds(10)...TimeSpan.seconds(7 * 86_400),
+                    "or \"never\"; a shorter one would fence a host for what its peers can carry"
+                ) ?? .forever
+        }
+        removalLimit = table.integer(
+            "removal-limit",
+            default: 3,
+            in: 0...100,
+            "removals within an hour before the host stays out; 0 turns it off"
+        )
+        selfFenceLimit = table.integer(
+            "self-fence-limit",
+            default: 3,
+            in: 0...100,
+            "self-fences in a row before the host stays out; 0 turns it off"
+        )
+        crashLimit = table.integer(
+            "crash-limit",
+            default: 3,
+            in: 0...100,
+            "crashes of the daemon in a row before the host fences itself; 0 turns it off"
+        )
+        table.close()
+    }
+}
+
+extension PathSettings {
+    init(reading table: ConfigReader) {
+        stateDirectory = table.path("state-directory", default: stateDirectory)
+        runDirectory = table.path("run-directory", default: runDirectory)
+        let longest = runDirectory.utf8.count + "/holdfastd.sock".utf8.count
+        if longest > 107 {
+            table.complain(
+                "run-directory",
+                "is too long: a Unix socket's path has at most 107 bytes, this gives \(longest)"
+            )
+        }
+        table.close()
+    }
+}
+
+extension FlightSettings {
+    /// The most locked memory that is given to a recorder.
+    static let largestBytes = 256 << 20
+
+    init(reading table: ConfigReader) {
+        if case .text("off")? = table.value("memory") {
+            memoryBytes = nil
+        } else if let text = table.text("memory") {
+            let bytes = UnitText.bytes(text)
+            if let bytes, (1 << 20)...FlightSettings.largestBytes ~= bytes {
+                memoryBytes = bytes
+            } else {
+                table.complain(
+                    "memory",
+                    "must be a size from 1 MiB to 256 MiB, such as \"4 MiB\", or \"off\""
+                )
+            }
+        }
+        fileLimit = table.integer(
+            "files",
+            default: fileLimit,
+            in: 1...1000,
+            "recordings of each reason that stay on the disk"
+        )
+        table.close()
+    }
+}
+
+extension ManagerSettings {
+    init(reading table: ConfigReader) {
+        driver = table.word("driver", default: .process, among: Driver.allCases.map { ($0.rawValue, $0) })
+        libvirtURI = table.text("libvirt-uri") ?? libvirtURI
+        libvirtRunDirectory = table.path("libvirt-run-directory", default: libvirtRunDirectory)
+        migrationURI = table.text("migration-uri")
+        for (key, uri) in [("libvirt-uri", libvirtURI), ("migration-uri", migrationURI ?? libvirtURI)]
+        where !uri.contains("://") {
+            table.complain(key, "must be an address of libvirt such as \"qemu:///system\"")
+        }
+        guestDirectory = table.path("guest-directory", default: guestDirectory)
+        if let text = table.text("memory") {
+            memoryBytes = UnitText.bytes(text)
+            if memoryBytes == nil {
+                table.complain("memory", "must be a size such as \"512 MiB\" or \"4 GiB\"")
+            }
+        }
+        table.close()
+    }
+}

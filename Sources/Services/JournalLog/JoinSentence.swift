@@ -1,0 +1,69 @@
+import LinuxPlatform
+package import LivesetEngine
+import PoolModel
+
+/// What keeps a host from joining, told to the operator with the next step; used by log and status alike.
+package enum JoinSentence {
+    /// The sentence of [JOIN-2], word for word.
+    package static let noStatefile =
+        "The host could not join the liveset because the HA daemon could not access the heartbeat disk."
+
+    /// Who else runs under this host's name, and what to do.
+    package static func otherLife(_ other: OtherLife) -> String {
+        let address = SocketAddress(mapped: other.origin.address)?.host ?? "unknown"
+        return
+            "The host does not join: another host runs under its name. That host's address is \(address), its"
+            + " boot id \(other.incarnation.boot.uuid). Was this host's disk or configuration copied?"
+            + " Give each host a name of its own in holdfast.toml. If it is a former run of this host, end it"
+            + " [INC-2]."
+    }
+
+    /// The sentence for `obstacle`, which is about the hosts `names` (`none` when about nobody).
+    package static func of(_ obstacle: JoinObstacle, names: String) -> String {
+        switch obstacle {
+        case .noStatefile:
+            names == "none"
+                ? noStatefile
+                : "The host could not join the liveset because it reads and writes another copy of the statefile than:"
+                    + " \(names); compare the statefile's path and device on these hosts."
+        case .quarantine:
+            "The host waits before it joins: writes of its former life may still land on the statefile"
+                + " [VIEW-3]."
+        case .notHeard:
+            "The host could not join the liveset because it does not hear, or is not heard by: \(names);"
+                + " check the"
+                + " heartbeat networks, the peers' addresses and the pool key on both sides."
+        case .waitingForHosts:
+            "The host waits for the pool to be enabled, for which every configured host must have joined;"
+                + " missing:"
+                + " \(names)."
+        case .notCertified:
+            "The host cannot form the liveset: these members of the last view are not certified dead:"
+                + " \(names);"
+                + " start them, or confirm that they are off with 'holdfast host confirm-dead NAME'."
+        case .heldOut:
+            "The host stays out by itself, with fencing disarmed, because it flapped or fenced itself in a"
+                + " row;"
+                + " find the cause, then run 'holdfast host clear-hold-out'."
+        case .poolDisabled:
+            "The pool is disabled; run 'holdfast pool ha-enable' when every host is back."
+        case .olderVersion:
+            "The host cannot join: its version of Holdfast is older than what the pool speaks. Upgrade it to the"
+                + " version of the other hosts ('holdfast --version')."
+        case .earlierLife:
+            "The host waits before it joins: an earlier life of it may still run VMs, or another host may have its"
+                + " name [INC-2]. That takes up to the pool's D. If it takes longer, and you know that no such host"
+                + " runs, run 'holdfast host confirm-dead' with this host's own name, on this host."
+        case .otherLife:
+            "The host does not join: another host runs under its name [INC-2]. Give each host a name of its own"
+                + " in holdfast.toml."
+        case .guestsFromBefore:
+            "The host cannot join while VMs run on it from before: the pool may count them as lost and start"
+                + " them elsewhere. Stop them, or move them to another host; it then joins by itself."
+        case .watchdog:
+            "The host could not join the liveset because its watchdog could not be opened; it runs no"
+                + " protected"
+                + " machine until it is armed."
+        }
+    }
+}

@@ -1,0 +1,121 @@
+package import AdminProtocol
+package import FailoverPlanner
+package import LinuxPlatform
+package import ManagerCore
+package import PoolModel
+import Synchronization
+
+/// Where the loop and the control socket's thread meet: a view to read, requests to hand in.
+package final class ManagerSharedState: OperatorPort, Sendable {
+    private struct Content {
+        var view: ManagerView
+        var inbox: [(request: ManagerRequest, at: MonotonicInstant)] = []
+        var waiting: [String] = []
+        var answers: [RequestAnswer] = []
+        var count: UInt64 = 0
+        var outlook: PoolOutlook?
+        var facts: HostFacts?
+        var trial: (question: StatefileTrial, until: MonotonicInstant)?
+
+        mutating func settle(_ answer: RequestAnswer) {
+            waiting.removeAll { $0 == answer.id }
+            answers.append(answer)
+            if answers.count > ManagerSharedState.answerLimit { answers.removeFirst() }
+        }
+    }
+
+    private let content: Mutex<Content>
+    private let waker: Waker
+    private let run: String
+
+    /// The most answers kept for callers who ask again.
+    private static let answerLimit = 256
+    /// The most requests that wait for the loop to take them.
+    static let inboxLimit = 256
+
+    /// A board of the host of this name; `waker` wakes the loop.
+    package init(host: String, waker: Waker) {
+        content = Mutex(Content(view: ManagerView(host: host)))
+        self.waker = waker
+        run = String(KernelRandom.bits64(), radix: 36)
+    }
+
+    /// What the loop published last.
+    package var view: ManagerView { content.withLock { $0.view } }
+
+    /// What the planner said of the pool last; nil before its first answer.
+    package var outlook: PoolOutlook? { content.withLock { $0.outlook } }
+
+    /// Keeps what the planner says.
+    package func note(_ outlook: PoolOutlook) { content.withLock { $0.outlook = outlook } }
+
+    /// What this host is like; nil before it was looked at.
+    package var facts: HostFacts? { content.withLock { $0.facts } }
+
+    /// Keeps what this host is like, for its next report.
+    package func note(_ facts: HostFacts) { content.withLock { $0.facts = facts } }
+
+    /// Asks every host to try another statefile, for so long.
+    package func ask(_ trial: StatefileTrial, until: MonotonicInstant) {
+        content.withLock { $0.trial = (trial, until) }
+        waker.wake()
+    }
+
+    /// What is asked so at `now`.
+    package func trial(now: MonotonicInstant) -> StatefileTrial? {
+        content.withLock { content in content.trial.flatMap { now < $0.until ? $0.question : nil } }
+    }
+
+    /// Hands a request in and gives its name.
+    package func ask(_ kind: ManagerRequest.Kind, by: String) -> String {
+        let now = BootClock().now()
+        let id = content.withLock { content in
+            content.count += 1
+            let id = "\(content.view.host)-\(run)-\(content.count)"
+            guard content.inbox.count < ManagerSharedState.inboxLimit else {
+                let text =
+                    "\(ManagerSharedState.inboxLimit) requests wait on this host already; try again when they are done"
+                content.settle(RequestAnswer(id: id, isAccepted: false, text: text))
+                return id
+            }
+            content.inbox.append((ManagerRequest(id: id, by: by, kind: kind), now))
+            content.waiting.append(id)
+            return id
+        }
+        waker.wake()
+        return id
+    }
+
+    /// What became of a request.
+    package enum Progress: Sendable {
+        /// The master's answer.
+        case answered(RequestAnswer)
+        /// It waits.
+        case waiting
+        /// Nobody asked that here, or it is long ago.
+        case unknown
+    }
+
+    /// What became of the request of this name.
+    package func progress(of id: String) -> Progress {
+        content.withLock { content in
+            if let answer = content.answers.first(where: { $0.id == id }) { return .answered(answer) }
+            return content.waiting.contains(id) ? .waiting : .unknown
+        }
+    }
+
+    // MARK: For the loop
+
+    package func publish(_ view: ManagerView) { content.withLock { $0.view = view } }
+
+    /// The oldest requests with the time at which each was handed in, at most so many; the others wait here.
+    package func takeInbox(most count: Int) -> [(request: ManagerRequest, at: MonotonicInstant)] {
+        content.withLock { content in
+            let taken = content.inbox.prefix(max(count, 0))
+            content.inbox.removeFirst(taken.count)
+            return Array(taken)
+        }
+    }
+
+    package func settle(_ answer: RequestAnswer) { content.withLock { $0.settle(answer) } }
+}

@@ -1,0 +1,51 @@
+import AdminProtocol
+import AdminSocket
+import LinuxPlatform
+import ManagerCore
+import PoolModel
+
+extension ManagerRouter {
+    /// The commands about the pool, its hosts and moves.
+    static func addPool(_ router: inout AdminRouter, _ shared: ManagerSharedState) {
+        router.on(PoolPlanCommand.self) { _, _ throws(AdminFailure) in
+            guard let outlook = shared.outlook else {
+                throw AdminFailure(.notReady, "the plan of the pool is being made; ask again in a moment")
+            }
+            return ReportBuilder(shared.view).plan(outlook)
+        }
+        router.on(PoolExportCommand.self) { _, _ throws(AdminFailure) in
+            let view = shared.view
+            guard let record = view.core?.newestRecord else {
+                throw AdminFailure(.notReady, "the pool record was not read yet")
+            }
+            return PoolBackup(record, hosts: view.hosts)
+        }
+        router.on(StatefileTrialCommand.self) { command, _ in
+            shared.ask(command.trial, until: BootClock().now() + .seconds(60))
+            return Accepted(message: "every host tries \(command.trial.address)")
+        }
+        router.on(HostEvacuationCommand.self) { command, _ throws(AdminFailure) in
+            let view = shared.view
+            guard let report = ReportBuilder(view).evacuation(of: try row(command.host, view)) else {
+                throw AdminFailure(.notReady, "the pool record was not read yet")
+            }
+            return report
+        }
+        router.on(PoolSetCommand.self) { command, peer throws(AdminFailure) in
+            try ask(.pool(command.wish), command.by, peer, shared)
+        }
+        router.on(PoolImportCommand.self) { command, peer throws(AdminFailure) in
+            try ask(.restore(command.backup.matched(to: shared.view.hosts)), command.by, peer, shared)
+        }
+        router.on(VMMoveCommand.self) { command, peer throws(AdminFailure) in
+            let host: Int?
+            if let name = command.host { host = try row(name, shared.view) } else { host = nil }
+            return try ask(.move(name: command.vm, host: host), command.by, peer, shared)
+        }
+        router.on(HostMaintenanceCommand.self) { command, peer throws(AdminFailure) in
+            var wish = MaintenanceRequest(host: try row(command.host, shared.view), isOn: command.isOn)
+            wish.movesBack = command.movesBack ?? false
+            return try ask(.maintenance(wish), command.by, peer, shared)
+        }
+    }
+}

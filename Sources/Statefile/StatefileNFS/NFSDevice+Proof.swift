@@ -1,0 +1,41 @@
+import ByteFormat
+package import PoolModel
+package import StatefileMedium
+
+extension NFSDevice {
+    /// Makes a file as a daemon's run needs it, under a temporary name that everybody passes over, and
+    /// removes it.
+    ///
+    /// Tells a read-only export, missing permission and a full disk.
+    package mutating func proveWriting(until deadline: MonotonicInstant) throws(StatefileError) {
+        do throws(NFSError) {
+            guard let folder = layout?.folder(.ballots) else { throw .closed(address) }
+            let name = RunFileName(row: 0, run: 0).temporary(nonce: .random(in: 0 ... .max))
+            let path = folder.path(name)
+            let content = AlignedBuffer(minimumByteCount: folder.fileBytes)
+            let file = try session.lend(.closed(address)) { session throws(NFSError) in
+                try session.create(name, in: folder.handle, deadline: deadline)
+            }
+            var trouble: NFSError?
+            do throws(NFSError) {
+                try session.writeLent(
+                    content,
+                    0..<folder.fileBytes,
+                    to: file,
+                    offsetBytes: 0,
+                    name: path,
+                    deadline: deadline,
+                    closed: .closed(address)
+                )
+            } catch {
+                trouble = error
+            }
+            try session.lend(.closed(address)) { session throws(NFSError) in
+                try session.remove(name, in: folder.handle, deadline: deadline)
+            }
+            if let trouble { throw trouble }
+        } catch {
+            throw fail(error)
+        }
+    }
+}

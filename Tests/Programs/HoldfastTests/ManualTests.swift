@@ -1,0 +1,41 @@
+import ArgumentParser
+import FoundationEssentials
+import Testing
+
+@testable import holdfast
+
+@Suite("The manual page and the help")
+struct ManualTests {
+    private struct Command {
+        /// As it is typed: `host list`.
+        var words: String
+        var discussion: String
+    }
+
+    private func commands(of parent: any ParsableCommand.Type, _ words: [String] = []) -> [Command] {
+        let (configuration, children) = (parent.configuration, parent.configuration.subcommands)
+        guard !children.isEmpty else {
+            return [Command(words: words.joined(separator: " "), discussion: configuration.discussion)]
+        }
+        return children.flatMap { commands(of: $0, words + [$0._commandName]) }
+    }
+
+    @Test("the manual page has every command, by the words that are typed")
+    func everyCommand() throws {
+        let root = #filePath.split(separator: "/").dropLast(4).joined(separator: "/")
+        var page = try String(contentsOfFile: "/\(root)/docs/man/holdfast.1", encoding: .utf8)
+        for font in ["\\fB", "\\fR", "\\fI"] { page = page.split(separator: font).joined() }
+        let known = commands(of: Holdfast.self)
+        #expect(known.count > 30)
+        for command in known { #expect(page.contains(command.words), "holdfast \(command.words)") }
+    }
+
+    @Test("every command's help has an example")
+    func everyExample() {
+        for command in commands(of: Holdfast.self) {
+            let parts = command.discussion.split(separator: "EXAMPLE", omittingEmptySubsequences: false)
+            let hasExample = parts.dropFirst().contains { $0.contains("holdfast \(command.words)") }
+            #expect(hasExample, "holdfast \(command.words)")
+        }
+    }
+}
