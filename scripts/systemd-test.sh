@@ -389,7 +389,7 @@ truncate -s 16M "$work/shared/statefile"
     --key-file "$work/pool.key" >/dev/null
 cat >"$work/lab.json" <<JSON
 {"id": "$id", "mode": "netns", "driver": "process", "statefile": "file", "hostCount": 2,
- "profile": "default", "heartbeatNetworkCount": 1, "usesIPv6": false, "hasWitness": false,
+ "profile": "default", "heartbeatNetworkCount": 1, "usesIPv6": false, "hasPingTarget": false,
  "bootDelayMilliseconds": 1000, "onStorageLoss": "stay", "onEvenPartition": "hold",
  "keepsLimits": true, "weights": [], "lateWriteMilliseconds": 0, "hostsHaveOwnClocks": false,
  "binaries": "$binaries", "directory": "$work", "cgroup": "$group", "guests": []}

@@ -1,5 +1,5 @@
 
-import PoolModel
+package import PoolModel
 
 /// What is known of guests on this host: the manager's word, the kernel's word, and the starts that were
 /// permitted.

@@ -1,6 +1,6 @@
 import AdminProtocol
 
-import LivesetEngine
+package import LivesetEngine
 import PoolModel
 
 extension LivesetReport {

@@ -1,6 +1,6 @@
-import AdminProtocol
-import LivesetEngine
-import PoolModel
+package import AdminProtocol
+package import LivesetEngine
+package import PoolModel
 
 /// Whether a guest may be started here now, on a master's order ([ACT-1]).
 ///

@@ -1,6 +1,6 @@
 import AdminProtocol
-import LivesetEngine
-import PoolModel
+package import LivesetEngine
+package import PoolModel
 
 extension LeaseGroundWord {
     /// The word of `ground`.
@@ -68,5 +68,14 @@ extension TimingReport {
         watchdogMilliseconds = timing.watchdog.inMilliseconds
         certainlyDeadMilliseconds = timing.certainlyDead.inMilliseconds
         largestCertainlyDeadMilliseconds = (largestD ?? timing.certainlyDead).inMilliseconds
+    }
+}
+
+/// Numbers in hex digits, padded to their width.
+package enum Hexadecimal {
+    /// All digits of `value`, in lower case.
+    package static func text<Number: FixedWidthInteger & UnsignedInteger>(_ value: Number) -> String {
+        let digits = String(value, radix: 16)
+        return String(repeating: "0", count: Number.bitWidth / 4 - digits.count) + digits
     }
 }

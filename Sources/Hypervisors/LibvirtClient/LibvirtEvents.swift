@@ -1,5 +1,3 @@
-import LinuxPlatform
-
 import CLibvirt
 import LinuxPlatform
 import PoolModel

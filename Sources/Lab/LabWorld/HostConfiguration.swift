@@ -77,7 +77,7 @@ struct HostConfiguration {
                 name = "\(link.rawValue)"
                 bind = "\(bindAddress(on: link))"
                 \(plan.mode == .netns ? "interfaces = [\"\(link.interface)\"]" : "")
-                \(plan.hasPingTarget ? "witness = \"\(NetworkPlan(plan).pingTarget(on: link))\"" : "")
+                \(plan.hasPingTarget ? "ping-target = \"\(NetworkPlan(plan).pingTarget(on: link))\"" : "")
                 [heartbeat.network.peers]
                 \(peers.joined(separator: "\n"))
                 """

@@ -124,7 +124,7 @@ package struct LabPlan: Codable, Equatable, Sendable {
             if let obstacle = LibvirtHome.obstacle { throw LabError("--driver libvirt: \(obstacle)") }
         }
         guard mode == .netns || !(usesIPv6 || hasPingTarget) else {
-            throw LabError("--ipv6 and --witness need cables and a switch of their own: --mode netns")
+            throw LabError("--ipv6 and --ping-target need cables and a switch of their own: --mode netns")
         }
         guard mode == .netns || statefile == .file else {
             throw LabError(

@@ -1,7 +1,5 @@
 import AdminProtocol
 import AdminSocket
-
-import AdminProtocol
 import LabPlatform
 import LabWorld
 import PoolModel

@@ -98,7 +98,7 @@ struct LabOptions: ParsableArguments {
         if statefile != .file { words += " --statefile \(statefile.rawValue)" }
         if heartbeatNetworks != 1 { words += " --heartbeat-networks \(heartbeatNetworks)" }
         if usesIPv6 { words += " --ipv6" }
-        if pingTarget { words += " --witness" }
+        if pingTarget { words += " --ping-target" }
         if onStorageLoss != "stay" { words += " --on-storage-loss \(onStorageLoss)" }
         if onEvenPartition != "hold" { words += " --on-even-partition \(onEvenPartition)" }
         if bootDelay != 1000 { words += " --boot-delay \(bootDelay)" }

@@ -1,5 +1,4 @@
 import AdminProtocol
-import AdminProtocol
 import LabPlatform
 import LabWorld
 

@@ -1,5 +1,4 @@
 import AdminProtocol
-import AdminProtocol
 import LabWorld
 
 /// One line of a timeline.

@@ -1,7 +1,4 @@
 import AdminProtocol
-import PoolModel
-
-import AdminProtocol
 import LabPlatform
 import LabWorld
 import PoolModel

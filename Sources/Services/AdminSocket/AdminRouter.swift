@@ -1,4 +1,4 @@
-import AdminProtocol
+package import AdminProtocol
 package import FoundationEssentials
 
 /// Answers request lines: finds the handler by the command's name, decodes, calls, encodes.

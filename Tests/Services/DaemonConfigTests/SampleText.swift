@@ -13,7 +13,7 @@ enum SampleText {
         name = "storage-a"
         bind = "10.77.0.1"
         interfaces = ["eth0"]
-        witness = "10.77.0.254"
+        ping-target = "10.77.0.254"
         [heartbeat.network.peers]
         lab2 = "10.77.0.2"
         lab3 = "10.77.0.3:7700"

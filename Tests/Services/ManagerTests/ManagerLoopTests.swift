@@ -208,7 +208,7 @@ struct ManagerLoopTests {
         )
         let ordered = survivors[1].shared.view.core?.newestRecord?.ledger.entries.last { $0.kind == .ordered }
         #expect(ordered?.proofs.map(\.clause) == [.tombstone])
-        #expect(ordered?.proofs.first?.hostName == "lab1")
+        #expect(ordered?.proofs.first?.host == "lab1")
 
         // Stopped on request, and forgotten.
         _ = survivors[0].shared.ask(.stop(name: "db", isForced: false), by: "test")

@@ -164,11 +164,11 @@ struct ManagerStateTests {
         var agent = HostAgent(host: 1, boot: "boot-1", previous: nil)
         agent.learn(liveset)
         agent.learn(record)
-        guard case .start(let task)? = agent.actions([]).first else {
+        guard case .start(let guest, let order)? = agent.actions([]).first else {
             Issue.record("no start")
             return
         }
-        agent.failed(task.vm, task.orderID, "no")
+        agent.failed(guest.name, order.orderID, "no")
         let report = agent.report([], totalMiB: 1, requests: [], beat: 1)
         for (boot, isBound) in [("boot-1", true), ("boot-2", false)] {
             var next = HostAgent(host: 1, boot: boot, previous: report)

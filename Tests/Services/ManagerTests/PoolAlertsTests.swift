@@ -57,7 +57,7 @@ struct PoolAlertsTests {
         #expect(found.first?.subject == "lab2" && found.first?.sentence.hasSuffix("it ran db") == true)
         #expect(watch.look().isEmpty)
         var left = watch.fixture.liveset.certificates[0]
-        (left.host, left.hostName, left.clause) = (2, "lab3", .tombstone)
+        (left.index, left.host, left.clause) = (2, "lab3", .tombstone)
         watch.fixture.liveset.certificates.append(left)
         #expect(watch.look().isEmpty)
     }

@@ -1,3 +1,4 @@
+import AdminSocket
 import AdminProtocol
 import FailoverPlanner
 import FoundationEssentials
@@ -65,7 +66,7 @@ struct ReportBuilderTests {
             if host == 0 { facts.gaps?.storages = ["/srv/db.img"] }
             pool.reports[host]?.facts = facts
         }
-        let why = ReportBuilder(pool.view).why("db")
+        let why = ReportBuilder(pool.view).why("db", time: String.init)
         #expect(why?.hosts["lab1"] == "does not reach /srv/db.img")
         #expect(why?.hosts["lab3"] == "could take it: 700 MiB free")
     }

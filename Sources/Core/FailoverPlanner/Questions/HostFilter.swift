@@ -1,5 +1,5 @@
 package import AdminProtocol
-import PoolModel
+package import PoolModel
 
 /// Which hosts of a saved pool a VM could run on, whatever memory they have.
 package struct HostFilter {

@@ -1,4 +1,4 @@
-import AdminProtocol
+package import AdminProtocol
 import PoolModel
 
 /// What a saved pool can take, as `holdfast plan` asks: the production planner on the file's hosts and
@@ -25,7 +25,7 @@ package struct PoolQuestion {
     }
 
     /// What breaks the pool with `failures` more failures; nil when it can take them.
-    func breach(failures: Int, budget: Int) -> PoolAnswer.Explanation? {
+    package func breach(failures: Int, budget: Int) -> PoolAnswer.Explanation? {
         ToleranceQuestion(now.load, budget: budget).breach(failures).map(explain)
     }
 

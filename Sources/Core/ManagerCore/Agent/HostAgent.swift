@@ -1,5 +1,5 @@
 package import AdminProtocol
-import HypervisorAPI
+package import HypervisorAPI
 
 /// One thing that a host's manager has to do with its own guests.
 package enum AgentAction: Hashable, Sendable {

@@ -1,5 +1,5 @@
 package import AdminProtocol
-import FailoverPlanner
+package import FailoverPlanner
 package import PoolModel
 
 /// Finds what is worth an alert in what a member of the pool sees, each thing once when it begins and once

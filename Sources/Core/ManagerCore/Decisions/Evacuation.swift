@@ -1,3 +1,4 @@
+import AdminProtocol
 import FailoverPlanner
 import HypervisorAPI
 import PoolModel

@@ -1,4 +1,4 @@
-import AdminProtocol
+package import AdminProtocol
 import HypervisorAPI
 package import PoolModel
 

@@ -1,5 +1,5 @@
-import AdminProtocol
-import PoolModel
+package import AdminProtocol
+package import PoolModel
 
 /// The clocks and probes of the host that a manager runs on. No call blocks.
 package protocol HostPort {

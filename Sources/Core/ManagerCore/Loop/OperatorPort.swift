@@ -1,5 +1,5 @@
-import AdminProtocol
-import PoolModel
+package import AdminProtocol
+package import PoolModel
 
 /// Brings operators' requests to the manager's loop, and takes its answers and its state back.
 package protocol OperatorPort: AnyObject {

@@ -50,3 +50,4 @@ self.payloadLimit = payloadLimit
 self.generation = generation
 }
 
+}

@@ -1,5 +1,5 @@
 package import AdminProtocol
-package import HypervisorAPI
+import HypervisorAPI
 
 /// What became of an order on the host that it was for; once reported, the order is never carried out again.
 package struct StartOrderResult: Codable, Hashable, Sendable {

@@ -1,4 +1,4 @@
-import AdminProtocol
+package import AdminProtocol
 
 /// The restart ledger: the newest lines of what was decided and why, carried from master to master.
 ///

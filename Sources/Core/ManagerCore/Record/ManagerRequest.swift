@@ -1,5 +1,5 @@
 package import AdminProtocol
-package import HypervisorAPI
+import HypervisorAPI
 
 /// What an operator asks of the pool's record, through the manager of any host.
 package struct ManagerRequest: Codable, Hashable, Sendable {

@@ -1,4 +1,4 @@
-import AdminProtocol
+package import AdminProtocol
 
 /// What the master alone writes: the VMs of the pool, where each may run, and why ("the pool record").
 package struct PoolRecord: Codable, Hashable, Sendable {

@@ -1,6 +1,6 @@
-import AdminProtocol
+package import AdminProtocol
 import FailoverPlanner
-import PoolModel
+package import PoolModel
 
 extension ReportBuilder {
     /// Every host, told at `now` by the boot clock and `wallSeconds` by the clock on the wall.

@@ -1,5 +1,5 @@
-import AdminProtocol
-import FailoverPlanner
+package import AdminProtocol
+package import FailoverPlanner
 import PoolModel
 
 extension ReportBuilder {

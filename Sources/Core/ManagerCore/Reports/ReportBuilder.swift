@@ -1,8 +1,8 @@
-import AdminProtocol
+package import AdminProtocol
 import FailoverPlanner
 
 import HypervisorAPI
-import PoolModel
+package import PoolModel
 
 /// Tells people what stands in the record and what it means; made from one view, on the control socket's
 /// thread.
@@ -134,7 +134,7 @@ package struct ReportBuilder {
         report.sentences = sentences(host: row)
         report.ledger =
             record?.ledger.entries.filter { entry in
-                entry.host == row || entry.proofs.contains { $0.host == row }
+                entry.host == row || entry.proofs.contains { $0.index == row }
             } ?? []
         return report
     }

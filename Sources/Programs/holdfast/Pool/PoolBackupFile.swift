@@ -1,6 +1,8 @@
-import ArgumentParser
 import AdminProtocol
+import AdminSocket
+import ArgumentParser
 import FoundationEssentials
+import LinuxPlatform
 
 /// `holdfast pool export`.
 struct PoolExport: ParsableCommand {
@@ -88,7 +90,10 @@ struct PoolImport: VMRequest {
 
     private func read() throws(CommandFailure) -> PoolBackup {
         do {
-            return try JSONDecoder().decode(PoolBackup.self, from: Data(contentsOf: URL(filePath: file)))
+            let decoder = FormerKeys.decoder { [file] former, present in
+StandardError.write("warning: \(file): the key '\(former)' is now called '\(present)'\n")
+}
+return try decoder.decode(PoolBackup.self, from: Data(contentsOf: URL(filePath: file)))
         } catch let error as DecodingError {
             throw CommandFailure(.badData, "\(file) is no backup of a pool: \(error)")
         } catch {

@@ -1,4 +1,5 @@
 import AdminProtocol
+import AdminSocket
 import ArgumentParser
 import Glibc
 
@@ -46,7 +47,7 @@ struct Status: ParsableCommand {
                 let report = try client.ask(.daemon, StatusCommand())
                 let text =
                     output.json
-                    ? try Output.json(report, isOneLine: true)
+                    ? try Output.json(BothSpellings(report), isOneLine: true)
                     : StatusText(report: report, ink: output.ink).text
                 print(clear + text)
             } catch {

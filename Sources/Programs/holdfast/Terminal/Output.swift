@@ -1,3 +1,4 @@
+import AdminSocket
 import ArgumentParser
 import FoundationEssentials
 import Glibc
@@ -36,7 +37,7 @@ struct Output: ParsableArguments {
 
     /// Prints `value` as JSON when that was asked for, else the text.
     func show(_ value: some Encodable, _ text: (Ink) -> String) throws(CommandFailure) {
-        print(json ? try Output.json(value) : text(ink))
+        print(json ? try Output.json(BothSpellings(value)) : text(ink))
     }
 
     /// A value as JSON of several lines with sorted keys, or of one line.

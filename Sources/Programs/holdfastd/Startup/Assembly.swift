@@ -1,3 +1,4 @@
+import DaemonRules
 import AdminProtocol
 import DaemonConfig
 import HeartbeatWire

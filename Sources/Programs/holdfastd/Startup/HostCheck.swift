@@ -1,6 +1,7 @@
 import AdminProtocol
 import AdminSocket
 import DaemonConfig
+import DaemonRules
 import FoundationEssentials
 import LinuxPlatform
 import LivesetEngine

@@ -89,11 +89,3 @@ struct DaemonFacts: Sendable {
     var generation: String { header?.generation.uuid ?? "" }
 }
 
-/// Numbers in hex digits, padded to their width.
-enum Hexadecimal {
-    /// All digits of `value`, in lower case.
-    static func text<Number: FixedWidthInteger & UnsignedInteger>(_ value: Number) -> String {
-        let digits = String(value, radix: 16)
-        return String(repeating: "0", count: Number.bitWidth / 4 - digits.count) + digits
-    }
-}

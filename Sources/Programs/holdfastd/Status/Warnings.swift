@@ -15,7 +15,10 @@ enum SafetyWarnings {
         func warn(_ code: String, _ message: String) {
             list.append(WarningReport(code: code, message: message))
         }
-        if settings.policy.removalLimit == 0 {
+        if settings.heartbeat.networks.contains(where: \.usesFormerKey) {
+warn("former-key", "heartbeat.network.witness still works, but is now called ping-target; rename it")
+}
+if settings.policy.removalLimit == 0 {
             warn(
                 "removal-limit-off",
                 "policy.removal-limit = 0: a host that flaps is let in again and again, and its VMs are"

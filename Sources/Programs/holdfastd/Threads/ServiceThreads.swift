@@ -1,3 +1,4 @@
+import DaemonRules
 import DaemonConfig
 import JournalLog
 import LinuxPlatform

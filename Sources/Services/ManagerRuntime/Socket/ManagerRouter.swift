@@ -1,4 +1,4 @@
-package import AdminProtocol
+import AdminProtocol
 package import AdminSocket
 import FoundationEssentials
 import LinuxPlatform

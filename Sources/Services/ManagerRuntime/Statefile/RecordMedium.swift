@@ -1,3 +1,4 @@
+import AdminProtocol
 import ByteFormat
 import LinuxPlatform
 package import ManagerCore

@@ -1,10 +1,9 @@
 package import LinuxPlatform
 package import ManagerCore
-package import PoolModel
+import PoolModel
 package import StatefileMedium
 import Synchronization
 
-}
 
 /// The storage thread of the manager: one reading and one write at a time, each on demand.
 ///
