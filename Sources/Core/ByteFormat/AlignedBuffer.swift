@@ -1,19 +1,19 @@
 /// Memory for I/O that bypasses the page cache: aligned, of a fixed size, zeroed, freed with its owner.
 ///
-/// With `WordAccess` the one place below L3 that is `unsafe`: it owns raw memory and lends bounds-checked
-/// spans of it.
+/// This type and `WordAccess` are the only `unsafe` code below L3. It owns raw memory and lends
+/// bounds-checked spans of it.
 ///
-/// Safety: `base` comes from `allocate(byteCount:alignment:)` in `init`, is never changed, and is freed once,
-/// in `deinit`, for the type is not copyable. All of its `byteCount` bytes are initialised in `init`. Spans
-/// are lent to closures and cannot outlive them (`Span` is not escapable); a mutable span needs exclusive
-/// access to the buffer, which the language enforces. For the same reason it may move between threads.
+/// Safety: `init` allocates `base` and initialises all `byteCount` bytes. `base` never changes. The type is
+/// not copyable, so `deinit` frees it exactly once. Spans are lent to closures and cannot outlive them
+/// (`Span` is not escapable). A mutable span needs exclusive access to the buffer, which the language
+/// enforces. For the same reason the buffer may move between threads.
 @safe
 public struct AlignedBuffer: ~Copyable, @unchecked Sendable {
     private let base: UnsafeMutableRawPointer
     /// How many bytes there are; a multiple of the alignment.
     public let byteCount: Int
 
-    /// The alignment of every buffer: a page, and no storage device wants more.
+    /// The alignment of every buffer: one page, which is enough for any storage device.
     public static let alignment = 4096
 
     /// A buffer of at least `minimumByteCount` zeros, rounded up to the alignment.
@@ -67,7 +67,7 @@ public struct AlignedBuffer: ~Copyable, @unchecked Sendable {
         _ body: (inout MutableSpan<UInt8>) throws(Failure) -> Result
     ) throws(Failure) -> Result {
         check(range)
-        // As above; exclusive, for `self` is mutated while the span is lent.
+        // Safe as above. Access is exclusive, because the span is lent from a mutating method.
         let start = unsafe base.advanced(by: range.lowerBound).assumingMemoryBound(to: UInt8.self)
         let bytes = unsafe UnsafeMutableBufferPointer(start: start, count: range.count)
         var span = unsafe bytes.mutableSpan
@@ -78,7 +78,8 @@ public struct AlignedBuffer: ~Copyable, @unchecked Sendable {
     public mutating func copy(_ range: Range<Int>, of source: borrowing AlignedBuffer, to offset: Int) {
         source.check(range)
         check(offset..<offset + range.count)
-        // Both ranges are inside their allocations, which are two: a buffer is not lent while it is changed.
+        // Both ranges are in bounds. They cannot overlap, because a buffer cannot be borrowed while it is
+        // mutated.
         unsafe base.advanced(by: offset).copyMemory(
             from: source.base.advanced(by: range.lowerBound),
             byteCount: range.count
@@ -88,7 +89,7 @@ public struct AlignedBuffer: ~Copyable, @unchecked Sendable {
     /// Copies all of `bytes` to `offset` of this buffer.
     public mutating func copy(_ bytes: Span<UInt8>, to offset: Int) {
         check(offset..<offset + bytes.count)
-        // `bytes` cannot lie in this buffer, which is not lent while it is changed.
+        // `bytes` cannot overlap this buffer, because a buffer cannot be borrowed while it is mutated.
         unsafe bytes.withUnsafeBytes { source in
             guard let start = source.baseAddress else { return }
             unsafe base.advanced(by: offset).copyMemory(from: start, byteCount: source.count)

@@ -1,7 +1,7 @@
 /// A cursor that reads little-endian fields from bytes lent to it, and never traps on any input.
 ///
-/// A read past the end gives zero and sets `isOverrun` for good, so a decoder reads all its fields first and
-/// asks once. It holds a position only, never the bytes; nothing allocates.
+/// A read past the end returns zero and sets `isOverrun` permanently. A decoder can therefore read all its
+/// fields and check once. The reader holds only a position and never allocates.
 public struct ByteReader: BitwiseCopyable, Sendable {
     @usableFromInline
     var position: Int
@@ -73,7 +73,7 @@ public struct ByteReader: BitwiseCopyable, Sendable {
 
     /// Reads a number of 1 to 10 bytes written by `ByteWriter.writeVariable`.
     ///
-    /// Only the shortest form of a number that fits 64 bits is taken; any other counts as overrun.
+    /// Only the shortest form of a number that fits 64 bits is accepted; any other counts as overrun.
     @inlinable
     public mutating func readVariable(from bytes: Span<UInt8>) -> UInt64 {
         var value: UInt64 = 0
@@ -98,7 +98,7 @@ public struct ByteReader: BitwiseCopyable, Sendable {
         return code
     }
 
-    /// Passes over `count` bytes.
+    /// Skips `count` bytes.
     public mutating func skip(_ count: Int) {
         guard count >= 0, count <= remaining else {
             hasOverrun = true

@@ -1,12 +1,12 @@
 /// The CRC-32C checksum (Castagnoli polynomial, reflected 0x82F63B78), as iSCSI and ext4 use it.
 ///
-/// It tells a torn or rotten record from a whole one; forgery is the message code's affair. Slicing-by-16:
-/// sixteen bytes a step over sixteen tables that are made at the first use (16 KiB, once a process); a
-/// checksum allocates nothing.
+/// It detects torn or corrupt records; the message code protects against forgery. It uses slicing-by-16: each
+/// step processes sixteen bytes with sixteen tables. The tables (16 KiB) are built once per process, on first
+/// use. Computing a checksum does not allocate.
 public struct CRC32C: BitwiseCopyable, Sendable {
     private var state: UInt32 = .max
 
-    /// The checksum of no bytes yet.
+    /// Starts an empty checksum.
     public init() {}
 
     /// The checksum of what was added so far.
@@ -23,7 +23,7 @@ public struct CRC32C: BitwiseCopyable, Sendable {
     public mutating func add(_ bytes: Span<UInt8>) {
         let list = CRC32C.tables
         let table = list.span
-        // Said once, so that no look into the tables has to ask.
+        // This one check lets the compiler drop the bounds checks of the table lookups.
         precondition(table.count == CRC32C.tableEntries, "there are sixteen tables of 256")
         var crc = state
         var index = 0

@@ -1,8 +1,8 @@
-/// The 32 bytes by which a holder of the pool key proves that a record or datagram is the pool's.
+/// A 32-byte message authentication code, which proves that a holder of the pool key made the message.
 public struct MessageCode: BitwiseCopyable, Sendable {
     /// How many bytes a code has.
     public static let byteCount = 32
-    /// How many words of eight bytes that are.
+    /// The size of a code in words of eight bytes.
     public static let wordCount = 4
     private var words: InlineArray<4, UInt64>
 
@@ -42,11 +42,13 @@ public enum AuthenticationKey: UInt8, BitwiseCopyable, Sendable, CaseIterable {
 
 /// Makes and checks message codes with the pool key: HMAC-SHA256 in the product.
 ///
-/// Not copyable and mutating throughout, so that each thread has its own and two threads never share a
-/// context. No call blocks, and none allocates once the value is made.
+/// The type is not copyable and all methods mutate, so two threads never share a context. No call blocks, and
+/// none allocates after initialisation.
 public protocol MessageAuthenticator: ~Copyable, Sendable {
     /// The code of `message` under the current key.
     mutating func code(of message: Span<UInt8>) -> MessageCode
-    /// Which key makes `code` from `message`; nil when none does. The comparison takes constant time.
+    /// The key that produces `code` for `message`, or nil.
+    ///
+    /// The comparison takes constant time.
     mutating func key(making code: MessageCode, of message: Span<UInt8>) -> AuthenticationKey?
 }

@@ -1,26 +1,26 @@
-/// Whole numbers out of lent bytes, low byte first.
+/// Reads little-endian integers from a span.
 ///
-/// With `AlignedBuffer` the one place below L3 that is `unsafe`: one check for eight bytes, where a byte at a
-/// time takes eight (docs/decisions/0041-words-at-once.md).
+/// This file and `AlignedBuffer` are the only `unsafe` code below L3. Reading eight bytes at once needs one
+/// bounds check instead of eight (docs/decisions/0041-words-at-once.md).
 extension Span where Element == UInt8 {
-    /// The number in the bytes from `offset` on; traps unless all of them lie in the span.
+    /// The number at `offset`; traps if it does not lie fully inside the span.
     @inlinable
     @inline(__always)
     public func number<Number: FixedWidthInteger & BitwiseCopyable>(at offset: Int, as type: Number.Type)
         -> Number
     {
-        // The load checks its range; the bytes are initialised, and any bits of them make an integer.
+        // The load checks its range. The bytes are initialised, and any bit pattern is a valid integer.
         unsafe Number(littleEndian: bytes.unsafeLoadUnaligned(fromByteOffset: offset, as: Number.self))
     }
 }
 
-/// Whole numbers into lent bytes, low byte first.
+/// Writes little-endian integers into a span.
 extension MutableSpan where Element == UInt8 {
-    /// Writes `number` into the bytes from `offset` on; traps unless all of them lie in the span.
+    /// Writes `number` at `offset`; traps if it does not lie fully inside the span.
     @inlinable
     @inline(__always)
     public mutating func set<Number: FixedWidthInteger & BitwiseCopyable>(_ number: Number, at offset: Int) {
-        // The store checks its range, and any bits make bytes.
+        // The store checks its range, and any bit pattern is valid as bytes.
         var raw = unsafe mutableBytes
         raw.storeBytes(of: number.littleEndian, toByteOffset: offset, as: Number.self)
     }

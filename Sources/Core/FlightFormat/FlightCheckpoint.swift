@@ -2,15 +2,15 @@ public import ByteFormat
 public import LivesetEngine
 public import PoolModel
 
-/// The whole state of an engine as bytes: what each segment of a recording begins with.
+/// An engine's whole state as bytes; each segment of a recording begins with one.
 ///
-///     v      words of settings, start and instant of making (`originCount`)
+///     v      words of settings, start and creation time
 ///     v      words of the state
 ///     ...    both lists as one, in the form of `WordDelta`; each word is predicted to be the one before it
 ///
-/// The number of words tells a reader at once when an engine of another version wrote them.
+/// The word counts let a reader detect a checkpoint of another version.
 public enum FlightCheckpoint {
-    /// The most bytes of any checkpoint of a pool of `rowCount` hosts.
+    /// The maximum size of a checkpoint for a pool of `rowCount` hosts.
     public static func largestBytes(rowCount: Int) -> Int {
         20 + WordDelta.largestBytes(wordCount: wordCount(rowCount: rowCount))
     }
@@ -31,7 +31,7 @@ public enum FlightCheckpoint {
         return takeOut(&engine, in: &words).total
     }
 
-    /// Writes one; `words` is scratch memory that is used again and again.
+    /// Writes a checkpoint; `words` is reusable scratch memory.
     public static func encode(
         _ engine: inout Engine,
         words: inout StateCoder,
@@ -44,7 +44,7 @@ public enum FlightCheckpoint {
         WordDelta.encode(words.list, writer: &writer, to: &bytes) { _, before in before }
     }
 
-    /// The engine that was written for a pool of `rowCount` hosts.
+    /// Restores an engine of a pool of `rowCount` hosts from a checkpoint.
     public static func decode(
         rowCount: Int,
         reader: inout ByteReader,
@@ -88,7 +88,7 @@ public enum FlightCheckpoint {
         return Engine(settings: settings, start: start, now: startedAt)
     }
 
-    /// Takes out settings and start, then the state; returns how many words the first are, and all.
+    /// Encodes settings and start, then the state; returns the word counts of the first part and the total.
     private static func takeOut(_ engine: inout Engine, in words: inout StateCoder) -> (
         origin: Int, total: Int
     ) {

@@ -1,19 +1,19 @@
 /// Why a recording, or a part of it, cannot be used.
 public enum FlightDamage: Error, Hashable, Sendable, CustomStringConvertible {
-    /// The file does not begin as a recording does.
+    /// The file does not begin with a recording's magic.
     case noRecording
     /// The file needs a newer reader.
     case newerFormat(version: Int)
-    /// The file ends in the middle.
+    /// The file is truncated.
     case cutShort(wanted: Int, found: Int)
-    /// A checksum does not fit.
+    /// A checksum does not match.
     case wrongChecksum(String)
-    /// A value has no meaning.
+    /// A value is invalid.
     case malformed(String)
-    /// The engine's state has another form than this program's: another version wrote it.
+    /// Another version wrote the engine's state in a different layout.
     case otherState(written: Int, known: Int)
 
-    /// The sentence.
+    /// The error message.
     public var description: String {
         switch self {
         case .noRecording: "this is no flight recording: it does not begin with 'HFflight'"

@@ -6,7 +6,7 @@ public import PoolModel
 public struct FlightEntry: Sendable {
     /// The engine's `now`.
     public var now: MonotonicInstant
-    /// What it was told.
+    /// The engine's input.
     public var step: FlightStep
     /// What it ordered, hashed.
     public var orders: Orders
@@ -17,7 +17,7 @@ public struct FlightEntry: Sendable {
         case none
         /// It ordered something with this hash.
         case hash(UInt64)
-        /// The recording ends before it says.
+        /// The recording ends before the step's orders.
         case unknown
     }
 }
@@ -30,8 +30,7 @@ public struct FlightDecoder: Sendable {
     private var last = MonotonicInstant(nanoseconds: 0)
     private var reader: ByteReader
 
-    /// A reader of the steps in `range` of the bytes that it is called with; `range` begins behind the
-    /// checkpoint.
+    /// Creates a reader of the steps in `range`, which begins after the checkpoint.
     public init(rowCount: Int, range: Range<Int>) {
         streams = FlightStreams(rowCount: rowCount)
         words = StateCoder(rowCount: rowCount)
@@ -39,7 +38,7 @@ public struct FlightDecoder: Sendable {
         reader = ByteReader(range)
     }
 
-    /// The next step; nil behind the last.
+    /// The next step; nil after the last.
     public mutating func next(in bytes: Span<UInt8>) throws(FlightDamage) -> FlightEntry? {
         guard reader.remaining > 0 else { return nil }
         guard let code = FlightCode(rawValue: reader.readUInt8(from: bytes)), code != .orders else {
@@ -147,7 +146,7 @@ public struct FlightDecoder: Sendable {
         guard words.isPutBackWhole else { throw .malformed(what) }
     }
 
-    /// Fields that are predicted to be 0.
+    /// Decodes fields that are predicted to be 0.
     private mutating func putBack<Value: StateCodable>(
         _ value: inout Value,
         in bytes: Span<UInt8>

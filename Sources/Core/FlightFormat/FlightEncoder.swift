@@ -2,36 +2,36 @@ public import ByteFormat
 public import LivesetEngine
 public import PoolModel
 
-/// Writes the steps of one segment, each after the one before it.
+/// Writes the steps of one segment in order.
 ///
 /// A step:
 ///
 ///     1      code                    1 begin, 2 tick, 3 heartbeat, 4 round, 5 links, 6 guests, 7 guests
 ///                                    stopped, 8 persisted, 9 watchdog, 10 request
-///     v      now                     less the step's before, ns, zigzag; the first's less 0
+///     v      now                     ns since the previous step, zigzag; since 0 for the first step
 ///     ...    by code:
 ///       3      1      row            of the sender
 ///              ...    heartbeat      next record of the row's stream of heartbeats
 ///       4      ...    facts          next record of the stream of rounds
 ///              ...    slots          only when read: for each row, the next record of its stream of slots
 ///              ...    ballots        only when read: for each row, the next record of its stream of ballots
-///       5-7    1      truth          all up, running, proven
-///       8      ...    record, truth  words, each predicted to be 0
+///       5-7    1      flag           all up, running, proven
+///       8      ...    record, flag   words, each predicted to be 0
 ///       9, 10  ...    words          each predicted to be 0
 ///
-/// What the engine ordered, after the step; left out when it ordered nothing:
+/// The engine's orders follow the step, unless there are none:
 ///
 ///     1      code                    15
 ///     8      hash                    of the orders (`OrderHash`)
 ///
-/// Streams are those of `WordStreams`, words those of `carry(in:)` in `PoolModel` and `LivesetEngine`.
+/// `WordStreams` defines the streams. `code(in:)` in `PoolModel` and `LivesetEngine` defines the words.
 /// Nothing allocates after `init`.
 public struct FlightEncoder: Sendable {
     var streams: FlightStreams
     private var words: StateCoder
     private var last = MonotonicInstant(nanoseconds: 0)
 
-    /// The most bytes of the orders' hash.
+    /// The encoded size of the orders' hash.
     public static let orderBytes = 9
 
     /// An encoder for a pool of `rowCount` hosts.
@@ -40,10 +40,10 @@ public struct FlightEncoder: Sendable {
         words = StateCoder(rowCount: rowCount, capacity: streams.largestWidth)
     }
 
-    /// The most bytes of any step.
+    /// The maximum size of a step.
     public var largestStepBytes: Int { streams.largestStepBytes }
 
-    /// Begins a new segment: nothing was written before.
+    /// Resets the predictions for a new segment.
     public mutating func reset() {
         streams.reset()
         last = MonotonicInstant(nanoseconds: 0)
@@ -127,7 +127,7 @@ public struct FlightEncoder: Sendable {
         writer.write(UInt8(running ? 1 : 0), to: &bytes)
     }
 
-    /// Writes how the stopping of the guests ended.
+    /// Writes whether the guests are proved stopped.
     public mutating func writeGuestsStopped(
         proven: Bool,
         _ now: MonotonicInstant,
@@ -138,7 +138,7 @@ public struct FlightEncoder: Sendable {
         writer.write(UInt8(proven ? 1 : 0), to: &bytes)
     }
 
-    /// Writes what became of the writing of the own file.
+    /// Writes the result of persisting the own file.
     public mutating func write(
         _ record: PersistedIncarnation,
         succeeded: Bool,
@@ -152,7 +152,7 @@ public struct FlightEncoder: Sendable {
         writeWords(&writer, to: &bytes)
     }
 
-    /// Writes what became of the opening of the watchdog.
+    /// Writes the result of opening the watchdog.
     public mutating func write(
         _ outcome: WatchdogOutcome,
         _ now: MonotonicInstant,

@@ -9,22 +9,22 @@ public enum FlightReason: UInt8, Sendable, CaseIterable {
     case selfFence = 2
 }
 
-/// What the head of a recording says: whose it is, from when, and from which version.
+/// The header of a recording: its host, time and version.
 public struct FlightHead: Sendable, Equatable {
     /// Why it was saved.
     public var reason: FlightReason
-    /// Whose engine it is.
+    /// The host whose engine was recorded.
     public var own: HostIndex
     /// The host table.
     public var hostNames: [String]
-    /// The version of Holdfast that recorded.
+    /// The version of Holdfast that made the recording.
     public var product: String
-    /// CLOCK_REALTIME when it was saved, in nanoseconds since 1970, for people only.
+    /// CLOCK_REALTIME when it was saved, in nanoseconds since 1970, for display only.
     public var savedAtUnixNanoseconds: Int64
     /// The boot clock at the same time.
     public var savedAt: MonotonicInstant
 
-    /// The head with these fields.
+    /// Creates the head from its fields.
     public init(
         reason: FlightReason,
         own: HostIndex,
@@ -42,19 +42,19 @@ public struct FlightHead: Sendable, Equatable {
     }
 }
 
-/// One stretch of a recording: a checkpoint and the steps after it, in the bytes of the file.
+/// One segment of a recording file: a checkpoint and the steps after it.
 public struct FlightSegment: Sendable, Equatable {
-    /// Grows by one a segment.
+    /// Grows by one per segment.
     public var number: UInt64
     /// The `now` of its first step.
     public var begunAt: MonotonicInstant
     /// The `now` of its last step.
     public var endedAt: MonotonicInstant
-    /// Where checkpoint and steps stand in the file.
+    /// The byte range of the checkpoint and steps in the file.
     public var body: Range<Int>
 }
 
-/// A whole recording as it lies on a disk.
+/// A recording file.
 ///
 ///     offset  size  field             meaning
 ///     0       8     magic             "HFflight"
@@ -73,7 +73,7 @@ public struct FlightSegment: Sendable, Equatable {
 ///     H       ...   segments          oldest first, each:
 ///       0       4     magic           "HFfs"
 ///       4       4     body length L
-///       8       8     number          grows by one a segment
+///       8       8     number          grows by one per segment
 ///       16      8     begun at        boot clock of its first step, ns
 ///       24      8     ended at        boot clock of its last step, ns
 ///       32      L     body            checkpoint (`FlightCheckpoint`), then steps (`FlightEncoder`)
@@ -85,16 +85,16 @@ public struct FlightFile: Sendable {
     static let segmentMagic: UInt32 = 0x7366_4648
     static let segmentHeadBytes = 32
 
-    /// What its head says.
+    /// The file's header.
     public var head: FlightHead
-    /// Every segment whose checksum fits.
+    /// Every segment with a correct checksum.
     public var segments: [FlightSegment]
-    /// What is wrong with the rest; nil when nothing is.
+    /// The first damage found after the header, if any.
     public var damage: FlightDamage?
 
     // MARK: writing
 
-    /// The head as bytes.
+    /// Encodes the header.
     public static func encode(_ head: FlightHead) -> [UInt8] {
         let product = Array(head.product.utf8.prefix(63))
         let names = head.hostNames.map { Array($0.utf8.prefix(63)) }
@@ -121,7 +121,7 @@ public struct FlightFile: Sendable {
         return bytes
     }
 
-    /// A segment with its body as bytes.
+    /// Encodes a segment with its body.
     public static func encode(
         number: UInt64,
         begunAt: MonotonicInstant,
@@ -143,7 +143,7 @@ public struct FlightFile: Sendable {
 
     // MARK: reading
 
-    /// Reads head and segments; what is damaged behind the head is told in `damage`.
+    /// Reads the header and segments; damage after the header is reported in `damage`.
     public init(reading bytes: Span<UInt8>) throws(FlightDamage) {
         var offset = 0
         head = try FlightFile.readHead(bytes, end: &offset)
@@ -208,7 +208,7 @@ public struct FlightFile: Sendable {
         return String(decoding: list, as: UTF8.self)
     }
 
-    /// The segment at `offset`, which is moved behind it; to the end when nothing behind it can be found.
+    /// Reads the segment at `offset` and moves `offset` past it, or to the end if its extent is unknown.
     private static func readSegment(_ bytes: Span<UInt8>, at offset: inout Int) throws(FlightDamage)
         -> FlightSegment
     {

@@ -2,15 +2,15 @@ import ByteFormat
 public import LivesetEngine
 import PoolModel
 
-/// What became of one recorded step when it was taken again.
+/// The result of replaying one recorded step.
 public struct PlayedStep: Sendable {
-    /// Whether the engine that plays decided as the recorded one did.
+    /// Whether the replaying engine made the same decision as the recorded one.
     public enum Verdict: Sendable, Equatable {
         /// The same orders, in the same order.
         case same
-        /// Other orders: another version, or a recording that was changed.
+        /// Different orders, because the version differs or the recording was changed.
         case different
-        /// The recording ends before it says what was ordered.
+        /// The recording ends before the step's orders.
         case unknown
     }
 
@@ -22,7 +22,7 @@ public struct PlayedStep: Sendable {
     public let answer: RequestAnswer?
 }
 
-/// Plays one segment of a recording: an engine from its checkpoint takes the recorded steps, one by one.
+/// Replays one segment of a recording, step by step, on an engine restored from its checkpoint.
 public struct FlightPlayer: ~Copyable {
     /// The engine, as it is after the last step that was played.
     public private(set) var engine: Engine
@@ -32,7 +32,7 @@ public struct FlightPlayer: ~Copyable {
     private var hash: OrderHash
     private let scratch: RoundResult
 
-    /// A player of the segment whose body stands at `range` of `bytes`, for a pool of `hostCount` hosts.
+    /// Creates a player for the segment body at `range` of `bytes`, in a pool of `hostCount` hosts.
     public init(_ range: Range<Int>, of bytes: Span<UInt8>, hostCount: Int) throws(FlightDamage) {
         var reader = ByteReader(range)
         engine = try FlightCheckpoint.decode(rowCount: hostCount, reader: &reader, from: bytes)
@@ -42,7 +42,7 @@ public struct FlightPlayer: ~Copyable {
         scratch = RoundResult(hostCount: hostCount)
     }
 
-    /// Takes the next step; nil behind the last.
+    /// Replays the next step; nil after the last.
     public mutating func next(in bytes: Span<UInt8>) throws(FlightDamage) -> PlayedStep? {
         guard let entry = try decoder.next(in: bytes) else { return nil }
         orders.removeAll()
@@ -58,8 +58,9 @@ public struct FlightPlayer: ~Copyable {
         }
     }
 
-    /// A hash of the engine's whole state: the end of one segment and the checkpoint of the next have the
-    /// same.
+    /// A hash of the engine's whole state.
+    ///
+    /// The end of one segment has the same hash as the checkpoint of the next.
     public mutating func stateHash() -> UInt64 {
         var words = StateCoder(rowCount: engine.settings.hostCount)
         words.beginHashing()

@@ -1,13 +1,13 @@
 public import LivesetEngine
 public import PoolModel
 
-/// One thing that an engine was told: what a recording consists of, as it is read.
+/// One input of the engine, as read from a recording.
 public enum FlightStep: Sendable {
     /// The first step of the run.
     case begin
     /// Time passed.
     case tick
-    /// A heartbeat came.
+    /// A heartbeat arrived.
     case heartbeat(Heartbeat)
     /// A round ended.
     case round(RecordedRound)
@@ -15,22 +15,22 @@ public enum FlightStep: Sendable {
     case links(allUp: Bool)
     /// Whether guests run.
     case guests(running: Bool)
-    /// How the stopping of the guests ended.
+    /// Whether the guests are proved stopped.
     case guestsStopped(proven: Bool)
-    /// What became of the writing of the own file.
+    /// The result of persisting the own file.
     case persisted(PersistedIncarnation, succeeded: Bool)
-    /// What became of the opening of the watchdog.
+    /// The result of opening the watchdog.
     case watchdog(WatchdogOutcome)
     /// An operator's request.
     case request(OperatorRequest)
 }
 
-/// What a round gave, as a value: a `RoundResult` is lent to the engine, and used again.
+/// A round's result as a value; a `RoundResult` cannot be kept, because it is reused.
 public struct RecordedRound: Sendable {
     var facts = RoundFacts()
-    /// One reading a row; empty when the slots were not read.
+    /// One reading per row; empty if the slots were not read.
     public internal(set) var slots: [SlotReading] = []
-    /// One reading a row; empty when the ballot blocks were not read.
+    /// One reading per row; empty if the ballot blocks were not read.
     public internal(set) var ballots: [BallotReading] = []
 
     init() {}
@@ -50,7 +50,7 @@ public struct RecordedRound: Sendable {
     /// Whether the ballot blocks were read.
     public var ballotsRead: Bool { facts.ballotsRead }
 
-    /// Puts it into a result that an engine takes.
+    /// Copies the round into a result for the engine.
     public func put(into result: RoundResult) {
         facts.put(into: result)
         for row in slots.indices where row < result.slots.count { result.slots[row] = slots[row] }
@@ -59,7 +59,7 @@ public struct RecordedRound: Sendable {
 }
 
 extension Engine {
-    /// Takes a recorded step as the engine that was recorded took it; the answer, if it was a request.
+    /// Replays a recorded step and returns the answer if it was a request.
     ///
     /// `scratch` has room for the pool's rows.
     @discardableResult
@@ -88,7 +88,7 @@ extension Engine {
     }
 }
 
-/// What one step is in the bytes: its first byte.
+/// The kind of a step, stored in its first byte.
 enum FlightCode: UInt8 {
     case begin = 1
     case tick = 2

@@ -7,7 +7,6 @@ struct FlightStreams: Sendable {
     var slots: WordStreams
     var ballots: WordStreams
 
-    /// Streams of a pool with `rowCount` hosts.
     init(rowCount: Int) {
         let host = HostIndex(0)
         func width<Value: StateCodable>(_ value: Value) -> Int {
@@ -34,10 +33,10 @@ struct FlightStreams: Sendable {
 
     private let rowCount: Int
 
-    /// The most words of any record.
+    /// The word count of the largest record.
     var largestWidth: Int { max(heartbeats.width, rounds.width, slots.width, ballots.width) }
 
-    /// The most bytes of any step: a round that read everything, and nothing of it as predicted.
+    /// The maximum size of a step: a round that read everything, with no word as predicted.
     var largestStepBytes: Int {
         let rows =
             WordDelta.largestBytes(wordCount: slots.width) + WordDelta.largestBytes(wordCount: ballots.width)
@@ -45,7 +44,6 @@ struct FlightStreams: Sendable {
         return 16 + max(round, WordDelta.largestBytes(wordCount: heartbeats.width))
     }
 
-    /// Forgets everything.
     mutating func reset() {
         heartbeats.reset()
         rounds.reset()

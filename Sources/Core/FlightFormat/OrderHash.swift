@@ -1,9 +1,9 @@
 public import LivesetEngine
 import PoolModel
 
-/// A hash of everything that one step ordered: two engines that give the same decided the same.
+/// A hash of one step's orders; equal hashes mean that two engines made the same decision.
 ///
-/// Over the words of `Orders.takeOut(in:)`; `StateCoder.hash` mixes them.
+/// It is the `StateCoder.hash` of the words of `Orders.takeOut(in:)`.
 public struct OrderHash: Sendable {
     private var words: StateCoder
 

@@ -1,6 +1,6 @@
 import PoolModel
 
-/// What a round's result says besides the rows that were read.
+/// A round's result without the rows that were read.
 struct RoundFacts: BitwiseCopyable, StateCodable {
     var id: UInt64 = 0
     var issuedAt = MonotonicInstant.distantPast
@@ -16,7 +16,6 @@ struct RoundFacts: BitwiseCopyable, StateCodable {
 
     init() {}
 
-    /// The facts of a result.
     init(_ result: RoundResult) {
         id = result.id
         (issuedAt, readIssuedAt) = (result.issuedAt, result.readIssuedAt)
@@ -28,7 +27,6 @@ struct RoundFacts: BitwiseCopyable, StateCodable {
         formerLivesSettled = result.formerLivesSettled
     }
 
-    /// Puts them into a result.
     func put(into result: RoundResult) {
         result.id = id
         (result.issuedAt, result.readIssuedAt) = (issuedAt, readIssuedAt)

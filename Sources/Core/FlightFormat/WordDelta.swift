@@ -1,19 +1,20 @@
 import ByteFormat
 
-/// A list of words as bytes, given what was predicted: only the words that differ from it take room.
+/// Encodes a list of words against a prediction, so that only the words that differ take space.
 ///
 ///     v      how many words differ
 ///     for each of them:
-///       v      how many words before it, since the last that differs, are as predicted
-///       v      word less prediction, modulo 2^64, zigzag (0, -1, 1, -2, ... as 0, 1, 2, 3, ...)
+///       v      how many words matched the prediction since the last differing word
+///       v      word minus prediction, modulo 2^64, zigzag (0, -1, 1, -2, ... as 0, 1, 2, 3, ...)
 ///
-/// v: seven bits a byte, low bits first (`ByteWriter.writeVariable`).
+/// v: seven bits per byte, low bits first (`ByteWriter.writeVariable`).
 enum WordDelta {
-    /// The most bytes of `wordCount` words: a word that differs takes 10 bytes and the gap before it 1 byte
-    /// for each 127 words.
+    /// The maximum encoded size of `wordCount` words.
+    ///
+    /// A differing word takes up to 10 bytes, and the gap before it up to 1 byte per 127 words.
     static func largestBytes(wordCount: Int) -> Int { 10 + 11 * wordCount }
 
-    /// Writes `words`; `predicted` is given each place and the word before it, 0 before the first.
+    /// Writes `words`; `predicted` receives each index and the previous word, or 0 for the first.
     static func encode(
         _ words: [UInt64],
         writer: inout ByteWriter,
@@ -42,7 +43,7 @@ enum WordDelta {
         }
     }
 
-    /// Fills in every word of `words`, in order; false when the bytes are no such list.
+    /// Fills in every word of `words`, in order; false if the bytes are invalid.
     static func decode(
         into words: inout [UInt64],
         reader: inout ByteReader,

@@ -1,25 +1,23 @@
 import ByteFormat
 import PoolModel
 
-/// Records of one kind that come again and again, a stream for each row: each word is predicted to move on as
-/// far as it did the last time.
+/// Encodes recurring records of one kind, with one stream per row.
 ///
-/// A counter that grows by one and a field that stays the same take no room. Writer and reader keep the same
-/// streams; both begin with zeros. Nothing allocates after `init`.
+/// Each word is predicted to change by the same amount as last time. A steady counter or a constant field
+/// therefore takes no space. Writer and reader keep the same streams, starting from zeros. Nothing allocates
+/// after `init`.
 struct WordStreams: Sendable {
     /// How many words a record has.
     let width: Int
     private var last: [UInt64]
     private var move: [UInt64]
 
-    /// Streams for so many rows.
     init(rowCount: Int, width: Int) {
         self.width = width
         last = [UInt64](repeating: 0, count: rowCount * width)
         move = last
     }
 
-    /// Forgets everything.
     mutating func reset() {
         for index in last.indices { (last[index], move[index]) = (0, 0) }
     }
@@ -39,7 +37,7 @@ struct WordStreams: Sendable {
         follow(words, start: start)
     }
 
-    /// Reads the next record of a row into `words`, which has `width` words; false when the bytes are none.
+    /// Reads a row's next record into `words`, which has `width` words; false if the bytes are invalid.
     mutating func decode(
         into words: inout [UInt64],
         row: Int,

@@ -1,7 +1,7 @@
 import ByteFormat
 import PoolModel
 
-/// A view inside a heartbeat: the rows of the host table, with short numbers.
+/// The format of a view in a heartbeat: one entry per host, with variable-length numbers.
 enum CompactViewFormat {
     private static let removalFollows: UInt8 = 0x80
 
@@ -29,7 +29,7 @@ enum CompactViewFormat {
         }
     }
 
-    /// The view that is read; nil when a value has no meaning.
+    /// Decodes a view; nil if a value is invalid.
     static func decode(hostCount: Int, reader: inout ByteReader, from bytes: Span<UInt8>) -> View? {
         let epoch = Epoch(reader.readVariable(from: bytes))
         guard let configurationEpoch = UInt32(exactly: reader.readVariable(from: bytes)),

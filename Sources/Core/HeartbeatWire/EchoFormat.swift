@@ -1,7 +1,7 @@
 import ByteFormat
 import PoolModel
 
-/// The echoes of a heartbeat: two bits of kind for each row, then the fields of the rows that say anything.
+/// The format of a heartbeat's echoes: a two-bit kind per row, then the fields of each row that has an echo.
 enum EchoFormat {
     static func encode(
         _ echoes: PerHost<Echo>,
@@ -9,7 +9,7 @@ enum EchoFormat {
         writer: inout ByteWriter,
         to bytes: inout MutableSpan<UInt8>
     ) {
-        // In memory once: a value that is passed along is copied whole for each row that is read of it.
+        // Copy once into memory. Otherwise each row access copies the whole argument.
         var echoes = echoes
         encode(&echoes, hostCount: hostCount, writer: &writer, to: &bytes)
     }
@@ -35,7 +35,7 @@ enum EchoFormat {
         }
     }
 
-    /// Reads into `echoes`, all 64 rows of it; false when a value has no meaning.
+    /// Decodes all 64 rows of `echoes`; false if a value is invalid.
     static func decode(
         into echoes: inout PerHost<Echo>,
         hostCount: Int,

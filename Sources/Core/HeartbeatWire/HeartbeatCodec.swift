@@ -22,7 +22,7 @@ public import PoolModel
 ///     64      8      epoch
 ///     72      8      acknowledged slot       slot sequence read back last
 ///     80      8      D                       ns
-///     88      n/4    echo kinds              2 bits a row, low bits first, rounded up to bytes: `EchoKind`
+///     88      n/4    echo kinds              2 bits per row, low bits first, rounded up to bytes: `EchoKind`
 ///     ...            echoes                  for each row with a kind other than 0:
 ///               8      nonce
 ///               v      number
@@ -39,23 +39,23 @@ public import PoolModel
 ///                 v      removed in
 ///     end-32  32     message code            HMAC-SHA256 over everything before it
 ///
-/// A newer version may add fields before the message code; receivers pass over them. Echoes come without the
-/// rows of silence and with short numbers, so that the heartbeats of a full pool of 64, view included, stay
-/// below the 1,452 bytes of an unfragmented datagram until sequences pass 2^28 (about 8 years of heartbeats).
+/// A newer version may add fields before the message code; receivers skip them. Echoes omit silent rows and
+/// use variable-length numbers. A heartbeat of 64 hosts, view included, therefore stays below the 1,452 bytes
+/// of an unfragmented datagram until sequences pass 2^28 (about 8 years of heartbeats).
 public struct HeartbeatCodec: BitwiseCopyable, Sendable {
-    /// The generation that is sent, and the only one that is taken.
+    /// The generation that is sent, and the only one that is accepted.
     public let generation: PoolGeneration
     /// How many rows the host table has.
     public let hostCount: Int
 
-    /// The most bytes of any heartbeat of any pool.
+    /// The maximum size of a heartbeat in any pool.
     public static let largestDatagramBytes = HeartbeatCodec.largestBytes(hostCount: HostIndex.limit)
 
     static let version: UInt16 = 1
     static let magic: UInt32 = 0x6268_4648
     static let fixedBytes = 88
 
-    /// The codec of a pool with this generation and so many rows.
+    /// Creates the codec for a pool of `hostCount` hosts.
     public init(generation: PoolGeneration, hostCount: Int) {
         precondition(hostCount >= 1, "a pool has a host")
         precondition(hostCount <= HostIndex.limit, "a pool has at most 64 hosts")
@@ -63,10 +63,10 @@ public struct HeartbeatCodec: BitwiseCopyable, Sendable {
         self.hostCount = hostCount
     }
 
-    /// The most bytes of a heartbeat of this pool: what a receive buffer should have, and one more.
+    /// The maximum size of a heartbeat in this pool; a receive buffer should be one byte larger.
     public var largestBytes: Int { HeartbeatCodec.largestBytes(hostCount: hostCount) }
 
-    /// The least bytes of a heartbeat of this pool.
+    /// The minimum size of a heartbeat in this pool.
     public var smallestBytes: Int { HeartbeatCodec.fixedBytes + (hostCount + 3) / 4 + MessageCode.byteCount }
 
     static func largestBytes(hostCount: Int) -> Int {
@@ -110,7 +110,7 @@ public struct HeartbeatCodec: BitwiseCopyable, Sendable {
         return writer.offset
     }
 
-    /// What can be asked of a datagram before its message code is computed; nil when it may be a heartbeat.
+    /// Runs the cheap checks that come before the message code; nil if the datagram passes them.
     func rejectionBeforeCode(_ datagram: Span<UInt8>, sender: inout UInt8) -> RejectionCause? {
         if datagram.count < smallestBytes { return .tooShort }
         var reader = ByteReader(0..<datagram.count)
@@ -140,9 +140,9 @@ public struct HeartbeatCodec: BitwiseCopyable, Sendable {
         return authenticator.key(making: code, of: datagram.extracting(0..<end))
     }
 
-    /// Reads an authentic datagram into `heartbeat`; false when a value has no meaning.
+    /// Decodes an authentic datagram into `heartbeat`; false if a value is invalid.
     ///
-    /// Asks for no message code: what came over a network goes through a `HeartbeatGate`.
+    /// This does not check the message code. Datagrams from the network must go through a `HeartbeatGate`.
     public func decodeAuthentic(_ datagram: Span<UInt8>, into heartbeat: inout Heartbeat) -> Bool {
         guard datagram.count >= smallestBytes else { return false }
         var reader = ByteReader(4..<datagram.count - MessageCode.byteCount)

@@ -1,25 +1,26 @@
 public import ByteFormat
 public import PoolModel
 
-/// What the gate says of one datagram.
+/// The gate's verdict on one datagram.
 public enum GateVerdict: BitwiseCopyable, Hashable, Sendable {
-    /// A new heartbeat of another host: for the engine.
+    /// A new heartbeat of a peer, to be passed to the engine.
     case accepted
-    /// A heartbeat of this host that came before, over another network: well, and no news.
+    /// A valid heartbeat of the given host that already arrived over another network.
     case duplicate(HostIndex)
     /// Dropped and counted.
     case rejected(RejectionCause)
 }
 
-/// Stands between the sockets and the engine: lets through each authentic heartbeat of a peer once, in order.
+/// Filters datagrams so that the engine gets each authentic heartbeat of a peer once, in order.
 ///
-/// Cheap questions come first, so that a flood of garbage costs little: length, magic, version, generation,
-/// sender; then the message code; then incarnation, run and sequence, which only authentic datagrams can
-/// change. One a daemon, used by the engine's thread. Nothing blocks, nothing allocates, no input traps.
+/// Cheap checks come first, so that a flood of garbage costs little: length, magic, version, generation and
+/// sender. The message code is next. Incarnation, run and sequence come last, so only authentic datagrams can
+/// change them. Each daemon has one gate, used by the engine's thread. It never blocks or allocates, and no
+/// input makes it trap.
 public struct HeartbeatGate: ~Copyable, Sendable {
     /// The format.
     public let codec: HeartbeatCodec
-    /// What became of all datagrams so far.
+    /// Counts of all datagrams so far, by verdict.
     public private(set) var counters = HeartbeatCounters()
     private let own: HostIndex
     private let nonce: RunNonce
@@ -33,11 +34,9 @@ public struct HeartbeatGate: ~Copyable, Sendable {
         self.nonce = nonce
     }
 
-    /// Judges one datagram, and reads it into `heartbeat` when it is accepted; else `heartbeat` means
-    /// nothing.
+    /// Checks one datagram and decodes it into `heartbeat`, which is valid only if the datagram is accepted.
     ///
-    /// `addressOwner` is the host whose configured address the datagram came from, nil where that is not
-    /// known.
+    /// `addressOwner` is the host whose configured address sent the datagram, or nil if that is unknown.
     public mutating func admit<Authenticator: MessageAuthenticator & ~Copyable>(
         _ datagram: Span<UInt8>,
         from addressOwner: HostIndex?,

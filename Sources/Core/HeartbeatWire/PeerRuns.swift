@@ -2,9 +2,9 @@ import PoolModel
 
 /// What the gate remembers of one peer: the highest incarnation number, and up to four daemon runs of it.
 ///
-/// A run of a number cannot be told from an older one by its nonce, which is random. It can by what it
-/// echoes: a heartbeat that echoes *this* daemon's nonce was made while this daemon ran, and a newer run
-/// echoes newer sequences. So, for one number:
+/// Nonces are random, so they do not show which run is newer. Echoes do: a heartbeat that echoes *this*
+/// daemon's nonce was made while this daemon ran, and a newer run echoes newer sequences. The rules for one
+/// number are:
 ///
 /// - a run is *provisional* until one of its heartbeats echoes this daemon's nonce, then *confirmed*;
 /// - while no run is confirmed every run is let through, each with its own window. (This daemon has just
@@ -13,13 +13,12 @@ import PoolModel
 /// - once one is confirmed, all others are *retired*, and an unknown run replaces it only with an echo at
 ///   least as new as the newest echo of the run that it replaces.
 ///
-/// How an attacker fares who replays what host B sent before B's daemon restarted, run X before run Y: when
-/// this daemon saw X replaced, X is retired. When four more runs have pushed X out of the table, X is unknown
-/// and its echoes are older than Y's. When this daemon started after X ended, X's heartbeats hold no echo of
-/// its nonce, and are let through only until Y's first heartbeat with an echo, one interval later. In no case
-/// can X keep Y out.
+/// Suppose that host B's daemon restarts from run X to run Y, and an attacker replays X's heartbeats. If this
+/// daemon saw Y replace X, X is retired. If four more runs have pushed X out of the table, X is unknown and
+/// its echoes are older than Y's. If this daemon started after X ended, X's heartbeats do not echo its nonce.
+/// They pass only until Y's first heartbeat with an echo, one interval later. X can never lock Y out.
 struct PeerRuns: BitwiseCopyable, Sendable {
-    /// What became of one heartbeat.
+    /// The verdict on one heartbeat.
     enum Judgement: BitwiseCopyable, Equatable, Sendable {
         case fresh
         case duplicate
@@ -97,10 +96,10 @@ struct PeerRuns: BitwiseCopyable, Sendable {
         runs[index].newestEcho = max(runs[index].newestEcho, echo)
     }
 
-    /// Where a new run goes.
+    /// The table index for a new run.
     ///
-    /// An unused place, else the longest retired run's, else the longest provisional run's. There is always
-    /// one, for at most one run is confirmed.
+    /// It prefers an unused entry, then the oldest retired run, then the oldest provisional run. One of these
+    /// always exists, because at most one run is confirmed.
     private func place() -> Int {
         var best = 0
         var bestRank = UInt64.max

@@ -1,52 +1,53 @@
 /// Why a datagram was dropped; each cause has a counter.
 ///
-/// In the order in which the gate asks: everything before `wrongCode` costs a few compares, so a flood of
-/// garbage is cheap; everything after it is about datagrams that a holder of the pool key once made.
+/// The cases are in the order of the gate's checks. Those before `wrongCode` cost a few comparisons, so a
+/// flood of garbage is cheap. Those after it apply to datagrams that a holder of the pool key made.
 public enum RejectionCause: UInt8, BitwiseCopyable, Sendable, CaseIterable {
     /// Shorter than any heartbeat.
     case tooShort = 0
     /// Longer than any heartbeat of this pool.
     case tooLong = 1
-    /// No heartbeat at all.
+    /// It is not a heartbeat.
     case wrongMagic = 2
-    /// Of a newer Holdfast that this one must not read.
+    /// It uses a newer format that this version must not read.
     case newerFormat = 3
-    /// Of another generation or another pool.
+    /// It belongs to another generation or pool.
     case otherGeneration = 4
     /// The sender's row is not in the host table.
     case unknownSender = 5
-    /// It says that this host sent it.
+    /// It names this host as its sender.
     case ownSender = 6
-    /// It came from the address of another host than it says.
+    /// Its source address belongs to a host other than the stated sender.
     case otherAddress = 7
-    /// No valid key makes its message code.
+    /// Its message code matches no valid key.
     case wrongCode = 8
-    /// Authentic, and still holds a value that has no meaning here.
+    /// It is authentic but holds an invalid value.
     case wrongContent = 9
-    /// Of an incarnation number below the highest seen from that host ([INC-1]).
+    /// Its incarnation number is below the highest seen from that host ([INC-1]).
     case lowerIncarnation = 10
-    /// Of a daemon run that a newer run of the same number has replaced.
+    /// It comes from a daemon run that a newer run of the same number has replaced.
     case formerRun = 11
-    /// Of an unknown run while a known one is alive, without an echo that proves it newer: a restarted
-    /// daemon's first heartbeats, or a replay from a time before this daemon started.
+    /// It comes from an unknown run, and no echo proves that run newer than the confirmed one.
+    ///
+    /// This applies to a restarted daemon's first heartbeats, and to replays from before this daemon started.
     case unconfirmedRun = 12
-    /// Of a known run, not seen before, but overtaken by a newer heartbeat.
+    /// It is new, but a later heartbeat of the same run arrived first.
     case overtaken = 13
-    /// Of a known run, and so old that its sequence is not remembered: a replay.
+    /// It comes from a known run, but its sequence is older than the replay window.
     case replayed = 14
 }
 
-/// How many datagrams came in and what became of them; counts wrap after 2^64.
+/// Counts received datagrams by verdict; counts wrap after 2^64.
 public struct HeartbeatCounters: BitwiseCopyable, Sendable {
     /// Handed to the engine.
     public internal(set) var accepted: UInt64 = 0
     /// The same heartbeat again, within the last 64: the copies over the other networks.
     public internal(set) var duplicates: UInt64 = 0
-    /// Accepted or duplicates whose code was made with the previous key: rotation is not complete.
+    /// Accepted or duplicate heartbeats signed with the previous key, a sign that rotation is not complete.
     public internal(set) var underPreviousKey: UInt64 = 0
     private var rejected = InlineArray<15, UInt64>(repeating: 0)
 
-    /// Nothing came in.
+    /// Creates counters at zero.
     public init() {}
 
     /// How many were dropped for `cause`.

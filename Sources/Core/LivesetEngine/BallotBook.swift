@@ -1,29 +1,29 @@
 import PoolModel
 
-/// The own ballot block: what it holds for certain, and where the next record may be written ([VIEW-3]).
+/// Tracks this host's ballot block: its confirmed content, and where to write next ([VIEW-3]).
 struct BallotBook: BitwiseCopyable {
-    /// The newest own record that is on the medium for certain.
+    /// This host's newest record that is known to be on the medium.
     private(set) var record: BallotRecord
     /// The sub-block that holds it.
     private(set) var subBlock: UInt8 = 0
-    /// Whether `record` is certain: read back, or acknowledged with nothing unknown since.
+    /// Whether `record` is confirmed: read back, or acknowledged with no unknown write outcome since.
     private(set) var isCertain = false
-    /// Whether this run has written a record, which has its key's code; keys change between runs only.
+    /// Whether this run has written a record, signed with its key; keys change only between runs.
     private(set) var isSigned = false
-    /// Whether the medium may have lost `record`, so that it is to be written again ([COPY-2]).
+    /// Whether the medium may have lost `record`, which must then be rewritten ([COPY-2]).
     private(set) var isLost = false
     /// The highest sequence ever given to a write of this run.
     private var highestSequence: UInt64 = 0
     private var inFlight: BallotWrite?
-    /// The clauses that it has passed.
+    /// The clauses reached so far.
     private(set) var reached = ClauseSet()
 
     init(owner: HostIndex) { record = BallotRecord(formattedFor: owner) }
 
-    /// Takes the own row of a ballot read.
+    /// Processes this host's row of a ballot read.
     ///
-    /// A record that was on the medium is never given up for an older one: the sequences are returned when
-    /// that is all there is, and this run had written since.
+    /// An older record never replaces one that was on the medium. If the read shows only an older record
+    /// although this run wrote a newer one, both sequences are returned.
     @discardableResult
     mutating func read(
         _ reading: BallotReading,
@@ -57,7 +57,7 @@ struct BallotBook: BitwiseCopyable {
 
     /// Prepares the write of `next`; nil when no sub-block may be used now.
     ///
-    /// Never the sub-block of the newest record, never one with a write that may still land.
+    /// It never uses the sub-block of the newest record, or one with a write that may still land.
     mutating func prepare(_ next: BallotRecord, unsettled: UInt8, _ mutation: Mutation = Mutation())
         -> BallotWrite?
     {
@@ -80,9 +80,7 @@ struct BallotBook: BitwiseCopyable {
         return nil
     }
 
-    /// The write ended.
-    ///
-    /// True when it is on the medium.
+    /// Records the outcome of the write and returns whether it is on the medium.
     mutating func finish(_ outcome: WriteOutcome) -> Bool {
         guard let write = inFlight else { return false }
         inFlight = nil
@@ -93,7 +91,7 @@ struct BallotBook: BitwiseCopyable {
             (isSigned, isLost) = (true, false)
             return true
         case .failed, .unknown:
-            // It may be there wholly, in part or not at all: read before the next write.
+            // The write may have landed fully, partly or not at all. Read before the next write.
             isCertain = false
             reached.insert(.view3Uncertain)
             return false

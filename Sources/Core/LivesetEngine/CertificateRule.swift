@@ -1,10 +1,9 @@
 import PoolModel
 
-/// When P last had reason to believe that other hosts promised B something ([DEAD-1] (c)).
+/// The latest time at which each other host Q may have made a promise to removed host B ([DEAD-1] (c)).
 ///
-/// For each (Q, B): the first sight of a slot of Q in an epoch whose view leaves B out, less the age that the
-/// slot
-/// states. Kept from B's removal to its next admission.
+/// The term for (Q, B) is the time when the certifier P first saw a slot of Q in an epoch without B, minus
+/// the age stated in that slot. It is kept from B's removal until its next admission.
 struct DepartureBook: Sendable {
     private let hostCount: Int
     var terms: [MonotonicInstant]
@@ -17,12 +16,12 @@ struct DepartureBook: Sendable {
         terms = Array(repeating: DepartureBook.unseen, count: hostCount * hostCount)
     }
 
-    /// B was removed anew: nothing is known of the others' promises.
+    /// Resets the terms for a newly removed host, because the others' promises to it are unknown.
     mutating func forget(_ removed: HostIndex) {
         for other in 0..<hostCount { terms[other * hostCount + removed.row] = DepartureBook.unseen }
     }
 
-    /// Takes what Q's slot says of B; only the first sight counts.
+    /// Records what Q's slot states about B; only the first such slot counts.
     mutating func note(
         _ other: HostIndex,
         _ record: PeerRecord,
@@ -42,16 +41,15 @@ struct DepartureBook: Sendable {
         terms[other.row * hostCount + removed.row] != DepartureBook.unseen
     }
 
-    /// The term of Q in E of B.
+    /// Q's contribution to E for B.
     func term(_ other: HostIndex, _ record: PeerRecord, removed: HostIndex, fallbackGrace: TimeSpan)
         -> MonotonicInstant
     {
         let noted = terms[other.row * hostCount + removed.row]
         if noted != DepartureBook.unseen { return noted }
         guard record.wasRead else { return .distantFuture }
-        // A joining run has promised nothing and cannot before a view admits it; its host's former run ended
-        // before the
-        // first sight of this one (docs/decisions/0003-joining-slots.md).
+        // A joining run cannot promise anything before a view admits it. The host's former run ended before
+        // this run was first seen (docs/decisions/0003-joining-slots.md).
         if record.verdict == .valid && record.slot.phase == .joining { return record.joiningSince }
         if record.verdict == .valid && record.slot.phase == .empty { return .distantPast }
         let grace = record.largestG > .zero ? record.largestG : fallbackGrace
@@ -67,7 +65,7 @@ extension DepartureBook: StateCodable {
 
 /// Certifies hosts dead (section 7).
 struct CertificateRule {
-    /// What the certifier knows of itself.
+    /// The certifier's own history.
     struct Certifier: BitwiseCopyable {
         /// When this run started.
         var startedAt = MonotonicInstant.distantPast
@@ -132,8 +130,7 @@ struct CertificateRule {
         evidence < .distantFuture && readIssuedAt >= evidence + bound
     }
 
-    /// D of B: the largest that its incarnation was ever seen to publish; the header's where the slot is
-    /// unreadable.
+    /// B's D: the largest that its incarnation was seen to publish, or the header's if its slot is invalid.
     static func bound(_ record: PeerRecord, number: IncarnationNumber, largestD: TimeSpan) -> TimeSpan {
         guard record.newest.number == number, record.largestD > .zero, record.verdict == .valid else {
             return largestD

@@ -1,6 +1,6 @@
 /// A branch of a clause of docs/PROTOCOL.md, sections 2 and 4 to 9, that a run can reach.
 ///
-/// The engine marks each one that it passes (`Engine.reached`); the simulator wants all of them reached.
+/// The engine marks each one that it passes (`Engine.reached`); the simulator must reach all of them.
 /// A name is the clause followed by the branch: `view2aRead` is the branch *read* of VIEW-2a.
 public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     // MARK: Views
@@ -14,13 +14,13 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case view1Retried
     /// A higher ballot was ahead; this one was given up.
     case view1Overtaken
-    /// Phase 1 was clear and found no value: the own one goes to phase 2.
+    /// Phase 1 succeeded and found no value: this host's value goes to phase 2.
     case view1OwnValue
-    /// Phase 1 found an accepted value and goes on with it.
+    /// Phase 1 found an accepted value and continues with it.
     case view1Accepted
-    /// Phase 1 was clear and nothing was wanted any more.
+    /// Phase 1 succeeded, but no change was needed any more.
     case view1WishGone
-    /// Phase 2 was clear: decided.
+    /// Phase 2 succeeded: the view is decided.
     case view1Decided
     /// The instance was decided by another host.
     case view1Superseded
@@ -28,29 +28,29 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case view1FlagSeen
     /// A slot showed a higher epoch, which counts as the flag.
     case view1EpochSeen
-    /// An adopted view that another host decided goes into the own block.
+    /// An adopted view that another host decided goes into this host's block.
     case view2CaughtUp
-    /// A restarted run wrote its block once more, under the key that it has.
+    /// A restarted run rewrote its block with its current key.
     case view2SignedAnew
     /// The decided view was written with known success, then adopted.
     case view2aWritten
     /// The outcome of that write was unknown; the view was read back from the disk.
     case view2aRead
-    /// A heartbeat was composed while a decided view was not published: no promise in it.
+    /// A heartbeat carried no promise, because a decided view was not published.
     case view2aSilent
     /// A member may not decide yet: writes of its former lives may land.
     case view3Quarantine
-    /// A heartbeat without promises, for writes of former lives may land.
+    /// A heartbeat carried no promise, because writes of former lives may land.
     case view3NoPromise
-    /// A sub-block with a write that may land was passed over.
+    /// A sub-block with a write that may land was skipped.
     case view3Skipped
     /// No sub-block may be written.
     case view3AllUnsettled
-    /// The outcome of a ballot write is unknown; the own block is read before the next.
+    /// The outcome of a ballot write is unknown; this host's block is read before the next.
     case view3Uncertain
-    /// The own block held a newer record than was known to be there.
+    /// This host's block held a newer record than was known to be there.
     case view3OwnNewest
-    /// A heartbeat carries the adopted view for one who is behind.
+    /// A heartbeat carries the adopted view for a peer that is behind.
     case view4Told
     /// A view was learnt from a heartbeat.
     case view4Learnt
@@ -60,11 +60,11 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case view5Resumed
     /// A view was proposed that keeps its master.
     case view6Kept
-    /// A view was proposed with another master than the last.
+    /// A view was proposed with a new master.
     case view6Elected
     /// The master moves because an operator asked.
     case view6Asked
-    /// The new master does not act yet: another host may.
+    /// The new master waits, because another host may still act as master.
     case view6Waits
     /// A host showed the epoch ([VIEW-6] (i)).
     case view6ByEpoch
@@ -72,17 +72,17 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case view6ByCertificate
     /// D has passed since the epoch was published ([VIEW-6] (iii)).
     case view6ByTime
-    /// A gap between good rounds starts (iii) anew.
+    /// A gap between good rounds restarts the wait of (iii).
     case view6GapAnew
-    /// The own slot read back otherwise, which starts (iii) anew.
+    /// This host's slot read back differently, which restarts the wait of (iii).
     case view6WentBack
     /// The master does not act: its storage is lost.
     case view6NotStorageLive
-    /// The master does not act: the view does not stand in its own block.
+    /// The master does not act: the view is not in its own block.
     case view6NotPublished
-    /// All hosts speak a newer feature level: the next view asks for it.
+    /// All hosts support a newer feature level: the next view requires it.
     case view7Raised
-    /// A host does not speak the level of the pool: it stays out.
+    /// A host does not support the pool's feature level: it stays out.
     case view7TooOld
     // MARK: Leases
     /// A good round gave a lease.
@@ -93,13 +93,13 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case leaseSFlagUnread
     /// A round was not good: the last read of the ballots is older than Ts.
     case leaseSBallotsOld
-    /// A round was not good: the own slot did not come back.
+    /// A round was not good: this host's slot did not read back as written.
     case leaseSReadBack
     /// Peers read and write another copy of the statefile: the round does not count.
     case copy1Divided
-    /// They do, and have stopped: the larger side goes on.
+    /// The peers on the other copy have stopped: the larger side continues.
     case copy1LargerSide
-    /// The statefile went back to an older state.
+    /// The statefile rolled back to an older state.
     case copy2WentBack
     /// The k-th newest echo and the newest grant gave a lease.
     case leaseMEchoes
@@ -115,29 +115,29 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case leaseMPoolOfTwo
     /// A grant was given.
     case leaseMGranted
-    /// A grant was taken.
+    /// A grant was accepted.
     case leaseMGrantTaken
-    /// A grant of another epoch was not taken.
+    /// A grant of another epoch was ignored.
     case leaseMOtherEpoch
     /// A grant was withheld: no new sequence.
     case leaseMOldSequence
     /// A grant was withheld: the vouch is not on the disk.
     case leaseMVouchUnwritten
-    /// A grant was withheld: a slot without the vouch is on its way.
+    /// A grant was withheld: a slot without the vouch is in flight.
     case leaseMVouchTakenBack
-    /// All others said all-lost: a lease.
+    /// All-lost echoes from all other members gave a lease.
     case leaseAAll
-    /// No other member: a lease.
+    /// The host is the only member, which gave a lease.
     case leaseAAlone
     /// An all-lost echo was given.
     case leaseASaid
-    /// All others said all-lost, and this run may not take it.
+    /// All others sent all-lost echoes, but this run may not use them.
     case leaseARefused
-    /// Another W than asked for was read back and is in force.
+    /// The W that was read back differs from the requested one and is in force.
     case leaseGReadBack
-    /// An inherited watchdog had another W than the present times ask for: it is set anew.
+    /// An inherited watchdog's W differed from the current timing: it is set again.
     case leaseGInherited
-    /// A vouch was not taken: the D that others know of this number may be too small for it.
+    /// A vouch was not used: the D that peers know for this number may be too small.
     case leaseGSmallerD
     /// Storage is back: a round was good, with the newest view read.
     case lease1Back
@@ -152,25 +152,25 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     /// The first lease of a joiner came from its joining rounds.
     case lease3JoiningRounds
     // MARK: Faults
-    /// A silent host is proposed out.
+    /// The removal of a silent host is proposed.
     case fault1Silent
-    /// A still and unheard host stays: another one hears it and vouches.
+    /// An unheard host with an unchanged slot stays: another host hears it and vouches.
     case fault1Kept
     /// A vouch of a host that is not storage-live did not count.
     case fault1StaleVouch
-    /// The hear-graph stood still for Tn.
+    /// The hear-graph was unchanged for Tn.
     case fault2Settled
-    /// The hear-graph did not settle; 3 Tn were enough.
+    /// The hear-graph did not settle; the wait ended after 3 Tn.
     case fault2Bound
-    /// The hear-graph changed: the wait starts anew.
+    /// The hear-graph changed: the wait restarts.
     case fault2Anew
     /// The missing edges came back before anything was decided.
     case fault2Healed
-    /// The best clique holds this host: the rest is proposed out.
+    /// The best clique includes this host: it proposes to remove the rest.
     case fault2OwnSide
     /// The best clique leaves this host out: it proposes nothing.
     case fault2OtherSide
-    /// The best clique holds a host without storage, by who hears it.
+    /// The best clique includes a host without storage, based on which hosts hear it.
     case fault2StorageLostStays
     /// A hold began.
     case fault3HoldBegun
@@ -178,9 +178,9 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case fault3HoldPassedOn
     /// A hold ended: an edge is back.
     case fault3HoldEnded
-    /// A silent host was proposed out during a hold.
+    /// The removal of a silent host was proposed during a hold.
     case fault3HoldGoesOn
-    /// A pool of two: the host without netOK goes.
+    /// A pool of two: the host without netOK is removed.
     case fault3NetOKDecides
     /// A pool of two: the setting says tie-break.
     case fault3TieBreak
@@ -190,50 +190,50 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case fault3NetOKBroken
     /// netOK turned true after the wait.
     case fault3NetOKGained
-    /// A host without storage was proposed out at the limit.
+    /// The removal of a host without storage was proposed at the time limit.
     case fault4Limit
-    /// A host that lives on all-lost decides nothing.
+    /// A host with an all-lost lease decides nothing.
     case fault5Waits
-    /// The own operator asked a host out.
+    /// An operator asked through this host to fence a host.
     case fault6Own
-    /// Another slot asked a host out.
+    /// Another host's slot asked to fence a host.
     case fault6Read
     /// A host stays out by itself.
     case fault8HeldOut
     /// An operator let it in.
     case fault8Cleared
-    /// The pool had ended together with the former life: its end does not count.
+    /// The former life ended in a whole-pool outage: its self-fence does not count.
     case fault8Forgiven
-    /// A host that was held out joined, for no member of the pool lived.
+    /// A held-out host joined, because no member of the pool was alive.
     case fault8GaveWay
-    /// A member that is known dead is proposed out.
+    /// The removal of a member that is known to be dead is proposed.
     case fault9Dead
     /// The same view admits its new life.
     case fault9Readmitted
     // MARK: Certificates
-    /// [DEAD-1] (a): the sight of the slot was the last evidence.
+    /// [DEAD-1] (a): E is when the slot's last change was seen.
     case dead1Sight
-    /// (a): the end of a gap between good rounds was.
+    /// (a): E is the end of a gap between good rounds.
     case dead1Gap
-    /// (b): an own promise was.
+    /// (b): E is a promise of this host.
     case dead1Promise
-    /// (b): the own first adoption was.
+    /// (b): E is this run's first adoption of a view.
     case dead1Adoption
-    /// (c): the age that another slot states was.
+    /// (c): E comes from the age that another slot states.
     case dead1Departed
-    /// (c): the slot of a host that never showed such a view was, with its G.
+    /// (c): E comes from the slot and G of a host that never showed a view with the removal.
     case dead1Standing
-    /// (c): the slot of a joining run was.
+    /// (c): E comes from the slot of a joining run.
     case dead1Joining
-    /// A path may write twice: the learning of the removal was.
+    /// A path may write twice: E is when this host learnt of the removal.
     case dead1RemovalLearnt
-    /// The header's largest D was waited for.
+    /// The certifier waited for the header's largest D.
     case dead1LargestD
-    /// D had passed, and the read was issued before that.
+    /// D had passed, but the read was issued before that.
     case dead1ReadTooEarly
-    /// A slot became unreadable, which is news.
+    /// A slot became unreadable, which counts as a change.
     case dead1TornIsNews
-    /// A slot went back, which is news for E.
+    /// A slot rolled back, which counts as a change for E.
     case dead1WentBack
     /// A host that published unguarded was not certified by time.
     case dead1Unguarded
@@ -264,11 +264,11 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     /// A certificate by the operator.
     case dead5Confirmed
     // MARK: Joining
-    /// A joining host is proposed in.
+    /// The admission of a joining host is proposed.
     case join1Admitted
-    /// A number that was let in is recorded as held.
+    /// An admitted number is recorded as held.
     case join1Held
-    /// That record failed.
+    /// Recording the number as held failed.
     case join1HeldFailed
     /// A joiner adopted its first view.
     case join1Adopted
@@ -276,7 +276,7 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case join1OpeningFailed
     /// The W read back makes D too large.
     case join1ReadBackRefused
-    /// The admission was taken back before it was adopted.
+    /// The admission was revoked before it was adopted.
     case join1TakenBack
     /// A number that was used up is followed by a new one.
     case join1NewNumber
@@ -292,19 +292,19 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case join3Waiting
     /// The first view is proposed.
     case join3Enabling
-    /// All showed it: active is proposed.
+    /// All hosts showed the first view: the active state is proposed.
     case join3Active
-    /// They did not in time: disabled is proposed.
+    /// Not all hosts showed it in time: the disabled state is proposed.
     case join3TimedOut
     /// A lease ended while enabling: disarmed.
     case join3LeaseEnded
-    /// The pool went on without this host, whose lease had ended while it was enabled.
+    /// The pool continued without this host, whose lease had ended during enabling.
     case join3LeftBehind
     /// A disabled host takes a new number to be enabled.
     case join3Anew
     /// A disabled host that runs VMs comes back under its number.
     case join3Back
-    /// It was not waited for, or its watchdog did not open: it stays disabled, and its VMs run on.
+    /// The pool did not wait for it, or its watchdog did not open: it stays disabled; its VMs keep running.
     case join3StaysDisabled
     /// It may not come back before its VMs are stopped.
     case join3GuestsFromBefore
@@ -318,32 +318,32 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case join4Expired
     /// A host outside the last view proposes the next one.
     case join4Outsider
-    /// A certificate does not serve a host outside the last view.
+    /// A certificate is not sufficient for a host outside the last view.
     case join4OutsiderWaits
-    /// An operator forced it.
+    /// An operator forced the pool to form.
     case join4Forced
     // MARK: Leaving
-    /// A view without this host was decided at its wish.
+    /// A view without this host was decided at its request.
     case leave1Decided
     /// The last member leaves without a view.
     case leave1Last
     /// The tombstone is on the disk: disarmed.
     case leave1Written
-    /// Disabled is proposed.
+    /// The disabled state is proposed.
     case leave2Proposed
-    /// Disabled was adopted: disarmed.
+    /// The host adopted the disabled state and disarmed.
     case leave2Adopted
-    /// A disabled host tells the view to one who is behind.
+    /// A disabled host sends the view to a peer that is behind.
     case leave2Tells
-    /// All showed the view: left.
+    /// All hosts showed the view, and this host left.
     case leave2AllShown
-    /// Not all showed the view: left after D.
+    /// Not all hosts showed the view; this host left after D.
     case leave2AfterD
-    /// Unguarded is on the disk: disarmed.
+    /// The unguarded phase is on the disk: the host disarmed.
     case leave2UnguardedWritten
-    /// Every other host knows of unguarded: disarmed.
+    /// Every peer knows that the host is unguarded: it disarmed.
     case leave2UnguardedHeard
-    /// Not everybody could be told of unguarded yet: the host stays armed.
+    /// Not every peer knows yet that the host is unguarded: it stays armed.
     case leave2UnguardedWaits
     /// A host does not join: the pool is disabled.
     case leave2PoolDisabled
@@ -356,21 +356,21 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case inc1Kept
     /// The own file was unreadable, and a number may be held or spent: no new one yet.
     case inc1Unreadable
-    /// Without the own file, room was left for numbers that nothing tells of.
+    /// Without the own file, the host skipped numbers that it may have used without a trace.
     case inc1Leapt
     /// A number was recorded as spent.
     case inc1Spent
-    /// That record failed: no tombstone.
+    /// Recording the number as spent failed: no tombstone is issued.
     case inc1SpentFailed
-    /// A heartbeat of an older number was no news.
+    /// A heartbeat of an older number was ignored.
     case inc1OldLife
-    /// A slot of an older number was no news.
+    /// A slot of an older number was ignored.
     case inc1OldSlot
     /// An echo to another run of this host did not count.
     case inc1OtherRun
     /// Every other life under this host's name was silent for long enough: a number may be taken.
     case inc2Over
-    /// This run met another life of its name, and stepped back.
+    /// This run found another life under its name and withdrew.
     case inc2Twin
     /// Another life writes this host's row.
     case inc2OtherLife
@@ -385,9 +385,9 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case fenceWatchdogUnavailable
     /// The operator asked for it.
     case fenceOperatorRequest
-    /// The daemon crashed again and again, and gave the host up.
+    /// The daemon crashed repeatedly and fenced the host.
     case fenceCrashLoop
-    /// Too long between the check of the lease and the feed ([TIME-1]).
+    /// Too much time passed between the lease check and the feed ([TIME-1]).
     case fenceStalledFeed
     /// The fence loop saw the end of the lease by itself.
     case fenceLeaseSeen

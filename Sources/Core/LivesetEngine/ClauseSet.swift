@@ -15,7 +15,7 @@ public struct ClauseSet: BitwiseCopyable, Equatable, Sendable {
         words[Int(clause.rawValue >> 6)] & (1 << UInt64(clause.rawValue & 63)) != 0
     }
 
-    /// Takes every mark of `other` as well.
+    /// Adds every clause of `other`.
     public mutating func formUnion(_ other: ClauseSet) {
         for index in words.indices { words[index] |= other.words[index] }
     }

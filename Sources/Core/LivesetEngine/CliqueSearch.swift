@@ -1,17 +1,15 @@
 import PoolModel
 
-/// One host as a partition is weighed ([FAULT-2]).
+/// The facts about one host that count when partitions are compared ([FAULT-2]).
 struct PartitionHost: BitwiseCopyable {
-    /// Hosts it is connected with, both ways.
+    /// The hosts that it is connected with in both directions.
     var connected = HostSet()
-    /// Its links are well.
+    /// Its links are healthy.
     var netOK = false
-    /// Its weight.
     var weight: UInt16 = 0
 }
 
-/// How good a partition is: most members, then most netOK, then weight, then the master, then the lowest
-/// index.
+/// Ranks a partition by member count, then netOK count, then weight, then the master, then the lowest index.
 struct PartitionScore: BitwiseCopyable, Equatable {
     var size = 0
     var netOK = 0
@@ -19,13 +17,12 @@ struct PartitionScore: BitwiseCopyable, Equatable {
     var holdsMaster = false
     var members = HostSet()
 
-    /// Whether this one is the better of the two.
     func isBetter(than other: PartitionScore) -> Bool {
         if size != other.size { return size > other.size }
         if netOK != other.netOK { return netOK > other.netOK }
         if weight != other.weight { return weight > other.weight }
         if holdsMaster != other.holdsMaster { return holdsMaster }
-        // The set whose lowest differing row is its own wins: the lowest index.
+        // The set that contains the lowest differing row wins.
         let differing = members.bits ^ other.members.bits
         guard differing != 0 else { return false }
         return members.bits & (differing & (~differing &+ 1)) != 0
@@ -34,7 +31,8 @@ struct PartitionScore: BitwiseCopyable, Equatable {
 
 /// Finds the best clique of hosts that are connected with each other, within a step limit ([FAULT-2]).
 struct CliqueSearch {
-    /// After so many steps the search ends and the greedy answer stands, if it is better.
+    /// The search stops after this many steps and returns the best result so far, which may be the greedy
+    /// one.
     static let stepLimit = 20_000
 
     private let hosts: PerHost<PartitionHost>

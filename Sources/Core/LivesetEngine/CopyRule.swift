@@ -1,23 +1,22 @@
 public import PoolModel
 
-/// What tells that the statefile is not, or no longer, the one that this host and its peers wrote.
+/// Evidence that the statefile is not, or is no longer, the one that this host and its peers wrote.
 public enum StatefileDoubt: BitwiseCopyable, Sendable, Equatable {
-    /// For longer than Ts what this host wrote did not come back.
+    /// This host's writes did not read back for longer than Ts.
     case notKept
-    /// These hosts read and write another copy than this host ([COPY-1]).
+    /// These hosts use a different copy of the statefile than this host ([COPY-1]).
     case divided(HostSet)
-    /// The own slot or ballot record is older than what this host had read back there ([COPY-2]).
+    /// This host's slot or ballot record is older than one that it read back earlier ([COPY-2]).
     case wentBack(found: UInt64, expected: UInt64)
-    /// The own slot shows a life that is neither this one nor a former one of this host.
+    /// This host's slot shows a life that is neither its current life nor a former one.
     case otherWriter(Incarnation)
 }
 
 /// Whether a peer reads and writes the same copy of the statefile as this host ([COPY-1]).
 ///
-/// A peer says which own slot it read back last. Whoever reads the statefile after it heard that sees this
-/// slot or a newer one. A late write of the peer may cover it for a moment; but a slot that stands still
-/// and stays behind, while its owner says again and again that it read newer ones back, lies on another
-/// copy.
+/// A peer's heartbeat states which of its slots it last read back. Any read issued after that heartbeat sees
+/// this slot or a newer one, although a late write of the peer may hide it briefly. If the slot stays
+/// unchanged while the peer keeps reporting newer ones, the peer uses another copy.
 struct CopyRule: BitwiseCopyable {
     /// A slot by life and sequence; later ones are larger.
     struct Mark: BitwiseCopyable, Comparable {
@@ -29,39 +28,39 @@ struct CopyRule: BitwiseCopyable {
         }
     }
 
-    /// So many rounds in a row with evidence make it certain.
+    /// The number of consecutive rounds with evidence that confirm another copy.
     private static let certainCount: UInt8 = 3
 
     private let peer: HostIndex
 
-    /// The newest that the peer's present run said.
+    /// The newest slot that the peer's current run reported.
     private var stated = Mark()
-    /// What it had said when the round under way began.
+    /// The value of `stated` when the round in flight began.
     private var statedBefore = Mark()
-    /// What it had said when a round showed that newest, or gave evidence.
+    /// The last reported slot that a round confirmed or used as evidence.
     private var used = Mark()
     private var count: UInt8 = 0
     /// The newest round gave evidence.
     private(set) var isDoubtful = false
 
-    /// The peer writes elsewhere: certain until a round shows its slot as new as it says.
+    /// The peer writes to another copy; this stays true until a round shows the slot that it reported.
     var isElsewhere: Bool { count >= CopyRule.certainCount }
 
-    /// Nothing is known of `peer` yet.
     init(peer: HostIndex) { self.peer = peer }
 
-    /// A heartbeat of the peer's present run.
+    /// Records a heartbeat of the peer's current run.
     mutating func hear(_ heartbeat: Heartbeat) {
         let new = Mark(number: heartbeat.incarnation.number, sequence: heartbeat.acknowledgedSlot)
         if new.number > stated.number { count = 0 }
         stated = new
     }
 
-    /// A round begins: what is heard from now on may be newer than what it reads.
+    /// Marks the start of a round; later heartbeats may report newer slots than the round reads.
     mutating func beginRound() { statedBefore = stated }
 
-    /// A round that began after `beginRound` read the peer's slot; `standsStill` when it has not changed for
-    /// longer than the peer's rounds are apart.
+    /// Compares the peer's slot with its report from before `beginRound`.
+    ///
+    /// `standsStill` means that the slot has been unchanged for longer than the peer's round interval.
     mutating func compare(_ reading: SlotReading, standsStill: Bool) {
         isDoubtful = false
         guard statedBefore.sequence > 0, reading.verdict == .valid else { return }
@@ -94,11 +93,11 @@ extension CopyRule.Mark {
     }
 }
 
-/// Which of the newest own slots may still land late, so that an old one that is found again is no surprise.
+/// Tracks which recent slot writes of this host may land late, which would explain finding an old slot.
 struct SlotHistory: BitwiseCopyable {
     /// Bit i: the write of the slot i sequences before the newest is not known to have succeeded.
     private var recent: UInt64 = 0
-    /// One that is too old for a bit is not either.
+    /// A write that is too old for `recent` is also unconfirmed.
     private var hasOlder = false
 
     /// A new slot is written; until it is acknowledged it may land at any time.
@@ -110,8 +109,9 @@ struct SlotHistory: BitwiseCopyable {
     /// The newest slot is on the medium, and cannot land again.
     mutating func succeed() { recent &= ~1 }
 
-    /// Whether the slot `age` sequences before the newest may land late; `repeats` where a path below may
-    /// carry out any write a second time.
+    /// Whether the slot `age` sequences before the newest may land late.
+    ///
+    /// `repeats` means that a storage path may perform any write twice.
     func mayLand(age: UInt64, repeats: Bool) -> Bool {
         age > 63 ? hasOlder : repeats || recent >> age & 1 != 0
     }

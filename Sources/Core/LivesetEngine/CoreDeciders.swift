@@ -1,11 +1,11 @@
 package import PoolModel
 
-/// The deciders of leases, grants and certificates of three hosts, lent to an exhaustive search of that core
+/// Exposes the lease, grant and certificate rules of three hosts to an exhaustive search
 /// (docs/EXHAUSTIVE.md).
 ///
-/// A search varies a handful of instants millions of times; this puts them into the engine's own records,
-/// asks the engine's own rules, and takes the answer out. Nothing is decided here. Rows: the victim 0, the
-/// voucher 1, the certifier 2.
+/// The search varies a few instants millions of times. This type puts them into the engine's records, calls
+/// the engine's rules and returns the answer. It decides nothing itself. The victim is row 0, the voucher row
+/// 1 and the certifier row 2.
 package struct CoreDeciders {
     private static let victim = HostIndex(0)
     private static let voucher = HostIndex(1)
@@ -21,7 +21,7 @@ package struct CoreDeciders {
     private var departures = DepartureBook(hostCount: 3)
     private var reading: SlotReading
 
-    /// Deciders for hosts with these times, of which the victim publishes `bound` as its D.
+    /// Creates deciders with this timing; the victim publishes `bound` as its D.
     package init(timing: Timing, bound: TimeSpan, pathMayRepeatWrites: Bool) {
         self.timing = timing
         self.bound = bound
@@ -47,7 +47,7 @@ package struct CoreDeciders {
 
     // MARK: The victim
 
-    /// When the victim's lease ends that ended at `until`, once a good round issued at `issue` has completed.
+    /// The new end of the victim's lease, previously `until`, after a good round issued at `issue`.
     package func leaseEnd(
         _ until: MonotonicInstant,
         roundIssuedAt issue: MonotonicInstant,
@@ -60,8 +60,7 @@ package struct CoreDeciders {
         return rule.until
     }
 
-    /// When the victim's lease ends that ended at `until`, once a grant for its heartbeat of `issue` has
-    /// come.
+    /// The new end of the victim's lease, previously `until`, after a grant for its heartbeat of `issue`.
     ///
     /// The majority of [LEASE-M] (a) is policy: here it always holds.
     package mutating func leaseEnd(
@@ -118,14 +117,14 @@ package struct CoreDeciders {
         ) == .granted
     }
 
-    /// The age that the voucher's slot states of its newest promise, or of its start where that is later.
+    /// The age stated in the voucher's slot: that of its newest promise, or of its start if that is later.
     package func statedAge(promisedAt: MonotonicInstant, now: MonotonicInstant) -> GrantAge {
         GrantRule.statedAge(promisedAt: promisedAt, startedAt: .distantPast, largestD: bound, now: now)
     }
 
     // MARK: The certifier
 
-    /// The certifier takes a completed read of both slots.
+    /// The certifier processes a completed read of both slots.
     package mutating func look(
         _ memory: inout CertifierMemory,
         victim: UInt64,
@@ -220,18 +219,17 @@ package struct CoreDeciders {
 package struct VoucherState: BitwiseCopyable {
     /// Its newest good round is younger than Ts.
     package var isStorageLive: Bool
-    /// Writes of its former lives can land no more.
+    /// Writes of its former lives can no longer land.
     package var isQuarantineOver: Bool
     /// It has adopted the view that leaves the victim out.
     package var hasAdoptedRemoval: Bool
     /// It granted the newest sequence that it received.
     package var hasGrantedSequence: Bool
-    /// The newest of its slots that is on the medium for certain vouches for the victim.
+    /// Its newest acknowledged slot vouches for the victim.
     package var isVouchAcknowledged: Bool
     /// Whether the slot that it is writing vouches for the victim; nil when it is writing none.
     package var slotUnderWayVouches: Bool?
 
-    /// The state with these fields.
     package init(
         isStorageLive: Bool,
         isQuarantineOver: Bool,
@@ -249,16 +247,15 @@ package struct VoucherState: BitwiseCopyable {
     }
 }
 
-/// What matters of one content of the voucher's slot.
+/// The relevant fields of one version of the voucher's slot.
 package struct VoucherSlot: BitwiseCopyable {
-    /// Which writing of it this is; stands for the bytes as well.
+    /// The version of the slot, also used as the fingerprint of its bytes.
     package var sequence: UInt64
     /// It shows the epoch that leaves the victim out.
     package var showsRemoval: Bool
-    /// What it states of the newest promise to the victim.
+    /// The stated age of the newest promise to the victim.
     package var age: GrantAge
 
-    /// The content with these fields.
     package init(sequence: UInt64, showsRemoval: Bool, age: GrantAge) {
         self.sequence = sequence
         self.showsRemoval = showsRemoval
@@ -266,17 +263,17 @@ package struct VoucherSlot: BitwiseCopyable {
     }
 }
 
-/// What the certifier remembers, as far as it decides about the victim.
+/// The part of the certifier's state that affects its decision about the victim.
 package struct CertifierMemory: BitwiseCopyable {
-    /// When it first saw the victim's slot as it now stands.
+    /// When it first saw the current version of the victim's slot.
     package var victimSeenAt: MonotonicInstant
-    /// Which writing that is.
+    /// That version of the victim's slot.
     package var victimContent: UInt64
-    /// When it first saw the voucher's slot as it now stands.
+    /// When it first saw the current version of the voucher's slot.
     package var voucherSeenAt: MonotonicInstant
-    /// Which writing that is.
+    /// That version of the voucher's slot.
     package var voucherContent: UInt64
-    /// The newest writing of the voucher's slot that it saw.
+    /// The newest version of the voucher's slot that it saw.
     package var voucherSlot: VoucherSlot
     /// The voucher's term of E once it is known; `distantFuture` before.
     package var departure: MonotonicInstant
@@ -287,7 +284,6 @@ package struct CertifierMemory: BitwiseCopyable {
     /// The end of the last gap over Ts between its good rounds.
     package var gapEndedAt: MonotonicInstant
 
-    /// The memory with these fields.
     package init(
         victimSeenAt: MonotonicInstant,
         victimContent: UInt64,

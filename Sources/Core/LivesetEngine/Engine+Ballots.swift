@@ -2,7 +2,7 @@ import PoolModel
 
 // Deciding views by Disk Paxos on the statefile ([VIEW-1..3]).
 extension Engine {
-    /// Takes a read of all ballot blocks: the own newest record, and every decided view.
+    /// Processes a read of all ballot blocks: this host's newest record, and every decided view.
     mutating func readBallots(_ result: RoundResult, now: MonotonicInstant, into orders: inout Orders) {
         if let lost = book.read(result.ballots[own.row], mutation) {
             noteWentBack(found: lost.found, expected: lost.expected, now: now, into: &orders)
@@ -29,8 +29,8 @@ extension Engine {
             round.stage = proposer.stage
             return write
         }
-        // Every member keeps the adopted view in its own block ([VIEW-2], [VIEW-6]), and each run writes the
-        // block once: its former run may have signed with a key that is to go (docs/decisions/0031).
+        // Every member keeps the adopted view in its own block ([VIEW-2], [VIEW-6]). Each run also writes the
+        // block once, because the former run's key may be retired soon (docs/decisions/0031).
         let isBehind = adopted.epoch > book.record.decided.epoch
         guard book.isLost || life != .joining && (isBehind || !book.isSigned) else { return nil }
         mark(isBehind ? .view2CaughtUp : .view2SignedAnew)
@@ -39,7 +39,7 @@ extension Engine {
         return book.prepare(record, unsettled: round.unsettled, mutation)
     }
 
-    /// Moves the ballot on after a round.
+    /// Advances the ballot after a round.
     mutating func advanceBallot(
         _ result: RoundResult,
         wrote: Bool,
@@ -51,7 +51,7 @@ extension Engine {
             proposer.finish()
             return
         }
-        // What was read may lack what others wrote ([COPY-1], [COPY-2]).
+        // The read may be missing other hosts' writes ([COPY-1], [COPY-2]).
         if (round.isDivided || isRestoring(at: now)) && proposer.stage != .publishing {
             return proposer.retry(at: now + timing.roundInterval)
         }
@@ -62,8 +62,8 @@ extension Engine {
             guard result.slotWrite == .succeeded, round.slot?.ballotInstance == proposer.instance else {
                 return
             }
-            // The own former ballots of this instance are among what is read: without that read a new run
-            // could enter below what its former one promised.
+            // The read includes this host's earlier ballots of this instance. Without it, a new run could use
+            // a ballot below the one that its former run promised.
             guard result.ballotsRead else {
                 mark(.view1FlagUnread)
                 round.isWanted = true
@@ -128,7 +128,7 @@ extension Engine {
         }
     }
 
-    /// [VIEW-2a]: adopted only once a block with it as *decided* is on the medium for certain.
+    /// Adopts the view only once a block that shows it as *decided* is known to be on the medium ([VIEW-2a]).
     private mutating func finishPublishing(
         _ result: RoundResult,
         wrote: Bool,

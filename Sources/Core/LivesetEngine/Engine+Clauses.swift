@@ -1,8 +1,8 @@
 import PoolModel
 
-// Which clauses a run has passed: for the simulator's report and for people; nothing is decided by it.
+// Tracks which clauses a run has reached. The marks are only for reports and affect no decision.
 extension Engine {
-    /// Every clause that this run has passed.
+    /// Every clause that this run has reached.
     public var reached: ClauseSet {
         var set = marks
         set.formUnion(lease.reached)
@@ -15,7 +15,7 @@ extension Engine {
 
     mutating func mark(_ clause: Clause) { marks.insert(clause) }
 
-    /// A view is being proposed: what it changes, and why.
+    /// Marks the clauses behind a proposed view.
     mutating func markProposal(_ desire: Desire, now: MonotonicInstant) {
         if desire.staying.rank(of: own) > 0 { mark(.view1Turn) }
         let isForming = life == .joining
@@ -62,7 +62,7 @@ extension Engine {
         }
     }
 
-    /// A certificate of [DEAD-1]: which of its terms was the last.
+    /// Marks the term that determined E in a [DEAD-1] certificate.
     mutating func markEvidence(_ proof: DeathCertificate) {
         let record = peers[proof.host.row]
         let isOwnD =
@@ -86,7 +86,6 @@ extension Engine {
         }
     }
 
-    /// What kind of certificate was issued.
     mutating func markCertificate(_ certificate: DeathCertificate) {
         switch certificate.clause {
         case .leaseExpiry: markEvidence(certificate)
@@ -98,7 +97,7 @@ extension Engine {
         }
     }
 
-    /// A life showed itself; asked before it is taken.
+    /// Marks a new life of `host`; call this before the peer's record is updated.
     mutating func markLife(_ life: Incarnation, of host: HostIndex) {
         let newest = peers[host.row].newest
         guard newest.number != .none, newest.number < life.number else { return }
@@ -141,9 +140,9 @@ extension Engine {
         }
     }
 
-    /// What one row of a read shows that is news for E alone, or none at all ([DEAD-1], [INC-1]).
+    /// Marks changes of a row that count only for E, or not at all ([DEAD-1], [INC-1]).
     ///
-    /// Asked before the row is taken.
+    /// Call this before the peer's record is updated.
     @inline(__always)
     mutating func markRow(_ reading: SlotReading, of host: HostIndex) {
         let row = host.row
@@ -160,7 +159,7 @@ extension Engine {
         if reading.slot.phase.isTombstone { mark(.dead2Slot) }
     }
 
-    /// The first lease of this run was handed to the fence loop: by which way it came.
+    /// Marks the source of the first lease that this run passed to the fence loop.
     mutating func markFirstLease() {
         if marks.contains(.inc1Kept) {
             mark(lease.ground == .storage ? .lease2FirstRound : .lease2FirstEchoes)
@@ -169,7 +168,7 @@ extension Engine {
         }
     }
 
-    /// A heartbeat was composed: what it could not promise.
+    /// Marks why a heartbeat carries no promise or asks for no grant.
     mutating func markPromises(isOld: Bool, now: MonotonicInstant) {
         guard life == .member || life == .disabled else { return }
         if proposer.isDecidedUnpublished { mark(.view2aSilent) }

@@ -1,14 +1,14 @@
 public import PoolModel
 
-// The whole state as words: what a flight recording begins with, and a hash of it names the state.
+// Codes the engine's whole state as words, for flight recording checkpoints and state hashes.
 //
-// Settings and start are not among them: an engine is made with them, and they never change.
+// `settings` and `start` are not included, because they never change after `init`.
 extension Engine {
-    /// Carries everything that a step can change.
+    /// Codes everything that a step can change.
     ///
-    /// An engine made with the same settings, start and instant, into which the words of another are put
-    /// back, takes every further step as the other does. One that took words which had no meaning
-    /// (`isPutBackWhole` is false) is of no use.
+    /// Decoding another engine's words makes this engine behave identically, if both were created with the
+    /// same settings, start and instant. After invalid words (`isPutBackWhole` is false) the engine must not
+    /// be used.
     public mutating func code(in coder: inout StateCoder) {
         codeHost(in: &coder)
         for row in peers.indices { coder.code(&peers[row]) }
@@ -143,7 +143,7 @@ extension FenceProgress: StateCodable {
 }
 
 extension WatchdogState: StateCodable {
-    /// 0 closed, 1 opening, 2 open; then the time-out.
+    /// Codes the state (0 closed, 1 opening, 2 open), then the timeout.
     mutating func code(in coder: inout StateCoder) {
         var code: UInt8
         var timeout = TimeSpan.zero

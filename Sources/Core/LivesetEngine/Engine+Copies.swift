@@ -1,12 +1,13 @@
 import PoolModel
 
-// One statefile for all, and one that keeps what was written (section 10).
+// Checks that all hosts use the same statefile and that it keeps what was written (section 10).
 extension Engine {
-    /// For Ts after the statefile went back this host decides nothing: its peers may still have to write
-    /// again what it lost ([COPY-2]).
+    /// Whether the statefile rolled back within the last Ts ([COPY-2]).
+    ///
+    /// This host decides nothing during that time, because its peers may still have to rewrite lost records.
     func isRestoring(at now: MonotonicInstant) -> Bool { now - round.wentBackAt <= timing.storageTimeout }
 
-    /// The peers that read and write another copy, as far as they live or count.
+    /// The peers that use another copy and are either heard or members.
     func elsewhere(at now: MonotonicInstant) -> HostSet {
         var set = HostSet()
         for host in others where peers[host.row].copy.isElsewhere {
@@ -15,10 +16,10 @@ extension Engine {
         return set
     }
 
-    /// Judges what this round showed of the peers' copies ([COPY-1]).
+    /// Evaluates what this round showed about the peers' copies ([COPY-1]).
     ///
-    /// The smaller side of a divided pool says that it lost its storage, and then the larger one goes on.
-    /// No other host does: each side could decide against the other.
+    /// The larger side of a divided pool continues once the smaller side reports that it lost its storage. No
+    /// other host continues, because each side could decide against the other.
     mutating func judgeCopies(now: MonotonicInstant) {
         let view = life == .member ? adopted : known
         let isMember = view.includes(own, incarnation.number)
@@ -28,7 +29,7 @@ extension Engine {
         var isAnyDoubtful = false
         for host in all where host != own {
             let record = peers[host.row]
-            // To a member a new life of another is nobody yet; it joins when it is on the same copy.
+            // A member ignores a peer's new life. That life can join once it uses the same copy.
             guard !isMember || record.newest.number == view.entries[host].number else { continue }
             if record.copy.isElsewhere {
                 isAnyElsewhere = true
@@ -40,8 +41,8 @@ extension Engine {
             }
         }
         let isLarger = side * 2 > all.count
-        // A slot that a path writes again and again looks like one on another copy: this would hide that
-        // mutant.
+        // A slot that a path rewrites repeatedly looks like a slot on another copy, so this check would hide
+        // the `repeatsIgnored` mutant.
         let isBlind = mutation.copiesUncompared || mutation.repeatsIgnored
         round.isDivided = !isBlind && (isAnyDoubtful || isAnyElsewhere && !isLarger)
         if round.isDivided { mark(.copy1Divided) }
@@ -52,7 +53,7 @@ extension Engine {
         adopted.includes(host, peers[host.row].newest.number)
     }
 
-    /// What the own slot was before this round wrote it ([COPY-2]).
+    /// Checks what this host's slot held before this round wrote it ([COPY-2]).
     mutating func judgeOwnSlot(_ result: RoundResult, now: MonotonicInstant, into orders: inout Orders) {
         if let found = result.ownSlotBefore { meet(found, now: now, into: &orders) }
         guard let found = result.ownSlotBefore, round.acknowledgedSlot > 0, let written = round.slot else {
@@ -70,7 +71,7 @@ extension Engine {
                 into: &orders
             )
         }
-        // A write of a former life may land late, but not for ever.
+        // A write of a former life may land late, but only for a limited time.
         guard round.isQuarantineOver, now - startedAt > settings.largestD else { return }
         let isFormer =
             found.incarnation.number < incarnation.number
@@ -83,8 +84,7 @@ extension Engine {
         }
     }
 
-    /// The statefile is older than what this host wrote there: it says so, and writes its newest ballot
-    /// record again.
+    /// Reports a statefile rollback and schedules a rewrite of this host's newest ballot record.
     mutating func noteWentBack(
         found: UInt64,
         expected: UInt64,

@@ -1,9 +1,9 @@
 import PoolModel
 
-/// The next view that a host would propose, and what it is about.
+/// The next view that a host would propose, and the reason for it.
 struct Desire: BitwiseCopyable {
     var view: View
-    /// The first host that it is about.
+    /// The first host that the view removes or admits.
     var host: HostIndex?
     /// Why that host leaves; nil for a join or another change.
     var reason: RemovalReason?
@@ -11,9 +11,9 @@ struct Desire: BitwiseCopyable {
     var staying: HostSet
 }
 
-// What should be different from the adopted view (sections 4, 6 and 8).
+// Works out how the next view should differ from the adopted one (sections 4, 6 and 8).
 extension Engine {
-    /// Looks at the pool and proposes when something is to change and it is this host's turn.
+    /// Proposes a view if a change is needed and it is this host's turn.
     mutating func evaluate(now: MonotonicInstant, into orders: inout Orders) {
         lease.follow(members: members, isStorageLost: !isStorageLive(at: now))
         guard life == .member else { return }
@@ -38,7 +38,7 @@ extension Engine {
         if now >= turn { propose(desire, now: now, into: &orders) }
     }
 
-    /// The view that this host would propose now; for the moment between the phases of a ballot.
+    /// The view that this host would propose now; used between the phases of a ballot.
     mutating func wantedView(now: MonotonicInstant) -> Desire? {
         switch life {
         case .joining, .disabled: formingView(now: now)
@@ -49,7 +49,7 @@ extension Engine {
         }
     }
 
-    /// What this host hears, by the numbers of the adopted view.
+    /// Whether this host hears the incarnation of `host` that the adopted view names.
     func hearsMember(_ host: HostIndex, at now: MonotonicInstant) -> Bool {
         let record = peers[host.row]
         return record.isHeard(at: now, timing) && record.newest.number == adopted.entries[host].number
@@ -89,7 +89,7 @@ extension Engine {
         )
     }
 
-    /// Everything that is to change, as the next view; nil when nothing is.
+    /// The next view with all needed changes; nil if there are none.
     private mutating func desiredView(_ verdict: PartitionVerdict, now: MonotonicInstant) -> Desire? {
         var view = nextView()
         var change = ViewChange()
@@ -124,7 +124,7 @@ extension Engine {
         )
     }
 
-    /// The next view before any change: certified removals are not carried on.
+    /// The base of the next view, without the removed hosts that are certified dead.
     func nextView() -> View {
         var view = known
         view.epoch = known.epoch.next
@@ -209,7 +209,7 @@ extension Engine {
         }
     }
 
-    /// [JOIN-1]: whoever wants in and is well connected with all storage-live members that stay.
+    /// Admits each joining host that is connected with all storage-live members that stay ([JOIN-1]).
     private func admit(into view: inout View, staying: HostSet, now: MonotonicInstant) -> HostSet {
         var joined = HostSet()
         guard adopted.state == .active else { return joined }
@@ -231,8 +231,7 @@ extension Engine {
         return joined
     }
 
-    /// Whether `host`'s slot says *joining* with everything that a member needs of it, and its earlier lives
-    /// are over.
+    /// Whether `host` is joining, meets the conditions of `isPresent`, and has no earlier life left.
     func isJoining(_ host: HostIndex, now: MonotonicInstant) -> Bool {
         let record = peers[host.row]
         return record.slot.phase == .joining && record.onlyLife >= record.slot.incarnation.number
@@ -247,7 +246,7 @@ extension Engine {
             && record.slot.certainlyDead <= settings.largestD
     }
 
-    /// Heard by, and hearing, every storage-live member that stays.
+    /// Whether `host` hears, and is heard by, every storage-live member that stays.
     private func isConnected(_ host: HostIndex, with staying: HostSet, now: MonotonicInstant) -> Bool {
         let slot = peers[host.row].slot
         for member in staying where isStorageLive(member, at: now) {
@@ -261,8 +260,9 @@ extension Engine {
         return true
     }
 
-    /// [JOIN-3], [LEAVE-2]: enabling to active once everyone showed the epoch; disabled on request or time-
-    /// out.
+    /// Chooses the pool state and returns whether it changed ([JOIN-3], [LEAVE-2]).
+    ///
+    /// Enabling becomes active once every member shows the epoch. A request or a timeout disables the pool.
     private func chooseState(_ view: inout View, now: MonotonicInstant) -> Bool {
         let wantsDisable =
             requests.asksDisable
@@ -294,8 +294,10 @@ extension Engine {
         }
     }
 
-    /// [VIEW-6]: keep the master while it is a storage-live member; else the heaviest, then the lowest,
-    /// eligible one.
+    /// Chooses the master and returns whether it changed ([VIEW-6]).
+    ///
+    /// The master stays while it is a storage-live member. Otherwise the eligible host with the highest
+    /// weight wins, then the one with the lowest row.
     private func chooseMaster(_ view: inout View, now: MonotonicInstant) -> Bool {
         let wanted = requestedMaster(view.members, now: now)
         if let master = view.master, view.entries[master].standing == .member,
@@ -310,7 +312,7 @@ extension Engine {
         return view.master != former
     }
 
-    /// Who leaves, or runs without a watchdog, does not act as master.
+    /// A host that is leaving or unguarded does not act as master.
     func mayLead(_ host: HostIndex) -> Bool {
         !isUnguarded(host) && !(host == own ? isLeaving : peers[host.row].slot.phase == .leaving)
     }
@@ -319,7 +321,7 @@ extension Engine {
         host == own ? fence.isUnguarding : peers[host.row].slot.phase == .unguarded
     }
 
-    /// A master whose path blinks for a moment is kept: nothing needs a master in that moment.
+    /// How long a master keeps its role without storage; a brief path failure does not need a new master.
     private var masterPatience: TimeSpan {
         max(timing.storageTimeout + timing.roundInterval, timing.networkTimeout)
     }

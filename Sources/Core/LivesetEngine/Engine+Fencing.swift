@@ -1,10 +1,11 @@
 public import PoolModel
 
-// How a host stops: by force, at its own wish, or with the pool ([VIEW-5], [LEAVE-1], [LEAVE-2], [DEAD-2]).
+// How a host stops: it self-fences, leaves, or is disabled with the pool ([VIEW-5], [LEAVE-1], [LEAVE-2],
+// [DEAD-2]).
 extension Engine {
     /// Stops this host.
     ///
-    /// The fence loop fires by itself when its bound is over, whatever becomes of the rest.
+    /// The fence loop fires at its time limit, even if the other steps have not finished.
     mutating func beginFence(_ reason: SelfFenceReason, now: MonotonicInstant, into orders: inout Orders) {
         guard life != .fencing, life != .gone else { return }
         var heard = HostSet()
@@ -37,7 +38,7 @@ extension Engine {
                 hasGuests = false
                 fence.isSpendPending = true
                 if mutation.spentUnrecorded { fence.isSpent = true }
-                // No tombstone without this record: no later run may use the number ([INC-1]).
+                // A tombstone requires this record, so that no later run uses the number ([INC-1]).
                 orders.append(
                     .persist(PersistedIncarnation(boot: start.boot, number: incarnation.number, mark: .spent))
                 )
@@ -49,12 +50,13 @@ extension Engine {
         conclude(now: now, into: &orders)
     }
 
-    /// The number is spent for good: the tombstone may be issued.
+    /// Handles the result of recording the number as spent; on success the tombstone may be issued.
     mutating func spentPersisted(_ succeeded: Bool, now: MonotonicInstant, into orders: inout Orders) {
         mark(succeeded ? .inc1Spent : .inc1SpentFailed)
         switch life {
         case .fencing:
-            // The record of a leave that a guest overtook says nothing of the guests.
+            // Ignore the record of a leave that a guest start interrupted. It does not prove that guests
+            // stopped.
             guard fence.isSpendPending else { return }
             guard succeeded else {
                 fire(into: &orders)
@@ -64,8 +66,8 @@ extension Engine {
             wantsHeartbeat = true
             round.isWanted = true
         case .departing:
-            // Without the record there is no tombstone; the shell has told why, and the next tick tries
-            // again.
+            // Without the record there is no tombstone. The shell has logged the error, and the next tick
+            // retries.
             fence.isSpent = succeeded
             fence.isSpendPending = false
             wantsHeartbeat = true
@@ -86,7 +88,7 @@ extension Engine {
         }
     }
 
-    /// A slot of this host reached the medium.
+    /// Fires or disarms if the slot that just reached the medium permits it.
     mutating func noteTombstoneWritten(into orders: inout Orders) {
         guard let slot = round.slot else { return }
         switch life {
@@ -114,7 +116,7 @@ extension Engine {
         orders.append(.fire)
     }
 
-    /// Without storage the tombstone goes by datagram alone: a few of them, then the reset.
+    /// Without storage, sends the tombstone in a few heartbeats and then resets the host.
     mutating func advanceFence(now: MonotonicInstant, into orders: inout Orders) {
         guard life == .fencing, fence.isSpent, !fence.hasFired else { return }
         guard !isStorageLive(at: now) || now - fence.startedAt > timing.watchdog / 2 else { return }
@@ -123,7 +125,7 @@ extension Engine {
         fire(into: &orders)
     }
 
-    /// A view without this host was decided at its own wish.
+    /// Starts leaving after a view without this host was decided at its request.
     mutating func beginDeparture(into orders: inout Orders) {
         life = .departing
         spend(into: &orders)
@@ -137,9 +139,10 @@ extension Engine {
         )
     }
 
-    /// [LEAVE-1]: the last member does not wait for a view; [LEAVE-2]: a disabled host spends its number when
-    /// it runs
-    /// no guest and everyone showed the view or D has passed.
+    /// Advances a host that is leaving or disabled.
+    ///
+    /// The last member does not wait for a view ([LEAVE-1]). A disabled host without guests spends its number
+    /// once every member has shown the view or D has passed ([LEAVE-2]).
     mutating func advanceDeparture(now: MonotonicInstant, into orders: inout Orders) {
         switch life {
         case .member:
@@ -162,7 +165,7 @@ extension Engine {
                 mark(behind ? .leave2AfterD : .leave2AllShown)
                 spend(into: &orders)
             }
-            // [JOIN-3]: enabled anew, under a new number.
+            // [JOIN-3]: when the pool is enabled again, rejoin under a new number.
             if fence.isSpent && someoneAsksEnable(now: now) { rejoin() }
         case .surveying, .numbering, .joining, .holding, .arming, .renouncing, .resuming, .gone, .unguarded,
             .fencing:
@@ -170,10 +173,10 @@ extension Engine {
         }
     }
 
-    /// [JOIN-3]: this host's lease ended while the pool was being enabled, or the pool went on without it.
+    /// Handles a host whose lease ended during enabling, or that the pool left behind ([JOIN-3]).
     ///
-    /// It gives its number up, so that nobody waits for it, and asks to be let in under a new one; where the
-    /// pool was disabled meanwhile, once it is to be enabled again.
+    /// The host spends its number, so that nobody waits for it, and rejoins under a new one. If the pool was
+    /// disabled meanwhile, it first waits for a request to enable it.
     private mutating func followEnabled(now: MonotonicInstant, into orders: inout Orders) {
         guard !hasGuests else { return }
         mark(.join3LeftBehind)
@@ -187,7 +190,7 @@ extension Engine {
         forgetMembership()
         adopted = .zero
         (members, removed) = (HostSet(), HostSet())
-        // Its place may have been taken meanwhile: it looks before it takes a new number ([INC-2]).
+        // Another host may have taken its place, so check before taking a new number ([INC-2]).
         watch = FormerLifeWatch()
         beginSurvey()
     }
@@ -199,9 +202,10 @@ extension Engine {
         partition.reset()
     }
 
-    /// [JOIN-3]: enabled anew with its VMs running, under the number that it has (docs/decisions/0039).
+    /// Rejoins under the same number with VMs running, when the pool is enabled again ([JOIN-3]).
     ///
-    /// It is a member in what others see once its watchdog is open, which needs a lease ([LEASE-2]).
+    /// Peers see the host as a member only once its watchdog is open, which needs a lease ([LEASE-2]). See
+    /// docs/decisions/0039.
     mutating func comeBack(now: MonotonicInstant, into orders: inout Orders) {
         mark(.join3Back)
         forgetMembership()
@@ -210,19 +214,20 @@ extension Engine {
         adopt(known, now: now, into: &orders)
     }
 
-    /// The pool did not wait for this host, or its watchdog did not open: its VMs go on as they did.
+    /// Keeps the host disabled because the pool did not wait for it or its watchdog did not open.
     ///
-    /// Nobody counts it dead by time: its slot never said otherwise than *disabled*.
+    /// Its VMs keep running. No peer certifies it dead by time, because its slot always showed *disabled*.
     mutating func stayDisabled(into orders: inout Orders) {
         mark(.join3StaysDisabled)
         isLeaving = false
         disarm(.enablingExpired, into: &orders)
     }
 
-    /// [LEAVE-2]: a host is disarmed once *unguarded* is on the disk (`noteTombstoneWritten`), or every host
-    /// that could certify it has echoed a heartbeat that says so (docs/decisions/0030).
+    /// Completes an emergency disable ([LEAVE-2], docs/decisions/0030).
     ///
-    /// Until then it goes on as a member: a lease that ends stops it, as if nobody had asked.
+    /// The host disarms once every host that could certify it has echoed an *unguarded* heartbeat, or once
+    /// *unguarded* is on the disk (`noteTombstoneWritten`). Until then it remains a member, and an expired
+    /// lease still fences it.
     mutating func advanceUnguarded(now: MonotonicInstant, into orders: inout Orders) {
         guard fence.isUnguarding, life == .member, watchdog.isOpen else { return }
         let concerned = members.union(uncertified)

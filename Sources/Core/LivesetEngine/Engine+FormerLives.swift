@@ -1,24 +1,24 @@
 import PoolModel
 
-// What an earlier life left behind is proved before a run takes a new number ([INC-1], [INC-2]).
+// A run proves that earlier lives are over before it takes a new number ([INC-1], [INC-2]).
 extension Engine {
-    /// How it stands with the newest life that the statefile shows of this host's name.
+    /// The status of the newest life that the statefile shows under this host's name.
     enum FormerLife: BitwiseCopyable, Equatable {
         /// There was none, it left cleanly, or it was an earlier run of this boot that gave its number up.
         case over
-        /// It fenced itself, and says so.
+        /// Its tombstone shows that it fenced itself.
         case fenced
         /// It ran on this machine, in an earlier boot.
         case earlierBoot
-        /// It may have run in this boot, under a number that nothing tells of
-        /// (docs/decisions/0008-unreadable-own-file.md).
+        /// It may have run in this boot under an unknown number (docs/decisions/0008-unreadable-own-file.md).
         case presentBoot
-        /// Nothing tells on which machine it runs, or whether it is over.
+        /// It is unknown which machine it ran on, and whether it is over.
         case unknown
     }
 
-    /// A read of the statefile before this run has a number: takes one as soon as every other life under this
-    /// host's name is over.
+    /// Processes a statefile read before this run has a number.
+    ///
+    /// The run takes a number as soon as every other life under this host's name is over.
     mutating func survey(_ result: RoundResult, now: MonotonicInstant, into orders: inout Orders) {
         round.hasSurveyed = true
         let reading = result.slots[own.row]
@@ -42,7 +42,7 @@ extension Engine {
         take(numberAbove(newest, former, reading.verdict), into: &orders)
     }
 
-    /// The highest number that the statefile shows of this host.
+    /// The highest number that the statefile shows for this host.
     private func newestNumber(_ result: RoundResult, _ former: Slot) -> IncarnationNumber {
         var highest = max(former.incarnation.number, known.entries[own].number)
         for ballot in result.ballots {
@@ -60,9 +60,9 @@ extension Engine {
         _ verdict: SlotReading.Verdict
     ) -> IncarnationNumber {
         let highest = max(newest, file?.number ?? .none, heardAs)
-        // Without an own file nothing tells for certain of numbers that no view knows. Others may remember
-        // them, and a datagram of such a life may be on its way. Two hosts of one name hardly ever leap
-        // equally far.
+        // Without an own file, the host may have used numbers that no view records. Peers may remember them,
+        // and a datagram of such a life may be in flight. So skip ahead by a random amount; two hosts with
+        // the same name rarely pick the same one.
         let isFirstStart = verdict == .valid && former.phase == .empty
         guard file == nil || !isFileOwn, !isFirstStart else { return highest.next }
         mark(.inc1Leapt)
@@ -77,7 +77,7 @@ extension Engine {
         if start.wasHeldElsewhere { return .presentBoot }
         if watch.metOther { return .unknown }
         if let file, file.number >= newest {
-            // The file is written before a number is used, so it tells of the newest life.
+            // The file is written before a number is used, so it describes the newest life.
             if file.boot == start.boot { return .over }
             if isFileOwn { return tombstone(former, verdict, newest) ?? .earlierBoot }
         }
@@ -94,9 +94,9 @@ extension Engine {
         return entry.standing == .absent ? .unknown : .presentBoot
     }
 
-    /// What the tombstone of the newest life says, where there is one.
+    /// The status according to the newest life's tombstone, if there is one.
     ///
-    /// Only this machine's own counts: another one that left may come back at any time.
+    /// Only this machine's tombstone counts, because another machine that left may return at any time.
     private func tombstone(
         _ former: Slot,
         _ verdict: SlotReading.Verdict,
@@ -108,25 +108,25 @@ extension Engine {
         return former.phase == .fenced ? .fenced : .over
     }
 
-    /// Whether that life has been silent for as long as its standing asks ([INC-2]).
+    /// Whether that life has been silent for as long as its status requires ([INC-2]).
     private mutating func isOver(_ standing: FormerLife, _ former: Slot, now: MonotonicInstant) -> Bool {
-        // In this boot only the watchdog's time proves it, whatever an operator says.
+        // For a life of this boot, the operator cannot override the wait for the watchdog.
         if isFormerLifeCleared && standing != .presentBoot { return true }
         let span: TimeSpan
         switch standing {
         case .over: return true
-        // Only to see who else lives.
+        // This wait only shows which other hosts are alive.
         case .fenced: span = timing.storageTimeout + timing.roundInterval
         case .earlierBoot: span = timing.formerLifeWatch(watchdog: former.watchdog)
         case .presentBoot:
-            // A watchdog that the holder armed, and that nobody feeds, has reset this host by then. While VMs
-            // run, none was armed: the pool was disabled (docs/decisions/0039).
+            // If that life armed a watchdog, it is now unfed and resets this host within D. If VMs are
+            // running, the pool was disabled and no watchdog was armed (docs/decisions/0039).
             mark(.inc1Unreadable)
             watch.waitsForGuests = hasGuests && !mutation.guestsForgotten
             if watch.waitsForGuests { return false }
             span = settings.largestD
         case .unknown:
-            // No watchdog stops VMs that run without one: silence proves nothing about them.
+            // Silence does not prove that VMs stopped if they ran without a watchdog.
             if former.runsGuestsUnarmed || former.phase == .unguarded { return false }
             span = settings.largestD
         }
@@ -137,7 +137,7 @@ extension Engine {
         return true
     }
 
-    /// Whether a live peer hears a host of this name, or vouches for it, while this run has said nothing.
+    /// Whether a live peer hears or vouches for a host of this name, although this run has sent nothing.
     private func isHeardByOthers(now: MonotonicInstant) -> Bool {
         for host in others where isStorageLive(host, at: now) {
             let slot = peers[host.row].slot
@@ -146,11 +146,11 @@ extension Engine {
         return false
     }
 
-    /// Takes what the own slot showed before this run wrote it: its own newest one, or that of another life.
+    /// Processes what this host's slot held before a write: this run's last slot, or another life's.
     ///
-    /// A slot says that it is the *only life* once a whole round has passed in which nobody else wrote there.
-    /// Until a run is a member it gives way to a life that was let in. Of two that were not, the one with the
-    /// lower number, then boot id, gives way.
+    /// A slot claims *only life* after a whole round in which nobody else wrote it. A run that is not yet a
+    /// member yields to a life that was admitted. If neither was admitted, the one with the lower number,
+    /// then the lower boot id, yields.
     mutating func meet(_ found: SlotMark, now: MonotonicInstant, into orders: inout Orders) {
         let other = found.incarnation
         guard other != incarnation else {
@@ -160,9 +160,9 @@ extension Engine {
         guard life == .joining || life == .holding || life == .arming, other.boot != start.boot else {
             return
         }
-        // The slot that this run has watched until its life was over.
+        // Ignore the slot that this run already watched until its life was over.
         guard found != replaced else { return }
-        // What stands there now may be written over, unless this run gives way.
+        // The slot just found may be overwritten, unless this run yields.
         replaced = found
         guard !mutation.formerLifeUnwatched else { return }
         let isLower = other.number < incarnation.number
@@ -175,7 +175,7 @@ extension Engine {
         stepBack(now: now, after: OtherLife(incarnation: other, origin: found.origin), into: &orders)
     }
 
-    /// Another life has this host's place: this run gives its number back and watches.
+    /// Gives up this run's number and watches the slot, because another life has this host's place.
     mutating func stepBack(now: MonotonicInstant, after other: OtherLife?, into orders: inout Orders) {
         mark(.inc2Twin)
         proposer.finish()

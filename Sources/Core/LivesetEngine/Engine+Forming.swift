@@ -2,24 +2,25 @@ import PoolModel
 
 // Forming the first view of a pool, and the next one after a full outage ([JOIN-3], [JOIN-4]).
 extension Engine {
-    /// Whether this host runs VMs without a watchdog in a pool that is not enabled yet, and waits under
-    /// its number to be let in (docs/decisions/0039).
+    /// Whether this host waits to be readmitted under its current number (docs/decisions/0039).
+    ///
+    /// Such a host runs VMs without a watchdog in a pool that is not enabled yet.
     var isWaitingToComeBack: Bool {
         life == .disabled && hasGuests && !fence.isSpent && !fence.isSpendPending && known.state != .active
             && known.epoch == adopted.epoch
     }
 
-    /// The same of another host, by its slot.
+    /// Whether `host` waits to be readmitted, according to its slot.
     private func isWaitingToComeBack(_ host: HostIndex, now: MonotonicInstant) -> Bool {
         let record = peers[host.row]
         return isPresent(host, now: now) && record.slot.phase == .disabled && record.slot.epoch == known.epoch
             && record.runsGuestsUnarmed(known.entries[host].number)
     }
 
-    /// Whether the next view has to have every host in it ([JOIN-3]).
+    /// Whether the next view must include every host ([JOIN-3]).
     ///
-    /// So it is while the pool has never been enabled, and while it is disabled. An enabling at which hosts
-    /// stayed behind with their VMs begins anew: no certificate ever tells that these are dead.
+    /// This is true for a pool that was never enabled or is disabled. It is also true if enabling left hosts
+    /// with running VMs behind. Enabling then starts again, because those hosts can never be certified dead.
     private func needsEveryHost(now: MonotonicInstant) -> Bool {
         if known.epoch == .zero { return true }
         switch known.state {
@@ -29,12 +30,12 @@ extension Engine {
         }
     }
 
-    /// A host that waits to be let in looks whether it may propose the next view itself.
+    /// Lets a host that waits for admission propose the next view itself, if it may.
     mutating func considerForming(now: MonotonicInstant, into orders: inout Orders) {
         followKnown(now: now, into: &orders)
         guard life == .joining || isWaitingToComeBack else { return }
         guard canDecide(now: now), !isHeldOut else { return }
-        // A view that lets this number in is waiting for its watchdog, not for another view.
+        // If a view already admits this number, only the watchdog is missing. No new view is needed.
         let isLetIn = life == .joining && known.includes(own, incarnation.number)
         guard !isLetIn, now >= nextArmingAt else { return }
         guard proposer.stage == .idle || proposer.stage == .flagging else { return }
@@ -46,8 +47,7 @@ extension Engine {
         }
         let since = formableSince ?? now
         formableSince = since
-        // Hosts that boot together come within moments of each other: give all of them time to be in the
-        // first view.
+        // Hosts that boot together start moments apart. Give all of them time to be in the first view.
         let isWhole = known.members.isSubset(of: desire.view.members) && !known.members.isEmpty
         let patience = isWhole || desire.view.state == .enabling ? TimeSpan.zero : timing.networkTimeout * 3
         let turn = since + patience + timing.roundInterval * (2 * desire.staying.rank(of: own))
@@ -101,7 +101,7 @@ extension Engine {
         return best
     }
 
-    /// What keeps this host from forming, and which hosts it is about; nil when it may.
+    /// What keeps this host from forming the pool, and the hosts involved; nil if nothing does.
     func formObstacle(now: MonotonicInstant) -> (obstacle: JoinObstacle, hosts: HostSet)? {
         if needsEveryHost(now: now) {
             if known.state == .disabled && !someoneAsksEnable(now: now) { return (.poolDisabled, HostSet()) }
@@ -119,7 +119,7 @@ extension Engine {
         if formsByForceAfter == known.epoch { return nil }
         let isInIt = isInLastView
         var open = HostSet()
-        // Another host of this name may be the one that the view speaks of, and may live as well.
+        // The view may refer to another host with this name, which may still be alive.
         if !isInIt && known.entries[own].standing == .member { open.insert(own) }
         for host in known.members where host != own {
             let record = peers[host.row]
@@ -139,7 +139,8 @@ extension Engine {
         return open.isEmpty ? nil : (.notCertified, open)
     }
 
-    /// Whether the last view has this very host as a member, and no host that it is a clone of ([INC-2]).
+    /// Whether the member in the last view is this host itself, not the host that it was cloned from
+    /// ([INC-2]).
     private var isInLastView: Bool { known.entries[own].standing == .member && isPlaceProved }
 
     private func isReadyToForm(_ host: HostIndex, now: MonotonicInstant) -> Bool {
@@ -150,7 +151,7 @@ extension Engine {
         peers[host.row].isCertified(known.entries[host].number)
     }
 
-    /// An operator asks, here or at another host, that the pool is enabled.
+    /// Whether an operator has asked, on any host, to enable the pool.
     func someoneAsksEnable(now: MonotonicInstant) -> Bool {
         if requests.asksEnable { return true }
         for host in others where isStorageLive(host, at: now) && peers[host.row].slot.requests.asksEnable {
@@ -175,12 +176,11 @@ extension Engine {
 
     /// [DEAD-1] for a member of a view that this host has not adopted.
     ///
-    /// No view leaves the host out yet. Silence for D proves that a lease which it held is over; it does not
-    /// prove that
-    /// a *first* one never comes: a host that was let in and stood still before it armed can wake, read the
-    /// last view
-    /// as the newest, and adopt it. Such a host is formed around: the next view lists it as removed, and its
-    /// certificate is counted from the adoption of that view (docs/decisions/0007-forming-around.md).
+    /// No view has removed the host yet. Silence for D proves that any lease it held has expired, but it may
+    /// still get a *first* lease. A host that was admitted and paused before it armed can wake up, read the
+    /// last view and adopt it. The pool therefore forms around such a host: the next view lists it as
+    /// removed, and its certificate counts from the adoption of that view
+    /// (docs/decisions/0007-forming-around.md).
     private mutating func expireForForming(
         _ host: HostIndex,
         _ entry: ViewEntry,
@@ -190,8 +190,7 @@ extension Engine {
         guard let proof = expiryProof(host, entry, readIssuedAt: round.lastGoodReadIssued, now: now) else {
             return
         }
-        // A view on the disk that leaves it out, or a watchdog that was armed, keeps a first lease from
-        // coming.
+        // The host cannot get a first lease if a view on the disk removes it, or if it has already armed.
         if entry.standing == .removed || peers[host.row].armed == entry.number {
             mark(.join4Expired)
             issue(proof, into: &orders)

@@ -1,8 +1,8 @@
 public import PoolModel
 
-// Heartbeats: what comes in, what goes out, and what an echo promises (section 5).
+// Receiving and sending heartbeats, and the promises in their echoes (section 5).
 extension Engine {
-    /// A heartbeat arrived, authenticated, of this generation, from another host of the table, not replayed.
+    /// Processes a peer's heartbeat, which must be authentic, of this generation and not a replay.
     public mutating func heartbeatReceived(
         _ heartbeat: Heartbeat,
         now: MonotonicInstant,
@@ -51,9 +51,8 @@ extension Engine {
         peers[row].copy.hear(heartbeat)
         peers[row].largestD = max(peers[row].largestD, heartbeat.certainlyDead)
         if heartbeat.phase == .unguarded { peers[row].unguarded = heartbeat.incarnation.number }
-        // An answer to a new sequence of a host that needs a grant is not left to the next interval.
-        // Only a host with fresh rounds answers at once, so two hosts in need never answer each other without
-        // end.
+        // Answer a grant request at once instead of at the next interval. Only a host with fresh rounds does
+        // this, so two hosts that both need grants never answer each other endlessly.
         let isFresh = round.lastGood != .distantPast && now - round.lastGood <= timing.roundInterval * 2
         if heartbeat.wantsGrant && heartbeat.isRoundOld && isFresh { wantsHeartbeat = true }
     }
@@ -69,7 +68,7 @@ extension Engine {
         guard echo.nonce == incarnation.nonce, echo.number == incarnation.number else {
             mark(.inc1OtherRun)
             heardAs = max(heardAs, echo.number)
-            // Who listens to a higher number never hears this one.
+            // A peer that knows a higher number ignores this one.
             if life == .joining && echo.number > incarnation.number {
                 stepBack(now: now, after: nil, into: &orders)
             }
@@ -116,9 +115,10 @@ extension Engine {
         if phase.isTombstone { fence.tombstonesSent += 1 }
     }
 
-    /// Composes the heartbeat; every grant and all-lost echo in it is checked against this step's `now`, on
-    /// evidence
-    /// taken before it ([TIME-4]).
+    /// Composes the heartbeat.
+    ///
+    /// Every grant and all-lost echo is checked against this step's `now`, using evidence from before it
+    /// ([TIME-4]).
     private mutating func composeHeartbeat(
         now: MonotonicInstant,
         checkedAt: MonotonicInstant,
@@ -160,7 +160,7 @@ extension Engine {
 
     private mutating func echo(for host: HostIndex, giver: GrantRule.Giver, now: MonotonicInstant) -> Echo {
         let record = peers[host.row]
-        // A life with a lower number than the newest learns from the echo that nobody listens to it.
+        // The echo shows a life with an outdated number that it is being ignored.
         let isOlderSpeaking = now - record.olderLifeAt < timing.networkTimeout
         guard record.lastSequence > 0 || isOlderSpeaking else { return .none }
         var echo = Echo(
@@ -184,9 +184,9 @@ extension Engine {
         return echo
     }
 
-    /// This host as the giver of promises ([LEASE-M], [LEASE-A]).
+    /// The state that decides whether this host may give promises ([LEASE-M], [LEASE-A]).
     ///
-    /// Who disarmed goes on promising, or the others would die of it ([LEAVE-2]).
+    /// A disarmed host keeps giving promises. Otherwise its peers could lose their leases ([LEAVE-2]).
     private func giver(at now: MonotonicInstant) -> GrantRule.Giver {
         let isLoose =
             (mutation.allLostUnpublished || mutation.allLostSaidUnpublished) && !isStorageLive(at: now)
@@ -199,7 +199,7 @@ extension Engine {
         )
     }
 
-    /// Conditions of a grant that concern the receiver.
+    /// Checks the conditions of a grant that concern the receiver.
     private mutating func deservesGrant(_ host: HostIndex) -> Bool {
         let answer = GrantRule.answer(
             peers[host.row],
@@ -218,7 +218,7 @@ extension Engine {
         return false
     }
 
-    /// Notices hosts that fell silent or came back, for the operator.
+    /// Reports hosts that fell silent or came back.
     mutating func noticeSilence(now: MonotonicInstant, into orders: inout Orders) {
         for host in others {
             let isHeard = peers[host.row].isHeard(at: now, timing)
@@ -240,7 +240,7 @@ extension Engine {
         }
     }
 
-    /// A change of the row that others decide on starts a round and a heartbeat at once.
+    /// Requests an immediate round and heartbeat when a field that peers decide on changes.
     mutating func noticeRowChanges(now: MonotonicInstant) {
         var row = PublishedRow(
             netOK: health.isPublishedOK,

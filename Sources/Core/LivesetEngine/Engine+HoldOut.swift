@@ -1,10 +1,11 @@
 import PoolModel
 
-// A host that flaps or fences itself again and again stays out, but never at the price of the whole pool
+// A host that flaps or self-fences repeatedly stays out, unless that would keep the whole pool down
 // ([FAULT-7], [FAULT-8]).
 extension Engine {
-    /// The end of the former life does not count against this host when the pool ended with it: no view
-    /// recorded its removal, and nobody of the last view lives.
+    /// Discounts the former life's end if it was part of a whole-pool outage.
+    ///
+    /// That is the case if no view recorded its removal and no member of the last view is alive.
     mutating func judgeFormerEnd(now: MonotonicInstant, into orders: inout Orders) {
         guard start.endedUncleanly, !mutation.poolEndsCount else { return }
         let entry = known.entries[own]
@@ -16,7 +17,7 @@ extension Engine {
         orders.append(.announce(.formerEndForgiven))
     }
 
-    /// A host that is held out joins after all when no member has lived for D: then it is the pool's best.
+    /// Ends the hold-out when no member has been alive for D, because the pool then has no better host.
     mutating func reconsiderHoldOut(now: MonotonicInstant, into orders: inout Orders) {
         guard life == .joining, isHeldOut, isStorageLive(at: now), known.state != .disabled,
             !isAnyMemberAlive(now: now)

@@ -1,12 +1,11 @@
 import PoolModel
 
-// The own lease, and mastership that hangs on it (sections 4 and 5).
+// This host's lease, and the mastership that depends on it (sections 4 and 5).
 extension Engine {
-    /// Takes every lease that the proofs in hand give, and hands a longer one to the fence loop.
+    /// Extends the lease as far as the current proofs allow, and passes any extension to the fence loop.
     mutating func settleLease(now: MonotonicInstant, into orders: inout Orders) {
         guard life == .member, adopted.state != .disabled else { return }
-        // A lease that has ended is not renewed, however good the proof that comes after: others count from
-        // its end.
+        // No later proof renews an expired lease, because peers count from its end.
         if lease.hasEnded(at: now) {
             if round.lastGood != .distantPast && round.lastGood + timing.grace > now {
                 mark(.leaseSEndStands)
@@ -18,7 +17,7 @@ extension Engine {
         takePeersProofs(now: now)
         guard lease.until > now else { return }
         if watchdog == .closed && now >= nextArmingAt {
-            // [LEASE-2]: a restarted daemon of a member opens the device only with a current lease in hand.
+            // [LEASE-2]: a member's restarted daemon opens the device only while it holds a lease.
             mark(.lease2Opened)
             watchdog = .opening
             orders.append(.openWatchdog(timeout: settings.timing.watchdog))
@@ -53,10 +52,9 @@ extension Engine {
             timing: timing,
             now: now
         )
-        // Who may not say all-lost may not live on it either: a view without this host may be decided
-        // already, by its
-        // own ballot whose publication is not known to have landed, or by one of a former run ([VIEW-2a],
-        // [LEASE-A]).
+        // A host that may not send all-lost may not rely on it either. A view without this host may already
+        // be decided, by its own ballot with an unconfirmed publication or by a former run's ballot
+        // ([VIEW-2a], [LEASE-A]).
         let isLoose = mutation.allLostTakenUnpublished || mutation.allLostUnpublished
         guard round.hadGoodAfterQuarantine || mutation.allLostInFreshRun,
             !proposer.isDecidedUnpublished || isLoose, known.epoch == adopted.epoch
@@ -74,11 +72,12 @@ extension Engine {
         )
     }
 
-    /// The engine's own look at the clock; the fence loop looks by itself as well.
+    /// Checks whether the lease has expired; the fence loop also checks this independently.
     mutating func noticeExpiry(now: MonotonicInstant, into orders: inout Orders) {
         guard life == .member, lease.hasEnded(at: now) else { return }
         if adopted.state == .enabling {
-            // [JOIN-3]: without VMs it protects nothing yet; with some, others count from here.
+            // [JOIN-3]: a host without VMs can simply disarm. With VMs it must fence: peers count from the
+            // lease end.
             if hasGuests && !isReturning { return beginFence(.leaseExpired, now: now, into: &orders) }
             mark(.join3LeaseEnded)
             isLeaving = false
@@ -88,7 +87,7 @@ extension Engine {
         }
     }
 
-    /// Judges mastership anew ([VIEW-6]).
+    /// Re-evaluates whether this host acts as master ([VIEW-6]).
     mutating func judgeMastership(now: MonotonicInstant, into orders: inout Orders) {
         noticeExpiry(now: now, into: &orders)
         let mayAct =
@@ -114,7 +113,7 @@ extension Engine {
         if acts != acted { orders.append(.announce(.mastershipChanged(acting: acts, adopted.epoch))) }
     }
 
-    /// Disarms, with the reason why that is safe; the host is a member no more in what it does.
+    /// Disarms the watchdog and stops acting as a member; `ground` states why that is safe.
     mutating func disarm(_ ground: DisarmPermit.Ground, into orders: inout Orders) {
         orders.append(.disarm(DisarmPermit(ground)))
         watchdog = .closed

@@ -2,19 +2,21 @@ import PoolModel
 
 // The protocol's feature level in a pool of mixed versions ([VIEW-7], docs/decisions/0040).
 extension Engine {
-    /// Whether this program can do what `view` asks of its members.
+    /// Whether this program supports the feature level that `view` requires.
     func speaks(_ view: View) -> Bool { view.featureLevel <= settings.featureLevel }
 
-    /// The newest level that every host speaks which ever wrote a slot: one that is off comes back as it is.
+    /// The highest level supported by every host that ever wrote a slot.
+    ///
+    /// Hosts that are off count too, because they return with the same version.
     var commonLevel: UInt16 {
         var level = settings.featureLevel
         for host in others { level = min(level, peers[host.row].featureLevel ?? level) }
         return level
     }
 
-    /// Raises the level of the next view when all members are there and no host is left that speaks less.
+    /// Raises the next view's level when all members are present and every host supports the higher level.
     ///
-    /// It is lowered only when a pool is formed anew.
+    /// The level is lowered only when the pool forms again.
     func raiseLevel(_ view: inout View, now: MonotonicInstant) -> Bool {
         let level = commonLevel
         guard level > view.featureLevel else { return false }

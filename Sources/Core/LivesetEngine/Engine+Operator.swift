@@ -1,8 +1,8 @@
 public import PoolModel
 
-// What operators ask of this host's engine.
+// Operator requests to this host's engine.
 extension Engine {
-    /// An operator asks for something.
+    /// Processes an operator's request.
     public mutating func requested(
         _ request: OperatorRequest,
         now: MonotonicInstant,
@@ -26,7 +26,7 @@ extension Engine {
         case .confirmOff(let host):
             return confirm(host, .confirmedOff)
         case .confirmDead(let host) where host == own:
-            // [INC-2]: no other life goes on under this host's name.
+            // [INC-2]: the operator confirms that no other life runs under this host's name.
             guard life == .surveying || life == .joining else { return .wrongPhase }
             (isFormerLifeCleared, isPlaceProved) = (true, true)
             return .accepted
@@ -47,7 +47,7 @@ extension Engine {
             requests.asksMaster = host
             return .accepted
         case .disable:
-            // An enabling that was asked for and has not begun is taken back (docs/decisions/0071).
+            // Cancel an enable request that has not started yet (docs/decisions/0071).
             let wasAsked = requests.asksEnable
             requests.asksEnable = false
             guard life == .member else { return life == .disabled || wasAsked ? .accepted : .wrongPhase }
@@ -67,7 +67,7 @@ extension Engine {
             return .accepted
         case .forceForm:
             guard life == .joining else { return .wrongPhase }
-            // What is true of this view need not be true of a later one.
+            // The operator's confirmation applies only to this view, not to later ones.
             formsByForceAfter = known.epoch
             return .accepted
         case .giveUp:
@@ -92,7 +92,7 @@ extension Engine {
         return .accepted
     }
 
-    /// [DEAD-4], [DEAD-5]: counts for the incarnation that the newest view speaks of.
+    /// Records a confirmation for the incarnation that the newest view names ([DEAD-4], [DEAD-5]).
     private mutating func confirm(_ host: HostIndex, _ clause: CertificateClause) -> RequestAnswer {
         let view = life == .member ? adopted : known
         guard host != own, host.row < settings.hostCount, view.entries[host].standing != .absent else {
@@ -107,7 +107,8 @@ extension Engine {
     {
         switch life {
         case .member, .resuming:
-            // It stays a member with a lease until others know: before that nobody would spare its VMs.
+            // The host stays a member with a lease until its peers know. Before that, they could restart its
+            // VMs.
             if !fence.isUnguarding { fence.startedAt = now }
             fence.isUnguarding = true
             return .accepted

@@ -15,12 +15,12 @@ extension Engine {
             && now - record.freshAt <= timing.storageTimeout + timing.roundInterval
     }
 
-    /// How long `host`'s slot has stood still while this host was looking.
+    /// How long `host`'s slot has been unchanged while this host was able to read it.
     func stillness(of host: HostIndex, at now: MonotonicInstant) -> TimeSpan {
         now - max(peers[host.row].freshAt, round.gapEndedAt, startedAt)
     }
 
-    /// Starts a round when one is due or wanted and none is under way.
+    /// Starts a round when one is due or requested and none is in flight.
     mutating func startRoundIfDue(now: MonotonicInstant, into orders: inout Orders) {
         guard !round.isInFlight, life.doesRounds else { return }
         let interval =
@@ -53,7 +53,7 @@ extension Engine {
         return now - round.lastBallotsRead >= timing.storageTimeout / 2
     }
 
-    /// The own row as of now ([TIME-4]: composed from what is known in this step).
+    /// Composes this host's slot from what is known in this step ([TIME-4]).
     mutating func composeSlot(now: MonotonicInstant) -> Slot {
         round.slotSequence += 1
         round.history.begin()
@@ -62,8 +62,8 @@ extension Engine {
         slot.incarnation = incarnation
         slot.phase = phase
         slot.epoch = shownEpoch
-        // Until the read-back W is in force, and for the rest of an incarnation that published it, the
-        // largest D stands.
+        // Publish the largest D until the read-back W is in force. Peers keep using it for the rest of the
+        // incarnation.
         slot.certainlyDead = watchdog.isOpen ? timing.certainlyDead : settings.largestD
         slot.grace = timing.grace
         slot.watchdog = watchdog.isOpen ? timing.watchdog : .zero
@@ -109,7 +109,7 @@ extension Engine {
         )
     }
 
-    /// The round that `startRound` gave out has ended, however late.
+    /// Processes the result of the round that `startRound` ordered, even if it is late.
     public mutating func roundCompleted(
         _ result: RoundResult,
         now: MonotonicInstant,
@@ -188,8 +188,9 @@ extension Engine {
         judgeCopies(now: now)
     }
 
-    /// [LEASE-M]: a vouch that a newer slot does not give any more stands no longer, whatever becomes of the
-    /// rest of the round; a new one stands once the round is good.
+    /// Withdraws each vouch that the new slot omits, even if the rest of the round fails ([LEASE-M]).
+    ///
+    /// A new vouch counts only once the round is good.
     private mutating func withdrawVouches(_ result: RoundResult) {
         guard let slot = round.slot, result.slotWrite == .succeeded || result.slotWrite == .unknown else {
             return
@@ -199,9 +200,10 @@ extension Engine {
         }
     }
 
-    /// A round is good when its own write succeeded, its read succeeded and showed no view newer than the one
-    /// known,
-    /// its own slot came back, and the ballot blocks were read within Ts.
+    /// Records the round if it is good.
+    ///
+    /// In a good round the slot write and the read succeed, and this host's slot reads back as written. The
+    /// read shows no view newer than the known one, and the ballot blocks were read within Ts.
     private mutating func takeIfGood(_ result: RoundResult, now: MonotonicInstant, into orders: inout Orders)
     {
         if result.ballotsRead { round.lastBallotsRead = result.readIssuedAt }
@@ -230,8 +232,9 @@ extension Engine {
         mastership.takeRound(showing: slot.epoch, at: now, timing: timing, mutation)
     }
 
-    /// Own read-back (section 10): a rolled-back or split replica shows another own slot than the one just
-    /// written.
+    /// Checks that this host's slot reads back as written (section 10).
+    ///
+    /// A rolled-back or split replica shows a different slot.
     @inline(__always)
     private mutating func isOwnSlotBack(_ slot: Slot, _ result: RoundResult, now: MonotonicInstant) -> Bool {
         let reading = result.slots[own.row]

@@ -2,7 +2,7 @@ public import PoolModel
 
 // From the start of a run to the adoption of its first view ([INC-1], [JOIN-1], [LEASE-2]).
 extension Engine {
-    /// A run that finds *held* for its number in this boot keeps the number: the same member.
+    /// Keeps a number that is recorded as *held* in this boot, so the run continues as the same member.
     mutating func resume(_ number: IncarnationNumber, into orders: inout Orders) {
         mark(.inc1Kept)
         incarnation.number = number
@@ -44,7 +44,7 @@ extension Engine {
     private mutating func numberPersisted(_ succeeded: Bool, into orders: inout Orders) {
         guard life == .numbering else { return }
         guard succeeded else {
-            // The shell has told why; try again.
+            // The shell has logged the error. Try again.
             mark(.inc1TakenFailed)
             take(incarnation.number, into: &orders)
             return
@@ -56,12 +56,12 @@ extension Engine {
         orders.append(.announce(.started(incarnation.number, resumed: false)))
     }
 
-    /// This number was let in: *held* first, then the watchdog, then the view ([JOIN-1]).
+    /// Starts admission: records the number as *held*, opens the watchdog, then adopts the view ([JOIN-1]).
     mutating func beginAdmission(now: MonotonicInstant, into orders: inout Orders) {
         guard life == .joining, now >= nextArmingAt else { return }
         mark(.join1Held)
         life = .holding
-        // What this host was about to propose was the wish of one who was not in yet.
+        // A proposal from before this host's admission is obsolete.
         proposer.finish()
         if mutation.heldUnrecorded { return heldPersisted(true, now: now, into: &orders) }
         orders.append(
@@ -113,7 +113,7 @@ extension Engine {
         conclude(now: now, into: &orders)
     }
 
-    /// Whether the times hold with the timeout that the device really took; they are in force from here on.
+    /// Checks the timing with the device's actual timeout, and applies it if it is safe.
     private mutating func accept(readBack: TimeSpan) -> Bool {
         let derived = settings.timing.withWatchdog(readBack: readBack)
         guard derived.certainlyDead <= settings.largestD else { return false }
@@ -123,21 +123,21 @@ extension Engine {
         return true
     }
 
-    /// A watchdog that outlived the former run counts with the W that the times of that run asked for.
+    /// Takes over a watchdog that the former run left open with that run's W.
     ///
-    /// Where the present times ask for another, the device passes for closed: the pool's largest D stands
-    /// until the new W is set and read back, with the first lease in hand, for setting it feeds ([LEASE-G],
-    /// [LEASE-2]).
+    /// If the current timing needs a different W, the device is treated as closed. The pool's largest D
+    /// applies until the new W is set and read back. Setting W also feeds the watchdog, so it waits for the
+    /// first lease ([LEASE-G], [LEASE-2]).
     mutating func inherit(_ found: TimeSpan) {
         guard found == timing.watchdog || mutation.inheritedUnread else { return mark(.leaseGInherited) }
         mark(.lease2Inherited)
         watchdog = .open(found)
     }
 
-    /// Whether others may know a smaller D of this number than the present times need ([LEASE-G]).
+    /// Whether peers may know a smaller D for this number than the current timing needs ([LEASE-G]).
     ///
-    /// The former run had a shorter W, or that is not known, and no good round of this run has published
-    /// the larger D yet.
+    /// This is true if the former run's W was shorter or is unknown, until a good round publishes the larger
+    /// D.
     var isLargerDUnpublished: Bool {
         guard round.lastGood == .distantPast, !mutation.largerTimesAtOnce else { return false }
         return (start.inheritedWatchdog ?? .zero) < settings.timing.watchdog
@@ -155,7 +155,7 @@ extension Engine {
         }
     }
 
-    /// Gives an admission back that was never adopted: the number is spent, and a new one follows ([JOIN-1]).
+    /// Abandons an admission that was never adopted: the number is spent, and a new one follows ([JOIN-1]).
     mutating func renounce(into orders: inout Orders) {
         life = .renouncing
         if watchdog.isOpen {
@@ -167,7 +167,7 @@ extension Engine {
         )
     }
 
-    /// Adopts the view that let this number in, if a joining round is young enough.
+    /// Adopts the view that admitted this number, if the last good round is recent enough.
     mutating func completeAdmission(now: MonotonicInstant, into orders: inout Orders) {
         guard life == .arming, watchdog.isOpen else { return }
         guard known.includes(own, incarnation.number) else {

@@ -1,6 +1,6 @@
 public import PoolModel
 
-// What the operator and the manager are told.
+// Announcements and status for the operator and the manager.
 extension Engine {
     /// Announces what changed since the last step.
     mutating func tellChanges(now: MonotonicInstant, into orders: inout Orders) {
@@ -30,7 +30,7 @@ extension Engine {
     }
 
     private mutating func tellStorage(now: MonotonicInstant, into orders: inout Orders) {
-        // Whoever does no rounds has not lost the statefile.
+        // A host that runs no rounds has not lost the statefile.
         guard life.doesRounds else { return }
         let isLive = isStorageLive(at: now)
         if isLive != told.storageLive {
@@ -56,7 +56,7 @@ extension Engine {
     }
 
     private mutating func tellObstacle(now: MonotonicInstant, into orders: inout Orders) {
-        // The first rounds of a run say nothing yet.
+        // The first rounds of a run are too early to show an obstacle.
         guard now - startedAt > timing.storageTimeout else { return }
         let current = joinObstacle(now: now)
         guard current?.obstacle != told.obstacle || (current?.hosts ?? HostSet()) != told.obstacleHosts else {
@@ -98,18 +98,16 @@ extension Engine {
         }
     }
 
-    /// The same for a host that has no watchdog armed, because the pool is disabled or left it behind.
+    /// The join obstacle of a host that is disarmed because the pool is disabled or left it behind.
     private func leftBehindObstacle(now: MonotonicInstant) -> (obstacle: JoinObstacle, hosts: HostSet)? {
         guard hasGuests else { return (.poolDisabled, HostSet()) }
         guard isWaitingToComeBack else { return (.guestsFromBefore, HostSet()) }
-        // The others are being enabled: what this host lacks is its own watchdog.
+        // The other hosts are being enabled, so only this host's watchdog is missing.
         if known.state == .enabling && !liveMembers(now: now).isEmpty { return (.watchdog, HostSet()) }
         return formObstacle(now: now)
     }
 
-    /// Live members of the newest view that this host does not hear, or that do not hear it; nil when there
-    /// is no live
-    /// member, or all is well with each.
+    /// The live members of the newest view that this host does not hear or that do not hear it; nil if none.
     private func unheardMembers(now: MonotonicInstant) -> HostSet? {
         var unheard = HostSet()
         for host in liveMembers(now: now) {
@@ -128,7 +126,7 @@ extension Engine {
         return live
     }
 
-    /// What this engine thinks at `now`.
+    /// The engine's status at `now`.
     public func status(now: MonotonicInstant) -> EngineStatus {
         let obstacle = joinObstacle(now: now)
         var peerStatus = PerHost<PeerStatus>(repeating: PeerStatus())

@@ -18,15 +18,15 @@ extension Engine {
         }
     }
 
-    /// While the pool is enabled a host without an armed watchdog is no member yet ([JOIN-3]).
+    /// During enabling, a host without an armed watchdog is not a member yet ([JOIN-3]).
     private var isComingBack: Bool { adopted.state == .enabling && !watchdog.isOpen }
 
-    /// The newest view that this host is bound by: adopted; for a host that is not a member, read.
+    /// The newest view that binds this host: the one it adopted or, for a non-member, the one it read.
     var shownEpoch: Epoch {
         life.isBound || life == .fencing || life == .disabled ? adopted.epoch : known.epoch
     }
 
-    /// Takes a decided view, from disk or from a heartbeat.
+    /// Processes a decided view from the disk or from a heartbeat.
     mutating func learn(_ view: View, now: MonotonicInstant, into orders: inout Orders) {
         guard view.epoch > known.epoch else { return }
         known = view
@@ -39,7 +39,8 @@ extension Engine {
     mutating func followKnown(now: MonotonicInstant, into orders: inout Orders) {
         let entry = known.entries[own]
         let isIn = known.includes(own, incarnation.number)
-        // Who cannot do what the view asks does not adopt it, and gets no lease; being disabled asks nothing.
+        // A host below the view's feature level does not adopt it and gets no lease. Any host may adopt a
+        // disabled view.
         if isIn && !speaks(known) && known.state != .disabled { return mark(.view7TooOld) }
         switch life {
         case .member:
@@ -70,11 +71,11 @@ extension Engine {
             if isIn {
                 beginAdmission(now: now, into: &orders)
             } else if entry.number == incarnation.number && !mutation.sameNumberAgain {
-                // Let in and removed before it adopted: it takes a new number.
+                // The host was admitted and removed before it adopted a view. It takes a new number.
                 mark(.join1NewNumber)
                 take(entry.number.next, into: &orders)
             } else if entry.number > incarnation.number && incarnation.number != .none {
-                // Another life was let in under this host's name.
+                // Another life was admitted under this host's name.
                 stepBack(now: now, after: nil, into: &orders)
             }
         case .arming:
@@ -94,10 +95,9 @@ extension Engine {
         }
     }
 
-    /// Whether no view will ever speak of the number that this host resumed: its statefile was formatted anew
-    /// (docs/decisions/0008).
+    /// Whether no view will ever name the resumed number, because the statefile was reformatted.
     ///
-    /// After D no watchdog is left that was armed under it.
+    /// After D, no watchdog that was armed under that number remains (docs/decisions/0008).
     private func isNumberUnknown(now: MonotonicInstant) -> Bool {
         !hasGuests && isStorageLive(at: now) && now - startedAt > settings.largestD
     }
@@ -129,7 +129,7 @@ extension Engine {
         if view.state == .disabled && life == .member { disarmForDisabled(into: &orders) }
     }
 
-    /// What one row of the new view changes in what is known of that host.
+    /// Updates the records about `host` from its row in the new view.
     private mutating func followEntry(_ host: HostIndex, in view: View, now: MonotonicInstant) {
         let old = adopted.entries[host]
         let new = view.entries[host]
@@ -199,7 +199,7 @@ extension Engine {
         }
     }
 
-    /// [DEAD-2..5], from any evidence.
+    /// Certifies `host` by any clause that needs no waiting ([DEAD-2..5]).
     mutating func certifyAtOnce(
         _ host: HostIndex,
         _ entry: ViewEntry,
@@ -224,13 +224,13 @@ extension Engine {
         )
     }
 
-    /// A life with a lower number showed itself: no news ([INC-1]), but for the mutant of [DEAD-3].
+    /// Ignores a life with a lower number ([INC-1]), except in the mutant of [DEAD-3].
     mutating func takeOldLife(_ life: Incarnation, of host: HostIndex) {
         guard mutation.newBootByBootID, life.boot != peers[host.row].newest.boot else { return }
         (peers[host.row].confirmed, peers[host.row].confirmedBy) = (peers[host.row].newest.number, .newBoot)
     }
 
-    /// [DEAD-1], from a good round of this host.
+    /// Certifies `host` by lease expiry after a good round of this host ([DEAD-1]).
     mutating func certifyByExpiry(
         _ host: HostIndex,
         _ entry: ViewEntry,
@@ -291,7 +291,7 @@ extension Engine {
         )
     }
 
-    /// D, but in a build for mutants.
+    /// Returns D unchanged, unless a mutant shortens it.
     private func shortened(_ bound: TimeSpan) -> TimeSpan {
         if mutation.deadAfterGraceAndW { return bound - timing.watchdog * Timing.clockStretch }
         if mutation.deadAfterGraceAndHalfW { return bound - timing.watchdog * 3 / 2 * Timing.clockStretch }

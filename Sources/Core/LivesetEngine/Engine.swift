@@ -3,20 +3,17 @@ import Synchronization
 
 /// The liveset engine of one host: a pure decider that turns (event, time) into orders.
 ///
-/// Every method is one step: it reads no clock, draws no random number, waits for nothing and, once made,
-/// allocates
-/// nothing. `now` never goes backwards. The shell reads the clock *after* it has the evidence in hand
-/// ([TIME-4]).
+/// Every method is one step. A step reads no clock, draws no random number, never waits and never allocates.
+/// `now` never goes backwards. The shell reads the clock *after* it has received the evidence ([TIME-4]).
 ///
-/// The parts stand in files of their own: leases, ballots, certificates, partition, mastership are small
-/// structs; the
-/// extensions of this type bring them together in the order in which a step uses them.
+/// Leases, ballots, certificates, partitions and mastership are small structs in their own files. The
+/// extensions of this type combine them in the order in which a step uses them.
 public struct Engine: ~Copyable {
-    /// What it was told at its start.
+    /// The settings given at start.
     public let settings: EngineSettings
-    /// What this run brought along.
+    /// This run's identity and the state that it inherited.
     public let start: EngineStart
-    /// When it was made.
+    /// When the engine was created.
     public let startedAt: MonotonicInstant
 
     // This host
@@ -25,14 +22,14 @@ public struct Engine: ~Copyable {
     var incarnation: Incarnation
     var isLeaving = false
     var hasGuests = false
-    /// The pool is being enabled while this host runs VMs, and its watchdog was not open since (0039).
+    /// The pool is being enabled while this host runs VMs, and its watchdog has not opened yet (0039).
     var isReturning = false
     var isHeldOut: Bool
-    /// Since when no member of the pool has lived, for a host that is held out ([FAULT-8]).
+    /// For a held-out host, the time since which no member of the pool has been alive ([FAULT-8]).
     var aloneSince: MonotonicInstant?
-    /// What the own file says now, where it is of this host.
+    /// The current content of the own file, if it belongs to this host.
     var file: PersistedIncarnation?
-    /// It was written on this machine.
+    /// The own file was written on this machine.
     var isFileOwn: Bool
     /// What this run saw of other lives under its host's name ([INC-2]).
     var watch = FormerLifeWatch()
@@ -40,12 +37,11 @@ public struct Engine: ~Copyable {
     var replaced: SlotMark?
     /// The highest number under which peers have heard this host.
     var heardAs = IncarnationNumber.none
-    /// This host is in the place that the newest view gives it for certain, and not a clone of the one that
-    /// is.
+    /// This host is known to be the one that the newest view names, and not a clone of it.
     var isPlaceProved = true
-    /// The operator answers for it that no other life goes on.
+    /// The operator has confirmed that no other life is running.
     var isFormerLifeCleared = false
-    /// The epoch of the view that an operator says nobody lives in; the next one may be formed ([JOIN-4]).
+    /// The epoch of a view whose members the operator declared dead; the next view may be formed ([JOIN-4]).
     var formsByForceAfter: Epoch?
     var requests = PoolRequests()
     var health: NetworkHealth
@@ -84,8 +80,7 @@ public struct Engine: ~Copyable {
     var published = PublishedRow()
     var fence = FenceProgress()
     var told = LastAnnounced()
-    /// Has an address of its own, and so has the engine: methods that only read get that address, where they
-    /// would else get a copy of all 12 KiB.
+    /// Gives the engine a fixed address, so that read-only methods get a pointer instead of a 12 KiB copy.
     private let anchor = Atomic<Bool>(false)
     var marks = ClauseSet()
 
@@ -110,8 +105,10 @@ public struct Engine: ~Copyable {
         if let inherited = start.inheritedWatchdog { inherit(inherited) }
     }
 
-    /// Where the sequences of a run begin ([INC-3]): above all that an earlier run of this boot can have
-    /// written, for no run writes 1024 slots in a millisecond.
+    /// The first slot sequence of a run ([INC-3]).
+    ///
+    /// It exceeds every sequence of an earlier run of this boot, because no run writes 1024 slots per
+    /// millisecond.
     static func firstSequence(at now: MonotonicInstant) -> UInt64 {
         UInt64(max(0, now.nanoseconds / 1_000_000)) << 10
     }
@@ -122,7 +119,7 @@ public struct Engine: ~Copyable {
     /// All rows but this host's.
     var others: HostSet { HostSet(first: settings.hostCount).without(settings.own) }
 
-    /// How often `tick` is to be called at least.
+    /// The longest allowed interval between calls of `tick`.
     public var tickInterval: TimeSpan { settings.timing.heartbeatInterval / 8 }
 
     /// First step: starts the survey of the statefile.
@@ -135,7 +132,7 @@ public struct Engine: ~Copyable {
         conclude(now: now, into: &orders)
     }
 
-    /// Time passed.
+    /// Processes the passing of time.
     ///
     /// Call at least every `tickInterval`.
     public mutating func tick(now: MonotonicInstant, into orders: inout Orders) {
@@ -153,22 +150,22 @@ public struct Engine: ~Copyable {
         conclude(now: now, into: &orders)
     }
 
-    /// Carrier of all heartbeat links, and the witness's answer where one is configured: the raw state
-    /// ([FAULT-3]).
+    /// Records the raw state of all heartbeat links' carriers and of any configured ping target ([FAULT-3]).
     public mutating func linksObserved(allUp: Bool, now: MonotonicInstant, into orders: inout Orders) {
         health.observe(allUp: allUp, now: now)
         conclude(now: now, into: &orders)
     }
 
-    /// Whether any guest runs on this host.
+    /// Records whether any guest runs on this host.
     public mutating func guestsObserved(running: Bool, now: MonotonicInstant, into orders: inout Orders) {
         hasGuests = running
-        // Permitted before the leave: a tombstone would call this host dead while the guest runs ([LEAVE-1]).
+        // The guest's start was permitted before the leave. A tombstone would declare this host dead while
+        // the guest runs ([LEAVE-1]).
         if running && life == .departing { beginFence(.operatorRequest, now: now, into: &orders) }
         conclude(now: now, into: &orders)
     }
 
-    /// The end of every step: leases first, then what they permit.
+    /// Ends every step: updates the lease first, then everything that depends on it.
     mutating func conclude(now: MonotonicInstant, into orders: inout Orders) {
         settleLease(now: now, into: &orders)
         judgeMastership(now: now, into: &orders)
@@ -205,7 +202,7 @@ enum WatchdogState: BitwiseCopyable, Equatable {
     }
 }
 
-/// The round that is under way and what the former ones gave.
+/// The round in flight and the results of earlier rounds.
 struct RoundState: BitwiseCopyable {
     var id: UInt64 = 0
     var isInFlight = false
@@ -217,9 +214,9 @@ struct RoundState: BitwiseCopyable {
     var startedAt = MonotonicInstant.distantPast
     /// A state change asks for a round at once.
     var isWanted = false
-    /// Sequence of the newest own slot handed out ([INC-3]).
+    /// The sequence of the newest slot that this host composed ([INC-3]).
     var slotSequence: UInt64 = 0
-    /// Sequence of the newest own slot read back.
+    /// The sequence of this host's newest slot that was read back.
     var acknowledgedSlot: UInt64 = 0
     /// The number under which that slot was written: a run may take another one.
     var acknowledgedNumber = IncarnationNumber.none
@@ -242,15 +239,15 @@ struct RoundState: BitwiseCopyable {
     var isQuarantineOver = false
     /// A good round was completed after the quarantine: this run may say all-lost ([LEASE-A]).
     var hadGoodAfterQuarantine = false
-    /// The vouches in the newest own slot that is on the medium for certain.
+    /// The vouches in this host's newest slot that is known to be on the medium.
     var acknowledgedVouches = PerHost<IncarnationNumber>(repeating: .none)
-    /// First completion that showed an own slot other than the one written.
+    /// When this host's slot first read back differently from what was written.
     var mismatchSince: MonotonicInstant?
-    /// Which own slots may still land late.
+    /// Which of this host's slot writes may still land late.
     var history = SlotHistory()
-    /// The newest round is not to be relied on: peers write to another copy of the statefile ([COPY-1]).
+    /// The newest round is unreliable, because peers write to another copy of the statefile ([COPY-1]).
     var isDivided = false
-    /// When the statefile was last found to have gone back ([COPY-2]).
+    /// When a statefile rollback was last detected ([COPY-2]).
     var wentBackAt = MonotonicInstant.distantPast
     /// When the newest round ended, good or not; for the last words.
     var lastEndedAt = MonotonicInstant.distantPast
@@ -260,7 +257,7 @@ struct RoundState: BitwiseCopyable {
     var lastRead = false
 }
 
-/// What the newest handed-out row says of the network, to notice changes.
+/// The fields that this host last published, kept to detect changes.
 struct PublishedRow: BitwiseCopyable, Equatable {
     var heard = HostSet()
     var netOK = false
@@ -269,7 +266,7 @@ struct PublishedRow: BitwiseCopyable, Equatable {
     var hold = false
 }
 
-/// What has been announced, so that it is said once.
+/// The last announced values, kept so that each change is reported once.
 struct LastAnnounced: BitwiseCopyable {
     var phase = HostPhase.empty
     var storageLive = false
@@ -281,14 +278,14 @@ struct LastAnnounced: BitwiseCopyable {
     var obstacle: JoinObstacle?
     var obstacleHosts = HostSet()
     var mismatch = false
-    /// The run of the other life that was told of.
+    /// The run of the other life that was last reported.
     var otherLife = RunNonce.none
     var elsewhere = HostSet()
-    /// The run that was last told of as another writer of the own slot.
+    /// The run that was last reported as another writer of this host's slot.
     var otherWriter = RunNonce(0)
 }
 
-/// How far the self-fence has come.
+/// The progress of a self-fence.
 struct FenceProgress: BitwiseCopyable {
     var reason = SelfFenceReason.leaseExpired
     var startedAt = MonotonicInstant.distantPast
@@ -297,7 +294,7 @@ struct FenceProgress: BitwiseCopyable {
     var hasFired = false
     var isSpent = false
     var isSpendPending = false
-    /// An emergency disable was asked, and is not carried out yet ([LEAVE-2]).
+    /// An emergency disable was requested and is not complete yet ([LEAVE-2]).
     var isUnguarding = false
     var hasHandedLease = false
 }

@@ -2,28 +2,27 @@ public import PoolModel
 
 /// What a host does when it alone has lost its storage ([LEASE-M], [FAULT-4]).
 public enum StorageLossPolicy: UInt8, BitwiseCopyable, Sendable {
-    /// Stay up on the peers' vouches where a majority of them echoes.
+    /// Stay up on the peers' vouches, if a majority of them echoes.
     case stay
-    /// Fence when the lease by storage ends (what xhad does).
+    /// Fence when the storage lease ends, as xhad does.
     case fence
 }
 
-/// What a pool of two does when the hosts stop hearing each other and their `netOK` does not differ
-/// ([FAULT-3]).
+/// What a pool of two does when its hosts stop hearing each other and have the same `netOK` ([FAULT-3]).
 public enum EvenPartitionPolicy: UInt8, BitwiseCopyable, Sendable {
-    /// Both stay, the statefile alone carries liveness, an alarm is raised.
+    /// Both hosts stay, only the statefile proves that they are alive, and an alert is raised.
     case hold
     /// The better side by weight, master and row stays.
     case tieBreak
 }
 
-/// What the engine of one host is told once, at its start.
+/// The fixed settings of one host's engine.
 public struct EngineSettings: BitwiseCopyable, Sendable {
     /// This host's row.
     public var own: HostIndex
     /// How many rows the header's host table has.
     public var hostCount: Int
-    /// The times, checked.
+    /// The validated timing.
     public var timing: Timing
     /// The header's largest D of the pool.
     public var largestD: TimeSpan
@@ -33,20 +32,20 @@ public struct EngineSettings: BitwiseCopyable, Sendable {
     public var onStorageLoss = StorageLossPolicy.stay
     /// What to do when a pool of two splits evenly.
     public var onEvenPartition = EvenPartitionPolicy.hold
-    /// How long a storage-lost host is kept before the master proposes it out ([FAULT-4]).
+    /// How long a storage-lost host is kept before the master proposes its removal ([FAULT-4]).
     public var storageLossLimit = TimeSpan.forever
     /// A path below the statefile may execute a write twice: multipath retry, NFS retransmission ([DEAD-1]).
     public var pathMayRepeatWrites = false
     /// How long *enabling* may take before the pool is disabled again ([JOIN-3]).
     public var enableTimeout = TimeSpan.seconds(120)
-    /// Where this host is, for people who have two of the same name ([INC-2]).
+    /// Identifies this machine to operators when two hosts have the same name ([INC-2]).
     public var origin = SlotOrigin.unknown
-    /// The newest protocol feature level that this program speaks ([VIEW-7]).
+    /// The newest protocol feature level that this program supports ([VIEW-7]).
     public var featureLevel: UInt16 = 1
-    /// What is broken on purpose: nothing, but in a build for mutants.
+    /// The deliberate bug to activate; always empty outside a mutant build.
     public var mutation = Mutation()
 
-    /// Settings with the defaults for everything that is a choice.
+    /// Creates settings with defaults for all optional values.
     public init(own: HostIndex, hostCount: Int, timing: Timing, largestD: TimeSpan) {
         self.own = own
         self.hostCount = hostCount
@@ -63,7 +62,7 @@ public enum HoldOutReason: UInt8, BitwiseCopyable, Sendable {
     case bootLoop = 2
 }
 
-/// What a daemon run brings along: who it is and what its earlier lives left behind.
+/// A daemon run's identity and the state that the host's earlier lives left behind.
 public struct EngineStart: BitwiseCopyable, Sendable {
     /// The kernel's boot id.
     public var boot: BootID
@@ -71,28 +70,27 @@ public struct EngineStart: BitwiseCopyable, Sendable {
     public var nonce: RunNonce
     /// What the host's own file says; nil when there is none yet.
     public var persisted: PersistedIncarnation?
-    /// Whether the file could be read; an unreadable one does not tell what this boot holds ([INC-1]).
+    /// Whether the file could be read; if not, the number held in this boot is unknown ([INC-1]).
     public var isPersistedReadable = true
-    /// The file was written on this machine, for this host name and this pool: its life is no clone's
-    /// ([INC-2]).
+    /// The file was written on this machine for this host name and pool, so it was not cloned ([INC-2]).
     public var isPersistedHere = true
     /// The file says that this boot held a number under another host name or in another pool ([INC-2]).
     public var wasHeldElsewhere = false
     /// The former life ended without leaving: it fenced itself, was reset or lost power.
     public var endedUncleanly = false
-    /// Why this host shall stay out, nil to join.
+    /// Why this host must stay out; nil if it may join.
     public var holdOut: HoldOutReason?
-    /// The same where the end of the former life does not count, because the pool ended with it ([FAULT-8]).
+    /// The hold-out that applies instead if the former life ended in a whole-pool outage ([FAULT-8]).
     public var earlierHoldOut: HoldOutReason?
     /// Removals within the last hour, for the slot.
     public var recentRemovals: UInt8 = 0
     /// Self-fences in a row, for the slot.
     public var selfFences: UInt8 = 0
-    /// An already open watchdog came with the start (systemd's fd store), with this read-back W ([LEASE-2]).
+    /// The read-back W of an open watchdog that was inherited from systemd's fd store ([LEASE-2]).
     public var inheritedWatchdog: TimeSpan?
     /// Seconds since 1970 when this host booted, as its clock said at the daemon's start; 0 for unknown.
     ///
-    /// For the time in its last words alone: nothing is decided by it.
+    /// This is used only for the time in the last words and affects no decision.
     public var bootedAtWallSeconds: Int64 = 0
 
     /// The start of a run with nothing inherited.
@@ -103,7 +101,7 @@ public struct EngineStart: BitwiseCopyable, Sendable {
     }
 }
 
-/// What the opening of the watchdog gave.
+/// The result of opening the watchdog.
 public enum WatchdogOutcome: BitwiseCopyable, Sendable, Equatable {
     /// Open and armed, with this timeout read back.
     case opened(readBack: TimeSpan)
@@ -111,18 +109,20 @@ public enum WatchdogOutcome: BitwiseCopyable, Sendable, Equatable {
     case failed
 }
 
-/// What an operator, or a program for him, asks of this host's engine.
+/// A request to this host's engine from an operator or a program.
 public enum OperatorRequest: BitwiseCopyable, Sendable, Equatable {
     /// [FAULT-6]: have the pool fence a host.
     case fence(HostIndex)
     /// [DEAD-4]: a fence agent or the target confirmed that the host is off.
     case confirmOff(HostIndex)
-    /// [DEAD-5]: the operator vouches that the host is dead; of this host itself, that no earlier life or
-    /// other host of its name lives ([INC-2]).
+    /// [DEAD-5]: the operator confirms that the host is dead.
+    ///
+    /// For this host itself, it confirms that no earlier life and no other host with its name is alive
+    /// ([INC-2]).
     case confirmDead(HostIndex)
     /// [LEAVE-1]: leave cleanly; refused while guests run.
     case leave
-    /// Take a *leave* back.
+    /// Cancel a *leave*.
     case stay
     /// Move the master.
     case moveMaster(HostIndex)
@@ -134,15 +134,15 @@ public enum OperatorRequest: BitwiseCopyable, Sendable, Equatable {
     case emergencyDisable
     /// [FAULT-7], [FAULT-8]: let this host join in spite of its hold-out.
     case clearHoldOut
-    /// [JOIN-4]: form although members are not certified; the operator answers for them.
+    /// [JOIN-4]: form the pool although members are not certified; the operator confirms that they are dead.
     case forceForm
-    /// The daemon crashes again and again: this host stops itself, with the reason, instead of going on so.
+    /// Self-fence and record the reason, because the daemon keeps crashing.
     case giveUp
 }
 
-/// Whether a request was taken.
+/// Whether a request was accepted.
 public enum RequestAnswer: UInt8, BitwiseCopyable, Sendable {
-    /// It is carried out or under way.
+    /// The request is done or in progress.
     case accepted
     /// Guests run on this host.
     case guestsRun

@@ -1,6 +1,6 @@
 public import PoolModel
 
-/// Which rule of section 5 carries the lease at the moment.
+/// The rule of section 5 that the current lease is based on.
 public enum LeaseGround: UInt8, BitwiseCopyable, Sendable {
     /// No lease yet, or none any more.
     case none = 0
@@ -12,7 +12,7 @@ public enum LeaseGround: UInt8, BitwiseCopyable, Sendable {
     case allLost = 3
 }
 
-/// What one host knows of one row of the table, for people.
+/// What this host knows about one host of the table, for display.
 public struct PeerStatus: BitwiseCopyable, Sendable {
     /// The newest incarnation seen.
     public var incarnation = Incarnation.none
@@ -20,7 +20,7 @@ public struct PeerStatus: BitwiseCopyable, Sendable {
     public var phase = HostPhase.empty
     /// The epoch that it shows.
     public var epoch = Epoch.zero
-    /// When the last heartbeat of it arrived; nil for never.
+    /// When its last heartbeat arrived; nil for never.
     public var lastHeartbeat: MonotonicInstant?
     /// When its slot was last seen changed; nil for never.
     public var lastSlotChange: MonotonicInstant?
@@ -28,17 +28,17 @@ public struct PeerStatus: BitwiseCopyable, Sendable {
     public var isHeard = false
     /// Slot changed within Ts + r.
     public var isStorageLive = false
-    /// As it says.
+    /// The netOK that it reports.
     public var netOK = false
-    /// As it says.
+    /// Whether it reports running guests.
     public var hasGuests = false
-    /// Who it says it hears.
+    /// The hosts that it reports hearing.
     public var hears = HostSet()
-    /// Whom it says it vouches for.
+    /// The hosts that it reports vouching for.
     public var vouches = HostSet()
-    /// How its reading of the statefile row ended last.
+    /// The result of the last read of its slot.
     public var slotVerdict = SlotReading.Verdict.torn
-    /// What this host certified of it in its present removal, if anything.
+    /// This host's death certificate for its current removal, if any.
     public var certificate: DeathCertificate?
     /// Removals within the last hour, as its slot says.
     public var recentRemovals: UInt8 = 0
@@ -48,14 +48,14 @@ public struct PeerStatus: BitwiseCopyable, Sendable {
     public var lastFence: SelfFenceReason?
     /// Its last words.
     public var lastWords = LastWords()
-    /// Where it is, as its slot says.
+    /// The machine that wrote its slot.
     public var origin = SlotOrigin.unknown
 
-    /// Nothing known.
+    /// Creates the status of an unknown host.
     public init() {}
 }
 
-/// What one engine thinks, as a value that can be copied to another thread.
+/// A snapshot of an engine's state that can be copied to another thread.
 public struct EngineStatus: BitwiseCopyable, Sendable {
     /// This host's row.
     public var own: HostIndex
@@ -69,7 +69,7 @@ public struct EngineStatus: BitwiseCopyable, Sendable {
     public var liveset: HostSet
     /// Until when this host may run; `distantPast` without a lease.
     public var leaseUntil: MonotonicInstant
-    /// Which rule carries it.
+    /// The rule that the lease is based on.
     public var leaseGround: LeaseGround
     /// This host acts as master ([VIEW-6]).
     public var isActingMaster: Bool
@@ -83,20 +83,20 @@ public struct EngineStatus: BitwiseCopyable, Sendable {
     public var netOK: Bool
     /// A hold is in force.
     public var hold: Bool
-    /// The watchdog is open, with this W.
+    /// The watchdog's W; nil if it is not open.
     public var watchdog: TimeSpan?
-    /// What keeps this host from joining, while it does not.
+    /// What keeps this host from joining, if anything.
     public var joinObstacle: JoinObstacle?
-    /// For or because of which hosts.
+    /// The hosts that the obstacle concerns.
     public var joinObstacleHosts: HostSet
     /// Another life under this host's name that keeps it from joining ([INC-2]).
     public var otherLife: OtherLife?
-    /// Per row.
+    /// The status of each host.
     public var peers: PerHost<PeerStatus>
     /// The times in force.
     public var timing: Timing
-    /// The clauses of the protocol that this run has passed.
+    /// The clauses of the protocol that this run has reached.
     public var reached: ClauseSet
-    /// When this was taken.
+    /// When the snapshot was taken.
     public var takenAt: MonotonicInstant
 }

@@ -7,7 +7,7 @@ public struct OtherLife: BitwiseCopyable, Equatable, Sendable {
     /// Where it runs.
     public var origin: SlotOrigin
 
-    /// The life with these two.
+    /// Creates the description of another life.
     public init(incarnation: Incarnation, origin: SlotOrigin) {
         self.incarnation = incarnation
         self.origin = origin
@@ -16,8 +16,8 @@ public struct OtherLife: BitwiseCopyable, Equatable, Sendable {
 
 /// Watches this host's own row while this run writes nothing to it ([INC-2]).
 ///
-/// Whoever lives under this host's name writes that row: a former run of this host, or another host with the
-/// same name, after its disk or its configuration was copied.
+/// Any life under this host's name writes that row. It can be a former run of this host, or another host that
+/// got the same name from a copied disk or configuration.
 struct FormerLifeWatch: BitwiseCopyable {
     /// Whether the row was read.
     private var wasRead = false
@@ -30,14 +30,14 @@ struct FormerLifeWatch: BitwiseCopyable {
     private var changeCount: UInt8 = 0
     /// The life that wrote the row last; nil before a change was seen.
     private var writer: OtherLife?
-    /// This run gave its number back to a life that it met in its row.
+    /// This run gave up its number after it found another life in its row.
     private(set) var metOther = false
     /// A round passed after this life's first slot, and nobody else had written the row.
     var isAlone = false
     /// VMs run here that an earlier life in this boot may have started.
     var waitsForGuests = false
 
-    /// Takes what a read shows of the row.
+    /// Records a read of the row.
     mutating func observe(_ reading: SlotReading, at now: MonotonicInstant) {
         let hasChanged = wasRead && reading.fingerprint != fingerprint
         if !wasRead || hasChanged { quietSince = now }
@@ -48,14 +48,14 @@ struct FormerLifeWatch: BitwiseCopyable {
         writer = OtherLife(incarnation: reading.slot.incarnation, origin: reading.slot.origin)
     }
 
-    /// Starts anew after this run met `other` in its row.
+    /// Starts again after this run found `other` in its row.
     mutating func restart(at now: MonotonicInstant, after other: OtherLife?) {
         self = FormerLifeWatch()
         (changeCount, quietSince, metOther) = (2, now, true)
         writer = other
     }
 
-    /// The life that goes on writing the row; nil when nobody does, for `span` at least.
+    /// The life that keeps writing the row; nil if the row has been unchanged for at least `span`.
     func living(at now: MonotonicInstant, for span: TimeSpan) -> OtherLife? {
         changeCount > 1 && now - quietSince < span ? writer : nil
     }
@@ -75,7 +75,7 @@ extension FormerLifeWatch: StateCodable {
 }
 
 extension OtherLife: StateCodable {
-    /// Carries life and origin.
+    /// Codes life and origin.
     public mutating func code(in coder: inout StateCoder) {
         coder.code(&incarnation)
         coder.code(&origin)

@@ -1,9 +1,10 @@
 import PoolModel
 
-/// When a host promises another one to live on, and what it states of that afterwards ([LEASE-M], [LEASE-A],
-/// [DEAD-1] (c)).
+/// Decides when a host promises a peer a lease, and what its slot later states about that promise.
+///
+/// See [LEASE-M], [LEASE-A] and [DEAD-1] (c).
 struct GrantRule {
-    /// What the giver knows of itself in the step in which it composes ([TIME-4]).
+    /// The giver's state in the step in which it composes the heartbeat ([TIME-4]).
     struct Giver: BitwiseCopyable {
         /// It has adopted a view, and neither leaves nor fences itself.
         var isMember: Bool
@@ -11,7 +12,7 @@ struct GrantRule {
         var isStorageLive: Bool
         /// It knows no view newer than its own, and has decided none that is not published.
         var hasNewestView: Bool
-        /// Writes of its former lives can land no more ([VIEW-3]).
+        /// Writes of its former lives can no longer land ([VIEW-3]).
         var isQuarantineOver: Bool
         /// This run itself completed a good round after the quarantine.
         var hadGoodAfterQuarantine: Bool
@@ -25,24 +26,26 @@ struct GrantRule {
         }
     }
 
-    /// What a host that could be granted gets.
+    /// Whether a peer gets a grant, or why not.
     enum Answer: UInt8, BitwiseCopyable {
         case granted
         /// It does not ask, or not in this epoch.
         case notAsked
         /// Its newest sequence was answered already.
         case oldSequence
-        /// The newest own slot that is on the medium for certain does not vouch for it.
+        /// This host's newest acknowledged slot does not vouch for it.
         case vouchUnwritten
-        /// A slot without the vouch is on its way.
+        /// A slot without the vouch is in flight.
         case vouchTakenBack
     }
 
-    /// Whether `record`'s host is to be granted now: a new sequence, an old round, a grant asked for in the
-    /// same epoch, the vouch on disk and not taken back by a slot that is on its way.
+    /// Decides whether `record`'s host gets a grant now.
     ///
-    /// `vouched` is the number in the newest own slot that is on the medium for certain, `underWay` the one
-    /// in a slot that is being written, nil when none is.
+    /// The peer must ask in the same epoch, with a new sequence and an old round. The vouch must be on the
+    /// disk, and no slot in flight may withdraw it.
+    ///
+    /// `vouched` is the number in this host's newest acknowledged slot. `underWay` is the number in the slot
+    /// in flight, or nil if no slot is being written.
     static func answer(
         _ record: PeerRecord,
         in epoch: Epoch,
@@ -59,7 +62,7 @@ struct GrantRule {
         return underWay == nil || underWay == record.newest.number ? .granted : .vouchTakenBack
     }
 
-    /// The age that a slot states of the newest promise to a host that left the view.
+    /// The age that a slot states for the newest promise to a host that left the view.
     ///
     /// A run counts its own start as a promise to every host, for the largest D of the pool.
     static func statedAge(

@@ -1,9 +1,9 @@
 public import PoolModel
 
-// What an engine is told, at its start and later, as words.
+// `StateCodable` conformances for the engine's settings and inputs.
 
 extension EngineSettings: StateCodable {
-    /// Carries every setting.
+    /// Codes every setting.
     public mutating func code(in coder: inout StateCoder) {
         coder.code(&own)
         coder.code(&hostCount)
@@ -20,7 +20,7 @@ extension EngineSettings: StateCodable {
 }
 
 extension EngineStart: StateCodable {
-    /// Carries every field.
+    /// Codes every field.
     public mutating func code(in coder: inout StateCoder) {
         coder.code(&boot)
         coder.code(&nonce)
@@ -39,7 +39,7 @@ extension EngineStart: StateCodable {
 }
 
 extension WatchdogOutcome: StateCodable {
-    /// Whether it is open, then the time-out read back.
+    /// Codes whether it is open, then the read-back timeout.
     public mutating func code(in coder: inout StateCoder) {
         var isOpen = false
         var timeout = TimeSpan.zero
@@ -54,7 +54,7 @@ extension WatchdogOutcome: StateCodable {
 }
 
 extension OperatorRequest: StateCodable {
-    /// The request's number, then the host that it is about, or row 0.
+    /// Codes the request's number, then its host, or row 0 if it has none.
     public mutating func code(in coder: inout StateCoder) {
         var (code, host) = parts
         coder.code(&code)

@@ -1,9 +1,9 @@
 import PoolModel
 
-// The sentence that a fenced host leaves in its slot: why, with which figures, and what it was told last. The
-// most decisive comes first, for what does not fit is cut.
+// The text that a fenced host leaves in its slot: the reason, the figures and its last inputs. The most
+// important part comes first, because text beyond the limit is cut.
 extension Engine {
-    /// Reason, figures and the last decisive inputs in ASCII, without allocating.
+    /// Composes the last words in ASCII, without allocating.
     func composeLastWords(_ reason: SelfFenceReason, _ figures: FenceFigures, now: MonotonicInstant)
         -> LastWords
     {
@@ -33,7 +33,7 @@ extension Engine {
         return words
     }
 
-    /// Which view leaves it out, and why.
+    /// Adds the view that removed this host, and the reason.
     private func addRemoval(_ words: inout LastWords) {
         words.add(" (")
         words.add(known.epoch.rawValue)
@@ -53,7 +53,7 @@ extension Engine {
         words.add(round.lastRead ? ", read ok" : ", read failed")
     }
 
-    /// When each member was heard last; the silent ones of a large pool are cut.
+    /// Adds when each member was last heard; in a large pool the list is cut at the limit.
     private func addLastHeard(_ words: inout LastWords, _ members: HostSet, now: MonotonicInstant) {
         for host in members where host != own {
             words.add("; #")

@@ -1,10 +1,9 @@
 import PoolModel
 
-/// The own lease: until when this host may run, and on which proof (section 5).
+/// This host's lease: how long it may run, and on which proof (section 5).
 ///
-/// Once a proof gave a lease until an instant, that stands: every promise in it was counted by its giver when
-/// the giver
-/// counts this host's death ([DEAD-1] (b) and (c)), so a lease never has to be taken back early.
+/// A lease never has to be shortened. Every promise behind it is counted before this host is certified dead
+/// ([DEAD-1] (b) and (c)).
 struct LeaseRule: BitwiseCopyable {
     /// Until when this host may run.
     private(set) var until = MonotonicInstant.distantPast
@@ -12,16 +11,16 @@ struct LeaseRule: BitwiseCopyable {
     private(set) var ground = LeaseGround.none
     /// When LEASE-A last gave a lease.
     private var allLostHeldAt = MonotonicInstant.distantPast
-    /// While storage is lost without a break: the largest view, and the members that left it.
+    /// The largest view size, and all members seen, since storage was lost.
     private var largestView = 0
     private var seenMembers = HostSet()
-    /// The clauses that it has passed.
+    /// The clauses reached so far.
     private(set) var reached = ClauseSet()
 
     /// Whether any lease was ever given to this run.
     var hasStarted: Bool { until != .distantPast }
 
-    /// Whether the lease is over: it is not renewed, however good the proof that comes after.
+    /// Whether the lease has expired; no later proof renews it.
     func hasEnded(at now: MonotonicInstant) -> Bool { hasStarted && now >= until }
 
     /// Forgets everything: the host took a new number.
@@ -31,8 +30,7 @@ struct LeaseRule: BitwiseCopyable {
         reached = passed
     }
 
-    /// Follows the view, for the majority of [LEASE-M] (a): counted on the largest view since storage was
-    /// lost.
+    /// Tracks the view for the majority of [LEASE-M] (a), which uses the largest view since storage was lost.
     mutating func follow(members: HostSet, isStorageLost: Bool) {
         if isStorageLost {
             seenMembers = seenMembers.union(members)
@@ -43,12 +41,12 @@ struct LeaseRule: BitwiseCopyable {
         }
     }
 
-    /// Whether [LEASE-M] (a) is waived: LEASE-A carried this host a moment ago.
+    /// Whether [LEASE-M] (a) is waived, because this host recently had a LEASE-A lease.
     private func isWaived(at now: MonotonicInstant, _ timing: Timing) -> Bool {
         now - allLostHeldAt < max(timing.networkTimeout, .seconds(30))
     }
 
-    /// Whether a grant could help at all; without it none is asked for, so that a certificate comes sooner.
+    /// Whether a grant could help; if not, the host asks for none, so that its certificate comes sooner.
     func couldUseGrant(
         at now: MonotonicInstant,
         members: HostSet,
@@ -59,19 +57,20 @@ struct LeaseRule: BitwiseCopyable {
         return isWaived(at: now, timing) || largestView > 2 || needed(members) <= 0
     }
 
-    /// k of [LEASE-M]: how many echoing peers are still needed, after the hosts that left the view.
+    /// k of [LEASE-M]: how many peers must echo, not counting the hosts that left the view.
     private func needed(_ members: HostSet) -> Int {
         largestView / 2 + 1 - seenMembers.subtracting(members).count
     }
 
-    /// [LEASE-S]: a good round issued at `issue`.
+    /// Extends the lease after a good round issued at `issue` ([LEASE-S]).
     mutating func takeRound(issuedAt issue: MonotonicInstant, grace: TimeSpan) {
         take(issue + grace, .storage, .leaseSRound)
     }
 
-    /// [LEASE-M]: vouched for.
+    /// Extends the lease from vouches ([LEASE-M]).
     ///
-    /// `echoes` are the own issue times that peers echoed, by row; `granted` the newest grant.
+    /// `peers` holds the issue times of the heartbeats that peers echoed. `granted` is that of the newest
+    /// grant.
     mutating func takeVouches(
         peers: [PeerRecord],
         members: HostSet,
@@ -91,7 +90,7 @@ struct LeaseRule: BitwiseCopyable {
         }
     }
 
-    /// The k-th newest own issue time among the peers' echoes; nil when fewer peers echoed.
+    /// The k-th newest issue time that peers echoed; nil if fewer than k peers echoed.
     private func kthNewestEcho(_ k: Int, peers: [PeerRecord]) -> MonotonicInstant? {
         var ceiling = MonotonicInstant.distantFuture
         var found = 0
@@ -109,10 +108,9 @@ struct LeaseRule: BitwiseCopyable {
         }
     }
 
-    /// [LEASE-A]: every other member of the view says all-lost in this epoch; `oldest` is the oldest of their
-    /// newest echoes.
+    /// Extends the lease when every other member sends all-lost in this epoch ([LEASE-A]).
     ///
-    /// Alone in the view: `now`.
+    /// `oldest` is the oldest of their newest echoes, or `now` if this host is the only member.
     mutating func takeAllLost(oldest: MonotonicInstant, isAlone: Bool, now: MonotonicInstant, grace: TimeSpan)
     {
         guard oldest != .distantPast, oldest + grace > now else { return }

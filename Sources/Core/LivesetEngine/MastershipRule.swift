@@ -2,17 +2,16 @@ import PoolModel
 
 /// Whether this host acts as master ([VIEW-6]).
 struct MastershipRule: BitwiseCopyable {
-    /// Completion of the first good round that showed the epoch in the own slot; starts anew after a gap over
-    /// Ts.
+    /// When the first good round with the epoch in this host's slot completed; a gap over Ts resets it.
     private var publishedAt = MonotonicInstant.distantPast
     private var publishedEpoch = Epoch.zero
     private var lastGoodRound = MonotonicInstant.distantPast
-    /// This host acted at the last look.
+    /// Whether this host acted as master at the last evaluation.
     private(set) var isActing = false
-    /// The clauses that it has passed.
+    /// The clauses reached so far.
     private(set) var reached = ClauseSet()
 
-    /// A good round completed whose slot showed `epoch`.
+    /// Records a good round whose slot showed `epoch`.
     mutating func takeRound(
         showing epoch: Epoch,
         at now: MonotonicInstant,
@@ -28,15 +27,15 @@ struct MastershipRule: BitwiseCopyable {
         lastGoodRound = now
     }
 
-    /// The own slot read back with an older epoch: publication starts anew.
+    /// Restarts publication, because this host's slot did not read back as written.
     mutating func unpublish() {
         if publishedEpoch != .zero { reached.insert(.view6WentBack) }
         publishedEpoch = .zero
     }
 
-    /// Judges anew.
+    /// Re-evaluates whether this host acts as master.
     ///
-    /// `mayAct` holds everything that concerns this host alone.
+    /// `mayAct` combines all conditions that concern only this host.
     @inline(__always)
     mutating func judge(
         mayAct: Bool,
@@ -62,7 +61,7 @@ struct MastershipRule: BitwiseCopyable {
         return isActing
     }
 
-    /// Whether every other host that could still act under an older view cannot any more.
+    /// Whether no other host can still act under an older view.
     @inline(__always)
     private mutating func othersAreBehindUs(
         view: View,

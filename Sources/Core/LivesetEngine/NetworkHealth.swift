@@ -1,22 +1,22 @@
 import PoolModel
 
-/// netOK: whether this host's own links are well (section 6, [FAULT-3]).
+/// netOK: whether this host's links are healthy (section 6, [FAULT-3]).
 ///
-/// False at once when carrier or witness fail; true only after they have held for 2 Tn + 2h without a break,
-/// so that a
-/// returning cable never decides a partition before the first heartbeat crossed it.
+/// It turns false as soon as a carrier or ping target fails. It turns true only after they have been up for 2
+/// Tn + 2h without a break. A reconnected cable therefore never decides a partition before a heartbeat has
+/// crossed it.
 struct NetworkHealth: BitwiseCopyable {
     private var isUp = true
     private var upSince: MonotonicInstant
     /// What the slot and the heartbeats say.
     private(set) var isPublishedOK = false
-    /// The clauses that it has passed.
+    /// The clauses reached so far.
     private(set) var reached = ClauseSet()
 
-    /// Health of a host whose links were first looked at `now`.
+    /// Starts observing the links at `now`.
     init(now: MonotonicInstant) { upSince = now }
 
-    /// Takes the raw state of carrier and witness.
+    /// Records the raw state of the carriers and ping targets.
     mutating func observe(allUp: Bool, now: MonotonicInstant) {
         if allUp && !isUp { upSince = now }
         isUp = allUp
@@ -25,7 +25,7 @@ struct NetworkHealth: BitwiseCopyable {
         isPublishedOK = false
     }
 
-    /// Publishes OK once the links have held long enough.
+    /// Publishes OK once the links have been up long enough.
     mutating func advance(now: MonotonicInstant, timing: Timing, _ mutation: Mutation = Mutation()) {
         let hold = mutation.netOKAtOnce ? .zero : timing.networkTimeout * 2 + timing.heartbeatInterval * 2
         guard isUp, !isPublishedOK, now - upSince >= hold else { return }

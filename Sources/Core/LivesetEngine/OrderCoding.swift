@@ -1,8 +1,8 @@
 public import PoolModel
 
-// The orders of one step as words, for a hash that proves that two engines decided the same.
+// Encodes the orders of one step as words. Their hash shows whether two engines made the same decision.
 extension Orders {
-    /// Takes out every order with everything it says, the heartbeat and the round included.
+    /// Encodes every order with its payload, including the heartbeat and the round.
     public func takeOut(in coder: inout StateCoder) {
         coder.takeOut(UInt64(list.count))
         for order in list { takeOut(order, in: &coder) }
@@ -41,7 +41,7 @@ extension Orders {
 }
 
 extension Announcement {
-    /// Takes out the case's number, then what it says.
+    /// Encodes the case's number, then its payload.
     fileprivate func takeOut(in coder: inout StateCoder) {
         switch self {
         case .started, .phaseChanged, .viewAdopted, .proposing, .ballotLost, .certified, .mastershipChanged:
@@ -169,7 +169,7 @@ extension StatefileDoubt {
 }
 
 extension FenceFigures: StateCodable {
-    /// Carries every figure.
+    /// Codes every figure.
     public mutating func code(in coder: inout StateCoder) {
         coder.code(&epoch)
         coder.code(&leaseEnd)

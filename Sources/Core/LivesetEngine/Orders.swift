@@ -4,8 +4,7 @@ public import PoolModel
 public struct DisarmPermit: BitwiseCopyable, Sendable, Equatable {
     /// Why disarming is safe.
     public enum Ground: UInt8, BitwiseCopyable, Sendable {
-        /// A view without this host was decided after it had stopped every guest, and its tombstone is on
-        /// disk.
+        /// The host stopped every guest, a view without it was decided, and its tombstone is on the disk.
         case left = 1
         /// The pool is disabled by a decided view.
         case poolDisabled = 2
@@ -26,7 +25,7 @@ public struct DisarmPermit: BitwiseCopyable, Sendable, Equatable {
 ///
 /// Carried out in the order given; a shell never reorders, merges or drops.
 public enum Order: BitwiseCopyable, Sendable {
-    /// The fence loop may feed until then; also the first one starts the feeding ([LEASE-3]).
+    /// The fence loop may feed until then; the first lease also starts the feeding ([LEASE-3]).
     case renewLease(until: MonotonicInstant)
     /// Send `Orders.heartbeat` to every peer over every network.
     case broadcastHeartbeat
@@ -38,16 +37,17 @@ public enum Order: BitwiseCopyable, Sendable {
     case openWatchdog(timeout: TimeSpan)
     /// Disarm and close the watchdog; the fence loop neither feeds nor fences from now on.
     case disarm(DisarmPermit)
-    /// Stop feeding now, stop every guest, report with `guestsStopped`; fire when the bound is over or `fire`
-    /// comes.
+    /// Stop feeding now, stop every guest, and report with `guestsStopped`.
+    ///
+    /// Fire at the time limit or on `fire`, whichever comes first.
     case selfFence(SelfFenceReason)
-    /// The fence has been told and recorded as far as it could be: reset the host now.
+    /// Reset the host now; the fence has been reported and recorded as far as possible.
     case fire
-    /// Tell the log, the manager and the operator.
+    /// Report this to the log, the manager and the operator.
     case announce(Announcement)
 }
 
-/// Something that the operator or the manager wants to know; carries the figures behind it.
+/// An event for the operator or the manager, with the figures behind it.
 public enum Announcement: BitwiseCopyable, Sendable {
     /// This run works under this incarnation number; `resumed` after a daemon restart of a member.
     case started(IncarnationNumber, resumed: Bool)
@@ -55,9 +55,9 @@ public enum Announcement: BitwiseCopyable, Sendable {
     case phaseChanged(from: HostPhase, to: HostPhase)
     /// A view was adopted.
     case viewAdopted(View)
-    /// This host started to propose a change; `host` is one that it is about, `reason` why it leaves, nil for
-    /// a join
-    /// or another change.
+    /// This host started to propose a change.
+    ///
+    /// `host` is one affected host. `reason` is why it is removed, or nil for a join or another change.
     case proposing(Epoch, host: HostIndex?, reason: RemovalReason?)
     /// A ballot was given up: another one is ahead.
     case ballotLost(Epoch)
@@ -75,17 +75,17 @@ public enum Announcement: BitwiseCopyable, Sendable {
     case storageLost(lastGoodRound: MonotonicInstant)
     /// Good rounds again, newest view read ([LEASE-1]).
     case storageBack
-    /// This host lives on the peers' vouches now.
+    /// This host's lease now depends on the peers' vouches.
     case livingOnVouches
-    /// This host lives because every member has lost its storage.
+    /// This host keeps its lease because every member has lost its storage.
     case livingOnAllLost
     /// A hold of [FAULT-3] began or ended.
     case holdChanged(Bool)
     /// The published netOK changed.
     case netOKChanged(Bool)
-    /// This host acts as master from now on, or no longer.
+    /// This host started or stopped acting as master.
     case mastershipChanged(acting: Bool, Epoch)
-    /// This host waits to join, and for which hosts.
+    /// This host waits to join; the set names the hosts that the obstacle concerns.
     case waitingToJoin(JoinObstacle, HostSet)
     /// This host stops itself, with the figures behind it.
     case selfFence(SelfFenceReason, FenceFigures)
@@ -93,11 +93,11 @@ public enum Announcement: BitwiseCopyable, Sendable {
     case readBackMismatch(StatefileDoubt)
     /// The watchdog's read-back timeout makes D larger than the pool allows.
     case watchdogRefused(readBack: TimeSpan)
-    /// Another host, or a former run, lives under this host's name ([INC-2]).
+    /// Another host or a former run is running under this host's name ([INC-2]).
     case otherLife(OtherLife)
-    /// The end of the former life does not count against this host: the pool ended with it ([FAULT-8]).
+    /// The former life ended in a whole-pool outage, which does not count against this host ([FAULT-8]).
     case formerEndForgiven
-    /// This host was held out, and joins because no member of the pool lives ([FAULT-8]).
+    /// This host was held out, and joins because no member of the pool is alive ([FAULT-8]).
     case holdOutGaveWay
 }
 
@@ -111,7 +111,7 @@ public enum JoinObstacle: UInt8, BitwiseCopyable, Sendable, CaseIterable {
     case notHeard = 3
     /// The pool enables only when these hosts have joined as well ([JOIN-3]).
     case waitingForHosts = 4
-    /// The members of the last view are not certified dead: these ([JOIN-4]).
+    /// These members of the last view are not certified dead ([JOIN-4]).
     case notCertified = 5
     /// Held out by itself ([FAULT-7], [FAULT-8]).
     case heldOut = 6
@@ -119,13 +119,13 @@ public enum JoinObstacle: UInt8, BitwiseCopyable, Sendable, CaseIterable {
     case poolDisabled = 7
     /// The watchdog could not be opened.
     case watchdog = 8
-    /// VMs run here under a number that others may count dead: they have to be stopped first.
+    /// VMs run here under a number that peers may consider dead; they must be stopped first.
     case guestsFromBefore = 9
-    /// This host runs an older version, which cannot do what the pool asks of its members ([VIEW-7]).
+    /// This host runs an older version that does not support the pool's feature level ([VIEW-7]).
     case olderVersion = 10
     /// Another host runs under this host's name ([INC-2]).
     case otherLife = 11
-    /// An earlier life of this host may go on: it waits until that is over for certain ([INC-2]).
+    /// An earlier life of this host may still be running; the host waits until it is proved over ([INC-2]).
     case earlierLife = 12
 }
 
@@ -144,7 +144,7 @@ public struct FenceFigures: BitwiseCopyable, Sendable, Equatable {
     /// The members of the adopted view.
     public var members: HostSet
 
-    /// The figures with these fields.
+    /// Creates the figures from their values.
     public init(
         epoch: Epoch,
         leaseEnd: MonotonicInstant,
@@ -164,14 +164,12 @@ public struct FenceFigures: BitwiseCopyable, Sendable, Equatable {
 
 /// The buffer that one step of the engine fills.
 ///
-/// Made once, reused; never allocates after that.
-///
-/// The payloads stand beside the list because they are large and there is at most one of each a step.
+/// It is created once and reused without allocating. Heartbeat and round are stored outside the list, because
+/// they are large and a step has at most one of each.
 public struct Orders: Sendable {
     /// The orders of this step, in the order in which they are to be carried out.
     public private(set) var list: [Order]
-    /// What `broadcastHeartbeat` sends; composed in the same state in which its grants were checked
-    /// ([TIME-4]).
+    /// What `broadcastHeartbeat` sends; it is composed in the step that checks its grants ([TIME-4]).
     public var heartbeat: Heartbeat
     /// What `startRound` carries out.
     public var round: RoundRequest
@@ -184,10 +182,10 @@ public struct Orders: Sendable {
         round = RoundRequest(id: 0)
     }
 
-    /// More orders than any step can give; a step that gives more is a bug.
+    /// The maximum number of orders per step; exceeding it is a bug.
     public static let capacity = 1024
 
-    /// Empties the list; the memory stays.
+    /// Empties the list and keeps its capacity.
     public mutating func removeAll() { list.removeAll(keepingCapacity: true) }
 
     mutating func append(_ order: Order) {

@@ -1,19 +1,20 @@
 import PoolModel
 
-/// What the partition rule says of the members at one moment.
+/// The partition rule's decision about the members.
 enum PartitionVerdict: BitwiseCopyable, Equatable {
-    /// Everyone storage-live hears everyone, or nothing is settled yet.
+    /// All storage-live members hear each other, or the hear-graph is not settled yet.
     case nothing
-    /// These stay, the rest is to be proposed out.
+    /// These hosts stay, and the others should be removed.
     case keep(HostSet)
     /// The whole network is gone: hold.
     case hold
 }
 
-/// Partition and hold ([FAULT-2], [FAULT-3]): watches the hear-graph of the storage-live members until it is
-/// settled.
+/// Decides partitions and holds ([FAULT-2], [FAULT-3]).
+///
+/// It watches the hear-graph of the storage-live members until the graph is settled.
 struct PartitionRule: BitwiseCopyable {
-    /// What one look at the members gives.
+    /// A snapshot of the members.
     struct Picture: BitwiseCopyable {
         /// All members of the adopted view.
         var members = HostSet()
@@ -36,17 +37,17 @@ struct PartitionRule: BitwiseCopyable {
     private var graph: UInt64 = 0
     private var changedAt = MonotonicInstant.distantPast
     private var firstLossAt: MonotonicInstant?
-    /// The clauses that it has passed.
+    /// The clauses reached so far.
     private(set) var reached = ClauseSet()
 
-    /// Takes a hold over from a former run or leaves it at a new pool.
+    /// Forgets the hold and the hear-graph, but keeps the reached clauses.
     mutating func reset() {
         let passed = reached
         self = PartitionRule()
         reached = passed
     }
 
-    /// Looks at the members, whose edges it fills in, and says what is to be done.
+    /// Fills in the edges of `picture` and decides what to do.
     mutating func judge(
         _ picture: inout Picture,
         policy: EvenPartitionPolicy,
@@ -60,8 +61,8 @@ struct PartitionRule: BitwiseCopyable {
             guard edges > 0 || picture.live.count < 2 || endsByNetOK else { return .hold }
             isHolding = false
             if edges > 0 { reached.insert(.fault3HoldEnded) }
-            // The edges come back one after the other: what is still missing now is a new loss, to be settled
-            // anew.
+            // Edges return one by one. Any edge that is still missing counts as a new loss and must settle
+            // again.
             firstLossAt = nil
         } else if picture.someoneHolds && !mutation.holdEndsByNetOK && edges == 0 && picture.live.count >= 2 {
             isHolding = true
@@ -87,9 +88,10 @@ struct PartitionRule: BitwiseCopyable {
         return best.members == picture.members ? .nothing : .keep(best.members)
     }
 
-    /// Makes the rows into mutual edges; returns how many edges there are between storage-live members.
+    /// Derives mutual edges from the rows; returns the number of edges between storage-live members.
     ///
-    /// A storage-lost member counts as connected to whom it is heard by; two storage-lost ones as connected.
+    /// A storage-lost member counts as connected to the hosts that hear it, and to other storage-lost
+    /// members.
     private func connect(_ picture: inout Picture) -> Int {
         var edges = 0
         for left in picture.members {
@@ -126,9 +128,10 @@ struct PartitionRule: BitwiseCopyable {
         return count
     }
 
-    /// [FAULT-2] *settled*: unchanged for Tn, every row newer than the change, the first loss at least Tn
-    /// old; at most
-    /// 3 Tn in all.
+    /// Whether the hear-graph is *settled* ([FAULT-2]).
+    ///
+    /// It must be unchanged for Tn, every row must be newer than the last change, and the first loss must be
+    /// at least Tn old. The wait ends after 3 Tn in any case.
     private mutating func isSettled(_ picture: Picture, timing: Timing, now: MonotonicInstant) -> Bool {
         var hash: UInt64 = 0xcbf2_9ce4_8422_2325
         func mix(_ word: UInt64) { hash = (hash ^ word) &* 0x9e37_79b9_7f4a_7c15; hash ^= hash >> 29 }

@@ -5,9 +5,9 @@ struct PeerRecord: BitwiseCopyable {
     // Identity
     /// The newest life seen in slot or heartbeat: highest number, newest nonce.
     var newest = Incarnation.none
-    /// The newest life that showed that every one with a lower number is over ([DEAD-3]).
+    /// The newest life that proved all lower numbers to be over ([DEAD-3]).
     var onlyLife = IncarnationNumber.none
-    /// When a life with a lower number than the newest showed itself last, or may have.
+    /// The last time that a life with an outdated number was, or may have been, seen.
     var olderLifeAt = MonotonicInstant.distantPast
     /// The largest D that `newest.number` was ever seen to publish.
     var largestD = TimeSpan.zero
@@ -17,25 +17,25 @@ struct PeerRecord: BitwiseCopyable {
     // Statefile
     /// The newest valid slot.
     var slot: Slot
-    /// How the row read last.
+    /// The verdict of the last read of the row.
     var verdict = SlotReading.Verdict.torn
-    /// The raw block as it read last.
+    /// The hash of the raw block at the last read.
     var fingerprint: UInt64 = 0
     /// Whether the row was ever read.
     var wasRead = false
-    /// When the row was first seen as it now stands; any change counts ([DEAD-1] (a)).
+    /// When the row's current content was first seen; any change counts ([DEAD-1] (a)).
     var seenAt = MonotonicInstant.distantPast
-    /// When the row last showed news: a valid slot of a higher (number, sequence).
+    /// When the row last advanced to a valid slot with a higher (number, sequence).
     var freshAt = MonotonicInstant.distantPast
-    /// Since when the row has shown news without a break of Ts + r.
+    /// The time since which the row has advanced without a gap of Ts + r.
     var freshSince = MonotonicInstant.distantPast
-    /// The number under which its slot ever showed an armed watchdog: only then can it have held a lease.
+    /// The highest number whose slot showed an armed watchdog; only such a life can have held a lease.
     var armed = IncarnationNumber.none
-    /// [JOIN-4]: it stood still for D without ever having been armed, since this sight of its slot.
+    /// The `seenAt` after which the slot of a never-armed life stayed unchanged for D ([JOIN-4]).
     var formAroundSeenAt: MonotonicInstant?
-    /// First sight of the joining run that the slot shows.
+    /// When the joining run in the slot was first seen.
     var joiningSince = MonotonicInstant.distantPast
-    /// Said last that the slot is stale.
+    /// The last announcement reported the slot as stale.
     var wasReportedStale = false
     /// Whether it reads and writes the same copy of the statefile.
     var copy: CopyRule
@@ -43,11 +43,9 @@ struct PeerRecord: BitwiseCopyable {
     // Network
     /// When a heartbeat of `newest.number` arrived last.
     var heardAt = MonotonicInstant.distantPast
-    /// The newest heartbeat's fields that matter.
+    /// The sequence of the newest heartbeat; the next fields come from the same heartbeat.
     var lastSequence: UInt64 = 0
-    /// The phase that it said.
     var heartbeatPhase = HostPhase.empty
-    /// The epoch that it showed.
     var heartbeatEpoch = Epoch.zero
     /// Its newest good round was older than 2r.
     var isRoundOld = false
@@ -55,19 +53,18 @@ struct PeerRecord: BitwiseCopyable {
     var wantsGrant = false
     /// It said that it is storage-lost.
     var saysStorageLost = false
-    /// As it said.
     var netOK = false
-    /// Said last that it is unheard.
+    /// The last announcement reported the peer as unheard.
     var wasReportedUnheard = true
 
-    // Proofs received from it (own issue times)
-    /// Issue time of the newest own heartbeat that it echoed.
+    // Proofs received from it (issue times on this host's clock)
+    /// The issue time of this host's newest heartbeat that the peer echoed.
     var newestEcho = MonotonicInstant.distantPast
-    /// Issue time of the newest own heartbeat that came back as a grant.
+    /// The issue time of this host's newest heartbeat that came back as a grant.
     var newestGrant = MonotonicInstant.distantPast
-    /// Issue time of the newest own heartbeat that came back as all-lost.
+    /// The issue time of this host's newest heartbeat that came back as all-lost.
     var newestAllLost = MonotonicInstant.distantPast
-    /// The epoch in which `newestAllLost` was said.
+    /// The epoch of `newestAllLost`.
     var allLostEpoch = Epoch.zero
 
     // Promises given to it
@@ -79,15 +76,15 @@ struct PeerRecord: BitwiseCopyable {
     // Death
     /// The life that its tombstone names, if one was accepted ([DEAD-2]).
     var tombstone = Incarnation.none
-    /// Published *unguarded*: never certified by [DEAD-1] under this number.
+    /// The number under which it published *unguarded*; [DEAD-1] never certifies that number.
     var unguarded = IncarnationNumber.none
-    /// Confirmed off or dead from outside, under this number ([DEAD-4], [DEAD-5]).
+    /// The number that a fence agent or the operator confirmed as off or dead ([DEAD-4], [DEAD-5]).
     var confirmed = IncarnationNumber.none
-    /// By which of the two clauses.
+    /// The clause of that confirmation.
     var confirmedBy = CertificateClause.confirmedOff
     /// The newest certificate.
     var certificate: DeathCertificate?
-    /// When this host learnt of its present removal.
+    /// When this host learnt of its current removal.
     var removalLearntAt = MonotonicInstant.distantPast
 
     init(host: HostIndex) {
@@ -98,21 +95,21 @@ struct PeerRecord: BitwiseCopyable {
     /// Whether it was heard within Tn.
     func isHeard(at now: MonotonicInstant, _ timing: Timing) -> Bool { now - heardAt < timing.networkTimeout }
 
-    /// The epoch that it shows in slot or heartbeat of its present life.
+    /// The epoch that it shows in slot or heartbeat of its current life.
     var shownEpoch: Epoch {
         let fromSlot = slot.incarnation.number == newest.number ? slot.epoch : .zero
         return max(fromSlot, heartbeatEpoch)
     }
 
-    /// Whether `certificate` is of `number`.
+    /// Whether `certificate` covers `number`.
     func isCertified(_ number: IncarnationNumber) -> Bool {
         guard let certificate else { return false }
         return certificate.number >= number
     }
 
-    /// The newest protocol feature level that it speaks; nil for a host that never wrote its slot.
+    /// The newest protocol feature level that it supports; nil for a host that never wrote its slot.
     ///
-    /// A slot that was not readable yet counts as one of the oldest version.
+    /// A slot that has not been readable yet counts as level 1.
     var featureLevel: UInt16? {
         guard slot.incarnation.number == .none else { return max(slot.featureLevel, 1) }
         return verdict == .valid ? nil : 1
@@ -123,8 +120,7 @@ struct PeerRecord: BitwiseCopyable {
         slot.incarnation.number == number && slot.runsGuestsUnarmed
     }
 
-    /// Takes note of a life that slot or heartbeat showed; false when it is an older one ("no news",
-    /// [INC-1]).
+    /// Records a life seen in a slot or heartbeat; false if it is an older one and is ignored ([INC-1]).
     mutating func meet(_ life: Incarnation) -> Bool {
         if life.number < newest.number { return false }
         if life.number > newest.number {
@@ -146,9 +142,7 @@ struct PeerRecord: BitwiseCopyable {
         return true
     }
 
-    /// Takes what one read of the statefile showed of this host's row.
-    ///
-    /// True when it was news.
+    /// Records a read of this peer's row and returns whether it showed a newer slot.
     @inline(__always)
     mutating func observe(
         _ reading: SlotReading,
@@ -183,17 +177,18 @@ struct PeerRecord: BitwiseCopyable {
         if new.watchdog > .zero { armed = max(armed, new.incarnation.number) }
         if new.phase.isTombstone { tombstone = new.incarnation }
         if new.phase == .unguarded { unguarded = new.incarnation.number }
-        // The first look at a row says nothing about when it was written.
+        // The first read of a row does not show when it was written.
         guard !isFirstRead else { return true }
         if now - freshAt > timing.storageTimeout + timing.roundInterval { freshSince = now }
         freshAt = now
         return true
     }
 
-    /// Whether the newest life proves that the earlier ones are over ([DEAD-3]): it watched for them before
-    /// it took its number ([INC-2]), and this host has heard none of them since.
+    /// Checks whether the newest life proves that the earlier ones are over ([DEAD-3]).
     ///
-    /// A host of an older version does not watch. Its earlier lives count as over after the pool's largest D.
+    /// It does if it watched for them before it took its number ([INC-2]) and this host has heard none of
+    /// them since. An older version does not watch. Its earlier lives count as over after the pool's largest
+    /// D.
     mutating func judgeEarlierLives(at now: MonotonicInstant, _ timing: Timing, largestD: TimeSpan) {
         guard onlyLife < newest.number, verdict == .valid, slot.incarnation.number == newest.number else {
             return
@@ -251,7 +246,7 @@ extension PeerRecord: StateCodable {
 }
 
 extension DeathCertificate {
-    /// The fields of no certificate.
+    /// The placeholder that is coded when there is no certificate.
     fileprivate static var blank: DeathCertificate {
         DeathCertificate(
             host: HostIndex(0),

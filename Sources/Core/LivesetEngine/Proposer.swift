@@ -1,22 +1,22 @@
 import PoolModel
 
-/// Where this host stands in deciding the next view ([VIEW-1], [VIEW-2], [VIEW-2a]).
+/// This host's stage in deciding the next view ([VIEW-1], [VIEW-2], [VIEW-2a]).
 enum BallotStage: UInt8, BitwiseCopyable {
     /// Not balloting.
     case idle
-    /// The slot shows the flag, and that is not acknowledged yet.
+    /// The slot shows the ballot flag, but the write is not acknowledged yet.
     case flagging
-    /// `mbal` is to be written and all blocks are to be read.
+    /// The host writes `mbal` and reads all blocks.
     case phase1
-    /// `bal` and the proposal are to be written and all blocks are to be read.
+    /// The host writes `bal` and the proposal, and reads all blocks.
     case phase2
     /// Decided here, and not known to be on the medium yet.
     case publishing
 }
 
-/// What one ballot read, after an own write, means for the ballot.
+/// The outcome of the ballot read that follows this host's write.
 enum BallotOutcome: BitwiseCopyable {
-    /// Nobody is ahead; in phase 1 with the value that must be proposed, if some host accepted one.
+    /// No higher ballot exists; in phase 1, a value that some host accepted must be proposed.
     case clear(accepted: View?)
     /// A higher ballot of this instance was entered.
     case overtaken(BallotNumber)
@@ -26,7 +26,6 @@ enum BallotOutcome: BitwiseCopyable {
 
 /// One host's side of Disk Paxos with one disk: instance e+1 decides view e+1.
 struct Proposer: BitwiseCopyable {
-    /// Where it stands.
     private(set) var stage = BallotStage.idle
     /// The epoch that is being decided; `.zero` while idle.
     private(set) var instance = Epoch.zero
@@ -34,7 +33,7 @@ struct Proposer: BitwiseCopyable {
     private(set) var ballot = BallotNumber.none
     /// The value of phase 2, or the decided view while publishing.
     private(set) var value = View.zero
-    /// Not before then the next attempt.
+    /// The earliest time of the next attempt.
     private(set) var notBefore = MonotonicInstant.distantPast
     private var highestSeen = BallotNumber.none
     private var losses = 0
@@ -42,7 +41,7 @@ struct Proposer: BitwiseCopyable {
     /// Decided here and not adopted: no grant, no all-lost echo, no mastership ([VIEW-2a]).
     var isDecidedUnpublished: Bool { stage == .publishing }
 
-    /// Whether the present stage writes a ballot record.
+    /// Whether the current stage writes a ballot record.
     var isWriting: Bool { stage != .idle && stage != .flagging }
 
     /// Enters `instance`: from now on the slot shows the flag.
@@ -52,7 +51,7 @@ struct Proposer: BitwiseCopyable {
         stage = .flagging
     }
 
-    /// The flag is acknowledged: phase 1 with a ballot above all that was seen.
+    /// Starts phase 1 with a ballot above all those seen, once the flag is acknowledged.
     mutating func startPhase1(own: HostIndex, above: BallotNumber) {
         precondition(stage == .flagging || stage == .phase1, "phase 1 follows the flag")
         ballot = max(above, highestSeen).next(for: own)
@@ -60,14 +59,14 @@ struct Proposer: BitwiseCopyable {
         stage = .phase1
     }
 
-    /// Phase 1 is clear: phase 2 with `value`.
+    /// Starts phase 2 with `value` after phase 1 succeeded.
     mutating func startPhase2(_ value: View) {
         precondition(stage == .phase1, "phase 2 follows phase 1")
         self.value = value
         stage = .phase2
     }
 
-    /// Phase 2 is clear: the value is decided; now publish it.
+    /// Starts publishing the value that phase 2 decided.
     mutating func startPublishing() {
         precondition(stage == .phase2, "a value is decided in phase 2")
         stage = .publishing
@@ -81,14 +80,14 @@ struct Proposer: BitwiseCopyable {
         notBefore = until
     }
 
-    /// A write or read of this attempt failed: the whole attempt is done again.
+    /// Schedules a retry of the whole attempt after a failed write or read.
     mutating func retry(at instant: MonotonicInstant) {
         guard stage == .phase1 || stage == .phase2 else { return }
         stage = .idle
         notBefore = instant
     }
 
-    /// The instance is decided and adopted, or given up for good.
+    /// Ends the instance, which is either adopted or abandoned.
     mutating func finish() {
         stage = .idle
         instance = .zero
@@ -96,11 +95,10 @@ struct Proposer: BitwiseCopyable {
         notBefore = .distantPast
     }
 
-    /// How often this instance was lost to a higher ballot; widens the pause.
+    /// How often a higher ballot won in this instance; more losses lengthen the pause.
     var lossCount: Int { losses }
 
-    /// The record to write in the present stage, on top of the newest own one; nil when there is nothing to
-    /// write.
+    /// The record to write in the current stage, based on `newest`; nil if there is nothing to write.
     func record(over newest: BallotRecord, decided: View) -> BallotRecord? {
         var next = newest
         next.decided = decided
@@ -124,7 +122,7 @@ struct Proposer: BitwiseCopyable {
         }
     }
 
-    /// Judges a read of all ballot blocks that was issued after the own write was acknowledged.
+    /// Judges a read of all ballot blocks that was issued after this host's write was acknowledged.
     func judge(
         _ ballots: [BallotReading],
         own: HostIndex,

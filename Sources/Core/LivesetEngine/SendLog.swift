@@ -1,11 +1,9 @@
 import PoolModel
 
-/// When each of this run's newest heartbeats was composed: maps an echo to its own issue time ([TIME-2],
-/// section 5).
+/// Maps an echoed sequence to the time when this run composed that heartbeat ([TIME-2], section 5).
 ///
-/// Holds the newest 256 sequences; at the shortest interval that is more than G of every profile. An echo of
-/// an older
-/// sequence is too old to matter and maps to nothing.
+/// It holds the newest 256 sequences. At the shortest interval, that covers more than G in every profile. An
+/// echo of an older sequence is too old to matter.
 struct SendLog: BitwiseCopyable {
     private static let capacity: UInt64 = 256
     private var instants = InlineArray<256, MonotonicInstant>(repeating: .distantPast)
@@ -19,8 +17,7 @@ struct SendLog: BitwiseCopyable {
         return newest
     }
 
-    /// When the heartbeat with `sequence` was composed; nil when it was never sent or is too old to be
-    /// remembered.
+    /// When the heartbeat with `sequence` was composed; nil if it was never sent or is too old.
     @inline(__always)
     func issueTime(of sequence: UInt64) -> MonotonicInstant? {
         guard sequence > 0, sequence <= newest, newest - sequence < SendLog.capacity else { return nil }
@@ -31,7 +28,8 @@ struct SendLog: BitwiseCopyable {
 extension SendLog: StateCodable {
     mutating func code(in coder: inout StateCoder) {
         if coder.isRelative {
-            // Back from the newest one, wherever in the ring that stands, as far as an echo can still matter.
+            // Hash from the newest entry back to the horizon, so that the position in the ring does not
+            // matter.
             for back in 0..<SendLog.capacity {
                 let place = Int((newest &- back) % SendLog.capacity)
                 if coder.isBeyondHorizon(instants[place]) { break }

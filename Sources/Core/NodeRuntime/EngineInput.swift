@@ -1,7 +1,7 @@
 public import LivesetEngine
 public import PoolModel
 
-/// What other threads tell the engine loop, through one ring a producer.
+/// A message from another thread to the engine loop; each producer has its own ring.
 public enum EngineInput: BitwiseCopyable, Sendable {
     /// The answer to `Order.persist`.
     case incarnationPersisted(PersistedIncarnation, succeeded: Bool)
@@ -9,11 +9,11 @@ public enum EngineInput: BitwiseCopyable, Sendable {
     case watchdogOpened(WatchdogOutcome)
     /// Whether every physical port below a heartbeat network has carrier ([FAULT-3]).
     case carriersObserved(allUp: Bool)
-    /// Whether every configured witness answers ([FAULT-3]).
+    /// Whether every configured ping target answers ([FAULT-3]).
     case pingTargetsObserved(allAnswer: Bool)
     /// Whether any guest runs on this host.
     case guestsObserved(running: Bool)
-    /// How the stopping of the guests in a self-fence ended.
+    /// Whether the guests are proved stopped in a self-fence.
     case guestsStopped(proven: Bool)
     /// An operator's request; the answer carries the same ticket.
     case requested(OperatorRequest, ticket: UInt64)
@@ -25,13 +25,12 @@ public enum EngineInput: BitwiseCopyable, Sendable {
 public struct EngineAnswer: BitwiseCopyable, Sendable {
     /// The ticket of the input.
     public var ticket: UInt64
-    /// Whether the request was taken; `accepted` for a wanted status.
+    /// Whether the request was accepted; always `accepted` for `statusWanted`.
     public var answer: RequestAnswer
-    /// The publication count of the status board after the request: a status read from then on was taken
-    /// after it.
+    /// The status publication count after the request; a status with at least this count reflects it.
     public var publication: UInt64
 
-    /// The answer with these fields.
+    /// Creates the answer from its fields.
     public init(ticket: UInt64, answer: RequestAnswer, publication: UInt64) {
         self.ticket = ticket
         self.answer = answer

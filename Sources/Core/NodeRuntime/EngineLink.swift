@@ -2,15 +2,15 @@ public import HeartbeatWire
 public import LivesetEngine
 public import PoolModel
 
-/// Which thread puts inputs into the engine loop's rings; one ring each, for a ring has one producer.
+/// A thread that sends inputs to the engine loop; each has its own single-producer ring.
 public enum EngineProducer: UInt8, BitwiseCopyable, Sendable, CaseIterable {
-    /// The bridge to Swift tasks: operators' requests, guests' state, wanted statuses.
+    /// The bridge to Swift tasks, which sends operator requests, guest state and status requests.
     case bridge = 0
     /// The thread that writes the host's own file.
     case persister = 1
     /// The thread that stops guests in a self-fence.
     case guestStopper = 2
-    /// The thread that asks the witnesses.
+    /// The thread that probes the ping targets.
     case pingTarget = 3
 
     /// How many producers there are.
@@ -19,29 +19,28 @@ public enum EngineProducer: UInt8, BitwiseCopyable, Sendable, CaseIterable {
 
 /// Figures of the engine loop, for status and metrics.
 public struct EngineLoopStatistics: BitwiseCopyable, Sendable {
-    /// Turns made.
+    /// The number of completed turns.
     public var turnCount: UInt64 = 0
     /// Ticks that came more than one tick interval late: an early sign of starvation.
     public var lateTickCount: UInt64 = 0
     /// The longest time from the start of a turn to its end.
     public var longestTurn = TimeSpan.zero
-    /// What became of the datagrams.
+    /// Counts of received datagrams by verdict.
     public var heartbeats = HeartbeatCounters()
     /// When each host was heard last over each of the networks; `distantPast` for never.
     public var lastHeard = PerHost(repeating: InlineArray<4, MonotonicInstant>(repeating: .distantPast))
     /// When this was taken.
     public var takenAt = MonotonicInstant.distantPast
 
-    /// Nothing was done yet.
+    /// Creates statistics at zero.
     public init() {}
 }
 
-/// Everything that the engine loop shares with the bridge, the persister, the guest stopper and the witness
-/// probe.
+/// The state that the engine loop shares with the bridge, persister, guest stopper and ping probe.
 ///
 /// Reading any of it never makes the engine thread wait.
 public final class EngineLink: Sendable {
-    // In no array: what is taken out of one is retained, and the engine loop looks into each at every turn.
+    // These are not in an array, because each element access would cost a retain on every turn.
     private let bridgeInbox = Ring<EngineInput>(capacity: 64)
     private let persisterInbox = Ring<EngineInput>(capacity: 64)
     private let stopperInbox = Ring<EngineInput>(capacity: 64)
@@ -50,33 +49,35 @@ public final class EngineLink: Sendable {
     private let bridgeWaker: any LoopWaker
     private let persisterWaker: any LoopWaker
 
-    /// What the bridge is to tell; its consumer is the bridge.
+    /// Announcements for the bridge to report.
     ///
-    /// Full: the newest is dropped and counted (`announcements.refusedCount`); the status board shows the
-    /// state all the same.
+    /// If the ring is full, the newest is dropped and counted (`announcements.refusedCount`). `status` still
+    /// shows the current state.
     public let announcements = Ring<Announcement>(capacity: 128)
-    /// Answers to inputs with a ticket; consumer: the bridge.
+    /// Answers to inputs with a ticket, for the bridge.
     ///
-    /// Full: dropped and counted; the bridge's time-out ends the operator's waiting.
+    /// If the ring is full, the answer is dropped and counted, and the operator's request times out in the
+    /// bridge.
     public let answers = Ring<EngineAnswer>(capacity: 64)
-    /// Records to write to the host's own file; consumer: the persister.
+    /// Records for the persister to write to the host's own file.
     ///
-    /// Full: answered as failed.
+    /// If the ring is full, the write is reported as failed.
     public let recordsToPersist = Ring<PersistedIncarnation>(capacity: 16)
-    /// What the engine thinks: about every 200 ms, and with each announcement.
+    /// The engine's status, published about every 200 ms and with each announcement.
     public let status = Snapshot<EngineStatus>()
-    /// What the loop counted, as often.
+    /// The loop's statistics, published together with the status.
     public let statistics = Snapshot<EngineLoopStatistics>()
 
-    /// A link whose threads are woken by these.
+    /// Creates a link with a waker for each thread.
     public init(engine: any LoopWaker, bridge: any LoopWaker, persister: any LoopWaker) {
         engineWaker = engine
         bridgeWaker = bridge
         persisterWaker = persister
     }
 
-    /// Producer's thread: queues an input and wakes the engine loop; false when its ring is full: try again
-    /// later.
+    /// Queues an input from the producer's thread and wakes the engine loop.
+    ///
+    /// Returns false if the ring is full; the producer should retry later.
     @discardableResult
     public func post(_ input: EngineInput, by producer: EngineProducer) -> Bool {
         let isQueued =
@@ -100,7 +101,7 @@ public final class EngineLink: Sendable {
         }
     }
 
-    /// Engine thread: tells the bridge.
+    /// Engine thread: sends an announcement to the bridge.
     func announce(_ announcement: Announcement) {
         announcements.push(announcement)
         bridgeWaker.wake()

@@ -3,17 +3,15 @@ public import HeartbeatWire
 public import LivesetEngine
 public import PoolModel
 
-/// Turns datagrams, rounds, answers and time into steps of the engine, and carries its orders out, strictly
-/// in order.
+/// Feeds datagrams, rounds, answers and time to the engine, and executes its orders strictly in sequence.
 ///
-/// One turn: inputs of other threads (at most 16 a producer), the round that has ended, at most 64 datagrams,
-/// a tick when it is due. The clock is read *after* each piece of evidence is in hand ([TIME-4]). When more
-/// arrives than one turn takes, the next turn takes it; the loop runs at its own pace and never makes up for
-/// missed ticks.
+/// One turn processes inputs from other threads (at most 16 per producer), a completed round, at most 64
+/// datagrams, and a tick if one is due. The clock is read *after* each piece of evidence is received
+/// ([TIME-4]). Excess input waits for the next turn. The loop never catches up on missed ticks.
 ///
-/// Driven by its own thread (or a simulator): `begin()` once, then `turn()`, sleep until the instant it
-/// returns, a wake or a readable socket, repeat. A turn is a row of acts; a simulator may call `act()` itself
-/// and stop the thread between any two of them. No turn blocks or allocates.
+/// Its own thread, or a simulator, calls `begin()` once and then `turn()` repeatedly. Between turns it sleeps
+/// until the returned instant, a wake or a readable socket. A turn is a series of acts. A simulator may call
+/// `act()` directly and pause the thread between acts. No turn blocks or allocates.
 public struct EngineLoop<
     Clock: HostClock & ~Copyable,
     Transport: HeartbeatTransport & ~Copyable,
@@ -47,15 +45,14 @@ public struct EngineLoop<
     private let publicationInterval: TimeSpan
     private let publishesStatus: Bool
 
-    /// How far the turn has come.
     private var stage = Stage.start
     private var turnStartedAt = MonotonicInstant.distantPast
-    /// Which of the inputs' rings is read: the failed write, the fence loop's, then one a producer.
+    /// The input source being read: the failed write, the fence loop's ring, then each producer's ring.
     private var inbox = 0
-    /// How much more the present stage may take.
+    /// How many more items the current stage may process.
     private var allowance = 0
     private var mayHaveMore = false
-    /// The next of the step's orders.
+    /// The index of the next order to execute.
     private var place = 0
     /// The ticket that is answered once the step's orders are carried out.
     private var reply: Reply?
@@ -71,12 +68,11 @@ public struct EngineLoop<
     private static var datagramsATurn: Int { 64 }
     private static var inputsATurn: Int { 16 }
 
-    /// A loop around `engine`.
+    /// Creates a loop around `engine`.
     ///
-    /// `fenceAnswers` is `FenceLink.answers`; `hasWitnesses` tells whether `netOK` waits for a witness's
-    /// answer; the status is published that often at least, and with each announcement, unless whoever drives
-    /// the loop asks it for `status()` and reads no board. With a `recorder` every step of the engine is
-    /// recorded.
+    /// `fenceAnswers` is `FenceLink.answers`. With `hasPingTargets`, `netOK` waits for the ping targets to
+    /// answer. The status is published every `publicationInterval` and with each announcement. A driver that
+    /// calls `status()` directly can turn `publishesStatus` off. A `recorder` records every engine step.
     public init(
         engine: consuming Engine,
         gate: consuming HeartbeatGate,
@@ -127,16 +123,16 @@ public struct EngineLoop<
 
     // MARK: turns
 
-    /// One turn; returns until when the thread may sleep at most.
+    /// Runs one turn and returns the latest time for the next.
     public mutating func turn() -> MonotonicInstant {
         while true {
             if let end = act() { return end }
         }
     }
 
-    /// One act of a turn: carries one order out, or takes evidence up to the first that gives orders.
+    /// Runs one act: executes one order, or processes inputs until one produces orders.
     ///
-    /// Returns until when the thread may sleep at most when the turn is over; nil while it goes on.
+    /// Returns the latest time for the next turn once this turn is over; otherwise nil.
     public mutating func act() -> MonotonicInstant? {
         if place < orders.list.count {
             place += 1
@@ -150,16 +146,15 @@ public struct EngineLoop<
         return nil
     }
 
-    /// Lends the order that the next act carries out, and the buffer that holds its payload; nil when the
-    /// next act takes evidence.
+    /// Lends the next order and the buffer with its payload; nil if the next act processes inputs.
     public borrowing func withOrderAtHand<Result>(_ body: (Order, borrowing Orders) -> Result) -> Result? {
         place < orders.list.count ? body(orders.list[place], orders) : nil
     }
 
-    /// What the engine thinks at this moment, for whoever drives the loop.
+    /// The engine's current status, for the loop's driver.
     public borrowing func status() -> EngineStatus { engine.status(now: clock.now()) }
 
-    /// What the loop has counted up to this moment, for whoever drives it.
+    /// The loop's current statistics, for its driver.
     public borrowing func currentStatistics() -> EngineLoopStatistics {
         var statistics = statistics
         statistics.heartbeats = gate.counters
@@ -167,7 +162,7 @@ public struct EngineLoop<
         return statistics
     }
 
-    /// All orders of the step are carried out.
+    /// Ends a step after all its orders are executed, and sends any pending reply.
     private mutating func endStep() {
         orders.removeAll()
         place = 0
@@ -178,7 +173,7 @@ public struct EngineLoop<
         link.answer(EngineAnswer(ticket: reply.ticket, answer: reply.answer, publication: publication))
     }
 
-    /// Takes the next piece of evidence, or goes on to the next stage; returns as `act`.
+    /// Processes the next input or moves to the next stage; the result is as for `act`.
     private mutating func advance() -> MonotonicInstant? {
         switch stage {
         case .start:
@@ -238,7 +233,7 @@ public struct EngineLoop<
     }
 
     private mutating func admit(_ received: ReceivedDatagram) {
-        // A datagram that was cut is longer than the largest heartbeat; the gate counts it as too long.
+        // A truncated datagram is longer than the largest heartbeat, so the gate counts it as too long.
         let byteCount = min(received.byteCount, receiveBuffer.byteCount)
         let verdict = receiveBuffer.withBytes(in: 0..<byteCount) { bytes in
             gate.admit(bytes, from: received.addressOwner, into: &heartbeat, authenticator: &authenticator)
@@ -268,7 +263,7 @@ public struct EngineLoop<
         recorder?.take(result, at: now, before: &engine)
         engine.roundCompleted(result, now: now, into: &orders)
         recorder?.close(orders)
-        // Given back first: the orders may start the next round.
+        // Release the result first, because the orders may start the next round.
         rounds.release()
     }
 

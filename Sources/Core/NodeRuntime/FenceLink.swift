@@ -10,19 +10,18 @@ public enum FencePhase: UInt8, BitwiseCopyable, Sendable, CaseIterable {
     case waiting = 1
     /// Feeds while the lease is current.
     case feeding = 2
-    /// No more feeding; the rest of the process has a bounded time to stop guests and to tell.
+    /// Feeding has stopped; the rest of the process has a limited time to stop guests and report.
     case fencing = 3
     /// Fired, or tried to: the unfed watchdog is the last resort.
     case fired = 4
     /// Disarmed by permit, but the device cannot be stopped: fed as long as this host runs.
     case unstoppable = 5
 
-    /// Whether this host was disarmed by permit, or never armed: it runs without a lease, and may end its
-    /// daemon.
+    /// Whether this host was disarmed by permit or never armed, so it needs no lease and its daemon may exit.
     public var isDisarmed: Bool { self == .disarmed || self == .unstoppable }
 }
 
-/// What the engine loop orders of the fence loop besides the lease.
+/// A command from the engine loop to the fence loop; the lease is passed separately.
 public enum FenceCommand: BitwiseCopyable, Sendable {
     /// Open and arm the watchdog; answered with `EngineInput.watchdogOpened`.
     case open(timeout: TimeSpan)
@@ -44,8 +43,8 @@ public enum LeaseState: BitwiseCopyable, Sendable, Equatable {
 
 /// Everything that the engine loop and the fence loop share: one atomic lease word, one ring, a few counters.
 ///
-/// The word is the lease's end in nanoseconds of the boot clock, or one of three values far below every
-/// instant. Once it says *fencing* only a disarm by permit takes it back; once it says *fire* nothing does.
+/// The word holds the lease's end in nanoseconds of the boot clock, or one of three special values far below
+/// any instant. Only a disarm by permit clears *fencing*. Nothing clears *fire*.
 public final class FenceLink: Sendable {
     private static let noLease = Int64.min
     private static let fencingWord = Int64.min + 1
@@ -67,10 +66,10 @@ public final class FenceLink: Sendable {
 
     /// The fence loop's answers; the engine loop is their consumer.
     ///
-    /// Full: the answer is lost and counted, and the engine's own limit for the opening ends its waiting.
+    /// If the ring is full, the answer is dropped and counted, and the engine's own time limit ends its wait.
     public let answers = Ring<EngineInput>(capacity: 8)
 
-    /// A link whose loops are woken by these; `guestStopper` is woken when a fence begins.
+    /// Creates a link with a waker for each thread; `guestStopper` is woken when a fence begins.
     public init(fence: any LoopWaker, engine: any LoopWaker, guestStopper: any LoopWaker) {
         fenceWaker = fence
         engineWaker = engine
@@ -85,16 +84,16 @@ public final class FenceLink: Sendable {
     public var fenceReason: SelfFenceReason? { SelfFenceReason(rawValue: reason.load(ordering: .acquiring)) }
     /// Whether the engine ordered the guests stopped; its waker is `guestStopper`.
     ///
-    /// A lease end that the fence loop alone noticed does not set it: in an *enabling* pool the engine
-    /// answers that with a disarm ([JOIN-3]).
+    /// A lease expiry that only the fence loop noticed does not set this. In an *enabling* pool, the engine
+    /// responds to that expiry by disarming ([JOIN-3]).
     public var isGuestStopOrdered: Bool { stopOrdered.load(ordering: .acquiring) }
     /// Whether every guest is proved stopped since a fence began.
     public var areGuestsStopped: Bool { stopProven.load(ordering: .acquiring) }
-    /// Every guest is proved stopped; whoever stops them says so.
+    /// Records that every guest is proved stopped; the guest stopper calls this.
     public func noteGuestsStopped() { stopProven.store(true, ordering: .releasing) }
     /// What the lease word says.
     public var lease: LeaseState { FenceLink.state(of: word.load(ordering: .acquiring)) }
-    /// How long a fence may take, by the timeout that the watchdog really has (`Timing.fenceLimit`).
+    /// How long a fence may take, based on the watchdog's actual timeout (`Timing.fenceLimit`).
     public var fenceLimit: TimeSpan { TimeSpan(nanoseconds: limit.load(ordering: .acquiring)) }
     /// How often the watchdog was fed.
     public var feedCount: Int { feeds.load(ordering: .relaxed) }
@@ -102,13 +101,12 @@ public final class FenceLink: Sendable {
     public var feedFailureCount: Int { failures.load(ordering: .relaxed) }
     /// How often the loop woke more than half a feed period late: an early sign of starvation.
     public var lateTurnCount: Int { late.load(ordering: .relaxed) }
-    /// Commands that found the ring full; each latched a fence, for a fence loop that takes none is stuck.
+    /// How many commands found the ring full; each latched a fence, because the fence loop must be stuck.
     public var refusedCommandCount: Int { commands.refusedCount }
 
     // MARK: engine loop
 
-    /// The fence loop may feed until `end`; false when it has latched a fence, which a lease does not take
-    /// back.
+    /// Allows the fence loop to feed until `end`; false if a fence is latched, which no lease can cancel.
     @discardableResult
     public func renew(until end: MonotonicInstant) -> Bool {
         precondition(end.nanoseconds > FenceLink.fireWord, "a lease ends at an instant of the boot clock")
@@ -123,7 +121,7 @@ public final class FenceLink: Sendable {
         return true
     }
 
-    /// Hands a command over; when the ring is full the fence loop is stuck, and the host is to be reset.
+    /// Queues a command; a full ring means that the fence loop is stuck, so the host is fenced.
     public func command(_ command: FenceCommand) {
         switch command {
         case .open: break
@@ -133,17 +131,17 @@ public final class FenceLink: Sendable {
         fenceWaker.wake()
     }
 
-    /// Latches *fencing*: no feed from now on, and the bounded ladder of the fence loop begins.
+    /// Latches *fencing*: feeding stops, and the time-limited fence sequence begins.
     public func fence(_ why: SelfFenceReason) {
         note(why)
-        // A lost race against the fence loop's own latch ends in a latched word all the same.
+        // If the fence loop wins the race, the word is latched anyway.
         _ = replaceUnlessLatched(by: FenceLink.fencingWord)
         stopOrdered.store(true, ordering: .releasing)
         fenceWaker.wake()
         stopWaker.wake()
     }
 
-    /// Latches *fire*: the fence loop resets the host at its next turn, which is at once.
+    /// Latches *fire* and wakes the fence loop, which resets the host at once.
     public func fire() {
         word.store(FenceLink.fireWord, ordering: .releasing)
         fenceWaker.wake()
@@ -174,7 +172,7 @@ public final class FenceLink: Sendable {
         engineWaker.wake()
     }
 
-    /// A permit was carried out: takes a *fencing* latch back.
+    /// Clears a *fencing* latch after a disarm by permit.
     func unlatch() {
         let (exchanged, _) = word.compareExchange(
             expected: FenceLink.fencingWord,
@@ -209,8 +207,9 @@ public final class FenceLink: Sendable {
         _ = reason.compareExchange(expected: 0, desired: why.rawValue, ordering: .acquiringAndReleasing)
     }
 
-    /// Bounded: besides this caller only the fence loop writes the word, and then it latches, which ends the
-    /// loop.
+    /// Replaces the word unless it is latched.
+    ///
+    /// The retries are bounded: the only other writer is the fence loop, and its latch ends them.
     private func replaceUnlessLatched(by value: Int64) -> Bool {
         var seen = word.load(ordering: .acquiring)
         while seen != FenceLink.fencingWord && seen != FenceLink.fireWord {

@@ -3,21 +3,20 @@ public import PoolModel
 
 /// Feeds the watchdog while the lease is current, and stops the host when it is not ([TIME-1], section 5).
 ///
-/// It trusts nobody: it reads one atomic word, and when the engine hangs, the word simply grows old. One
-/// turn: take commands, read the word, read the clock, compare, feed, read the clock again. When the lease
-/// ended before the feed was over, the host is reset at once: the feed may have armed the watchdog for
-/// another W. A device that is only slow resets nobody (docs/decisions/0062). Before the first lease it
+/// The loop depends only on one atomic word. If the engine hangs, the lease in that word expires. Each turn
+/// takes commands, reads the word and the clock, compares them, feeds, and reads the clock again. If the
+/// lease ended during the feed, the host is reset at once, because the feed may have armed the watchdog for
+/// another W. A slow device alone causes no reset (docs/decisions/0062). Before the first lease the loop
 /// neither feeds nor fences ([LEASE-2], [LEASE-3]).
 ///
-/// At the end of the lease, or when the engine says so, it stops feeding at once, gives the rest of the
-/// process `Timing.fenceLimit` to stop guests and to write last words, and then fires. `Order.fire` fires
-/// at once, and so does the end of a lease that is noticed more than W late: the host slept. reboot(2) comes
-/// only where no watchdog is open, or after the time at which it should have reset the host
-/// (docs/decisions/0020).
+/// When the lease ends or the engine orders a fence, the loop stops feeding at once. It gives the rest of the
+/// process `Timing.fenceLimit` to stop guests and write last words, and then fires. It fires at once on
+/// `Order.fire`, or if it notices the expiry more than W late, which means that the host slept. It calls
+/// reboot(2) only if no watchdog is open or the watchdog's reset is overdue (docs/decisions/0020).
 ///
-/// Driven by its own thread (or a simulator): call `turn()`, sleep until the instant it returns or a wake,
-/// repeat. A simulator may call the halves of a turn, `look()` and `act()`, with a stop between them. Nothing
-/// here allocates, locks, logs or calls the engine.
+/// Its own thread, or a simulator, calls `turn()` repeatedly and sleeps until the returned instant or a wake.
+/// A simulator may call the two halves, `look()` and `act()`, and pause between them. Nothing here allocates,
+/// locks, logs or calls the engine.
 public struct FenceLoop<
     Clock: HostClock & ~Copyable,
     Watchdog: WatchdogPort & ~Copyable,
@@ -31,20 +30,20 @@ public struct FenceLoop<
     private var sequenceEnd: MonotonicInstant?
     private var lastGoodFeed: MonotonicInstant?
     private var plannedTurn: MonotonicInstant?
-    /// Disarmed by permit, but the device does not stop: fed without a lease until it is opened anew.
+    /// The device kept running after a disarm by permit, so it is fed without a lease until it is reopened.
     private var isUnstoppable: Bool
-    /// What the last look saw, and when.
+    /// The lease that the last `look()` read, and when it did.
     private var lease = LeaseState.none
     private var checkedAt = MonotonicInstant.distantPast
-    /// The end of the last lease that a look saw; nil before the first.
+    /// The end of the last lease that `look()` read; nil before the first.
     private var lastLeaseEnd: MonotonicInstant?
     private var firstFiredAt: MonotonicInstant?
     private let mutation: Mutation
 
     /// A loop over these ports.
     ///
-    /// `timing` holds the configured W, or the read-back one of an inherited device. `isUnstoppable`: the
-    /// open device was disarmed by permit in a former run, which could not stop it.
+    /// `timing` holds the configured W, or the read-back W of an inherited device. `isUnstoppable` means that
+    /// a former run disarmed the open device by permit but could not stop it.
     public init(
         link: FenceLink,
         clock: consuming Clock,
@@ -64,7 +63,7 @@ public struct FenceLoop<
         link.show(fenceLimit: timing.fenceLimit)
     }
 
-    /// One turn; returns until when the thread may sleep at most.
+    /// Runs one turn and returns the latest time for the next.
     public mutating func turn() -> MonotonicInstant {
         look()
         return act()
@@ -79,12 +78,12 @@ public struct FenceLoop<
         countLateness(at: checkedAt)
     }
 
-    /// Whether the last look found a current lease and an open device: `act` feeds.
+    /// Whether `act()` will feed, because the last `look()` found a current lease and an open device.
     public var isAboutToFeed: Bool {
         if case .until(let end) = lease { checkedAt < end && watchdog.isOpen } else { false }
     }
 
-    /// The second half: feeds, fences or fires by what the look saw; returns until when the thread may sleep.
+    /// The second half of a turn: feeds, fences or fires, and returns the latest time for the next turn.
     public mutating func act() -> MonotonicInstant {
         let next = actOnLook()
         plannedTurn = next
@@ -101,7 +100,7 @@ public struct FenceLoop<
             return idle(at: checkedAt)
         case .until(let end):
             guard checkedAt < end else {
-                // Renewed in this very moment: look again at once.
+                // If the lease was just renewed, check again at once.
                 guard link.latch(.leaseExpired, ifStill: end) else { return checkedAt }
                 return climb(at: checkedAt)
             }
@@ -132,7 +131,7 @@ public struct FenceLoop<
         }
         let firstFailure = lastGoodFeed ?? checked
         lastGoodFeed = firstFailure
-        // A device that takes no food resets the host after W anyway: better to stop guests before that.
+        // A device that cannot be fed resets the host after W anyway, so stop the guests before that.
         guard checked - firstFailure < timing.watchdog / 2 else {
             _ = link.latch(.watchdogUnavailable, ifStill: leaseEnd)
             return after
@@ -140,7 +139,7 @@ public struct FenceLoop<
         return min(leaseEnd, checked + timing.feedPeriod / 4)
     }
 
-    /// Whether a later lease came while the device took its time.
+    /// Whether the lease was extended during a slow feed.
     private func hasRenewed(_ end: MonotonicInstant) -> Bool {
         if case .until(let newer) = link.lease { newer > end } else { false }
     }
@@ -160,7 +159,7 @@ public struct FenceLoop<
     // MARK: fencing
 
     private mutating func climb(at now: MonotonicInstant) -> MonotonicInstant {
-        // Everything stood still, the watchdog too: the host slept. Others may count it dead at any moment.
+        // The host slept, and the watchdog paused with it. Peers may certify it dead at any moment.
         if sequenceEnd == nil, let end = lastLeaseEnd, now - end > timing.watchdog, !mutation.longOverUnnoticed
         {
             link.latchFire(.leaseExpired)
@@ -178,8 +177,8 @@ public struct FenceLoop<
         let first = firstFiredAt ?? now
         firstFiredAt = first
         trigger.fire(guestsStopped: link.areGuestsStopped)
-        // The kernel's orderly reboot stops the watchdog before it shuts devices down, where a dead disk can
-        // hold it for ever with guests still running: not while the watchdog is what makes the end certain.
+        // An orderly reboot stops the watchdog before it shuts down devices. A dead disk can then block it
+        // forever with guests still running. So do not reboot while the watchdog can still reset the host.
         let watchdogEnd = first + timing.watchdog + timing.feedPeriod + timing.resetDelay
         if !watchdog.isOpen || now >= watchdogEnd { trigger.reboot() }
         return now + .seconds(1)
@@ -206,7 +205,7 @@ public struct FenceLoop<
             break
         }
         let outcome = watchdog.open(timeout: timeout)
-        // One that cannot be stopped and takes no new timeout is not left unfed.
+        // If an unstoppable device rejects the new timeout, the loop keeps feeding it.
         if case .opened(let readBack) = outcome {
             isUnstoppable = false
             timing = timing.withWatchdog(readBack: readBack)

@@ -5,7 +5,7 @@ public import PoolModel
 public enum DisarmOutcome: UInt8, BitwiseCopyable, Sendable, CaseIterable {
     /// Closed with the magic character, or it was not open: nothing will reset this host.
     case disarmed = 0
-    /// The kernel does not stop it (*nowayout*): the loop goes on feeding while it lives.
+    /// The kernel does not stop it (*nowayout*), so the loop keeps feeding as long as it runs.
     case staysArmed = 1
 }
 
@@ -13,9 +13,9 @@ public enum DisarmOutcome: UInt8, BitwiseCopyable, Sendable, CaseIterable {
 ///
 /// Owned by the fence loop's thread alone; no method allocates.
 public protocol WatchdogPort: ~Copyable {
-    /// Whether a device is open; also an inherited one that was not touched yet ([LEASE-2]).
+    /// Whether a device is open, including an inherited one that was not touched yet ([LEASE-2]).
     var isOpen: Bool { get }
-    /// Opens and thereby arms the device where it is not open, sets the timeout and reads it back.
+    /// Opens the device if needed, which arms it, then sets the timeout and reads it back.
     mutating func open(timeout: TimeSpan) -> WatchdogOutcome
     /// Restarts the device's countdown; false when that failed.
     mutating func feed() -> Bool
@@ -25,13 +25,11 @@ public protocol WatchdogPort: ~Copyable {
 
 /// The ways to stop this host at once.
 public protocol FirePort: ~Copyable {
-    /// Asks the kernel to stop the host now, without touching a file system or a device on the way.
+    /// Asks the kernel to stop the host now, without touching a file system or a device.
     ///
-    /// Returns only when that failed, or takes its time; the unfed watchdog is what is left.
-    /// `guestsStopped`: every
-    /// guest is proved stopped, so that an end that takes its time does no harm.
+    /// This returns only if the request fails or is slow; the unfed watchdog is then the fallback.
+    /// `guestsStopped` means that every guest is proved stopped, so a slow shutdown is safe.
     mutating func fire(guestsStopped: Bool)
-    /// Reboots with the kernel's orderly way, which stops most watchdogs first and may then hang: the
-    /// last resort.
+    /// Starts an orderly reboot as the last resort; it stops most watchdogs first and may then hang.
     mutating func reboot()
 }

@@ -3,13 +3,13 @@ import FlightFormat
 public import LivesetEngine
 public import PoolModel
 
-/// Keeps what the engine was told, in the form and at the instant in which it was told, so that the same
-/// steps can be taken again by another engine; and a hash of what each step ordered, so that it shows whether
-/// that one decides the same.
+/// Records the engine's inputs and their times, so that another engine can replay them.
 ///
-/// Owned by the engine loop. A step is recorded *before* the engine takes it: what a trap leaves behind ends
-/// with the step that trapped. When a segment is full, or is being read, the next one begins with a
-/// checkpoint of the engine. No call waits or allocates.
+/// It also records a hash of each step's orders, which shows whether the replay makes the same decisions.
+///
+/// The engine loop owns the recorder. A step is recorded *before* it runs, so after a trap the recording ends
+/// with the step that trapped. When a segment is full or is being read, a new one begins with a checkpoint of
+/// the engine. No call waits or allocates.
 public struct FlightRecorder: ~Copyable {
     private let ring: FlightRing
     private var encoder: FlightEncoder
@@ -19,7 +19,7 @@ public struct FlightRecorder: ~Copyable {
     private var place = FlightRing.placeCount - 1
     private var number: UInt64 = 0
     private var isSegmentOpen = false
-    /// The step whose orders are awaited.
+    /// The time of the step whose orders are not recorded yet.
     private var openStep: MonotonicInstant?
 
     /// A recorder that writes to `ring`; the ring has no other writer.
@@ -35,39 +35,39 @@ public struct FlightRecorder: ~Copyable {
 
     // MARK: steps
 
-    /// The first step is about to be taken.
+    /// Records the first step before it runs.
     public mutating func begin(at now: MonotonicInstant, before engine: inout Engine) {
         record(now, before: &engine) { encoder, writer, bytes in encoder.writeBegin(now, &writer, to: &bytes)
         }
     }
 
-    /// A tick is about to be taken.
+    /// Records a tick before the engine processes it.
     public mutating func tick(at now: MonotonicInstant, before engine: inout Engine) {
         record(now, before: &engine) { encoder, writer, bytes in encoder.writeTick(now, &writer, to: &bytes) }
     }
 
-    /// A heartbeat is about to be taken.
+    /// Records a heartbeat before the engine processes it.
     public mutating func take(_ heartbeat: Heartbeat, at now: MonotonicInstant, before engine: inout Engine) {
         record(now, before: &engine) { encoder, writer, bytes in
             encoder.write(heartbeat, now, &writer, to: &bytes)
         }
     }
 
-    /// A round is about to be taken.
+    /// Records a round's result before the engine processes it.
     public mutating func take(_ result: RoundResult, at now: MonotonicInstant, before engine: inout Engine) {
         record(now, before: &engine) { encoder, writer, bytes in
             encoder.write(result, now, &writer, to: &bytes)
         }
     }
 
-    /// The links' raw state is about to be taken.
+    /// Records the links' raw state before the engine processes it.
     public mutating func takeLinks(allUp: Bool, at now: MonotonicInstant, before engine: inout Engine) {
         record(now, before: &engine) { encoder, writer, bytes in
             encoder.writeLinks(allUp: allUp, now, &writer, to: &bytes)
         }
     }
 
-    /// Another thread's input is about to be taken; one that makes no step of the engine is passed over.
+    /// Records another thread's input before the engine processes it, unless it causes no engine step.
     public mutating func take(_ input: EngineInput, at now: MonotonicInstant, before engine: inout Engine) {
         switch input {
         case .carriersObserved, .pingTargetsObserved, .statusWanted: return
@@ -88,7 +88,7 @@ public struct FlightRecorder: ~Copyable {
         }
     }
 
-    /// The step was taken and gave these orders; before the first of them is carried out.
+    /// Records the step's orders; call this before the first one is executed.
     public mutating func close(_ orders: Orders) {
         guard let now = openStep else { return }
         openStep = nil
@@ -99,7 +99,7 @@ public struct FlightRecorder: ~Copyable {
         let isStored = buffer.withBytes(in: 0..<writer.offset) { bytes in
             ring.append(bytes, in: place, at: now, spare: 0)
         }
-        // Being read: the copy ends with a step whose orders are unknown, and the next step begins a segment.
+        // A reader holds the segment. It ends without this step's orders, and the next step begins a new one.
         if !isStored { isSegmentOpen = false }
     }
 

@@ -3,16 +3,15 @@ import FlightFormat
 public import PoolModel
 import Synchronization
 
-/// The memory of the flight recorder: a few places, each with one segment, of which the oldest is given up
-/// for the newest.
+/// The flight recorder's memory: a few buffers (places) that hold one segment each.
 ///
-/// The engine loop writes and never waits: it only *tries* a place, and one that is being read is left where
-/// it is; the next place then begins with a checkpoint, so nothing is lost. Readers are ordinary threads;
-/// they copy a piece at a time, so that they hold a place for microseconds, and only ever add to what they
-/// have: the bytes of a segment do not change until its place is given to another one. Nothing allocates
-/// after `init`.
+/// A new segment replaces the oldest. The engine loop writes and never waits. If a place is being read, it
+/// starts the next place with a checkpoint, so nothing is lost.
+///
+/// Readers are ordinary threads. They copy one piece at a time and hold a place only for microseconds. This
+/// works because a segment's bytes do not change until its place is reused. Nothing allocates after `init`.
 public final class FlightRing: Sendable {
-    /// How many places there are; a recording reaches back over all but one of them at least.
+    /// The number of places; a recording covers at least all but one of them.
     public static let placeCount = 4
     private static let pieceBytes = 1 << 16
 
@@ -39,8 +38,7 @@ public final class FlightRing: Sendable {
     private let places: [Place]
     private let lost = Atomic<Int>(0)
 
-    /// A ring of `byteCount` bytes for a pool of `hostCount` hosts; of more where a checkpoint and a step
-    /// would not fit.
+    /// Creates a ring of `byteCount` bytes, or more if a place could not hold a checkpoint and a step.
     public init(byteCount: Int, hostCount: Int) {
         let step = FlightEncoder(rowCount: hostCount).largestStepBytes + FlightEncoder.orderBytes
         let least = FlightCheckpoint.largestBytes(rowCount: hostCount) + step
@@ -52,12 +50,12 @@ public final class FlightRing: Sendable {
 
     /// How many bytes it has.
     public var byteCount: Int { placeBytes * places.count }
-    /// Steps that could not be recorded because every place was being read: none, with one reader.
+    /// How many steps were lost because every place was being read; always 0 with a single reader.
     public var lostStepCount: Int { lost.load(ordering: .relaxed) }
 
     // MARK: engine loop
 
-    /// Gives a place to a new segment that begins with these bytes; false when it is being read.
+    /// Starts a new segment with these bytes in `place`; false if the place is being read.
     func begin(_ number: UInt64, in place: Int, at now: MonotonicInstant, with bytes: Span<UInt8>) -> Bool {
         let done: Void? = places[place].content.withLockIfAvailable { content in
             content.number = number
@@ -91,7 +89,7 @@ public final class FlightRing: Sendable {
 
     // MARK: ordinary threads
 
-    /// What the places hold, oldest first; only what was begun.
+    /// The segments in the ring, oldest first.
     public func contents() -> [FlightStretch] {
         var found: [FlightStretch] = []
         for place in places.indices {
@@ -101,7 +99,7 @@ public final class FlightRing: Sendable {
         return found.sorted { $0.number < $1.number }
     }
 
-    /// Copies a segment as far as it is written by now; false when its place was given to another one.
+    /// Copies what a segment holds so far; false if its place was reused.
     public func copy(_ stretch: inout FlightStretch) -> Bool {
         stretch.body.reserveCapacity(placeBytes)
         while true {
@@ -124,7 +122,7 @@ public final class FlightRing: Sendable {
 /// A copy of one segment of the ring.
 public struct FlightStretch: Sendable {
     let place: Int
-    /// Grows by one a segment.
+    /// Grows by one per segment.
     public let number: UInt64
     /// The `now` of its first step.
     public let begunAt: MonotonicInstant

@@ -1,6 +1,6 @@
 public import PoolModel
 
-/// What became of one datagram that was to be sent.
+/// The result of sending one datagram.
 public enum SendOutcome: UInt8, BitwiseCopyable, Sendable, CaseIterable {
     /// The kernel took it.
     case sent = 0
@@ -8,7 +8,9 @@ public enum SendOutcome: UInt8, BitwiseCopyable, Sendable, CaseIterable {
     case noAddress = 1
     /// The socket's buffer is full: dropped, as the network might have done.
     case full = 2
-    /// No way to the peer: interface down, address gone, no route. The next heartbeat tries again.
+    /// There is no path to the peer (interface down, address gone, no route).
+    ///
+    /// The next heartbeat tries again.
     case unreachable = 3
     /// Another error of the network stack; the next heartbeat tries again.
     case failed = 4
@@ -16,14 +18,14 @@ public enum SendOutcome: UInt8, BitwiseCopyable, Sendable, CaseIterable {
 
 /// A datagram that was received into the loop's buffer.
 public struct ReceivedDatagram: BitwiseCopyable, Sendable {
-    /// How many bytes it has; more than the buffer holds when it was cut, and then it is no heartbeat.
+    /// Its length; a truncated datagram exceeds the buffer's size and is not a heartbeat.
     public var byteCount: Int
-    /// Over which network it came.
+    /// The network that it arrived on.
     public var network: Int
-    /// The host whose configured address it came from; nil when that is nobody's.
+    /// The host whose configured address sent it; nil if no host has that address.
     public var addressOwner: HostIndex?
 
-    /// The datagram with these facts.
+    /// Describes a received datagram.
     public init(byteCount: Int, network: Int, addressOwner: HostIndex?) {
         self.byteCount = byteCount
         self.network = network
@@ -31,14 +33,14 @@ public struct ReceivedDatagram: BitwiseCopyable, Sendable {
     }
 }
 
-/// The networks over which heartbeats go (section 11).
+/// The networks that carry heartbeats (section 11).
 ///
-/// Nothing here blocks, allocates or ends a loop by an error.
+/// No method blocks or allocates, and no error ends the loop.
 public protocol HeartbeatTransport: ~Copyable {
     /// How many networks are configured: 1..4.
     var networkCount: Int { get }
-    /// Sends one datagram; an error is an outcome that the loop counts, never more.
+    /// Sends one datagram; errors are only returned and counted.
     mutating func send(_ bytes: Span<UInt8>, to peer: HostIndex, over network: Int) -> SendOutcome
-    /// Takes the next datagram of any network, the networks in turn; nil when none waits.
+    /// Receives the next datagram, polling the networks in turn; nil if none is waiting.
     mutating func receive(into bytes: inout MutableSpan<UInt8>) -> ReceivedDatagram?
 }

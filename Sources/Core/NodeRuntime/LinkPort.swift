@@ -4,14 +4,14 @@ public protocol LinkPort: ~Copyable {
     mutating func observe() -> Bool?
 }
 
-/// A host whose configuration names no physical ports: its links count as well.
+/// The links of a host without configured physical ports; they always count as healthy.
 public struct NoLinks: LinkPort, Sendable {
     private var isTold = false
 
-    /// No ports.
+    /// Creates the port.
     public init() {}
 
-    /// True, once.
+    /// Returns true on the first call and nil afterwards.
     public mutating func observe() -> Bool? {
         if isTold { return nil }
         isTold = true

@@ -1,11 +1,10 @@
-/// The raw state of the links: carriers and witnesses together, told to the engine when both are known and it
-/// changes.
+/// Combines the raw states of the carriers and the ping targets for the engine.
 struct LinkState: BitwiseCopyable {
     var carriers: Bool?
     var pingTargets: Bool?
     var told: Bool?
 
-    /// The state of both when it is to be told; nil when it is not known or not new.
+    /// The combined state to report; nil if either part is unknown or the state has not changed.
     mutating func news() -> Bool? {
         guard let carriers, let pingTargets else { return nil }
         let all = carriers && pingTargets

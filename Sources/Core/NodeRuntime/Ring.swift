@@ -2,10 +2,12 @@ import Synchronization
 
 /// A bounded queue from one producing thread to one consuming thread; neither ever waits for the other.
 ///
-/// Full: `push` refuses and counts (`refusedCount`); what the producer then does is told where the ring is
-/// made. The indexes are atomics; each cell's mutex is only *tried*, and by the indexes never contended: it
-/// is there so that the compiler can prove the sharing, not to wait. A cell that were found locked all the
-/// same counts as full or empty. Nothing allocates after `init`.
+/// If the ring is full, `push` refuses the element and counts it (`refusedCount`). Each ring's declaration
+/// documents what its producer does then.
+///
+/// The atomic indexes ensure that a cell's mutex is never contended. The mutex exists only so that the
+/// compiler can verify the sharing, and it is only *tried*. A locked cell would count as full or empty.
+/// Nothing allocates after `init`.
 public final class Ring<Element: BitwiseCopyable & Sendable>: Sendable {
     private final class Cell: Sendable {
         let element = Mutex<Element?>(nil)
@@ -19,7 +21,7 @@ public final class Ring<Element: BitwiseCopyable & Sendable>: Sendable {
     /// A queue for `capacity` elements.
     public init(capacity: Int) {
         precondition(capacity > 0, "a ring has room for at least one element")
-        // A loop: the compiler (6.3.1) breaks on a closure here when it specialises this in another module.
+        // Use a loop: Swift 6.3.1 fails on a closure here when it specialises this in another module.
         var cells: [Cell] = []
         for _ in 0..<capacity { cells.append(Cell()) }
         self.cells = cells

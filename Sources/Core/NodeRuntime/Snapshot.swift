@@ -1,21 +1,21 @@
 import Synchronization
 
-/// The newest value of something that one thread publishes and others read, without the writer ever waiting.
+/// The latest value that one thread publishes for others to read; the writer never waits.
 ///
-/// Four copies: the writer fills one that is neither the newest nor being read, then names it the newest. The
-/// writer only tries locks, so it never waits; when every other copy is being read it keeps the old value and
-/// counts (`skippedCount`). Readers may wait for each other, for the time of one copy.
+/// There are four copies. The writer fills one that is neither the newest nor being read, then marks it as
+/// the newest. If all other copies are being read, it keeps the old value and counts that (`skippedCount`).
+/// Readers may wait for each other while one copies the value.
 public final class Snapshot<Value: BitwiseCopyable & Sendable>: Sendable {
     private final class Copy: Sendable {
         let value = Mutex<Value?>(nil)
     }
 
     private let copies: [Copy] = (0..<4).map { _ in Copy() }
-    /// publication number x 4 + the copy's place; 0 before the first.
+    /// The publication number x 4 + the copy's index; 0 before the first publication.
     private let newest = Atomic<UInt64>(0)
     private let skipped = Atomic<Int>(0)
 
-    /// Nothing is published yet.
+    /// Creates a snapshot without a value.
     public init() {}
 
     /// How often the writer found no free copy.

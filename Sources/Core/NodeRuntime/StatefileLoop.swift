@@ -2,9 +2,9 @@ public import ByteFormat
 public import PoolModel
 public import StatefileLayout
 
-/// Carries out rounds of the statefile over a port that blocks: each step of a `StatefileRound`, at once.
+/// Runs statefile rounds by executing each step of a `StatefileRound` on a blocking port.
 ///
-/// Driven by its own thread: `perform` blocks as long as the port does. It does not allocate.
+/// It needs its own thread, because `perform` blocks as long as the port does. It does not allocate.
 public struct StatefileLoop<
     Clock: HostClock & ~Copyable,
     Port: StatefilePort & ~Copyable,
@@ -32,10 +32,10 @@ public struct StatefileLoop<
         self.port = port
     }
 
-    /// What was done so far.
+    /// The statistics of all rounds so far.
     public var statistics: StatefileStatistics { round.statistics }
 
-    /// Carries out one round and fills in every field of `result` but the readings of steps that failed.
+    /// Runs one round and fills in every field of `result`, except the readings of failed steps.
     public mutating func perform(_ request: RoundRequest, into result: RoundResult) {
         let start = round.clock.now()
         port.prepareRound(now: start)

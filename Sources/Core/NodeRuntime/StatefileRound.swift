@@ -10,68 +10,67 @@ public struct StatefileStatistics: BitwiseCopyable, Sendable {
     public var failedWriteCount: UInt64 = 0
     /// Rounds with a read that failed.
     public var failedReadCount: UInt64 = 0
-    /// Rounds that left later steps out because the I/O deadline had passed.
+    /// Rounds that skipped later steps because the I/O deadline had passed.
     public var overdueCount: UInt64 = 0
     /// How long the last round took.
     public var lastDuration = TimeSpan.zero
     /// How long the longest round took.
     public var longestDuration = TimeSpan.zero
-    /// What the slots read were.
+    /// Counts of the slots read, by outcome.
     public var slots = RecordCounters()
-    /// What the ballot sub-blocks read were; those that had not changed are not counted again.
+    /// Counts of the ballot sub-blocks read, by outcome; unchanged ones are not counted again.
     public var ballots = RecordCounters()
 
-    /// Nothing was done yet.
+    /// Creates statistics at zero.
     public init() {}
 }
 
 /// What comes next in a round.
 public enum StatefileStep: BitwiseCopyable, Hashable, Sendable {
-    /// Read the own slot into the buffer of the own record, then tell `didRead`.
+    /// Read this host's slot into the record buffer, then call `didRead`.
     case readOwnSlot
-    /// Write the own record to one of the own ballot sub-blocks, then tell `wrote`.
+    /// Write the record buffer to one of this host's ballot sub-blocks, then call `wrote`.
     case writeBallot(subBlock: Int)
-    /// Write the own record to the own slot, then tell `wrote`.
+    /// Write the record buffer to this host's slot, then call `wrote`.
     case writeSlot
-    /// Read all slots into the slot area, then tell `didRead`.
+    /// Read all slots into the slot area, then call `didRead`.
     case readSlots
-    /// Read all ballot sub-blocks into the ballot area, then tell `didRead`.
+    /// Read all ballot sub-blocks into the ballot area, then call `didRead`.
     case readBallots
-    /// Everything was done or left out: `end` it.
+    /// All steps are done or skipped; call `conclude`.
     case end
 }
 
-/// One round after the other, step by step: what is written and read, in which order, and what of it counts.
+/// The state machine of a round, which decides what to write and read, and in which order.
 ///
-/// It decides; whoever drives it carries the I/O out. `StatefileLoop` does so at once, over a port that
-/// blocks; a simulator takes as long as it likes between a step and its answer. Every I/O is dated by a clock
-/// reading *before* it is issued ([TIME-2]). A step that fails does not end the round; once the I/O deadline
-/// has passed, the steps not yet issued are left out and count as failed, which is the truth: what was never
-/// issued cannot land. The engine compares its own slot with what was written; here nothing is judged.
+/// Its driver performs the I/O. `StatefileLoop` uses a blocking port; a simulator may delay each answer.
+/// Every I/O is timestamped *before* it is issued ([TIME-2]). A failed step does not end the round. After the
+/// I/O deadline, the remaining steps are skipped. They count as failed, because a write that was never issued
+/// cannot land. The engine, not this type, checks that the slot reads back as written.
 ///
-/// Owns the buffers of the I/O. Nothing here blocks or allocates.
+/// This type owns the I/O buffers. It never blocks or allocates.
 public struct StatefileRound<
     Clock: HostClock & ~Copyable,
     Authenticator: MessageAuthenticator & ~Copyable
 >: ~Copyable {
     /// The format.
     public let codec: StatefileCodec
-    /// The clock by which everything is dated.
+    /// The clock for all timestamps.
     public let clock: Clock
     private let ioDeadline: TimeSpan
     private var authenticator: Authenticator
     private var ownRecord: AlignedBuffer
     private var slotArea: AlignedBuffer
     private var ballotArea: AlignedBuffer
-    /// What the round under way carries out; kept, for it is large to hand over at every step.
+    /// The request of the round in flight, stored because it is too large to pass to every step.
     private var request = RoundRequest(id: 0)
     private var step = StatefileStep.end
-    /// The own sub-blocks that must not be written in this round.
+    /// This host's sub-blocks that must not be written in this round.
     private var unsettled: UInt8 = 0
     private var startedAt = MonotonicInstant.distantPast
     private var deadline = MonotonicInstant.distantPast
 
-    /// What was done so far.
+    /// The statistics of all rounds so far.
     public private(set) var statistics = StatefileStatistics()
 
     /// Rounds of the statefile that `codec` describes.
@@ -95,8 +94,10 @@ public struct StatefileRound<
 
     // MARK: steps
 
-    /// Starts a round; `startedAt` is when its driver began to prepare it, `unsettled` the own sub-blocks
-    /// with a write that may still land.
+    /// Starts a round and returns its first step.
+    ///
+    /// `startedAt` is when the driver began to prepare it. `unsettled` marks this host's sub-blocks with a
+    /// write that may still land.
     public mutating func begin(
         _ request: RoundRequest,
         into result: RoundResult,
@@ -114,7 +115,7 @@ public struct StatefileRound<
         return step
     }
 
-    /// The write of the present step has ended like this.
+    /// Records the outcome of the current write and returns the next step.
     public mutating func wrote(
         _ outcome: WriteOutcome,
         into result: RoundResult
@@ -132,7 +133,7 @@ public struct StatefileRound<
         return step
     }
 
-    /// The read of the present step has ended like this.
+    /// Records the outcome of the current read and returns the next step.
     public mutating func didRead(
         _ succeeded: Bool,
         into result: RoundResult
@@ -153,7 +154,7 @@ public struct StatefileRound<
         return step
     }
 
-    /// The round is over: decodes what was read, and counts.
+    /// Ends the round: decodes what was read and updates the statistics.
     public mutating func conclude(
         into result: RoundResult,
         unsettled: UInt8,
@@ -169,13 +170,13 @@ public struct StatefileRound<
 
     // MARK: buffers
 
-    /// Lends the record that the present step writes, and how many bytes of it.
+    /// Lends the record that the current step writes, and how many bytes of it.
     public borrowing func withOwnRecord<Result>(_ body: (borrowing AlignedBuffer, Int) -> Result) -> Result {
         let geometry = codec.geometry
         return body(ownRecord, step == .writeSlot ? geometry.slotBytes : geometry.ballotBytes)
     }
 
-    /// Lends the buffer that the present step reads into, and how many bytes are read.
+    /// Lends the buffer that the current step reads into, and how many bytes are read.
     public mutating func withReadArea<Result>(_ body: (inout AlignedBuffer, Int) -> Result) -> Result {
         switch step {
         case .readOwnSlot: body(&ownRecord, codec.geometry.slotBytes)
@@ -187,7 +188,7 @@ public struct StatefileRound<
 
     // MARK: order of the steps
 
-    /// Whether the own slot is another life's, which this host must not write over ([INC-2]).
+    /// Whether the slot belongs to another life, so this host must not overwrite it ([INC-2]).
     private func yields(to found: SlotMark?) -> Bool {
         guard request.yields, let found, let slot = request.slot else { return false }
         return found.incarnation.boot != slot.incarnation.boot && found != request.replaced
@@ -211,7 +212,7 @@ public struct StatefileRound<
             subBlock < StatefileShape.ballotSubBlocks,
             "a ballot goes to one of the host's own sub-blocks"
         )
-        // The engine chooses among settled ones; this is the second half of the pair ([VIEW-3]).
+        // The engine chooses only settled sub-blocks. This check enforces the rule a second time ([VIEW-3]).
         guard unsettled & 1 << write.subBlock == 0, result.issuedAt < deadline else {
             result.ballotWrite = .failed
             return slotWrite(result)
@@ -253,7 +254,7 @@ public struct StatefileRound<
 
     // MARK: what was read
 
-    /// The own slot as the medium has it, where it is whole.
+    /// This host's slot as read from the medium; nil if it is invalid.
     private mutating func ownSlot() -> SlotMark? {
         guard var slot = request.slot else { return nil }
         let owner = slot.owner

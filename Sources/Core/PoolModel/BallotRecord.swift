@@ -1,4 +1,6 @@
-/// The order of ballots of one instance of Disk Paxos: unique a host, as its row is part of it.
+/// Orders the ballots of one Disk Paxos instance.
+///
+/// The number includes the host's row, so no two hosts use the same one.
 public struct BallotNumber: BitwiseCopyable, Hashable, Comparable, Sendable, CustomStringConvertible {
     /// attempt x 64 + row; 0 is "no ballot".
     public let rawValue: UInt64
@@ -23,9 +25,9 @@ public struct BallotNumber: BitwiseCopyable, Hashable, Comparable, Sendable, Cus
 
 /// A host's ballot block: what it promised, accepted and knows as decided ([VIEW-1]).
 public struct BallotRecord: BitwiseCopyable, Equatable, Sendable {
-    /// Whose block it is.
+    /// The host that owns the block.
     public var owner: HostIndex
-    /// Which daemon run's file it is in, where the transport needs one a run (NFS); else 0.
+    /// The daemon run whose file holds the record, if the transport uses one file per run (NFS); otherwise 0.
     public var run: UInt64
     /// Grows with each write; the newest valid record of a host wins ([VIEW-3]).
     public var sequence: UInt64

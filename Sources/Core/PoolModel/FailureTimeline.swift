@@ -1,12 +1,12 @@
-/// One thing that happens after a failure, and between which instants it does; both count from the failure.
+/// One event after a failure, with its earliest and latest time counted from the failure.
 public struct FailureStep: Hashable, Sendable {
     /// What happens, in words.
     public let what: String
     /// The rule that it follows from.
     public let clause: String
-    /// Not before.
+    /// The earliest time after the failure.
     public let earliest: TimeSpan
-    /// Not after.
+    /// The latest time after the failure.
     public let latest: TimeSpan
 
     init(_ what: String, _ clause: String, _ earliest: TimeSpan, _ latest: TimeSpan) {
@@ -18,12 +18,13 @@ public struct FailureStep: Hashable, Sendable {
     }
 }
 
-/// What failed, on one host B of a pool whose other hosts are well.
+/// What failed on host B, in a pool whose other hosts are healthy.
 public enum FailureKind: String, Hashable, Sendable, CaseIterable {
     /// The power plug of B is pulled.
     case power
-    /// B loses its path to the statefile and may not live without it: a pool of two, or
-    /// `on-storage-loss = "fence"`.
+    /// B loses its path to the statefile and must fence itself.
+    ///
+    /// This applies in a pool of two, or with `on-storage-loss = "fence"`.
     case storage
     /// B loses its path to the statefile in a pool of three or more that keeps such a host.
     case vouched
@@ -31,22 +32,22 @@ public enum FailureKind: String, Hashable, Sendable, CaseIterable {
     case network
 }
 
-/// When what happens after a single failure: the earliest and the latest instant of each step.
+/// The earliest and latest time of each step after a single failure.
 ///
-/// Derived from the times of the pool and from how long a statefile round takes; proved in words in
-/// docs/TIMING.md section 7 and held against the simulator by `FailureTimelineTests`. Clock-rate errors are
-/// part of D and left out elsewhere: they are far below a tick.
+/// The times follow from the pool's timing and the duration of a statefile round. docs/TIMING.md section 7
+/// proves them, and `FailureTimelineTests` checks them against the simulator. D includes clock-rate errors.
+/// The other times ignore them, because they are far below a tick.
 public struct FailureTimeline: Sendable {
     /// What failed.
     public let kind: FailureKind
     /// The steps, in the order in which they begin.
     public let steps: [FailureStep]
-    /// From the failure until the order to restart B's VMs; nil where B lives on.
+    /// The time from the failure to the order to restart B's VMs; nil if B keeps running.
     public var restart: FailureStep? { kind == .vouched ? nil : steps.last }
 
-    /// The time line of `kind` under `timing`, where a round of the statefile takes at most `roundTime`.
+    /// Computes the timeline of `kind` when a statefile round takes at most `roundTime`.
     ///
-    /// `roundTime` is at most the I/O deadline: a round that takes longer is no good round.
+    /// `roundTime` is capped at the I/O deadline, because a longer round does not count as good.
     public init(_ kind: FailureKind, timing: Timing, roundTime: TimeSpan) {
         self.kind = kind
         let times = StepTimes(timing: timing, round: min(roundTime, timing.ioDeadline))
@@ -63,16 +64,17 @@ public struct FailureTimeline: Sendable {
 /// The arithmetic of the steps.
 private struct StepTimes {
     let timing: Timing
-    /// a: from the start of a round to its end.
+    /// a: the duration of a round.
     let round: TimeSpan
 
     private var interval: TimeSpan { timing.roundInterval }
-    /// The engine looks at the clock at least so often.
+    /// The longest time between two clock checks of the engine.
     private var tick: TimeSpan { timing.heartbeatInterval / 8 }
-    /// From a change in a host's row to when another host has read it: that row's next round, which starts at
-    /// once or after the one in flight, and the reader's next round.
+    /// The time until another host has read a change in a host's row.
+    ///
+    /// It covers the writer's round in flight, the writer's next round and the reader's next round.
     private var seen: TimeSpan { round * 2 + interval + round + tick }
-    /// A ballot: the flag, two phases, the decision, each a round, after the one in flight.
+    /// The duration of a ballot: the round in flight, then one round each for flag, two phases and decision.
     private var ballot: TimeSpan { round * 5 + tick }
     private var unheard: FailureStep {
         FailureStep(
@@ -84,8 +86,7 @@ private struct StepTimes {
     }
 
     var afterPower: [FailureStep] {
-        // B's last write landed between r + a before the failure and the failure; others see it up to r + a
-        // later.
+        // B's last write landed at most r + a before the failure. The others see it up to r + a later.
         let firstSight = (earliest: TimeSpan.zero - interval - round, latest: interval + round)
         let proposedLatest =
             max(unheard.latest + seen, firstSight.latest + timing.networkTimeout + tick) + tick
@@ -103,7 +104,7 @@ private struct StepTimes {
         ]
     }
 
-    /// The newest good round of B was issued so long before the failure at most.
+    /// The maximum age of B's newest good round at the failure, counted from its issue.
     private var newestProof: TimeSpan { interval + round + tick }
 
     private var noticed: FailureStep {
@@ -142,8 +143,8 @@ private struct StepTimes {
     }
 
     var whileVouched: [FailureStep] {
-        // Told with the heartbeat that the change of state sends; vouched for in the peer's next round where
-        // it is not already; granted with a heartbeat after that, on the echo of a new sequence.
+        // B reports the loss in the heartbeat that the state change triggers. The peer vouches in its next
+        // round, unless it already does. It then grants the lease in a heartbeat that echoes a new sequence.
         [
             noticed,
             FailureStep(
@@ -162,8 +163,8 @@ private struct StepTimes {
     }
 
     var afterNetwork: [FailureStep] {
-        // Settled: the graph, as read from rows, stood still for Tn, and every row is newer than its last
-        // change. It may change once more for each row that is read, and never counts longer than 3 Tn.
+        // The graph is settled when it is unchanged for Tn and every row is newer than its last change. Each
+        // row that is read may change it once more. The wait never exceeds 3 Tn.
         let settledEarliest = unheard.earliest + timing.networkTimeout
         let lastChange = unheard.latest + seen
         let settledLatest = min(

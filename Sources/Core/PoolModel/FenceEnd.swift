@@ -1,9 +1,9 @@
-/// What a host that fences itself does in the end.
+/// The last step of a self-fence.
 public enum FenceEnd: UInt8, BitwiseCopyable, Sendable, CaseIterable {
     /// It resets and boots again.
     case reset = 0
-    /// It switches itself off once every guest is proved stopped, and resets where that is not proved.
+    /// It powers off once every guest is proved stopped; without that proof it resets.
     case powerOff = 1
-    /// It panics, so that a crash kernel writes a dump; without one loaded it resets.
+    /// It panics so that a crash kernel writes a dump; if none is loaded, it resets.
     case crashDump = 2
 }

@@ -1,6 +1,6 @@
 /// What an echo promises besides "I received this sequence" (section 5).
 public enum EchoKind: UInt8, BitwiseCopyable, Sendable {
-    /// Nothing received from that host's present run.
+    /// Nothing was received from that host's current run.
     case none = 0
     /// Received.
     case plain = 1
@@ -10,18 +10,18 @@ public enum EchoKind: UInt8, BitwiseCopyable, Sendable {
     case allLost = 3
 }
 
-/// What one heartbeat says back to one peer.
+/// A heartbeat's reply to one peer.
 public struct Echo: BitwiseCopyable, Hashable, Sendable {
     /// What it promises.
     public var kind: EchoKind
-    /// The peer's incarnation number that is meant.
+    /// The peer's incarnation number that the echo refers to.
     public var number: IncarnationNumber
-    /// The peer's daemon run that is meant.
+    /// The peer's daemon run that the echo refers to.
     public var nonce: RunNonce
     /// The highest sequence received from that run.
     public var sequence: UInt64
 
-    /// The echo with these fields.
+    /// Creates the echo from its fields.
     public init(kind: EchoKind, number: IncarnationNumber, nonce: RunNonce, sequence: UInt64) {
         self.kind = kind
         self.number = number
@@ -41,7 +41,7 @@ public struct Heartbeat: BitwiseCopyable, Equatable, Sendable {
     public var incarnation: Incarnation
     /// Grows with each heartbeat of this run; every network carries the same sequence.
     public var sequence: UInt64
-    /// What the sender is doing; a tombstone phase is [DEAD-2] by datagram.
+    /// What the sender is doing; a tombstone phase counts as a tombstone ([DEAD-2]).
     public var phase: HostPhase
     /// The newest view that the sender is bound by (as in its slot).
     public var epoch: Epoch
@@ -49,11 +49,13 @@ public struct Heartbeat: BitwiseCopyable, Equatable, Sendable {
     public var isRoundOld: Bool
     /// The sender is storage-lost.
     public var isStorageLost: Bool
-    /// The sender could use a grant; without it peers give none, so that certificates come sooner.
+    /// The sender asks for a grant.
+    ///
+    /// Peers grant only on request, so that death certificates come sooner.
     public var wantsGrant: Bool
-    /// As in the slot.
+    /// The same as `Slot.netOK`.
     public var netOK: Bool
-    /// As in the slot.
+    /// The same as `Slot.hold`.
     public var hold: Bool
     /// The sequence of the sender's slot that it read back last.
     public var acknowledgedSlot: UInt64
@@ -64,7 +66,7 @@ public struct Heartbeat: BitwiseCopyable, Equatable, Sendable {
     /// The sender's adopted view, while a peer shows an older epoch ([VIEW-4]).
     public var view: View?
 
-    /// A heartbeat that says nothing yet.
+    /// Creates a heartbeat with initial values and no echoes.
     public init(sender: HostIndex, incarnation: Incarnation) {
         self.sender = sender
         self.incarnation = incarnation

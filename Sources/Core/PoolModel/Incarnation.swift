@@ -1,4 +1,4 @@
-/// How often a host has been admitted or tried to be: grows with each new life of a host ([INC-1]).
+/// Counts a host's attempts to join; it grows with each new life ([INC-1]).
 ///
 /// 0 means "never": no host ever runs under number 0.
 public struct IncarnationNumber: BitwiseCopyable, Hashable, Comparable, Sendable, CustomStringConvertible {
@@ -38,7 +38,7 @@ public struct BootID: BitwiseCopyable, Hashable, Sendable {
     public var uuid: String { UUIDText.of(rawValue) }
 }
 
-/// 64 random bits, new at each start of the daemon; tells a run's echoes from those of an earlier run.
+/// A random value per daemon start, which distinguishes this run's echoes from those of an earlier run.
 public struct RunNonce: BitwiseCopyable, Hashable, Sendable {
     /// The 64 bits.
     public let rawValue: UInt64
@@ -52,14 +52,14 @@ public struct RunNonce: BitwiseCopyable, Hashable, Sendable {
 
 /// One life of a host: its number, the kernel's boot and the daemon's run ([INC-1]).
 public struct Incarnation: BitwiseCopyable, Hashable, Sendable {
-    /// Grows; what views speak of.
+    /// The number by which views identify this life; it only grows.
     public var number: IncarnationNumber
     /// The kernel's boot id.
     public var boot: BootID
     /// The daemon run's nonce.
     public var nonce: RunNonce
 
-    /// The life with these three.
+    /// Creates an incarnation.
     public init(number: IncarnationNumber, boot: BootID, nonce: RunNonce) {
         self.number = number
         self.boot = boot
@@ -70,7 +70,7 @@ public struct Incarnation: BitwiseCopyable, Hashable, Sendable {
     public static let none = Incarnation(number: .none, boot: .none, nonce: .none)
 }
 
-/// What a host's own file says of the incarnation number it used last ([INC-1]).
+/// The state of the last used incarnation number, as recorded in the host's own file ([INC-1]).
 public enum IncarnationMark: UInt8, BitwiseCopyable, Sendable {
     /// Taken, never admitted: the next run may take a higher number in the same boot.
     case taken = 0
@@ -80,16 +80,16 @@ public enum IncarnationMark: UInt8, BitwiseCopyable, Sendable {
     case spent = 2
 }
 
-/// The record that a host keeps of its own number, written and synced before the number is used.
+/// A host's record of its incarnation number, written and synced before the number is used.
 public struct PersistedIncarnation: BitwiseCopyable, Hashable, Sendable {
     /// The boot in which it was written.
     public var boot: BootID
     /// The number.
     public var number: IncarnationNumber
-    /// What became of it.
+    /// The state of the number.
     public var mark: IncarnationMark
 
-    /// The record with these fields.
+    /// Creates the record from its fields.
     public init(boot: BootID, number: IncarnationNumber, mark: IncarnationMark) {
         self.boot = boot
         self.number = number
@@ -97,7 +97,7 @@ public struct PersistedIncarnation: BitwiseCopyable, Hashable, Sendable {
     }
 }
 
-/// Identity of a pool configuration; a new one with each `statefile format`.
+/// Identifies a pool configuration; each `statefile format` creates a new one.
 public struct PoolGeneration: BitwiseCopyable, Hashable, Sendable {
     /// The UUID's 128 bits, big-endian as it is written.
     public let rawValue: UInt128

@@ -1,38 +1,38 @@
-/// The deliberate breakage of the protocol that a test build may switch on (docs/MUTANTS.md).
+/// A deliberate protocol bug that a test build can switch on (docs/MUTANTS.md).
 ///
-/// A site asks `mutation.grantDatedAtReceipt`. Only a build that defines HOLDFAST_MUTANTS has anything behind
-/// that name; in every other build the answer is the constant no, the type holds nothing, and the compiler
-/// drops the site.
+/// Code checks a mutant by name, as in `mutation.grantDatedAtReceipt`. Mutants exist only in a build that
+/// defines HOLDFAST_MUTANTS. In other builds the type is empty and each check is the constant false, so the
+/// compiler removes the branch.
 @dynamicMemberLookup
 public struct Mutation: BitwiseCopyable, Sendable {
     #if HOLDFAST_MUTANTS
-        /// What is broken; nil for nothing.
+        /// The active mutant, if any.
         public var active: Mutant?
 
-        /// Nothing, or one thing, broken.
+        /// Activates at most one mutant.
         public init(_ active: Mutant? = nil) { self.active = active }
 
         /// Whether the mutant of this name is active.
         public subscript(dynamicMember name: String) -> Bool { active?.rawValue == name }
     #else
-        /// Nothing is broken in this build, and nothing can be.
+        /// Creates the empty value; this build has no mutants.
         @inlinable
         public init() {}
 
-        /// No.
+        /// Always false.
         @inlinable
         public subscript(dynamicMember name: String) -> Bool { false }
     #endif
 }
 
 #if HOLDFAST_MUTANTS
-    /// A small deliberate breakage of one clause, which the proof has to catch.
+    /// A small deliberate bug in one clause, which the proof must catch.
     public enum Mutant: String, BitwiseCopyable, CaseIterable, Sendable {
         // MARK: Certificates
 
-        /// [TIME-1] D holds W/2 where it needs 2W.
+        /// [TIME-1] D includes W/2 instead of 2W.
         case deadAfterGraceAndHalfW
-        /// [TIME-1] D holds one W where it needs two (hole H1).
+        /// [TIME-1] D includes W instead of 2W (hole H1).
         case deadAfterGraceAndW
         /// [DEAD-1] A certificate counts the completion of its read, not the issue.
         case readIssuedTooEarly
@@ -54,7 +54,7 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case gapIgnored
         /// [DEAD-1] A path that writes twice is treated as one that does not (hole H4).
         case repeatsIgnored
-        /// [DEAD-1] A slot counts from its first sight, whatever was written since.
+        /// [DEAD-1] A slot's age counts from when it was first seen, even if it changed since.
         case slotChangeNoNews
         /// [DEAD-1] A slot that became unreadable counts as unchanged.
         case tornSlotNoNews
@@ -62,9 +62,9 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case unguardedExpires
         /// [DEAD-1] A host that runs VMs without an armed watchdog is certified by time (0039).
         case unarmedExpires
-        /// [DEAD-3] Another boot id certifies, where a higher number is needed (hole H6).
+        /// [DEAD-3] A new boot id is enough to certify, although a higher number is required (hole H6).
         case newBootByBootID
-        /// [DEAD-2] The tombstone of an earlier life certifies the present one.
+        /// [DEAD-2] The tombstone of an earlier life certifies the current one.
         case tombstoneOfAnotherLife
 
         // MARK: Leases
@@ -73,7 +73,7 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case grantDatedAtReceipt
         /// [LEASE-M] Grants are given and taken between different epochs.
         case grantAcrossEpochs
-        /// [LEASE-M] Grants go to whoever asks, in the view or not.
+        /// [LEASE-M] Any host that asks gets a grant, even outside the view.
         case grantOutsideView
         /// [LEASE-M] A host without storage grants.
         case grantWithoutStorage
@@ -83,15 +83,15 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case vouchUnwritten
         /// [TIME-2] A lease counts from the end of its round.
         case leaseDatedAtCompletion
-        /// [LEASE-A] One all-lost peer is enough, where all are needed.
+        /// [LEASE-A] One all-lost peer is enough, although all are required.
         case allLostByAny
-        /// [LEASE-A] A run says and takes all-lost without a good round of its own (hole H13).
+        /// [LEASE-A] A run sends and accepts all-lost without a good round of its own (hole H13).
         case allLostInFreshRun
-        /// [VIEW-2a] All-lost is said while a decided view is not published (hole H9, second half).
+        /// [VIEW-2a] All-lost is sent while a decided view is not published (hole H9, second half).
         case allLostSaidUnpublished
-        /// [VIEW-2a] All-lost is said and taken while a decided view is not published.
+        /// [VIEW-2a] All-lost is sent and accepted while a decided view is not published.
         case allLostUnpublished
-        /// [LEASE-A] All-lost is taken while a decided view is not published.
+        /// [LEASE-A] All-lost is accepted while a decided view is not published.
         case allLostTakenUnpublished
         /// [LEASE-1] A round is good although a newer view is announced or known.
         case newerViewUnread
@@ -99,20 +99,20 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case openedWithoutLease
         /// [TIME-1] The fence loop does not look at the clock after the feed.
         case feedUnchecked
-        /// [LEASE-G] An inherited watchdog is believed to have the W that the present times ask for.
+        /// [LEASE-G] An inherited watchdog is assumed to have the W of the current timing.
         case inheritedUnread
-        /// [LEASE-G] A restarted run with slower times lives on vouches before its larger D is published.
+        /// [LEASE-G] A restarted run with slower timing relies on vouches before it publishes its larger D.
         case largerTimesAtOnce
         /// [TIME-1] A lease that ended long ago still gives the guests their time to stop.
         case longOverUnnoticed
 
         // MARK: Views
 
-        /// [VIEW-1] A phase is clear without a look at the ballots.
+        /// [VIEW-1] A phase succeeds without reading the ballots.
         case ballotsUnread
         /// [VIEW-1] A higher ballot does not stop a lower one.
         case higherBallotIgnored
-        /// [VIEW-1] Phase 2 takes the own value, whatever phase 1 found.
+        /// [VIEW-1] Phase 2 always uses the proposer's value and ignores what phase 1 found.
         case ownValueAlways
         /// [VIEW-3] All ballot records go to one sub-block.
         case oneSubBlock
@@ -124,43 +124,43 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case adoptedUnpublished
         /// [VIEW-1] Removed hosts are not carried on from view to view (hole H5).
         case removedForgotten
-        /// [JOIN-1] A removed joiner is let in again under its old number (hole H5).
+        /// [JOIN-1] A removed joiner is readmitted under its old number (hole H5).
         case sameNumberAgain
-        /// [VIEW-5] A member goes on after a view without it.
+        /// [VIEW-5] A member keeps running after a view removes it.
         case removalIgnored
         /// [VIEW-6] A new master acts without waiting for anybody (hole H7).
         case masterAtOnce
         /// [VIEW-6] (iii) waits for G + W.
         case masterAfterGraceAndW
-        /// [VIEW-6] A master acts before the view stands in its own block.
+        /// [VIEW-6] A master acts before the view is in its own block.
         case masterUnpublished
         /// [VIEW-6] A master acts on vouches.
         case masterWithoutStorage
-        /// [VIEW-6] A gap between good rounds does not start (iii) anew.
+        /// [VIEW-6] A gap between good rounds does not restart the wait of (iii).
         case masterThroughGaps
 
         // MARK: Copies
 
         /// [COPY-1] Hosts do not compare what they read with what their peers say.
         case copiesUncompared
-        /// [COPY-2] What a statefile lost that went back is not written again.
+        /// [COPY-2] Records lost in a statefile rollback are not rewritten.
         case lossUnmended
 
         // MARK: Incarnations
 
-        /// [INC-1] Whether a number was held is read from the own slot, not from the own file.
+        /// [INC-1] Whether a number was held is read from this host's slot, not from the own file.
         case neverAdoptedBySlot
-        /// [INC-1] After D an unreadable own file is passed over, whatever runs on the host (0039).
+        /// [INC-1] After D an unreadable own file is ignored, even if guests run on the host (0039).
         case guestsForgotten
         /// [INC-1] A number is adopted without the record that it is held.
         case heldUnrecorded
         /// [INC-1] A tombstone is issued without the record that the number is spent.
         case spentUnrecorded
-        /// [INC-2] A run without an own file takes itself for the first one.
+        /// [INC-2] A run without an own file assumes that it is the first run.
         case missingFileIsFirstStart
-        /// [INC-2] A run takes a new number at once, whoever lives under its name.
+        /// [INC-2] A run takes a new number at once, even if another host runs under its name.
         case formerLifeUnwatched
-        /// [INC-3] A run counts its slots on from the one that it finds on the disk.
+        /// [INC-3] A run continues the slot sequence that it finds on the disk.
         case sequenceContinued
 
         // MARK: Faults
@@ -175,7 +175,7 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case staleVouchCounts
         /// [FAULT-3] A hold suspends FAULT-1 as well.
         case holdStopsRemovals
-        /// [FAULT-8] A host counts the ends that it shared with the whole pool.
+        /// [FAULT-8] A host counts self-fences that were part of a whole-pool outage.
         case poolEndsCount
     }
 #endif

@@ -1,10 +1,10 @@
 /// Why a host stops itself.
 public enum SelfFenceReason: UInt8, BitwiseCopyable, Sendable, CaseIterable {
-    /// No lease was left: neither storage, nor vouchers, nor an all-lost pool (section 5).
+    /// The lease expired: storage, vouchers and all-lost echoes all failed to renew it (section 5).
     case leaseExpired = 1
     /// A decided view leaves this incarnation out ([VIEW-5]).
     case removedFromView = 2
-    /// Too long between the check of the lease and the feed ([TIME-1]).
+    /// Too much time passed between the lease check and the feed ([TIME-1]).
     case stalledFeed = 3
     /// The watchdog of a member could not be opened or fed.
     case watchdogUnavailable = 4
@@ -20,7 +20,7 @@ public enum CertificateClause: UInt8, BitwiseCopyable, Sendable, CaseIterable {
     case leaseExpiry = 1
     /// Its own last record says so: [DEAD-2].
     case tombstone = 2
-    /// It booted anew: [DEAD-3].
+    /// It rebooted: [DEAD-3].
     case newBoot = 3
     /// A fence agent or the storage target confirmed it: [DEAD-4].
     case confirmedOff = 4
@@ -47,7 +47,7 @@ public struct DeathCertificate: BitwiseCopyable, Equatable, Sendable {
     /// The view in which the host was removed.
     public var removedIn: Epoch
 
-    /// The certificate with these fields.
+    /// Creates the certificate from its fields.
     public init(
         host: HostIndex,
         number: IncarnationNumber,

@@ -11,10 +11,9 @@ public struct PerHost<Element: BitwiseCopyable & Sendable>: BitwiseCopyable, Sen
         set { storage[host.row] = newValue }
     }
 
-    /// The hosts whose value fulfils `condition`.
+    /// The hosts whose value satisfies `condition`.
     ///
-    /// To be preferred over a loop: a value that is passed along is copied whole for each row that is read of
-    /// it.
+    /// Prefer this to a loop. A loop over a value passed as an argument copies the whole value for each row.
     @inline(__always)
     public func hosts(where condition: (Element) -> Bool) -> HostSet {
         var inMemory = self

@@ -1,7 +1,7 @@
-// The records of the model as words: what hosts tell each other, and what they conclude.
+// `StateCodable` conformances for the records that hosts exchange and for death certificates.
 
 extension LastWords: StateCodable {
-    /// Carries the count, then eight bytes a word.
+    /// Codes the count, then eight bytes per word.
     public mutating func code(in coder: inout StateCoder) {
         var byteCount = UInt8(count)
         coder.code(&byteCount)
@@ -22,7 +22,7 @@ extension LastWords: StateCodable {
 }
 
 extension PoolRequests: StateCodable {
-    /// Carries every request.
+    /// Codes every request.
     public mutating func code(in coder: inout StateCoder) {
         coder.code(&asksOut)
         coder.code(&asksMaster, blank: HostIndex(0))
@@ -32,7 +32,7 @@ extension PoolRequests: StateCodable {
 }
 
 extension Slot: StateCodable {
-    /// Carries every field.
+    /// Codes every field.
     public mutating func code(in coder: inout StateCoder) {
         coder.code(&owner)
         coder.code(&sequence, .slots, of: owner)
@@ -63,7 +63,7 @@ extension Slot: StateCodable {
 }
 
 extension SlotOrigin: StateCodable {
-    /// Carries address and machine.
+    /// Codes address and machine.
     public mutating func code(in coder: inout StateCoder) {
         coder.code(&address)
         coder.code(&machine)
@@ -71,7 +71,7 @@ extension SlotOrigin: StateCodable {
 }
 
 extension ViewEntry: StateCodable {
-    /// Carries every field.
+    /// Codes every field.
     public mutating func code(in coder: inout StateCoder) {
         coder.code(&number)
         coder.code(&standing)
@@ -81,7 +81,7 @@ extension ViewEntry: StateCodable {
 }
 
 extension View: StateCodable {
-    /// Carries every field.
+    /// Codes every field.
     public mutating func code(in coder: inout StateCoder) {
         coder.code(&epoch)
         coder.code(&state)
@@ -93,7 +93,7 @@ extension View: StateCodable {
 }
 
 extension BallotRecord: StateCodable {
-    /// Carries every field.
+    /// Codes every field.
     public mutating func code(in coder: inout StateCoder) {
         coder.code(&owner)
         coder.code(&run)
@@ -107,7 +107,7 @@ extension BallotRecord: StateCodable {
 }
 
 extension BallotWrite: StateCodable {
-    /// Carries sub-block and record.
+    /// Codes sub-block and record.
     public mutating func code(in coder: inout StateCoder) {
         coder.code(&subBlock)
         coder.code(&record)
@@ -115,7 +115,7 @@ extension BallotWrite: StateCodable {
 }
 
 extension SlotReading: StateCodable {
-    /// Carries every field.
+    /// Codes every field.
     public mutating func code(in coder: inout StateCoder) {
         coder.code(&verdict)
         coder.code(&fingerprint, .slots, of: slot.owner)
@@ -124,7 +124,7 @@ extension SlotReading: StateCodable {
 }
 
 extension BallotReading: StateCodable {
-    /// Carries every field.
+    /// Codes every field.
     public mutating func code(in coder: inout StateCoder) {
         coder.code(&validCount)
         coder.code(&newestSubBlock)
@@ -133,7 +133,7 @@ extension BallotReading: StateCodable {
 }
 
 extension RoundRequest: StateCodable {
-    /// Carries every field.
+    /// Codes every field.
     public mutating func code(in coder: inout StateCoder) {
         coder.code(&id)
         coder.code(&slot, blank: Slot(emptyFor: HostIndex(0)))
@@ -148,7 +148,7 @@ extension RoundRequest: StateCodable {
 }
 
 extension SlotMark: StateCodable {
-    /// Carries every field.
+    /// Codes every field.
     public mutating func code(in coder: inout StateCoder) {
         coder.code(&incarnation)
         coder.code(&sequence, .slots)
@@ -158,7 +158,7 @@ extension SlotMark: StateCodable {
 }
 
 extension Echo {
-    /// Carries every field of an echo to `host`.
+    /// Codes every field of an echo to `host`.
     fileprivate mutating func code(in coder: inout StateCoder, to host: HostIndex) {
         coder.code(&kind)
         coder.code(&number)
@@ -168,7 +168,7 @@ extension Echo {
 }
 
 extension Heartbeat: StateCodable {
-    /// Carries every field.
+    /// Codes every field.
     public mutating func code(in coder: inout StateCoder) {
         coder.code(&sender)
         coder.code(&incarnation)
@@ -191,7 +191,7 @@ extension Heartbeat: StateCodable {
 }
 
 extension DeathCertificate: StateCodable {
-    /// Carries every field.
+    /// Codes every field.
     public mutating func code(in coder: inout StateCoder) {
         coder.code(&host)
         coder.code(&number)

@@ -1,12 +1,12 @@
-/// How an I/O that writes ended.
+/// The outcome of a write.
 public enum WriteOutcome: UInt8, BitwiseCopyable, Sendable {
     /// There was nothing to write.
     case notAsked = 0
-    /// On the medium, acknowledged.
+    /// The medium acknowledged the write.
     case succeeded = 1
-    /// Failed, and it cannot land any more.
+    /// The write failed and can no longer land.
     case failed = 2
-    /// Given up; it may still land, at any later time.
+    /// The host gave up on the write; it may still land at any later time.
     case unknown = 3
 }
 
@@ -26,17 +26,16 @@ public struct BallotWrite: BitwiseCopyable, Sendable {
 
 /// Constants of the statefile that deciders and formats share.
 public enum StatefileShape {
-    /// Ballot sub-blocks a host ([VIEW-3] wants at least 4).
+    /// The number of ballot sub-blocks per host ([VIEW-3] requires at least 4).
     public static let ballotSubBlocks = 4
 }
 
 /// One round of the statefile: writes first, then reads (section 10).
 ///
-/// The storage loop carries it out in this order: a look at the own slot, ballot write, slot write, one
-/// read of all slots, one read of all ballot blocks when asked. Later steps are done even when an earlier
-/// one failed, unless the deadline has passed.
+/// The storage loop reads this host's slot, writes the ballot, writes the slot, reads all slots and, if
+/// asked, reads all ballot blocks. It continues after a failed step unless the deadline has passed.
 public struct RoundRequest: BitwiseCopyable, Sendable {
-    /// Grows by one a round; the result carries it back.
+    /// Grows by one per round; the result repeats it.
     public var id: UInt64
     /// The slot to write; nil for a round that only reads (the survey of a starting daemon).
     public var slot: Slot?
@@ -44,13 +43,14 @@ public struct RoundRequest: BitwiseCopyable, Sendable {
     public var ballot: BallotWrite?
     /// Whether all ballot blocks are read.
     public var readsBallots: Bool
-    /// The host is no member yet: nothing is written when its slot shows another life than its own, but for
-    /// `replaced` ([INC-2]).
+    /// Whether the round skips its writes if the slot shows another life, except `replaced` ([INC-2]).
+    ///
+    /// This is set while the host is not yet a member.
     public var yields: Bool
     /// The newest slot of an earlier life, which this one replaces.
     public var replaced: SlotMark?
 
-    /// A round with nothing in it.
+    /// Creates a round that only reads.
     public init(id: UInt64) {
         self.id = id
         slot = nil
@@ -62,7 +62,7 @@ public struct RoundRequest: BitwiseCopyable, Sendable {
 
 /// What one row of a slot read showed.
 public struct SlotReading: BitwiseCopyable, Sendable {
-    /// What the bytes were.
+    /// The result of validating the bytes.
     public enum Verdict: UInt8, BitwiseCopyable, Sendable {
         /// A valid slot of this pool.
         case valid = 1
@@ -71,14 +71,14 @@ public struct SlotReading: BitwiseCopyable, Sendable {
         /// Another generation, an unknown version, a wrong MAC or a wrong owner.
         case foreign = 3
     }
-    /// What the bytes were.
+    /// The result of validating the bytes.
     public var verdict: Verdict
     /// A hash of the raw bytes: any change of the block changes it.
     public var fingerprint: UInt64
     /// The slot, meaningful when valid.
     public var slot: Slot
 
-    /// The reading with these fields.
+    /// Creates the reading from its fields.
     public init(verdict: Verdict, fingerprint: UInt64, slot: Slot) {
         self.verdict = verdict
         self.fingerprint = fingerprint
@@ -86,7 +86,7 @@ public struct SlotReading: BitwiseCopyable, Sendable {
     }
 }
 
-/// Whose a slot was, and which one.
+/// Identifies one version of a slot and its writer.
 public struct SlotMark: BitwiseCopyable, Sendable, Equatable {
     /// The life that wrote it.
     public var incarnation: Incarnation
@@ -94,7 +94,7 @@ public struct SlotMark: BitwiseCopyable, Sendable, Equatable {
     public var sequence: UInt64
     /// What the host said it was doing.
     public var phase: HostPhase
-    /// Where the host was.
+    /// The machine that wrote it.
     public var origin: SlotOrigin
 
     /// The mark of `slot`.
@@ -112,10 +112,10 @@ public struct BallotReading: BitwiseCopyable, Sendable {
     public var newestSubBlock: UInt8
     /// The newest valid record, meaningful when `validCount` is not 0.
     public var newest: BallotRecord
-    /// A hash of the records' raw bytes; a reader that finds the same again need not look further.
+    /// A hash of the records' raw bytes; a reader can skip decoding while it is unchanged.
     public var fingerprint: UInt64 = 0
 
-    /// The reading with these fields.
+    /// Creates the reading from its fields.
     public init(validCount: UInt8, newestSubBlock: UInt8, newest: BallotRecord) {
         self.validCount = validCount
         self.newestSubBlock = newestSubBlock
@@ -123,10 +123,10 @@ public struct BallotReading: BitwiseCopyable, Sendable {
     }
 }
 
-/// What became of one round.
+/// The result of one round.
 ///
-/// A class, made once a loop and handed back and forth between the storage loop and the engine loop, so that
-/// 64 slots are never copied and nothing is allocated; exactly one of the two holds it at a time.
+/// The storage loop and the engine loop pass one instance back and forth, and only one holds it at a time.
+/// This avoids allocating and copying 64 slots.
 public final class RoundResult {
     /// The round's id.
     public var id: UInt64 = 0
@@ -136,7 +136,7 @@ public final class RoundResult {
     public var readIssuedAt = MonotonicInstant.distantPast
     /// When the last read completed.
     public var completedAt = MonotonicInstant.distantPast
-    /// The own slot as it stood before anything was written; nil where it was not read, or is not whole.
+    /// This host's slot before the round's writes; nil if it was not read or is not intact.
     public var ownSlotBefore: SlotMark?
     /// How the slot write ended.
     public var slotWrite = WriteOutcome.notAsked
@@ -144,16 +144,15 @@ public final class RoundResult {
     public var ballotWrite = WriteOutcome.notAsked
     /// Whether the read of the slots succeeded.
     public var slotsRead = false
-    /// Whether the read of all ballot blocks was asked for and succeeded, with a valid record for every
-    /// index.
+    /// Whether all ballot blocks were read, with a valid record for every host.
     public var ballotsRead = false
-    /// One reading a row of the header's host table; meaningful when `slotsRead`.
+    /// One reading per row of the host table; meaningful when `slotsRead`.
     public var slots: [SlotReading]
-    /// One reading a row of the header's host table; meaningful when `ballotsRead`.
+    /// One reading per row of the host table; meaningful when `ballotsRead`.
     public var ballots: [BallotReading]
-    /// Own sub-blocks, as bits, with a write that may still land ([VIEW-3]).
+    /// A bit mask of this host's sub-blocks with a write that may still land ([VIEW-3]).
     public var unsettledSubBlocks: UInt8 = 0
-    /// Whether writes of this host's former lives can still land: VIEW-3's quarantine by transport.
+    /// Whether the transport knows that writes of former lives can no longer land ([VIEW-3]).
     public var formerLivesSettled = false
 
     /// A result with room for `hostCount` hosts.

@@ -2,7 +2,7 @@
 public enum HostPhase: UInt8, BitwiseCopyable, Sendable, CaseIterable {
     /// The slot as *format* wrote it.
     case empty = 0
-    /// Not a member yet, wants to be ([JOIN-1]); grants nothing, runs no guest.
+    /// The host wants to become a member ([JOIN-1]); it grants nothing and runs no guest.
     case joining = 1
     /// A member, or a restarted daemon of one ([LEASE-2]).
     case member = 2
@@ -27,12 +27,13 @@ extension HostPhase {
 
 /// How long ago a host last gave a grant or an all-lost echo to a host that left the view ([DEAD-1] (c)).
 public struct GrantAge: BitwiseCopyable, Hashable, Sendable {
-    /// The age in milliseconds, rounded down (a smaller age makes a certificate wait longer); `UInt32.max`
-    /// says none
-    /// within the header's largest D.
+    /// The age in milliseconds.
+    ///
+    /// It is rounded down, because a smaller age makes a certificate wait longer. `UInt32.max` means that
+    /// nothing was given within the header's largest D.
     public var milliseconds: UInt32
 
-    /// The age of this many milliseconds.
+    /// Creates an age from milliseconds.
     public init(milliseconds: UInt32) { self.milliseconds = milliseconds }
 
     /// Nothing was given, and the run is older than the header's largest D.
@@ -42,7 +43,7 @@ public struct GrantAge: BitwiseCopyable, Hashable, Sendable {
     public var span: TimeSpan? { self == .none ? nil : .milliseconds(Int(milliseconds)) }
 }
 
-/// What operators asked of the pool through one host, carried in its slot until it is done.
+/// Operator requests made through one host; its slot carries them until they are done.
 public struct PoolRequests: BitwiseCopyable, Hashable, Sendable {
     /// Hosts that the operator wants fenced ([FAULT-6]).
     public var asksOut = HostSet()
@@ -57,7 +58,7 @@ public struct PoolRequests: BitwiseCopyable, Hashable, Sendable {
     public init() {}
 }
 
-/// Where a slot was written, for people: names the other host when two hosts have one name ([INC-2]).
+/// The machine that wrote a slot; messages show it when two hosts have the same name ([INC-2]).
 public struct SlotOrigin: BitwiseCopyable, Hashable, Sendable {
     /// The first heartbeat address: IPv6, or IPv4 mapped into it (`::ffff:a.b.c.d`); 0 for unknown.
     public var address: UInt128
@@ -66,7 +67,7 @@ public struct SlotOrigin: BitwiseCopyable, Hashable, Sendable {
     /// Two hosts with the same one are clones.
     public var machine: UInt64
 
-    /// The origin with these two.
+    /// Creates an origin.
     public init(address: UInt128, machine: UInt64) {
         self.address = address
         self.machine = machine
@@ -78,11 +79,11 @@ public struct SlotOrigin: BitwiseCopyable, Hashable, Sendable {
 
 /// The text that a host leaves behind, at most 216 bytes of UTF-8, stored in place.
 public struct LastWords: BitwiseCopyable, Sendable {
-    /// The most bytes of text.
+    /// The maximum byte count of text.
     public static let limit = 216
-    /// How many groups of eight bytes that are.
+    /// The limit in groups of eight bytes.
     public static let groupCount = 27
-    /// Eight bytes each, the first one lowest; what lies behind the text is 0.
+    /// The text in little-endian groups of eight bytes, padded with zeros.
     private var groups: InlineArray<27, UInt64>
     /// How many bytes of text there are.
     public private(set) var count: Int
@@ -106,7 +107,9 @@ public struct LastWords: BitwiseCopyable, Sendable {
         count += 1
     }
 
-    /// Adds the lowest `byteCount` bytes of `group`, at most 8, where the text so far fills whole groups.
+    /// Appends the lowest `byteCount` bytes of `group`, at most 8.
+    ///
+    /// The text so far must fill whole groups.
     public mutating func append(group: UInt64, byteCount: Int) {
         guard byteCount > 0 else { return }
         precondition(count % 8 == 0, "a group follows whole groups")
@@ -120,10 +123,10 @@ public struct LastWords: BitwiseCopyable, Sendable {
         UInt8(truncatingIfNeeded: groups[index / 8] >> UInt64(index % 8 * 8))
     }
 
-    /// The eight bytes from 8 x `index` on, the first one lowest; what lies behind the text is 0.
+    /// The eight bytes at offset 8 x `index`, little-endian and padded with zeros.
     public subscript(group index: Int) -> UInt64 { groups[index] }
 
-    /// The words as text; bytes that are no UTF-8 are replaced.
+    /// The words as text; invalid UTF-8 is replaced.
     public var text: String {
         var list: [UInt8] = []
         for index in 0..<count { list.append(self[index]) }
@@ -142,7 +145,7 @@ extension LastWords: Equatable {
 
 /// One host's block in the statefile: one writer, everyone reads (section 10).
 public struct Slot: BitwiseCopyable, Equatable, Sendable {
-    /// Whose slot it is.
+    /// The host that owns the slot.
     public var owner: HostIndex
     /// Grows with each write of this incarnation number, over all runs of the daemon ([INC-3]).
     public var sequence: UInt64
@@ -150,7 +153,7 @@ public struct Slot: BitwiseCopyable, Equatable, Sendable {
     public var incarnation: Incarnation
     /// What the host is doing.
     public var phase: HostPhase
-    /// The newest view that the host is bound by: adopted, or for a joining host read.
+    /// The newest view that binds the host: the one it adopted or, while joining, the one it read.
     public var epoch: Epoch
     /// D of this host, in force or announced ([LEASE-G]).
     public var certainlyDead: TimeSpan
@@ -160,7 +163,7 @@ public struct Slot: BitwiseCopyable, Equatable, Sendable {
     public var watchdog: TimeSpan
     /// The instance it is balloting in; `.zero` when none ([VIEW-1]).
     public var ballotInstance: Epoch
-    /// The physical links below a heartbeat interface and the witness are well (section 6).
+    /// The physical links below a heartbeat interface are up, and the ping target answers (section 6).
     public var netOK: Bool
     /// A hold of [FAULT-3] is in force.
     public var hold: Bool
@@ -178,7 +181,7 @@ public struct Slot: BitwiseCopyable, Equatable, Sendable {
     public var selfFences: UInt8
     /// Why the last life fenced itself, if it did.
     public var lastFence: SelfFenceReason?
-    /// The newest protocol feature level that this run speaks ([VIEW-7]); 0 means 1.
+    /// The newest protocol feature level that this run supports ([VIEW-7]); 0 means 1.
     public var featureLevel: UInt16
     /// What operators asked through this host.
     public var requests: PoolRequests
@@ -188,7 +191,7 @@ public struct Slot: BitwiseCopyable, Equatable, Sendable {
     public var vouches: PerHost<IncarnationNumber>
     /// Per host that left the view: the age of the newest grant or all-lost echo to it.
     public var grantAges: PerHost<GrantAge>
-    /// The host's last words, kept over its next boots until replaced.
+    /// The host's last words, kept across reboots until they are replaced.
     public var lastWords: LastWords
     /// The host that wrote it.
     public var origin: SlotOrigin

@@ -1,19 +1,19 @@
-/// A value whose fields can be taken out as 64-bit words and put back again.
+/// A value that can be encoded as 64-bit words and decoded again.
 public protocol StateCodable {
-    /// Carries every field, in a fixed order.
+    /// Codes every field, in a fixed order.
     mutating func code(in words: inout StateCoder)
 }
 
-/// The fields of a state as a list of 64-bit words, taken out in a fixed order or put back in the same one.
+/// Encodes, decodes or hashes the fields of a state as a list of 64-bit words.
 ///
-/// A type names its fields once, in `carry(in:)`, for both directions: what was taken out cannot come back in
-/// another order. Rows beyond `rowCount` are not carried; so all values of a type have the same number of
-/// words in one pool. Taking out allocates nothing once there is room for as many words as before.
+/// A type lists its fields once, in `code(in:)`, so encoding (taking out) and decoding (putting back) use the
+/// same order. Only the first `rowCount` rows are coded. Within one pool, all values of a type have the same
+/// number of words. Encoding does not allocate once the list has enough capacity.
 ///
-/// Putting back never traps: a word that has no meaning leaves the field as it was and sets `isMalformed`.
+/// Decoding never traps. An invalid word leaves the field unchanged and sets `isMalformed`.
 ///
-/// Instead of being kept, words can be hashed, which needs no memory: `beginHashing`, then `hash`. A hash as
-/// seen from a `StateOrigin` is the same for two states that differ only in when they came about.
+/// Hashing needs no memory: call `beginHashing`, code the fields, then read `hash`. A hash relative to a
+/// `StateOrigin` is the same for two states that differ only in when they occurred.
 public struct StateCoder: Sendable {
     private enum Direction: BitwiseCopyable {
         case takingOut
@@ -21,57 +21,57 @@ public struct StateCoder: Sendable {
         case hashing
     }
 
-    /// How many rows of the host table are carried.
+    /// How many rows of the host table are coded.
     public let rowCount: Int
-    /// The words.
+    /// The encoded words.
     public private(set) var list: [UInt64] = []
-    /// Whether a word that was put back had no meaning, or was missing.
+    /// Whether decoding found an invalid or missing word.
     public private(set) var isMalformed = false
     /// A 64-bit hash of the words that were hashed; no protection against forgery.
     public private(set) var hash: UInt64 = 0
     private var position = 0
     private var direction = Direction.takingOut
-    /// Whether instants and sequences are hashed as seen from `origin`.
+    /// Whether instants and sequences are hashed relative to `origin`.
     public private(set) var isRelative = false
     private var origin = StateOrigin(now: .distantPast, horizon: .zero, rowCount: 0)
 
-    /// An empty list for a pool with so many rows; room for `capacity` words is made at once.
+    /// Creates a coder for a pool of `rowCount` hosts and reserves room for `capacity` words.
     public init(rowCount: Int, capacity: Int = 0) {
         precondition(rowCount <= HostIndex.limit, "a pool has at most 64 hosts")
         self.rowCount = rowCount
         list.reserveCapacity(capacity)
     }
 
-    /// Empties the list for taking out; the memory stays.
+    /// Starts encoding; empties the list and keeps its capacity.
     public mutating func beginTakingOut() {
         list.removeAll(keepingCapacity: true)
         direction = .takingOut
         isRelative = false
     }
 
-    /// Starts a new hash of what is carried from now on; nothing is kept.
+    /// Starts a new hash of the fields coded from now on; the words are not stored.
     public mutating func beginHashing() {
         hash = StateCoder.firstFactor
         direction = .hashing
         isRelative = false
     }
 
-    /// Starts a new hash of a whole pool's state as seen from `origin`; `endHashing` ends it.
+    /// Starts a new hash of a whole pool's state relative to `origin`; `endHashing` ends it.
     public mutating func beginHashing(from origin: StateOrigin) {
         beginHashing()
         self.origin = origin
         isRelative = true
     }
 
-    /// What is carried from now on is the state of `host`.
+    /// Declares that the fields coded from now on belong to `host`.
     public mutating func turn(to host: HostIndex) { origin.own = host }
 
-    /// Ends a hash that was begun with an origin: takes the order of all sequences.
+    /// Ends a relative hash by adding the order of all sequences.
     public mutating func endHashing() {
         for word in origin.order() { mix(word) }
     }
 
-    /// Takes `next` as the words that are put back from now on.
+    /// Starts decoding the words in `next`.
     public mutating func beginPuttingBack(_ next: [UInt64]) {
         list.removeAll(keepingCapacity: true)
         list.append(contentsOf: next)
@@ -79,32 +79,32 @@ public struct StateCoder: Sendable {
         isRelative = false
     }
 
-    /// Whether `instant` is so long ago that a hash does not tell it from longer ago.
+    /// Whether `instant` is so old that the hash treats it like any older instant.
     public func isBeyondHorizon(_ instant: MonotonicInstant) -> Bool {
         isRelative && origin.isBeyondHorizon(instant)
     }
 
-    /// Whether every word was put back and had a meaning.
+    /// Whether decoding consumed every word and all were valid.
     public var isPutBackWhole: Bool { !isMalformed && position == list.count }
 
-    /// Takes out or hashes a word.
+    /// Encodes or hashes a word.
     public mutating func takeOut(_ word: UInt64) {
         var copy = word
         code(&copy)
     }
 
-    /// Takes out or hashes a value that is not to be changed.
+    /// Encodes or hashes an immutable value.
     public mutating func takeOut<Value: StateCodable>(_ value: Value) {
         var copy = value
         copy.code(in: &self)
     }
 
-    /// Says that what was put back has no meaning.
+    /// Marks the decoded input as invalid.
     public mutating func refuse() { isMalformed = true }
 
     // MARK: fields
 
-    /// Carries one word.
+    /// Codes one word.
     public mutating func code(_ word: inout UInt64) {
         switch direction {
         case .takingOut: list.append(word)
@@ -129,54 +129,54 @@ public struct StateCoder: Sendable {
         hash ^= hash >> 29
     }
 
-    /// Carries a signed word.
+    /// Codes a signed word.
     public mutating func code(_ word: inout Int64) {
         var bits = UInt64(bitPattern: word)
         code(&bits)
         word = Int64(bitPattern: bits)
     }
 
-    /// Carries a point in time.
+    /// Codes a point in time.
     public mutating func code(instant: inout MonotonicInstant) {
         guard isRelative else { return code(&instant.nanoseconds) }
         mix(UInt64(bitPattern: origin.age(of: instant)))
     }
 
-    /// Carries a sequence of `host`; without one, of the host whose state is hashed.
+    /// Codes a sequence number of `host`, by default of the host whose state is being hashed.
     public mutating func code(
         _ number: inout UInt64,
         _ series: StateOrigin.Series,
         of host: HostIndex? = nil
     ) {
         guard isRelative else { return code(&number) }
-        // 0 says that there was none.
+        // 0 means that there is no sequence.
         mix(number == 0 ? 0 : 1)
         if number != 0 { origin.meet(number, series, of: host) }
     }
 
-    /// Carries a count.
+    /// Codes a count.
     public mutating func code(_ count: inout Int) {
         var word = Int64(count)
         code(&word)
         count = Int(word)
     }
 
-    /// Carries 32 bits.
+    /// Codes 32 bits.
     public mutating func code(_ number: inout UInt32) {
         if let narrowed = codeNarrow(UInt64(number), upTo: UInt64(UInt32.max)) { number = UInt32(narrowed) }
     }
 
-    /// Carries 16 bits.
+    /// Codes 16 bits.
     public mutating func code(_ number: inout UInt16) {
         if let narrowed = codeNarrow(UInt64(number), upTo: UInt64(UInt16.max)) { number = UInt16(narrowed) }
     }
 
-    /// Carries 8 bits.
+    /// Codes 8 bits.
     public mutating func code(_ number: inout UInt8) {
         if let narrowed = codeNarrow(UInt64(number), upTo: UInt64(UInt8.max)) { number = UInt8(narrowed) }
     }
 
-    /// Carries 128 bits as two words, low first.
+    /// Codes 128 bits as two words, low first.
     public mutating func code(_ wide: inout UInt128) {
         var low = UInt64(truncatingIfNeeded: wide)
         var high = UInt64(truncatingIfNeeded: wide >> 64)
@@ -185,18 +185,18 @@ public struct StateCoder: Sendable {
         wide = UInt128(high) << 64 | UInt128(low)
     }
 
-    /// Carries a truth.
+    /// Codes a Boolean.
     public mutating func code(_ truth: inout Bool) {
         if let word = codeNarrow(truth ? 1 : 0, upTo: 1) { truth = word == 1 }
     }
 
-    /// Carries one of the cases of an enumeration.
+    /// Codes one of the cases of an enumeration.
     public mutating func code<Case: RawRepresentable<UInt8>>(_ value: inout Case) {
         guard let raw = codeNarrow(UInt64(value.rawValue), upTo: UInt64(UInt8.max)) else { return }
         if let known = Case(rawValue: UInt8(raw)) { value = known } else { isMalformed = true }
     }
 
-    /// Carries one of the cases of an enumeration, or none: 0, else the case's number + 1.
+    /// Codes an optional enumeration case: 0 for nil, otherwise the raw value + 1.
     public mutating func code<Case: RawRepresentable<UInt8>>(_ value: inout Case?) {
         let word = value.map { UInt64($0.rawValue) + 1 } ?? 0
         guard let raw = codeNarrow(word, upTo: UInt64(UInt8.max) + 1) else { return }
@@ -207,10 +207,10 @@ public struct StateCoder: Sendable {
         if let known = Case(rawValue: UInt8(raw - 1)) { value = known } else { isMalformed = true }
     }
 
-    /// Carries a value that carries its own fields.
+    /// Codes a `StateCodable` value.
     public mutating func code<Value: StateCodable>(_ value: inout Value) { value.code(in: &self) }
 
-    /// Carries a value or nothing: whether it is there, then the fields of it or of `blank`.
+    /// Codes an optional: a presence flag, then the fields of the value or of `blank`.
     public mutating func code<Value: StateCodable>(_ value: inout Value?, blank: Value) {
         var isThere = value != nil
         code(&isThere)
@@ -219,7 +219,7 @@ public struct StateCoder: Sendable {
         value = isThere ? content : nil
     }
 
-    /// Carries the rows of the pool's hosts.
+    /// Codes the rows of the pool's hosts.
     public mutating func code<Element: StateCodable>(_ rows: inout PerHost<Element>) {
         for row in 0..<rowCount { rows[HostIndex(row)].code(in: &self) }
     }

@@ -1,11 +1,11 @@
-/// From where a hash looks at a state, so that the same state an hour later hashes alike.
+/// The reference point of a relative hash, which gives the same state the same hash an hour later.
 ///
-/// An instant counts by its age, a sequence by which others of its series are above and below it. That loses
-/// nothing, because no rule of the protocol knows what time it is, or how many messages there were: rules
-/// compare instants with the present and with each other, and sequences with each other. Nor does any rule
-/// compare an age with more than `horizon`; two ages beyond it are one.
+/// An instant is hashed by its age, and a sequence by its rank in its series. This loses nothing, because no
+/// protocol rule depends on absolute time or message counts. Rules only compare instants with the present and
+/// with each other, and sequences with each other. No rule compares an age with more than `horizon`, so all
+/// greater ages count as equal.
 public struct StateOrigin: Sendable {
-    /// What a host counts up with each new message of a kind.
+    /// The sequence counters of a host, one per kind of message.
     public enum Series: Int, CaseIterable, Sendable {
         /// Rounds of the statefile that its engine started.
         case rounds
@@ -21,33 +21,33 @@ public struct StateOrigin: Sendable {
     private let horizon: TimeSpan
     /// The host whose state is hashed.
     var own = HostIndex(0)
-    /// Per host and series, each sequence that was met: above 16 bits that tell where.
+    /// The sequences seen, per host and series; the low 16 bits of an entry hold its position in the state.
     private var met: [[UInt64]]
     private var metCount: UInt64 = 0
 
-    /// The origin of a pool with so many rows.
+    /// Creates the origin for a pool of `rowCount` hosts.
     public init(now: MonotonicInstant, horizon: TimeSpan, rowCount: Int) {
         (self.now, self.horizon) = (now, horizon)
         met = Array(repeating: [], count: rowCount * Series.allCases.count)
     }
 
-    /// Whether `instant` lies before every age that a rule compares.
+    /// Whether `instant` is older than every age that a rule compares.
     func isBeyondHorizon(_ instant: MonotonicInstant) -> Bool { now - instant >= horizon }
 
-    /// How long ago `instant` was; what lies at either end of time stays there.
+    /// The age of `instant`; the distant past and the distant future keep their values.
     func age(of instant: MonotonicInstant) -> Int64 {
         if instant == .distantPast || instant == .distantFuture { return instant.nanoseconds }
         return min(now - instant, horizon).nanoseconds
     }
 
-    /// Takes note of a sequence.
+    /// Records a sequence.
     mutating func meet(_ number: UInt64, _ series: Series, of host: HostIndex?) {
         precondition(number < 1 << 48, "a hash has room for sequences of 48 bits")
         metCount += 1
         met[(host ?? own).row * Series.allCases.count + series.rawValue].append(number << 16 | metCount)
     }
 
-    /// The order of all sequences that were met: where each stands, and whether it is above the one before.
+    /// The recorded sequences in sorted order: the position of each, and whether it exceeds the previous one.
     mutating func order() -> [UInt64] {
         var order: [UInt64] = []
         order.reserveCapacity(Int(metCount))

@@ -1,7 +1,7 @@
 /// A length of time in whole nanoseconds.
 ///
-/// `Swift.Duration` counts attoseconds in 128 bits; the deciders compare and add times thousands of times per
-/// simulated second, so they use one 64-bit word (docs/decisions/0001-time-in-64-bits.md). Range: +-292
+/// `Swift.Duration` counts attoseconds in 128 bits. The deciders compare and add times thousands of times per
+/// simulated second, so they use one 64-bit word (docs/decisions/0001-time-in-64-bits.md). The range is +-292
 /// years.
 public struct TimeSpan: BitwiseCopyable, Hashable, Comparable, Sendable, CustomStringConvertible {
     /// The length in nanoseconds; negative when an instant lies before another.
@@ -44,7 +44,7 @@ public struct TimeSpan: BitwiseCopyable, Hashable, Comparable, Sendable, CustomS
     public static func * (left: TimeSpan, right: Int) -> TimeSpan {
         TimeSpan(nanoseconds: left.nanoseconds * Int64(right))
     }
-    /// A multiple by a factor, rounded up, so that a bound never shrinks by rounding.
+    /// Multiplies by a factor and rounds up, so that rounding never shrinks a bound.
     public static func * (left: TimeSpan, right: Double) -> TimeSpan {
         // Not `rounded(.up)`: that needs libm, which L0 does not link.
         let product = Double(left.nanoseconds) * right
@@ -75,12 +75,12 @@ public struct TimeSpan: BitwiseCopyable, Hashable, Comparable, Sendable, CustomS
 
 /// A point on one host's own boot clock (it counts while the host sleeps, and nobody steps or slews it).
 ///
-/// Two hosts' instants have nothing to do with each other; nothing that crosses a wire is an instant.
+/// Instants of different hosts are not comparable, so no instant is ever sent to another host.
 public struct MonotonicInstant: BitwiseCopyable, Hashable, Comparable, Sendable, CustomStringConvertible {
     /// Nanoseconds since the host's boot.
     public var nanoseconds: Int64
 
-    /// The instant so many nanoseconds after boot.
+    /// Creates an instant from nanoseconds since boot.
     public init(nanoseconds: Int64) { self.nanoseconds = nanoseconds }
 
     /// Before everything that ever happened on this host.

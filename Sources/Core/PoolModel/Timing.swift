@@ -1,24 +1,24 @@
-/// The operator's one choice from which every time is derived (section 3).
+/// The single setting from which all protocol times are derived (section 3).
 public enum TimingChoice: Hashable, Sendable {
-    /// A slow array, multipath fail-over of half a minute: D about 75 s.
+    /// For a slow array or a multipath failover of half a minute: D is about 75 s.
     case conservative
     /// D about 21 s.
     case standard
-    /// A quiet array and network: D about 11 s.
+    /// For a quiet array and network: D is about 11 s.
     case fast
-    /// Derived from the longest storage stall that a host shall survive.
+    /// Derived from the longest storage stall that a host must survive.
     case storageStallTolerance(TimeSpan)
 }
 
-/// Every time of the protocol, derived from one choice; never set one by one (section 3).
+/// All protocol times, derived from one `TimingChoice` and never set individually (section 3).
 public struct Timing: BitwiseCopyable, Hashable, Sendable {
     /// h: how often a heartbeat is sent.
     public var heartbeatInterval: TimeSpan
     /// r: how often a statefile round starts.
     public var roundInterval: TimeSpan
-    /// Tn: no heartbeat for so long means unheard.
+    /// Tn: a peer is unheard after this time without a heartbeat.
     public var networkTimeout: TimeSpan
-    /// Ts: no good round for so long means storage lost.
+    /// Ts: storage is lost after this time without a good round.
     public var storageTimeout: TimeSpan
     /// G: age of the newest proof at which a host self-fences.
     public var grace: TimeSpan
@@ -63,14 +63,14 @@ public struct Timing: BitwiseCopyable, Hashable, Sendable {
 
     /// q: how often the fence loop feeds.
     public var feedPeriod: TimeSpan { min(watchdog / 4, .seconds(1)) }
-    /// How long a fence may take to stop the guests and to tell why, before it resets the host.
+    /// How long a fence may take to stop the guests and report the reason, before it resets the host.
     ///
-    /// With the W that was read back: the watchdog resets the host W - q after the end of the lease at the
-    /// earliest, and whoever stops guests has to be done by then.
+    /// This uses the W that was read back. The watchdog can reset the host as early as W - q after the lease
+    /// ends, and the guests must be stopped by then.
     public var fenceLimit: TimeSpan { min(watchdog / 2, .seconds(1)) }
     /// What D adds for the gaps between a certifier's rounds.
     public var margin: TimeSpan { storageTimeout }
-    /// D: after so long without a proof a host is certainly dead ([TIME-1]).
+    /// D: a host is certainly dead after this time without a proof ([TIME-1]).
     public var certainlyDead: TimeSpan {
         (grace + watchdog * 2 + feedPeriod + resetDelay) * Timing.clockStretch + margin
     }
@@ -79,15 +79,15 @@ public struct Timing: BitwiseCopyable, Hashable, Sendable {
     /// How soon a restarted daemon must have done its first round.
     public var restartBudget: TimeSpan { min(watchdog - feedPeriod, storageTimeout) }
 
-    /// How long a row of the statefile stands still when its host is no live member any more ([INC-2]).
+    /// How long a statefile row must stay unchanged to show that its host is not a live member ([INC-2]).
     ///
-    /// A live member writes at least every Ts, unless its daemon is stopped for less than W, and one round
-    /// passes until that is read. `watchdog` is the W that the slot states, 0 for none.
+    /// A live member writes at least every Ts, its daemon may pause for less than W, and reading the write
+    /// takes one more round. `watchdog` is the W stated in the slot, or 0 if there is none.
     public func formerLifeWatch(watchdog other: TimeSpan) -> TimeSpan {
         max(watchdog, other) + storageTimeout + roundInterval
     }
 
-    /// How long another host must wait for this host's last grant to have run out on its own clock.
+    /// How long another host must wait, on its own clock, until this host's last grant has expired.
     public var graceOnOtherClocks: TimeSpan { grace * Timing.clockStretch }
 
     /// Checks every inequality of section 3; throws the first that does not hold, with both sides.
@@ -112,7 +112,7 @@ public struct Timing: BitwiseCopyable, Hashable, Sendable {
         )
     }
 
-    /// These times with the timeout that the device really took.
+    /// This timing with the watchdog timeout that was read back from the device.
     public func withWatchdog(readBack: TimeSpan) -> Timing {
         var timing = self
         timing.watchdog = readBack
@@ -131,7 +131,7 @@ public struct TimingError: Error, Hashable, Sendable, CustomStringConvertible {
     /// What the operator can change.
     public let remedy: String
 
-    /// The whole sentence.
+    /// The error message.
     public var description: String {
         "unsafe timing: \(inequality) does not hold: \(left) is more than \(right); \(remedy); "
             + "see docs/TIMING.md"

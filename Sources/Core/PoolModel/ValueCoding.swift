@@ -1,17 +1,17 @@
-// The small values of the model as words.
+// `StateCodable` conformances for the model's small value types.
 
 extension TimeSpan: StateCodable {
-    /// Carries the nanoseconds.
+    /// Codes the nanoseconds.
     public mutating func code(in coder: inout StateCoder) { coder.code(&nanoseconds) }
 }
 
 extension MonotonicInstant: StateCodable {
-    /// Carries the nanoseconds since boot.
+    /// Codes the nanoseconds since boot.
     public mutating func code(in coder: inout StateCoder) { coder.code(instant: &self) }
 }
 
 extension HostIndex: StateCodable {
-    /// Carries the row.
+    /// Codes the row.
     public mutating func code(in coder: inout StateCoder) {
         var row = rawValue
         coder.code(&row)
@@ -20,12 +20,12 @@ extension HostIndex: StateCodable {
 }
 
 extension HostSet: StateCodable {
-    /// Carries the bits.
+    /// Codes the bits.
     public mutating func code(in coder: inout StateCoder) { coder.code(&bits) }
 }
 
 extension Epoch: StateCodable {
-    /// Carries the position.
+    /// Codes the position.
     public mutating func code(in coder: inout StateCoder) {
         var position = rawValue
         coder.code(&position)
@@ -34,7 +34,7 @@ extension Epoch: StateCodable {
 }
 
 extension BallotNumber: StateCodable {
-    /// Carries the raw number.
+    /// Codes the raw number.
     public mutating func code(in coder: inout StateCoder) {
         var number = rawValue
         coder.code(&number)
@@ -43,7 +43,7 @@ extension BallotNumber: StateCodable {
 }
 
 extension IncarnationNumber: StateCodable {
-    /// Carries the count.
+    /// Codes the count.
     public mutating func code(in coder: inout StateCoder) {
         var count = rawValue
         coder.code(&count)
@@ -52,7 +52,7 @@ extension IncarnationNumber: StateCodable {
 }
 
 extension BootID: StateCodable {
-    /// Carries the 128 bits.
+    /// Codes the 128 bits.
     public mutating func code(in coder: inout StateCoder) {
         var bits = rawValue
         coder.code(&bits)
@@ -61,7 +61,7 @@ extension BootID: StateCodable {
 }
 
 extension RunNonce: StateCodable {
-    /// Carries the 64 bits.
+    /// Codes the 64 bits.
     public mutating func code(in coder: inout StateCoder) {
         var bits = rawValue
         coder.code(&bits)
@@ -70,7 +70,7 @@ extension RunNonce: StateCodable {
 }
 
 extension Incarnation: StateCodable {
-    /// Carries number, boot and nonce.
+    /// Codes number, boot and nonce.
     public mutating func code(in coder: inout StateCoder) {
         coder.code(&number)
         coder.code(&boot)
@@ -79,7 +79,7 @@ extension Incarnation: StateCodable {
 }
 
 extension PersistedIncarnation: StateCodable {
-    /// Carries boot, number and mark.
+    /// Codes boot, number and mark.
     public mutating func code(in coder: inout StateCoder) {
         coder.code(&boot)
         coder.code(&number)
@@ -88,12 +88,12 @@ extension PersistedIncarnation: StateCodable {
 }
 
 extension GrantAge: StateCodable {
-    /// Carries the milliseconds.
+    /// Codes the milliseconds.
     public mutating func code(in coder: inout StateCoder) { coder.code(&milliseconds) }
 }
 
 extension Timing: StateCodable {
-    /// Carries every time.
+    /// Codes every time.
     public mutating func code(in coder: inout StateCoder) {
         coder.code(&heartbeatInterval)
         coder.code(&roundInterval)

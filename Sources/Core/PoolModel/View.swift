@@ -21,7 +21,7 @@ public struct Epoch: BitwiseCopyable, Hashable, Comparable, Sendable, CustomStri
 
 /// What the pool as a whole does ([JOIN-3], [LEAVE-2]).
 public enum PoolState: UInt8, BitwiseCopyable, Sendable {
-    /// Armed for the first time; no restarts yet, an expiry disarms.
+    /// Hosts are arming; no VMs are restarted yet, and an expired lease only disarms its host.
     case enabling = 1
     /// Armed: hosts fence, VMs are restarted.
     case active = 2
@@ -31,7 +31,7 @@ public enum PoolState: UInt8, BitwiseCopyable, Sendable {
 
 /// Why a view left a host out (section 6).
 public enum RemovalReason: UInt8, BitwiseCopyable, Sendable, CaseIterable {
-    /// Nobody heard it, its slot stood still, nobody vouched ([FAULT-1]).
+    /// Nobody heard it, its slot did not change, and nobody vouched for it ([FAULT-1]).
     case silent = 1
     /// It was on the wrong side of a network partition ([FAULT-2], [FAULT-3]).
     case partitioned = 2
@@ -43,13 +43,13 @@ public enum RemovalReason: UInt8, BitwiseCopyable, Sendable, CaseIterable {
     case left = 5
     /// It was known dead already: tombstone, new boot, confirmed ([FAULT-9]).
     case knownDead = 6
-    /// The pool formed anew without it after a full outage ([JOIN-4]).
+    /// The pool formed again without it after a full outage ([JOIN-4]).
     case formedWithout = 7
 }
 
-/// What a view says of one row of the host table.
+/// The status of one host in a view.
 public enum HostStanding: UInt8, BitwiseCopyable, Sendable {
-    /// Not in the liveset, and nothing of it needs a certificate any more.
+    /// Not in the liveset, and none of its lives still needs a death certificate.
     case absent = 0
     /// In the liveset.
     case member = 1
@@ -61,14 +61,14 @@ public enum HostStanding: UInt8, BitwiseCopyable, Sendable {
 public struct ViewEntry: BitwiseCopyable, Hashable, Sendable {
     /// The highest incarnation number of this host that any view admitted.
     public var number: IncarnationNumber
-    /// What the view says of that incarnation.
+    /// The status of that incarnation.
     public var standing: HostStanding
-    /// Why it was left out; set while `standing` is `removed`, and kept for reading afterwards.
+    /// Why it was left out; set while `standing` is `removed`, and kept afterwards for information.
     public var reason: RemovalReason?
     /// The epoch of the view that left it out; meaningful with `reason`.
     public var removedIn: Epoch
 
-    /// The row with these fields.
+    /// Creates the row from its fields.
     public init(number: IncarnationNumber, standing: HostStanding, reason: RemovalReason?, removedIn: Epoch) {
         self.number = number
         self.standing = standing
@@ -82,9 +82,8 @@ public struct ViewEntry: BitwiseCopyable, Hashable, Sendable {
 
 /// One link of the chain on which all hosts agree: who is alive, and who leads (section 4).
 ///
-/// At most one removed entry a row can be open: a higher number is admitted only after the lower one was
-/// certified
-/// dead ([DEAD-3]), so a row of the view is either a member or one removed incarnation, never both.
+/// A row never holds both a member and a removed incarnation, nor two removed ones. A higher number is
+/// admitted only after the lower one is certified dead ([DEAD-3]).
 public struct View: BitwiseCopyable, Equatable, Sendable {
     /// The position in the chain.
     public var epoch: Epoch
@@ -92,7 +91,7 @@ public struct View: BitwiseCopyable, Equatable, Sendable {
     public var state: PoolState
     /// Counts changes of the pool configuration while armed.
     public var configurationEpoch: UInt32
-    /// The protocol feature level that every member speaks.
+    /// The protocol feature level that every member supports.
     public var featureLevel: UInt16
     /// Who restarts VMs; nil in view 0.
     public var master: HostIndex?

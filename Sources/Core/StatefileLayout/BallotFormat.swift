@@ -1,8 +1,10 @@
 public import ByteFormat
 public import PoolModel
 
-/// One ballot record. Magic `HFbl`, owner the host, position the sub-block; body, after the envelope's 32
-/// bytes:
+/// The format of a ballot record.
+///
+/// The magic is `HFbl`, the owner is the host, and the position is the sub-block. The body follows the
+/// envelope's 32 bytes:
 ///
 ///     offset     size     field         meaning
 ///     32         1        host count n  rows of each view
@@ -36,7 +38,7 @@ enum BallotFormat {
         ViewFormat.encode(ballot.decided, hostCount: hostCount, writer: &writer, to: &bytes)
     }
 
-    /// Reads the body into `ballot`; false when a value has no meaning.
+    /// Reads the body into `ballot`; false if a value is invalid.
     static func decodeBody(
         into ballot: inout BallotRecord,
         hostCount: Int,
@@ -79,7 +81,9 @@ extension StatefileCodec {
         RecordEnvelope.end(writer, recordBytes: length, in: &record, authenticator: &authenticator)
     }
 
-    /// Reads one sub-block of `host` into `ballot`; nil when valid, else why not, and `ballot` means nothing.
+    /// Decodes one sub-block of `host` into `ballot`.
+    ///
+    /// Returns nil on success. Otherwise it returns the cause, and `ballot` must not be used.
     public func decodeBallot<Authenticator: MessageAuthenticator & ~Copyable>(
         _ record: Span<UInt8>,
         of host: HostIndex,

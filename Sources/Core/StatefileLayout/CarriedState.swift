@@ -1,12 +1,12 @@
 public import PoolModel
 
-/// What a pool takes along to another statefile: everything that hosts would else have to remember.
+/// The state that a pool copies to a new statefile, so that hosts need not remember it.
 public struct CarriedState: Equatable, Sendable {
     /// The newest pool record that one host wrote.
     public struct Record: Equatable, Sendable {
         /// Epoch, sequence and length.
         public var heading: PoolRecordHeading
-        /// The manager's own.
+        /// The manager's data.
         public var payload: [UInt8]
 
         /// The record with this heading and payload.
@@ -14,34 +14,34 @@ public struct CarriedState: Equatable, Sendable {
             (self.heading, self.payload) = (heading, payload)
         }
 
-        /// What stands there before `writer` wrote anything.
+        /// Creates the record of a `writer` that has written nothing yet.
         public init(emptyOf writer: HostIndex) {
             heading = PoolRecordHeading(writer: writer, epoch: .zero, sequence: 0, payloadBytes: 0)
             payload = []
         }
     }
 
-    /// By row.
+    /// The slot of each row.
     public var slots: [Slot]
-    /// By row: the newest ballot record.
+    /// The newest ballot record of each row.
     public var ballots: [BallotRecord]
-    /// By row; empty where there is no room for pool records.
+    /// The pool record of each row; empty if there is no room for pool records.
     public var records: [Record]
 
-    /// The state with these parts.
+    /// Creates the state to copy.
     ///
-    /// What was asked of the former statefile and not begun there is not carried on.
+    /// Pending operator requests and ballot flags of the old statefile are dropped.
     public init(slots: [Slot], ballots: [BallotRecord], records: [Record]) {
         (self.slots, self.ballots, self.records) = (slots, ballots, records)
         for row in slots.indices {
             self.slots[row].requests = PoolRequests()
             self.slots[row].ballotInstance = .zero
         }
-        // Runs are of the former transport; a sequence goes on.
+        // Run numbers belong to the old transport. Sequences continue.
         for row in ballots.indices { self.ballots[row].run = 0 }
     }
 
-    /// The same for a statefile of this geometry, which may begin or cease to have room for pool records.
+    /// This state adapted to `geometry`, which may or may not have room for pool records.
     public func arranged(for geometry: StatefileGeometry) -> CarriedState {
         var state = self
         if !geometry.hasPoolRecords {
@@ -52,7 +52,7 @@ public struct CarriedState: Equatable, Sendable {
         return state
     }
 
-    /// The most bytes that one pool record has.
+    /// The size of the largest pool record payload.
     public var largestPayloadBytes: Int { records.map(\.payload.count).max() ?? 0 }
 
     /// Whether a statefile of this geometry has room for it.

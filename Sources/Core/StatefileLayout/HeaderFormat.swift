@@ -1,27 +1,29 @@
 import ByteFormat
 import PoolModel
 
-/// The statefile's header. Magic `HFhd`, owner 255, position 0; body, after the envelope's 32 bytes:
+/// The format of the statefile header.
+///
+/// The magic is `HFhd`, the owner is 255, and the position is 0. The body follows the envelope's 32 bytes:
 ///
 ///     offset  size  field               meaning
 ///     32      1     state               1 being formatted, 2 ready
 ///     33      1     host count n
 ///     34      1     timing              1 conservative, 2 standard, 3 fast, 4 storage-stall tolerance
-///     35      1     ballot sub-blocks   a host; 4
+///     35      1     ballot sub-blocks   per host; 4
 ///     36      4     block size          4096 or 512
 ///     40      8     device size         when formatted; the geometry follows from it
 ///     48      8     largest D           ns
 ///     56      8     stall tolerance     ns; 0 unless timing is 4
 ///     64      8     created             seconds since 1970
-///     72      4     header size         these and the next as the geometry computed them: for other
-///     76      4     slot size           programs, and compared by this one
+///     72      4     header size         this and the next sizes come from the geometry; other programs
+///     76      4     slot size           can use them, and this one verifies them
 ///     80      4     ballot size
 ///     84      4     pool copy size      0 for no pool records
-///     88      1     pool copies         a host; 4
+///     88      1     pool copies         per host; 4
 ///     89      7     reserved            0
-///     96      64 n  host table          for each row: 1 byte length, 63 bytes UTF-8 with zeros behind
+///     96      64 n  host table          for each row: 1 byte length, 63 bytes UTF-8 padded with zeros
 enum HeaderFormat {
-    /// How far the format came.
+    /// The progress of formatting.
     enum State: UInt8, BitwiseCopyable, Sendable {
         case formatting = 1
         case ready = 2
@@ -76,7 +78,7 @@ enum HeaderFormat {
         RecordEnvelope.end(writer, recordBytes: length, in: &record, authenticator: &authenticator)
     }
 
-    /// Reads the body of a whole header record; nil when a value has no meaning or the geometry differs.
+    /// Decodes the body of an intact header record; nil if a value is invalid or the geometry differs.
     static func decodeBody(_ record: Span<UInt8>, body: Range<Int>) -> Contents? {
         var generationReader = ByteReader(8..<RecordEnvelope.bodyOffset)
         let generation = PoolGeneration(generationReader.readBigEndianUInt128(from: record))

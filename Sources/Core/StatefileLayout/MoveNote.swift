@@ -1,36 +1,34 @@
 public import ByteFormat
 public import PoolModel
 
-/// What a statefile says of its own end: its pool moves to another one, or has moved there
-/// (docs/decisions/0055).
+/// Records that the pool is moving, or has moved, to another statefile (docs/decisions/0055).
 ///
-/// It stands in a sector of its own behind the header, so that no header is ever written again for it, and
-/// so that no write can leave half of it.
+/// The note has its own sector after the header. Writing it never rewrites the header and cannot be torn.
 public struct MoveNote: Equatable, Sendable {
-    /// How far the move is.
+    /// The progress of a move.
     public enum Step: UInt8, Sendable {
-        /// Every host stops using this statefile; until the next step that can be taken back.
+        /// Every host stops using this statefile; the move can still be cancelled.
         case announced = 1
-        /// The other statefile holds everything, and this one is given up.
+        /// The new statefile holds everything, and this one is abandoned.
         case moved = 2
     }
 
-    /// How far the move is.
+    /// The progress of the move.
     public var step: Step
-    /// Names the move: a host that has stopped for it shows it in its slot as the nonce of its run.
+    /// Identifies the move; a host that has stopped for it writes this id as the nonce in its slot.
     public var id: RunNonce
-    /// The newest view when the move was announced; once there is a later one the note means nothing.
+    /// The newest view when the move was announced; a later view makes the note void.
     public var epoch: Epoch
     /// The generation of the other statefile.
     public var successor: PoolGeneration
-    /// Where the other statefile lies, as a configuration writes it; at most `addressLimit` bytes.
+    /// The address of the new statefile in configuration syntax; at most `addressLimit` bytes.
     public var address: String
-    /// High availability was on before, and is switched on again wherever the pool is afterwards.
+    /// High availability was on before the move and is switched on again afterwards, on either statefile.
     public var switchesOn: Bool
-    /// When it was announced, by the clock of the host that did; for people only.
+    /// When the move was announced, by the announcing host's clock; for display only.
     public var announcedAtUnixSeconds: Int64
 
-    /// The note of a move that begins.
+    /// Creates the note that announces a move.
     public init(
         announcing id: RunNonce,
         after epoch: Epoch,
@@ -46,25 +44,24 @@ public struct MoveNote: Equatable, Sendable {
         announcedAtUnixSeconds = unixSeconds
     }
 
-    /// The most bytes of an address.
+    /// The maximum byte count of an address.
     public static let addressLimit = 396
-    /// The room that a note takes: one sector.
+    /// The size of a note: one sector.
     public static let byteCount = 512
 }
 
-/// What stands where a note would.
+/// The content of the note's sector.
 public enum MoveNoteReading: Equatable, Sendable {
-    /// Nothing: the pool stays here.
+    /// There is no note: the pool stays here.
     case none
     /// A note with a valid message code.
     case note(MoveNote)
-    /// Something that is no valid note.
+    /// The sector holds something other than a valid note.
     case damaged(RecordRejection)
 }
 
 extension StatefileGeometry {
-    /// The sector for a note about a move, the last of the header's blocks; nil where the host table fills
-    /// them.
+    /// The move note's sector, the last of the header area; nil if the host table leaves no room for it.
     public var moveNoteArea: Range<Int>? {
         let used = HeaderFormat.byteCount(hostCount: hostCount)
         guard headerBytes - used >= MoveNote.byteCount else { return nil }
@@ -72,7 +69,9 @@ extension StatefileGeometry {
     }
 }
 
-/// A note. Magic `HFmv`, owner 255, position 0; body, after the envelope's 32 bytes:
+/// The format of a move note.
+///
+/// The magic is `HFmv`, the owner is 255, and the position is 0. The body follows the envelope's 32 bytes:
 ///
 ///     offset  size  field               meaning
 ///     32      1     step                1 announced, 2 moved
@@ -83,7 +82,7 @@ extension StatefileGeometry {
 ///     48      8     epoch
 ///     56      16    successor           generation, big-endian
 ///     72      8     announced           seconds since 1970
-///     80      396   address             a bytes of UTF-8 with zeros behind
+///     80      396   address             a bytes of UTF-8 padded with zeros
 extension StatefileCodec {
     /// Writes `note` into the sector `record`.
     public func encode<Authenticator: MessageAuthenticator & ~Copyable>(
@@ -113,7 +112,7 @@ extension StatefileCodec {
         RecordEnvelope.end(writer, recordBytes: length, in: &record, authenticator: &authenticator)
     }
 
-    /// Reads the sector in which a note would stand.
+    /// Decodes the note's sector.
     public func decodeMoveNote<Authenticator: MessageAuthenticator & ~Copyable>(
         _ record: Span<UInt8>,
         authenticator: inout Authenticator

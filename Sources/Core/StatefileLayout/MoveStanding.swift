@@ -1,21 +1,22 @@
 public import PoolModel
 
-/// What a statefile's note about a move asks of whoever looks at it; the same for hosts and for the command
-/// (docs/decisions/0055).
+/// What a move note requires of its reader, whether a host or the command (docs/decisions/0055).
 ///
-/// A disabled pool decides a view only with every host of the table. So once all of them have stopped for
-/// one note, no later view can come, and the note cannot lose its meaning any more: whoever finds this may
-/// leave for good.
+/// A disabled pool needs every host of the table to decide a view. Once all hosts have stopped for the same
+/// note, no later view can make it void. A reader that sees this may leave the statefile permanently.
 public enum MoveStanding: Equatable, Sendable {
     /// The pool is here: there is no note, or a later view was decided since.
     case stay
-    /// Use this statefile no more, say so in the own slot, and look again. These hosts have not said it yet.
+    /// Stop using this statefile, confirm that in this host's slot, and check again.
+    ///
+    /// The hosts in `missing` have not confirmed yet.
     case stop(missing: HostSet)
-    /// Everybody has stopped and the other statefile holds everything: go there.
+    /// Switch to the new statefile: all hosts have stopped, and it holds everything.
     case follow
 
-    /// What `note` asks, where `newest` is the newest decided view and `slots` are those of the whole host
-    /// table, nil where a slot is not valid.
+    /// Evaluates `note`.
+    ///
+    /// `newest` is the newest decided view. `slots` has one entry per host, nil for an invalid slot.
     public init(_ note: MoveNote?, newest: View, slots: [Slot?]) {
         guard let note, note.epoch == newest.epoch, newest.state == .disabled else {
             self = .stay

@@ -1,9 +1,9 @@
 public import ByteFormat
 public import PoolModel
 
-/// What stands before the manager's bytes in one copy of a host's pool record ([REC-1]).
+/// The fields before the manager's payload in one copy of a host's pool record ([REC-1]).
 public struct PoolRecordHeading: BitwiseCopyable, Hashable, Sendable {
-    /// The host in whose area it stands, and who wrote it.
+    /// The host that wrote the record and owns its area.
     public var writer: HostIndex
     /// The epoch in which the writer was master.
     public var epoch: Epoch
@@ -12,7 +12,7 @@ public struct PoolRecordHeading: BitwiseCopyable, Hashable, Sendable {
     /// How many bytes the manager's record has.
     public var payloadBytes: Int
 
-    /// The heading with these fields.
+    /// Creates the heading from its fields.
     public init(writer: HostIndex, epoch: Epoch, sequence: UInt64, payloadBytes: Int) {
         self.writer = writer
         self.epoch = epoch
@@ -20,7 +20,7 @@ public struct PoolRecordHeading: BitwiseCopyable, Hashable, Sendable {
         self.payloadBytes = payloadBytes
     }
 
-    /// Whether this record counts more than `other`: by epoch, then sequence, over all hosts.
+    /// Whether this record supersedes `other` of any host, compared by epoch and then sequence.
     public func isNewer(than other: PoolRecordHeading) -> Bool {
         (epoch.rawValue, sequence, writer.rawValue) > (
             other.epoch.rawValue, other.sequence, other.writer.rawValue
@@ -32,7 +32,7 @@ public struct PoolRecordHeading: BitwiseCopyable, Hashable, Sendable {
 public enum PoolRecordReading: Hashable, Sendable {
     /// A valid record whose payload is in this range of the bytes that were decoded.
     case valid(PoolRecordHeading, payload: Range<Int>)
-    /// None, and why.
+    /// The copy holds no valid record, for this reason.
     case rejected(RecordRejection)
 }
 
@@ -40,10 +40,10 @@ public enum PoolRecordReading: Hashable, Sendable {
 public struct PoolRecordTooLarge: Error, BitwiseCopyable, Hashable, CustomStringConvertible {
     /// How many bytes it has.
     public let payloadBytes: Int
-    /// How many fit one copy; 0 when the statefile has no room for pool records at all.
+    /// How many bytes fit in one copy; 0 if the statefile has no room for pool records.
     public let limitBytes: Int
 
-    /// The whole sentence, with what to do.
+    /// The error message, including the remedy.
     public var description: String {
         "the pool record has \(payloadBytes) bytes, and one copy on this statefile holds \(limitBytes); "
             + "it was not written and the former record stays; protect fewer VMs or "
@@ -51,8 +51,10 @@ public struct PoolRecordTooLarge: Error, BitwiseCopyable, Hashable, CustomString
     }
 }
 
-/// One copy of a pool record. Magic `HFpr`, owner the writer, position the copy; body, after the envelope's
-/// 32 bytes:
+/// The format of one copy of a pool record.
+///
+/// The magic is `HFpr`, the owner is the writer, and the position is the copy. The body follows the
+/// envelope's 32 bytes:
 ///
 ///     offset  size  field            meaning
 ///     32      8     epoch            in which the writer was master
@@ -66,7 +68,7 @@ enum PoolRecordFormat {
 }
 
 extension StatefileCodec {
-    /// The most bytes of payload that one copy holds; 0 when there is no room for pool records.
+    /// The maximum byte count of payload that one copy holds; 0 when there is no room for pool records.
     public var poolPayloadLimit: Int { max(0, geometry.poolCopyBytes - PoolRecordFormat.overhead) }
 
     /// How many bytes, in whole blocks, a record with a payload of `payloadBytes` takes.
@@ -75,8 +77,9 @@ extension StatefileCodec {
             * geometry.blockBytes
     }
 
-    /// How many bytes, in whole blocks, the copy takes that starts with `firstBlock`; one block when it makes
-    /// no sense.
+    /// The size of the record that starts with `firstBlock`, in bytes rounded up to whole blocks.
+    ///
+    /// An invalid length counts as one block.
     public func poolRecordBytes(firstBlock: Span<UInt8>) -> Int {
         var reader = ByteReader(24..<28)
         let length = Int(reader.readUInt32(from: firstBlock))
@@ -107,8 +110,7 @@ extension StatefileCodec {
         return written
     }
 
-    /// Writes what *format* leaves in a copy: a record that a pool takes along, or none, with epoch 0 and
-    /// sequence 0.
+    /// Encodes a copy for *format*: the record from the old statefile, or an empty one (epoch 0, sequence 0).
     func encodePoolRecord<Authenticator: MessageAuthenticator & ~Copyable>(
         _ record: CarriedState.Record?,
         of host: HostIndex,

@@ -1,9 +1,9 @@
 import ByteFormat
 import PoolModel
 
-/// What a record is: its first four bytes.
+/// The kind of a record, stored in its first four bytes.
 enum RecordKind: UInt32, BitwiseCopyable, Sendable {
-    /// "HFhd" as the bytes stand in the record.
+    /// "HFhd" in the record's byte order.
     case header = 0x6468_4648
     /// "HFsl".
     case slot = 0x6C73_4648
@@ -15,9 +15,8 @@ enum RecordKind: UInt32, BitwiseCopyable, Sendable {
     case moveNote = 0x766D_4648
 }
 
-/// Where a record belongs; part of what its message code covers, so that it cannot be moved.
+/// Where a record belongs; the message code covers this, so a record cannot be moved.
 struct RecordPlace: BitwiseCopyable, Equatable, Sendable {
-    /// What it is.
     var kind: RecordKind
     /// The row of its owner; 255 for the header.
     var owner: UInt8
@@ -36,7 +35,7 @@ struct RecordPlace: BitwiseCopyable, Equatable, Sendable {
     static let moveNote = RecordPlace(ofNobody: .moveNote)
 }
 
-/// What every record of the statefile starts and ends with.
+/// The fields at the start and end of every statefile record.
 ///
 ///     offset  size  field                   meaning
 ///     0       4     magic                   HFhd, HFsl, HFbl, HFpr or HFmv
@@ -52,7 +51,7 @@ struct RecordPlace: BitwiseCopyable, Equatable, Sendable {
 ///     L - 4   4     checksum                CRC-32C over 0 ..< L - 4
 ///     L       ...   padding                 zeros up to the end of the block
 ///
-/// A newer version may add fields between the last one known and the message code; readers pass over them.
+/// A newer version may add fields between the last known one and the message code; readers skip them.
 enum RecordEnvelope {
     static let version: UInt16 = 1
     static let bodyOffset = 32
@@ -60,8 +59,7 @@ enum RecordEnvelope {
     /// What the envelope adds to a body.
     static let overhead = bodyOffset + trailerBytes
 
-    /// Writes the fields before the body, and zeros from the end of the record on; returns where the body
-    /// starts.
+    /// Writes the fields before the body and the padding, and returns a writer at the start of the body.
     static func begin(
         _ place: RecordPlace,
         generation: PoolGeneration,
@@ -83,7 +81,7 @@ enum RecordEnvelope {
         return writer
     }
 
-    /// Writes message code and checksum after the body, which ends where `writer` stands.
+    /// Writes the message code and checksum; `writer` must be at the end of the body.
     static func end<Authenticator: MessageAuthenticator & ~Copyable>(
         _ writer: ByteWriter,
         recordBytes: Int,
@@ -102,13 +100,12 @@ enum RecordEnvelope {
 
     /// What `whole` found.
     enum Reading: Sendable {
-        /// Whole; the body is in this range.
+        /// The record is intact, and its body is in this range.
         case whole(body: Range<Int>)
-        /// Not, and why.
         case rejected(RecordRejection)
     }
 
-    /// Checks that the bytes are a whole record of `kind`: magic, length, checksum, padding, versions.
+    /// Checks that the bytes are an intact record of `kind`: magic, length, checksum, padding, versions.
     static func whole(_ record: Span<UInt8>, kind: RecordKind, blockBytes: Int) -> Reading {
         var reader = ByteReader(0..<record.count)
         guard reader.readUInt32(from: record) == kind.rawValue else {
@@ -132,7 +129,7 @@ enum RecordEnvelope {
         return .whole(body: bodyOffset..<length - trailerBytes)
     }
 
-    /// Checks a whole record's generation, message code and place.
+    /// Checks an intact record's generation, message code and place.
     static func check<Authenticator: MessageAuthenticator & ~Copyable>(
         _ record: Span<UInt8>,
         body: Range<Int>,

@@ -1,13 +1,13 @@
 import ByteFormat
 public import PoolModel
 
-/// A look at records without the pool's key: which is the newest of several that are whole.
+/// Reads the sequence of a record without the pool key.
 ///
-/// For transports that keep a host's records in more than one file and have to choose. What is chosen is
-/// decoded and authenticated by whoever uses it; a forged record that is chosen makes the read fail, and no
-/// more.
+/// Transports that keep a host's records in several files use this to choose the newest intact one. The
+/// consumer still decodes and authenticates the chosen record, so a forged record can only make the read
+/// fail.
 extension StatefileCodec {
-    /// The sequence of a ballot record that is whole and of this generation, host and sub-block; else nil.
+    /// The sequence of an intact ballot record of this generation, host and sub-block; otherwise nil.
     ///
     /// Does not allocate.
     public func glance(atBallot record: Span<UInt8>, of host: HostIndex, subBlock: Int) -> UInt64? {
@@ -16,7 +16,7 @@ extension StatefileCodec {
         return sequence(of: record, at: place, blockBytes: geometry.ballotBytes, offset: 48)
     }
 
-    /// The sequence of a pool record that is whole and of this generation, host and copy; else nil.
+    /// The sequence of an intact pool record of this generation, host and copy; otherwise nil.
     ///
     /// Does not allocate.
     public func glance(atPoolRecord record: Span<UInt8>, of host: HostIndex, copy: Int) -> UInt64? {

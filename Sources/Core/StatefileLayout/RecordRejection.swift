@@ -1,32 +1,31 @@
 public import PoolModel
 
-/// Why the bytes of a record were not taken; each has a counter.
+/// Why a record was rejected; each cause has a counter.
 ///
-/// In the order in which a decoder asks: the first that applies is named.
+/// The cases are in the order of the decoder's checks. The first that applies is reported.
 public enum RecordRejection: UInt8, BitwiseCopyable, Sendable, CaseIterable {
-    /// All zeros: never written since the device was made, or a sub-block that has not been used since
-    /// *format*.
+    /// All zeros: the block was never written, or the sub-block is unused since *format*.
     case blank = 0
     /// The first four bytes are not those of this kind of record.
     case wrongMagic = 1
-    /// The length that the record states cannot be; torn.
+    /// The stated length is impossible; the record is torn.
     case wrongLength = 2
-    /// The CRC-32C does not fit the bytes; torn.
+    /// The CRC-32C does not match; the record is torn.
     case wrongChecksum = 3
-    /// The bytes behind the record are not zeros; torn.
+    /// The padding is not all zeros; the record is torn.
     case wrongPadding = 4
     /// Written by a newer Holdfast that this one must not read.
     case newerFormat = 5
-    /// Of another generation of the pool, or of another pool.
+    /// It belongs to another generation or pool.
     case otherGeneration = 6
-    /// No valid key makes its message code.
+    /// Its message code matches no valid key.
     case wrongCode = 7
     /// Another host's record, or another sub-block's: it was moved.
     case wrongOwner = 8
-    /// Authentic, and still holds a value that has no meaning here.
+    /// It is authentic but holds an invalid value.
     case wrongContent = 9
 
-    /// What a round says of the row.
+    /// The verdict that a round reports for the row.
     public var verdict: SlotReading.Verdict {
         switch self {
         case .wrongLength, .wrongChecksum, .wrongPadding: .torn
@@ -36,19 +35,19 @@ public enum RecordRejection: UInt8, BitwiseCopyable, Sendable, CaseIterable {
     }
 }
 
-/// How many records of one kind were read, and what they were; counts wrap after 2^64.
+/// Counts the records of one kind that were read, by outcome; counts wrap after 2^64.
 public struct RecordCounters: BitwiseCopyable, Sendable {
-    /// Records that were taken.
+    /// The number of accepted records.
     public private(set) var valid: UInt64 = 0
     private var rejected = InlineArray<10, UInt64>(repeating: 0)
 
-    /// Nothing was read.
+    /// Creates counters at zero.
     public init() {}
 
     /// How many were rejected for `cause`.
     public subscript(cause: RecordRejection) -> UInt64 { rejected[Int(cause.rawValue)] }
 
-    /// Counts one record: taken when `rejection` is nil.
+    /// Counts one record, as accepted if `rejection` is nil.
     public mutating func count(_ rejection: RecordRejection?) {
         guard let rejection else {
             valid &+= 1

@@ -1,7 +1,10 @@
 public import ByteFormat
 public import PoolModel
 
-/// One host's slot. Magic `HFsl`, owner the host, position 0; body, after the envelope's 32 bytes:
+/// The format of a slot.
+///
+/// The magic is `HFsl`, the owner is the host, and the position is 0. The body follows the envelope's 32
+/// bytes:
 ///
 ///     offset  size  field              meaning
 ///     32      1     phase              `HostPhase`
@@ -25,8 +28,8 @@ public import PoolModel
 ///     124     1     host count n       rows that follow
 ///     125     1     words              bytes of last words, at most 216; more: written by a version without
 ///                                      address and machine, which has 240 bytes of words
-///     126     2     feature level      newest that the run speaks; 0 for 1
-///     128     216   last words         UTF-8, zeros behind them
+///     126     2     feature level      newest that the run supports; 0 for 1
+///     128     216   last words         UTF-8, padded with zeros
 ///     344     16    address            of the writer, big-endian; 0 for unknown
 ///     360     8     machine            hash of the writer's machine-id; 0 for unknown
 ///     368     12 n  rows               for each row, in order:
@@ -34,7 +37,7 @@ public import PoolModel
 ///       4     4       vouches          incarnation number vouched for; 0 for none
 ///       8     4       grant age        ms; 2^32 - 1 for none
 enum SlotFormat {
-    /// The most bytes of last words that any version wrote.
+    /// The maximum byte count of last words that any version wrote.
     private static let longestWords = 240
 
     static func byteCount(hostCount: Int) -> Int { 368 + 12 * hostCount + RecordEnvelope.trailerBytes }
@@ -98,7 +101,7 @@ enum SlotFormat {
         }
     }
 
-    /// Reads the body into `slot`; false when a value has no meaning.
+    /// Reads the body into `slot`; false if a value is invalid.
     static func decodeBody(
         into slot: inout Slot,
         hostCount: Int,
@@ -184,8 +187,9 @@ extension StatefileCodec {
         RecordEnvelope.end(writer, recordBytes: length, in: &record, authenticator: &authenticator)
     }
 
-    /// Reads `host`'s slot from `record` into `slot`; nil when it is valid, else why not, and `slot` means
-    /// nothing.
+    /// Decodes `host`'s slot from `record` into `slot`.
+    ///
+    /// Returns nil on success. Otherwise it returns the cause, and `slot` must not be used.
     public func decodeSlot<Authenticator: MessageAuthenticator & ~Copyable>(
         _ record: Span<UInt8>,
         of host: HostIndex,

@@ -3,13 +3,12 @@ public import PoolModel
 
 /// Turns slots, ballot records and pool records of one pool generation into bytes and back.
 ///
-/// A value: it holds the geometry and the generation only. Nothing here blocks; slots and ballots never
-/// allocate. Decoding never traps, whatever the bytes are; encoding into a span of another size than the
-/// geometry says is a bug and does.
+/// The codec holds only the geometry and the generation. It never blocks, and never allocates for slots and
+/// ballots. Decoding never traps on any bytes. Encoding traps if the span's size differs from the geometry.
 public struct StatefileCodec: BitwiseCopyable, Sendable {
-    /// Where everything is.
+    /// The layout of the statefile.
     public let geometry: StatefileGeometry
-    /// The generation that is written, and the only one that is taken.
+    /// The generation that is written, and the only one that is accepted.
     public let generation: PoolGeneration
 
     /// The codec of a statefile with this geometry and generation.
@@ -20,9 +19,9 @@ public struct StatefileCodec: BitwiseCopyable, Sendable {
 
     /// Decodes all slots into `result.slots`: verdict, fingerprint and, when valid, the slot.
     ///
-    /// `area` is what `geometry.slotArea` holds. A rejected row keeps an earlier slot's content, which means
-    /// nothing. A row that was valid, and whose bytes are still those of the last read into `result`, is
-    /// counted and not decoded again.
+    /// `area` holds the bytes of `geometry.slotArea`. A rejected row keeps stale content, which must not be
+    /// used. A valid row that is unchanged since the last read into `result` is counted but not decoded
+    /// again.
     public func decodeSlots<Authenticator: MessageAuthenticator & ~Copyable>(
         _ area: Span<UInt8>,
         into result: RoundResult,
@@ -55,10 +54,9 @@ public struct StatefileCodec: BitwiseCopyable, Sendable {
 
     /// Decodes all ballot sub-blocks into `result.ballots`: the newest valid record of each host ([VIEW-3]).
     ///
-    /// `area` is what `geometry.ballotArea` holds. Returns whether every index of the host table has a valid
-    /// record; without that the ballot read counts as failed. Ballots change with views, and are read far
-    /// more often: a row whose bytes are the same as at the last read into `result` is not decoded and not
-    /// counted again.
+    /// `area` holds the bytes of `geometry.ballotArea`. Returns whether every host has a valid record; if
+    /// not, the ballot read counts as failed. Ballots are read far more often than they change, so a row that
+    /// is unchanged since the last read into `result` is neither decoded nor counted again.
     public func decodeBallots<Authenticator: MessageAuthenticator & ~Copyable>(
         _ area: Span<UInt8>,
         into result: RoundResult,
@@ -89,7 +87,7 @@ public struct StatefileCodec: BitwiseCopyable, Sendable {
         return isComplete
     }
 
-    /// Of the bytes that a record of this version fills: what lies behind them in a block is padding.
+    /// Hashes only the bytes that a record of this version fills, without the padding.
     private func fingerprint(ofBallots bytes: Span<UInt8>) -> UInt64 {
         let recordBytes = BallotFormat.byteCount(hostCount: geometry.hostCount)
         var fingerprint: UInt64 = 0

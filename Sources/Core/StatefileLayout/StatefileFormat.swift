@@ -3,11 +3,14 @@ import PoolModel
 
 /// The writes that make a device a statefile.
 ///
-/// In this order, so that a crash anywhere leaves a clear state: (1) a header that says *being formatted*:
-/// from here on no host of a former generation can start on it, and every tool says what happened; (2) all
-/// slots, empty; (3) all ballot sub-blocks: record 1, which knows view 0, in the first of every host, zeros
-/// in the others; (4) an empty record in every pool-record copy, where there is room for them; (5) the header
-/// again, *ready*.
+/// The order ensures that a crash at any point leaves a clear state:
+///
+/// 1. A header marked *being formatted*. No host of an earlier generation can start now, and every tool
+///    reports the unfinished format.
+/// 2. All slots, empty.
+/// 3. All ballot sub-blocks. Each host's first one gets record 1 with view 0; the others get zeros.
+/// 4. An empty record in every pool record copy, if there is room for them.
+/// 5. The header again, marked *ready*.
 public enum StatefileFormat {
     /// How many bytes of buffer `forEachWrite` needs.
     public static func bufferBytes(for geometry: StatefileGeometry, carrying state: CarriedState? = nil)
@@ -19,12 +22,11 @@ public enum StatefileFormat {
 
     /// Calls `write` with the offset and the bytes of each write, in order.
     ///
-    /// Every write must be acknowledged by the medium before `write` returns (FUA, or fsync after it). The
-    /// bytes start on a page and are whole blocks, as direct I/O wants them. `buffer` has `bufferBytes(for:)`
-    /// bytes. Stops at the first error, which the caller gets; the device then says that its format is
-    /// unfinished.
+    /// The medium must acknowledge each write before `write` returns (FUA, or fsync after it). The bytes are
+    /// page-aligned whole blocks, as direct I/O requires. `buffer` has `bufferBytes(for:)` bytes. The first
+    /// error stops the format and is rethrown; the device then shows an unfinished format.
     ///
-    /// With a `state`, which has to fit, the pool goes on with that instead of beginning anew.
+    /// If `state` is given, it must fit. The pool then continues from that state instead of starting empty.
     public static func forEachWrite<Authenticator: MessageAuthenticator & ~Copyable, Failure>(
         _ header: StatefileHeader,
         carrying state: CarriedState? = nil,
@@ -114,7 +116,7 @@ public enum StatefileFormat {
             for copy in 0..<StatefileGeometry.poolCopies {
                 let host = HostIndex(row)
                 guard let place = codec.geometry.poolRecord(of: host, copy: copy) else { return }
-                // The newest record in the first copy, as a host leaves it that writes one after another.
+                // The newest record goes in the first copy, as if the host had written it in its rotation.
                 let record = copy == 0 ? state?.records[row] : nil
                 let length = codec.poolRecordBytes(payloadBytes: record?.payload.count ?? 0)
                 buffer.withMutableBytes(in: 0..<length) { bytes in

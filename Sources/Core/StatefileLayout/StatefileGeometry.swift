@@ -1,18 +1,17 @@
 public import PoolModel
 
-/// Where everything is in a statefile; computed from its size, the number of hosts and the block size
-/// (section 10).
+/// The layout of a statefile, computed from its size, the number of hosts and the block size (section 10).
 ///
 /// | area | records | each |
 /// |---|---|---|
 /// | header | 1 | `headerBytes` |
-/// | slots | one a host, contiguous: one read for all | `slotBytes` |
-/// | ballots | `StatefileShape.ballotSubBlocks` a host, contiguous: one read for all | `ballotBytes` |
-/// | pool records | `poolCopies` a host, where there is room | `poolCopyBytes` |
+/// | slots | one per host, contiguous: one read for all | `slotBytes` |
+/// | ballots | `StatefileShape.ballotSubBlocks` per host, contiguous: one read for all | `ballotBytes` |
+/// | pool records | `poolCopies` per host, if there is room | `poolCopyBytes` |
 ///
-/// Every record starts and ends on a block, so that no two records share one. Blocks are of 4096 bytes; of
-/// 512 only where 4096 do not fit and the device takes 512. What is left over behind the last area is not
-/// used.
+/// Every record starts and ends on a block boundary, so no two records share a block. Blocks have 4096 bytes.
+/// They have 512 only if the larger layout does not fit and the device supports 512. Space after the last
+/// area is unused.
 public struct StatefileGeometry: BitwiseCopyable, Hashable, Sendable {
     /// How many rows the host table has, 1 to 64.
     public let hostCount: Int
@@ -29,17 +28,16 @@ public struct StatefileGeometry: BitwiseCopyable, Hashable, Sendable {
     /// The size of one copy of a host's pool record; 0 when there is no room for pool records.
     public let poolCopyBytes: Int
 
-    /// The blocks that are tried, best first.
+    /// The block sizes to try, best first.
     public static let blockSizes = [4096, 512]
-    /// How many copies of its pool record a host rotates over ([REC-1] wants at least 4).
+    /// How many copies of its pool record a host rotates through ([REC-1] requires at least 4).
     public static let poolCopies = 4
-    /// The least room for one copy that is worth having; below it there are no pool records.
+    /// The smallest useful size of a copy; with less room there are no pool records.
     public static let smallestPoolCopyBytes = 16 << 10
-    /// The most room that one copy gets: a full pool's definitions, compressed, fit many times.
+    /// The maximum size of a copy, many times the compressed definitions of a full pool.
     public static let largestPoolCopyBytes = 1 << 20
 
-    /// The geometry for a device of `deviceBytes` that takes writes of `smallestBlockBytes` and multiples of
-    /// it.
+    /// Computes the geometry for a device that accepts writes in multiples of `smallestBlockBytes`.
     public init(deviceBytes: Int, hostCount: Int, smallestBlockBytes: Int) throws(StatefileGeometryError) {
         guard let least = StatefileGeometry.blockSizes.last(where: { $0 >= smallestBlockBytes }) else {
             throw .unusableBlockSize(smallestBlockBytes)
@@ -83,8 +81,7 @@ public struct StatefileGeometry: BitwiseCopyable, Hashable, Sendable {
         poolCopyBytes = isUseful ? min(room, StatefileGeometry.largestPoolCopyBytes) : 0
     }
 
-    /// The size that a new statefile for `hostCount` hosts should have: full pool-record copies for every
-    /// host.
+    /// The recommended size of a new statefile, which gives every host full-size pool record copies.
     public static func recommendedBytes(hostCount: Int) throws(StatefileGeometryError) -> Int {
         let bare = try StatefileGeometry(deviceBytes: .max / 2, hostCount: hostCount, blockBytes: 4096)
         return bare.usedBytes
@@ -154,10 +151,10 @@ public enum StatefileGeometryError: Error, BitwiseCopyable, Hashable, CustomStri
     case tooSmall(deviceBytes: Int, neededBytes: Int, hostCount: Int, blockBytes: Int)
     /// The pool has no host, or more than 64.
     case unusableHostCount(Int)
-    /// The device takes only blocks larger than 4096 bytes, or the size is no block size of the format.
+    /// The device requires blocks larger than 4096 bytes, or the format does not support this block size.
     case unusableBlockSize(Int)
 
-    /// The whole sentence, with what to do.
+    /// The error message, including the remedy.
     public var description: String {
         switch self {
         case .tooSmall(let device, let needed, let hosts, let block):

@@ -1,6 +1,6 @@
 public import PoolModel
 
-/// What the statefile says of its pool: read once by a starting daemon, written by *format* only.
+/// The statefile's description of its pool; only *format* writes it, and a daemon reads it once at start.
 public struct StatefileHeader: Equatable, Sendable {
     /// Identity of the pool configuration.
     public let generation: PoolGeneration
@@ -10,12 +10,12 @@ public struct StatefileHeader: Equatable, Sendable {
     public let largestD: TimeSpan
     /// The timing that the pool's hosts should choose.
     public let timing: TimingChoice
-    /// When it was formatted, in seconds since 1970 by the formatting host's clock; for people only.
+    /// When it was formatted, in seconds since 1970 by the formatting host's clock; for display only.
     public let createdAtUnixSeconds: Int64
-    /// Where everything is.
+    /// The layout of the statefile.
     public let geometry: StatefileGeometry
 
-    /// The most bytes of UTF-8 in a host name.
+    /// The maximum byte count of UTF-8 in a host name.
     public static let nameLimit = 63
 
     /// A header for a device laid out as `geometry`; throws when a name cannot be stored.
@@ -45,8 +45,7 @@ public struct StatefileHeader: Equatable, Sendable {
     /// The codec of this statefile's records.
     public var codec: StatefileCodec { StatefileCodec(geometry: geometry, generation: generation) }
 
-    /// Checks that the names make a host table: 1 to 64, each 1 to 63 printable bytes without spaces, none
-    /// twice.
+    /// Checks that there are 1 to 64 unique names, each of 1 to 63 printable bytes without spaces.
     public static func check(_ names: [String]) throws(HostTableError) {
         guard (1...HostIndex.limit).contains(names.count) else { throw .unusableCount(names.count) }
         for (row, name) in names.enumerated() {
@@ -58,11 +57,11 @@ public struct StatefileHeader: Equatable, Sendable {
     }
 }
 
-/// Why a list of names is no host table.
+/// Why a list of names is not a valid host table.
 public enum HostTableError: Error, Hashable, CustomStringConvertible {
     /// No host, or more than 64.
     case unusableCount(Int)
-    /// A name without letters.
+    /// An empty name.
     case emptyName(row: Int)
     /// A name of more than 63 bytes.
     case longName(String, byteCount: Int)
@@ -71,7 +70,7 @@ public enum HostTableError: Error, Hashable, CustomStringConvertible {
     /// The same name twice.
     case doubleName(String)
 
-    /// The whole sentence, with what to do.
+    /// The error message, including the remedy.
     public var description: String {
         switch self {
         case .unusableCount(let count):

@@ -1,32 +1,32 @@
 public import ByteFormat
 import PoolModel
 
-/// What a device or file holds, as its first bytes say; found without any key.
+/// What a device or file holds, determined from its first bytes without a key.
 public enum StatefileContent: Equatable, Sendable {
-    /// Zeros as far as was read: free to be formatted.
+    /// All bytes read are zeros, so it may be formatted.
     case empty
     /// A statefile of this pool generation.
     case ready(StatefileHeader)
-    /// *Format* was interrupted: no host uses it; to be formatted again.
+    /// *Format* was interrupted; no host uses it, and it must be formatted again.
     case unfinishedFormat(StatefileHeader)
     /// The header of a statefile, torn or damaged.
     case damaged(RecordRejection)
     /// A statefile of a newer Holdfast.
     case newerFormat
-    /// Somebody else's data: a filesystem, a partition table, a disk image. Not to be touched.
+    /// Other data that must not be touched, such as a filesystem, a partition table or a disk image.
     case foreign
 }
 
-/// Tells what a device holds before anything is written to it.
+/// Identifies what a device holds before anything is written to it.
 public enum StatefileRecognition {
-    /// How much of the device is to be read: beyond the superblock of every usual filesystem.
+    /// How much of the device to read: enough to include the superblock of every common filesystem.
     public static let bytesToRead = 128 << 10
-    /// The least that shows a header of any pool: reading less of a larger device may give `damaged`.
+    /// The size that covers any pool's header; reading less of a larger device may give `damaged`.
     public static let largestHeaderBytes = 8192
 
-    /// What the first bytes of a device are.
+    /// Classifies the first bytes of a device.
     ///
-    /// Never traps; allocates, so it is for start and tools.
+    /// It never traps. It allocates, so use it only at start and in tools.
     public static func recognise(_ first: Span<UInt8>) -> StatefileContent {
         switch readHeader(first) {
         case .contents(let contents, body: _):
@@ -47,7 +47,7 @@ public enum StatefileRecognition {
         case rejected(RecordRejection)
     }
 
-    /// Reads the header in the first bytes of a device, its code unchecked.
+    /// Reads the header from the first bytes of a device without checking its message code.
     static func readHeader(_ first: Span<UInt8>) -> HeaderReading {
         let record = first.extracting(0..<min(first.count, largestHeaderBytes))
         switch RecordEnvelope.whole(record, kind: .header, blockBytes: 512) {
@@ -59,7 +59,7 @@ public enum StatefileRecognition {
             }
             let size = contents.header.geometry.headerBytes
             guard size <= record.count else { return .rejected(.wrongLength) }
-            // What stands where a note about a move may be is looked at by whoever wants to know of one.
+            // The move note's sector is not padding. `decodeMoveNote` checks it.
             let end = contents.header.geometry.moveNoteArea?.lowerBound ?? size
             let padding = body.upperBound + RecordEnvelope.trailerBytes..<end
             guard RecordEnvelope.areZeros(record, in: padding) else { return .rejected(.wrongPadding) }
@@ -69,11 +69,10 @@ public enum StatefileRecognition {
 }
 
 extension StatefileHeader {
-    /// Reads and authenticates the header of a statefile that is to be used, and checks that it fits the
-    /// device.
+    /// Reads and authenticates the header, and checks that the statefile fits the device.
     ///
-    /// `first` is the start of the device, at least `StatefileRecognition.largestHeaderBytes` or all of it;
-    /// `deviceBytes` its present size. Allocates; called once at start.
+    /// `first` holds the start of the device: at least `StatefileRecognition.largestHeaderBytes`, or the
+    /// whole device. `deviceBytes` is its current size. This allocates and is called once at start.
     public static func read<Authenticator: MessageAuthenticator & ~Copyable>(
         _ first: Span<UInt8>,
         deviceBytes: Int,
@@ -104,14 +103,14 @@ extension StatefileHeader {
 
 /// Why a header cannot be used.
 public enum StatefileHeaderError: Error, BitwiseCopyable, Hashable, CustomStringConvertible {
-    /// It is not a whole, authentic header of this format.
+    /// It is not an intact, authentic header of this format.
     case unreadable(RecordRejection)
     /// *Format* was interrupted.
     case unfinishedFormat
     /// The device has become smaller than the statefile on it.
     case deviceShrank(deviceBytes: Int, usedBytes: Int)
 
-    /// The whole sentence, with what to do.
+    /// The error message, including the remedy.
     public var description: String {
         switch self {
         case .unreadable(let cause):

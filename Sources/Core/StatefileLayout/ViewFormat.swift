@@ -1,7 +1,7 @@
 import ByteFormat
 import PoolModel
 
-/// A view as it stands in a ballot record: only the rows of the host table.
+/// The format of a view in a ballot record, with one entry per row of the host table.
 ///
 ///     offset  size  field                meaning
 ///     0       8     epoch
@@ -35,7 +35,7 @@ enum ViewFormat {
         }
     }
 
-    /// Reads into `view`; false when a value has no meaning, `view` is then of no use.
+    /// Decodes into `view`; false if a value is invalid, and then `view` must not be used.
     static func decode(
         into view: inout View,
         hostCount: Int,
