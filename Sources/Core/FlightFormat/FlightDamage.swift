@@ -16,16 +16,16 @@ public enum FlightDamage: Error, Hashable, Sendable, CustomStringConvertible {
     /// The error message.
     public var description: String {
         switch self {
-        case .noRecording: "this is no flight recording: it does not begin with 'HFflight'"
+        case .noRecording: "this is not a flight recording: it does not begin with 'HFflight'"
         case .newerFormat(let version):
             "the recording needs a newer reader: its format is version \(version), this program reads"
                 + " \(FlightFile.version)"
         case .cutShort(let wanted, let found):
-            "the recording is cut short: \(wanted) bytes belong to it, \(found) are there"
-        case .wrongChecksum(let part): "\(part) is damaged: its checksum does not fit"
-        case .malformed(let part): "\(part) has no meaning although its checksum fits"
+            "the recording is cut short: \(wanted) bytes are expected, but it has \(found)"
+        case .wrongChecksum(let part): "\(part) is damaged: its checksum does not match"
+        case .malformed(let part): "\(part) cannot be decoded despite a correct checksum"
         case .otherState(let written, let known):
-            "the recording is of another version of Holdfast: its engine's state has \(written) words, this"
+            "the recording is from another version of Holdfast: its engine's state has \(written) words, this"
                 + " program's has \(known); replay it with the version that wrote it"
         }
     }

@@ -132,7 +132,7 @@ public struct FlightDecoder: Sendable {
 
     private mutating func truth(in bytes: Span<UInt8>) throws(FlightDamage) -> Bool {
         let byte = reader.readUInt8(from: bytes)
-        guard byte <= 1 else { throw .malformed("a truth") }
+        guard byte <= 1 else { throw .malformed("a Boolean") }
         return byte == 1
     }
 

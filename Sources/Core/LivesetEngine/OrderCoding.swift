@@ -114,7 +114,7 @@ extension Announcement {
         case .started, .phaseChanged, .viewAdopted, .proposing, .ballotLost, .certified, .mastershipChanged,
             .storageLost, .storageBack, .livingOnVouches, .livingOnAllLost, .waitingToJoin, .selfFence,
             .readBackMismatch, .watchdogRefused, .otherLife, .formerEndForgiven, .holdOutGaveWay:
-            preconditionFailure("only announcements about sight come here")
+            preconditionFailure("only announcements about peers and the network come here")
         }
     }
 

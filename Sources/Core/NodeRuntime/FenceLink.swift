@@ -66,7 +66,7 @@ public final class FenceLink: Sendable {
 
     /// The fence loop's answers; the engine loop is their consumer.
     ///
-    /// If the ring is full, the answer is dropped and counted, and the engine's own time limit ends its wait.
+    /// If the ring is full, the answer is dropped and counted.
     public let answers = Ring<EngineInput>(capacity: 8)
 
     /// Creates a link with a waker for each thread; `guestStopper` is woken when a fence begins.

@@ -128,7 +128,7 @@ public struct StatefileRound<
             result.slotWrite = outcome
             step = slotsRead(result)
         case .readOwnSlot, .readSlots, .readBallots, .end:
-            preconditionFailure("a write is answered while it is the step")
+            preconditionFailure("wrote() is called only in a write step")
         }
         return step
     }
@@ -149,7 +149,7 @@ public struct StatefileRound<
             result.ballotsRead = succeeded
             step = end(result)
         case .writeBallot, .writeSlot, .end:
-            preconditionFailure("a read is answered while it is the step")
+            preconditionFailure("didRead() is called only in a read step")
         }
         return step
     }

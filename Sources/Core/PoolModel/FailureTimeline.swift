@@ -78,7 +78,7 @@ private struct StepTimes {
     private var ballot: TimeSpan { round * 5 + tick }
     private var unheard: FailureStep {
         FailureStep(
-            "the others hear B no more",
+            "the others no longer hear B",
             "Tn",
             timing.networkTimeout - timing.heartbeatInterval,
             timing.networkTimeout + tick * 2
@@ -91,7 +91,7 @@ private struct StepTimes {
         let proposedLatest =
             max(unheard.latest + seen, firstSight.latest + timing.networkTimeout + tick) + tick
         let certified = FailureStep(
-            "B is certified dead, and its VMs are ordered elsewhere",
+            "B is certified dead, and the restart of its VMs is ordered",
             "DEAD-1",
             firstSight.earliest + timing.certainlyDead,
             firstSight.latest + timing.certainlyDead + interval + round * 2 + tick
@@ -109,7 +109,7 @@ private struct StepTimes {
 
     private var noticed: FailureStep {
         FailureStep(
-            "B says that it lost its storage",
+            "B reports that it lost its storage",
             "Ts",
             timing.storageTimeout - newestProof,
             timing.storageTimeout + tick
@@ -134,7 +134,7 @@ private struct StepTimes {
                     * Timing.clockStretch
             ),
             FailureStep(
-                "B is certified dead (by its last words, else by time), and its VMs are ordered elsewhere",
+                "B is certified dead (by its last words, else by time), and the restart of its VMs is ordered",
                 "DEAD-2",
                 end.earliest,
                 interval + round + timing.certainlyDead + interval + round * 2 + tick
@@ -184,14 +184,14 @@ private struct StepTimes {
             ),
             FailureStep("it is decided and adopted", "VIEW-2a", settledEarliest, decided),
             FailureStep(
-                "B learns of it, stops feeding and stops its guests",
+                "B learns of its removal, stops feeding and stops its guests",
                 "VIEW-5",
                 settledEarliest,
                 known
             ),
             FailureStep("B is reset by sysrq", "SAFE-4", settledEarliest, known + timing.fenceLimit + tick),
             FailureStep(
-                "B is certified dead by its own last record, and its VMs are ordered elsewhere",
+                "B is certified dead by its own last record, and the restart of its VMs is ordered",
                 "DEAD-2",
                 settledEarliest,
                 known + timing.fenceLimit + seen

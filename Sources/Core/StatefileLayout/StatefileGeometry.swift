@@ -121,7 +121,7 @@ public struct StatefileGeometry: BitwiseCopyable, Hashable, Sendable {
     public func ballot(of host: HostIndex, subBlock: Int) -> Range<Int> {
         check(host)
         precondition(subBlock >= 0, "a sub-block index is not negative")
-        precondition(subBlock < StatefileShape.ballotSubBlocks, "a host has only so many sub-blocks")
+        precondition(subBlock < StatefileShape.ballotSubBlocks, "a sub-block index is in range")
         return part(host.row * StatefileShape.ballotSubBlocks + subBlock, of: ballotArea, size: ballotBytes)
     }
 
@@ -129,7 +129,7 @@ public struct StatefileGeometry: BitwiseCopyable, Hashable, Sendable {
     public func poolRecord(of host: HostIndex, copy: Int) -> Range<Int>? {
         check(host)
         precondition(copy >= 0, "a copy index is not negative")
-        precondition(copy < StatefileGeometry.poolCopies, "a host has only so many copies")
+        precondition(copy < StatefileGeometry.poolCopies, "a copy index is in range")
         guard hasPoolRecords else { return nil }
         return part(host.row * StatefileGeometry.poolCopies + copy, of: poolArea, size: poolCopyBytes)
     }
@@ -162,9 +162,9 @@ public enum StatefileGeometryError: Error, BitwiseCopyable, Hashable, CustomStri
                 + "in blocks of \(block) bytes; nothing was written; enlarge it or list fewer hosts"
         case .unusableHostCount(let count):
             "a statefile holds 1 to \(HostIndex.limit) hosts, not \(count); nothing was written; "
-                + "list other hosts"
+                + "correct the host list"
         case .unusableBlockSize(let bytes):
-            "a statefile has blocks of 4096 or 512 bytes, and the device wants \(bytes); nothing was "
+            "a statefile has blocks of 4096 or 512 bytes, but the device needs \(bytes); nothing was "
                 + "written; use a device with a logical block size of at most 4096 bytes"
         }
     }

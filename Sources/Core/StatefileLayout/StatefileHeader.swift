@@ -74,7 +74,7 @@ public enum HostTableError: Error, Hashable, CustomStringConvertible {
     public var description: String {
         switch self {
         case .unusableCount(let count):
-            "host table: a pool has 1 to \(HostIndex.limit) hosts, not \(count); list other hosts"
+            "host table: a pool has 1 to \(HostIndex.limit) hosts, not \(count); correct the host list"
         case .emptyName(let row):
             "host table: host number \(row + 1) has an empty name; give it one"
         case .longName(let name, let byteCount):

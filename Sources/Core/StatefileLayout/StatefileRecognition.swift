@@ -120,8 +120,8 @@ public enum StatefileHeaderError: Error, BitwiseCopyable, Hashable, CustomString
             "the statefile's format was interrupted before it was complete; no host can join; "
                 + "run 'holdfast statefile format' again"
         case .deviceShrank(let device, let used):
-            "the statefile's device has \(device) bytes, and \(used) are in use since it was formatted; this "
-                + "host does not join; give the device its size back or format anew"
+            "the statefile's device has \(device) bytes, but it was formatted to use \(used); this "
+                + "host does not join; restore the device's size or format it again"
         }
     }
 
@@ -133,8 +133,8 @@ public enum StatefileHeaderError: Error, BitwiseCopyable, Hashable, CustomString
             "it is torn or damaged (\(cause)); check the storage"
         case .newerFormat: "a newer Holdfast wrote it; update this host"
         case .otherGeneration, .wrongOwner, .wrongContent:
-            "its content has no meaning (\(cause)); check the storage"
-        case .wrongCode: "this host's pool key did not make it; copy the pool's key file to this host"
+            "its content is invalid (\(cause)); check the storage"
+        case .wrongCode: "it does not match this host's pool key; copy the pool's key file to this host"
         }
     }
 }

@@ -180,7 +180,7 @@ struct FileTests {
             _ = try FlightCheckpoint.decode(rowCount: 2, reader: &reader, from: body.span)
             Issue.record("it was taken")
         } catch {
-            #expect("\(error)" == "the settings of an engine has no meaning although its checksum fits")
+            #expect("\(error)" == "the settings of an engine cannot be decoded despite a correct checksum")
         }
     }
 }
