@@ -1,8 +1,8 @@
-/// One thing that can be asked over a control socket: a request type with its own name and reply type.
+/// A control socket command: a request type with its own name and reply type.
 ///
-/// On the wire a request is one line of JSON, `{"id":1,"command":"fence","host":"lab2"}`: the command's
-/// fields stand beside its name. The daemon's commands are in `DaemonCommands.swift`; the manager declares
-/// its own.
+/// On the wire a request is one line of JSON with the command's name and fields:
+/// `{"id":1,"command":"fence","host":"lab2"}`. The daemon's commands are in `DaemonCommands.swift`; the
+/// manager has its own.
 package protocol AdminCommand: Codable, Sendable {
     /// What a successful call gives back.
     associatedtype Reply: Codable & Sendable
@@ -10,10 +10,10 @@ package protocol AdminCommand: Codable, Sendable {
     static var name: String { get }
 }
 
-/// A command that changes nothing and gives no secret away: the group of those who may look can ask it.
+/// A command that changes nothing and reveals no secret, so the read-only group may send it.
 package protocol AdminQuestion: AdminCommand {}
 
-/// The reply of a command that only says that it was taken.
+/// A reply that only confirms that the command was accepted.
 package struct Accepted: Codable, Sendable, Equatable {
     /// What happens now, as a sentence for the operator.
     package var message: String
@@ -22,16 +22,16 @@ package struct Accepted: Codable, Sendable, Equatable {
     package init(message: String) { self.message = message }
 }
 
-/// Who asks, as the kernel says (SO_PEERCRED).
+/// The client, as the kernel identifies it (SO_PEERCRED).
 package struct AdminPeer: Sendable, Equatable {
-    /// The process id of the one who connected.
+    /// The client's process id.
     package var processID: Int32
-    /// The user id of the one who connected.
+    /// The client's user id.
     package var userID: UInt32
-    /// He may look and change nothing.
+    /// The client has read-only access.
     package var mayOnlyAsk: Bool
 
-    /// The peer with these ids.
+    /// Creates the peer.
     package init(processID: Int32, userID: UInt32, mayOnlyAsk: Bool = false) {
         self.processID = processID
         self.userID = userID
@@ -47,9 +47,9 @@ package struct AdminErrorCode: RawRepresentable, Codable, Hashable, Sendable {
     /// The code with this word.
     package init(rawValue: String) { self.rawValue = rawValue }
 
-    /// The line was no JSON object with an id and a command, or its fields do not fit the command.
+    /// The line is not a JSON object with an id and a command, or its fields do not fit the command.
     package static let malformedRequest = AdminErrorCode(rawValue: "malformed-request")
-    /// The line is longer than the server takes.
+    /// The line exceeds the server's limit.
     package static let tooLarge = AdminErrorCode(rawValue: "too-large")
     /// No such command here.
     package static let unknownCommand = AdminErrorCode(rawValue: "unknown-command")
@@ -69,7 +69,7 @@ package struct AdminErrorCode: RawRepresentable, Codable, Hashable, Sendable {
     package static let notPermitted = AdminErrorCode(rawValue: "not-permitted")
     /// The request needs a confirmation that was not given.
     package static let notConfirmed = AdminErrorCode(rawValue: "not-confirmed")
-    /// The part that has to answer did not do so in time.
+    /// The responsible component did not answer in time.
     package static let timedOut = AdminErrorCode(rawValue: "timed-out")
     /// Something that only a bug or a broken machine can cause.
     package static let failed = AdminErrorCode(rawValue: "failed")
@@ -77,7 +77,6 @@ package struct AdminErrorCode: RawRepresentable, Codable, Hashable, Sendable {
 
 /// A refusal: what kind, and a sentence that a person can act on.
 package struct AdminFailure: Error, Codable, Equatable, Sendable, CustomStringConvertible {
-    /// What kind.
     package var code: AdminErrorCode
     /// What happened, to what, and the next step.
     package var message: String
@@ -88,6 +87,5 @@ package struct AdminFailure: Error, Codable, Equatable, Sendable, CustomStringCo
         self.message = message
     }
 
-    /// The sentence.
     package var description: String { message }
 }

@@ -1,12 +1,11 @@
 
 import PoolModel
 
-/// What is known of guests on this host: the manager's word, the kernel's word, and the starts that were
-/// permitted.
+/// Tracks whether guests run here, from the manager's reports, the kernel and the permitted starts.
 ///
-/// Pure. Whoever says *running* is believed; only both together say *none*.
+/// It is pure. One source is enough for *running*. The manager and the kernel must agree on *none*.
 package struct GuestLedger: Equatable, Sendable {
-    /// The manager's last word; nil before its first.
+    /// The manager's latest report; nil before the first.
     package private(set) var managerSays: Bool?
     /// Whether the guests' cgroup has processes; nil when none is configured or it cannot be read.
     package var isCgroupPopulated: Bool?
@@ -15,7 +14,7 @@ package struct GuestLedger: Equatable, Sendable {
     /// Until when a start that was permitted may still happen; nil when none is open.
     package private(set) var permitUntil: MonotonicInstant?
 
-    /// The ledger of a run; `mayHaveInherited` for one that goes on under a number of the same boot.
+    /// Creates the ledger; set `mayHaveInherited` if this run resumes an incarnation of the same boot.
     package init(mayHaveInherited: Bool) { self.mayHaveInherited = mayHaveInherited }
 
     /// The manager reports.
@@ -33,7 +32,7 @@ package struct GuestLedger: Equatable, Sendable {
         permitUntil = max(end, permitUntil ?? end)
     }
 
-    /// A permit that was noted was refused after all: takes back what `permitted` changed.
+    /// Undoes `permitted` when the permit is refused after all.
     package mutating func refused(since before: GuestLedger) {
         managerSays = before.managerSays
         permitUntil = before.permitUntil
@@ -49,6 +48,6 @@ package struct GuestLedger: Equatable, Sendable {
         return now < permitUntil
     }
 
-    /// Whether there is nothing to stop, and nothing can come: a proof as good as stopping ([DEAD-2]).
+    /// Whether no guest runs and none can start, which is as good as stopping them ([DEAD-2]).
     package func hasProvablyNone(at now: MonotonicInstant) -> Bool { !mayRun && !mayStillStart(at: now) }
 }

@@ -4,10 +4,10 @@ import PoolModel
 
 /// Whether a guest may be started here now, on a master's order ([ACT-1]).
 ///
-/// Pure: decided from a published status. One that was taken after the engine knew of the guest is safe
-/// however old: a lease is never taken back (docs/decisions/0005-leases-are-not-taken-back.md), the host does
-/// not leave with a guest, and an epoch that has moved on since makes the answer no staler than an order that
-/// was checked just before it.
+/// The rule is pure and uses a published status. Any status taken after the engine learned of the guest is
+/// safe, however old. A lease is never revoked (docs/decisions/0005-leases-are-not-taken-back.md), and a host
+/// with a guest does not leave. If the epoch has changed since, the result is the same as for an order
+/// checked just before the change.
 package enum PermitRule {
     /// The permit, or why there is none.
     package static func decide(

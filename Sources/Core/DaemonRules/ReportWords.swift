@@ -3,7 +3,7 @@ import LivesetEngine
 import PoolModel
 
 extension LeaseGroundWord {
-    /// The word of `ground`.
+    /// The wire name of `ground`.
     package init(_ ground: LeaseGround) {
         switch ground {
         case .none: self = .none
@@ -15,7 +15,7 @@ extension LeaseGroundWord {
 }
 
 extension JoinObstacleWord {
-    /// The word of `obstacle`.
+    /// The wire name of `obstacle`.
     package init(_ obstacle: JoinObstacle) {
         switch obstacle {
         case .noStatefile: self = .noStatefile

@@ -1,10 +1,8 @@
 import PoolModel
 
-/// Finds out why a pool cannot take so many failures, which is known already: the hosts that break it, what
-/// then has no place, and what would help.
+/// Explains a known breach: which hosts cause it, which VMs have no place, and what would help.
 ///
-/// What it asks the search is bounded as a whole. Whoever gets no answer within the bound keeps a larger
-/// witness, and names no remedy.
+/// All its searches share one budget. If that runs out, the witness stays larger and no remedy is named.
 struct BreachInquiry {
     private let load: PoolLoad
     private let failures: Int
@@ -16,7 +14,6 @@ struct BreachInquiry {
         self.budget = budget
     }
 
-    /// The whole answer.
     mutating func breach() -> Breach {
         let witness = witness()
         let shortage = shortage(without: witness)
@@ -30,7 +27,7 @@ struct BreachInquiry {
         )
     }
 
-    /// Asks the search, for a share of what is left: however much is asked, something is left.
+    /// Searches with a fraction of the remaining budget, so that some is always left.
     private mutating func verdict(
         _ load: PoolLoad,
         _ failures: Int,
@@ -45,7 +42,7 @@ struct BreachInquiry {
 
     // MARK: the witness
 
-    /// The fewest hosts found with whose failures alone it breaks.
+    /// The smallest set of hosts found whose failures break the plan.
     private mutating func witness() -> HostSet {
         guard failures > 0 else { return HostSet() }
         guard failures <= load.alive.count else { return load.alive }
@@ -53,7 +50,7 @@ struct BreachInquiry {
         return reduced(worst ?? breaksAtOnce() ?? load.alive)
     }
 
-    /// A set of so many hosts that breaks the pool when they fail at once; bounded by the number of sets.
+    /// Finds `failures` hosts whose simultaneous loss breaks the plan; tries a limited number of sets.
     private mutating func breaksAtOnce() -> HostSet? {
         var tries = 2000
         return set(of: failures, from: Array(load.alive), chosen: HostSet(), tries: &tries)
@@ -77,7 +74,7 @@ struct BreachInquiry {
         return nil
     }
 
-    /// The same without the hosts that are not needed.
+    /// Drops the hosts that are not needed to break the plan.
     private mutating func reduced(_ hosts: HostSet) -> HostSet {
         var kept = hosts
         for host in hosts where verdict(load, failures, mayFail: kept.without(host)) == .breaks {
@@ -88,8 +85,7 @@ struct BreachInquiry {
 
     // MARK: what has no place
 
-    /// What does not fit when the witness hosts fail at once; nothing where it takes their order to break the
-    /// pool.
+    /// The VMs that do not fit if the witness hosts fail together; empty if only a sequence breaks the plan.
     private mutating func shortage(without hosts: HostSet) -> (vms: [String], missing: Int) {
         var after = load.without(hosts)
         guard hosts.count <= failures, verdict(after, 0) == .breaks else { return ([], 0) }
@@ -119,7 +115,7 @@ struct BreachInquiry {
         return found
     }
 
-    /// The least memory that one host would have to have more; nil when that does not help.
+    /// The smallest memory upgrade of one host that fixes the plan; nil if none does.
     private mutating func leastMemory() -> Remedy? {
         let most =
             load.vms.reduce(0) { $0 + $1.size }

@@ -1,22 +1,20 @@
 import PoolModel
 
-/// What memory alone says, without placing a VM: that a pool surely breaks, or surely holds.
+/// Decides from memory totals, without placing VMs, that a plan certainly breaks or certainly holds.
 ///
-/// Each is a balance of what VMs weigh and what hosts bear. Whoever fails hosts takes those whose loss
-/// costs the most: what they bear, and what weighs on them. Where storages or networks keep VMs to some
-/// of the hosts, each such set of hosts, a reach, has balances of its own.
+/// Each bound is a balance of the VMs' demand against the hosts' capacity. In the worst case, the hosts with
+/// the largest sum of capacity and load fail. Storage or networks can restrict a VM to a set of hosts, called
+/// its reach. Each reach has its own balances.
 enum CapacityBound {
-    /// So many reaches at most are looked at.
+    /// The maximum number of reaches to examine.
     private static let mostReaches = 64
-    /// At about so many sizes a balance is drawn up.
+    /// The approximate number of VM sizes for which a balance is computed.
     private static let mostSizes = 16
 
-    /// Hosts, at most `failures` of `targets`, without which the others cannot hold the VMs wherever
-    /// they are put; nil when that is not sure of any.
+    /// Finds at most `failures` of `targets` whose loss leaves too little room; nil if none is certain to.
     ///
-    /// VMs that are kept to a reach must lie in it in the end, and none lies where there is less room
-    /// than it takes. So for any size: those of at least that size must find enough hosts that have room for
-    /// it.
+    /// A VM must end up within its reach, on a host with enough room. For every size, the VMs of at least
+    /// that size must therefore fit on the hosts that have at least that much room.
     static func breaking(_ load: PoolLoad, failures: Int, among targets: HostSet) -> HostSet? {
         for reach in reaches(load) {
             let kept = load.kinds.largestFirst.filter { load.reach(of: $0).isSubset(of: reach) }
@@ -43,15 +41,14 @@ enum CapacityBound {
 
     /// Whether every VM finds a host after each of `failures` failures, wherever the others were put.
     ///
-    /// One that finds none meets hosts with less room left than it takes. What filled them are VMs of
-    /// failed hosts that can run there too. Where all of these together are too few, or too small, it cannot
-    /// happen.
+    /// A VM finds no host only if VMs from failed hosts have filled its whole reach. That cannot happen if
+    /// those VMs are too few or too small.
     static func surelyHolds(_ load: PoolLoad, failures: Int, among targets: HostSet) -> Bool {
         guard load.kinds.reaches.count <= mostReaches else { return false }
         return load.kinds.reaches.indices.allSatisfy { findsAlways($0, load, failures, targets) }
     }
 
-    /// Whether that is so for the VMs of one reach.
+    /// Checks `surelyHolds` for the VMs of one reach.
     private static func findsAlways(
         _ number: Int,
         _ load: PoolLoad,
@@ -77,8 +74,7 @@ enum CapacityBound {
         return counts.worst(failures, of: targets).missing <= 0
     }
 
-    /// How much memory the VMs without a host lack at least, on the hosts that could run them; zero when
-    /// there is enough in total.
+    /// A lower bound on the memory that unplaced VMs lack within their reach; zero if the total is enough.
     static func missing(_ load: PoolLoad) -> Int {
         let homeless = load.homeless
         return reaches(load).reduce(0) { most, reach in
@@ -91,7 +87,7 @@ enum CapacityBound {
         }
     }
 
-    /// All hosts, and the sets of hosts that VMs are kept to.
+    /// The set of all live hosts, followed by the distinct reaches.
     private static func reaches(_ load: PoolLoad) -> [HostSet] {
         var sets = [load.alive]
         for reach in load.kinds.reaches.prefix(mostReaches) {
@@ -102,15 +98,15 @@ enum CapacityBound {
     }
 }
 
-/// What weighs on hosts, and what they bear.
+/// The demand of VMs (weight) and the capacity of hosts (strength).
 private struct Balance {
-    /// By row, what the VMs there weigh.
+    /// The demand of the VMs on each host, by row.
     private var weights: [Int]
-    /// By row, what the host bears.
+    /// The capacity of each host, by row.
     private var strengths: [Int]
-    /// What the VMs without a host weigh.
+    /// The demand of the VMs without a host.
     private var homeless = 0
-    /// What all hosts bear.
+    /// The total capacity.
     private var strength = 0
 
     init(_ load: PoolLoad) {
@@ -122,7 +118,7 @@ private struct Balance {
         if let host { weights[host.row] += weight } else { homeless += weight }
     }
 
-    /// Says what each host of a set bears; the others bear nothing.
+    /// Sets the capacity of each of `hosts`; other hosts have none.
     mutating func bear(on hosts: HostSet, _ strength: (HostIndex) -> Int) {
         self.strength = 0
         for host in hosts {
@@ -131,8 +127,9 @@ private struct Balance {
         }
     }
 
-    /// The hosts, at most `failures` of `targets`, whose loss leaves the most weight that nobody bears, and
-    /// how much that is; zero or less when all is borne.
+    /// Finds at most `failures` of `targets` whose loss causes the largest shortfall.
+    ///
+    /// `missing` is zero or less if the capacity suffices.
     func worst(_ failures: Int, of targets: HostSet) -> (hosts: HostSet, missing: Int) {
         var (hosts, left) = (HostSet(), targets)
         var missing = homeless - strength

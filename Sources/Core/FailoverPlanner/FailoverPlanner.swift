@@ -2,12 +2,11 @@ import PoolModel
 
 /// Decides which host takes which VM: the one with the most free memory, the largest VM first.
 ///
-/// Largest first onto the emptiest host ("biggest fit decreasing") packs well and leaves the load even. It is
-/// tried for all VMs at once; only when that leaves somebody out do ranks decide who gets the scarce
-/// memory, rank by rank, so that no large best-effort VM ever takes the place of a protected one.
-/// Deterministic: equal VMs go by name, equal hosts by row. Never moves or stops a VM that runs.
+/// This rule ("biggest fit decreasing") packs well and keeps the load even. The planner first tries all VMs
+/// together. If one does not fit, it places them rank by rank, so that a best-effort VM never displaces a
+/// protected one. Ties are broken by VM name and host row. It never moves or stops a running VM.
 package enum FailoverPlanner {
-    /// A plan for `VMs` on `hosts`.
+    /// A plan for `vms` on `hosts`.
     package static func plan(_ vms: [PlannerVM], on hosts: [PlannerHost]) -> RestartPlan {
         let together = pack([vms], on: hosts)
         guard !together.unplaced.isEmpty else { return together }

@@ -25,9 +25,9 @@ package struct PlannerVM: Hashable, Sendable {
     package var memoryMiB: Int
     /// Its class and order: lower ranks get scarce memory first.
     package var rank: PlannerRank
-    /// Where it should go if it fits there: the operator's word for this start, or the host it ran on before.
+    /// The first choice: the host that the operator named for this start, or the VM's previous host.
     package var preferred: HostIndex?
-    /// Where it should go where nothing else is preferred, and nothing is lost by it.
+    /// The second choice, used if it costs nothing.
     package var affinity: HostIndex?
     /// Hosts it must not go to for now, each with the reason in words.
     package var barred: [HostIndex: String]
@@ -52,7 +52,7 @@ package struct PlannerVM: Hashable, Sendable {
 
 /// Which VMs come first when memory is scarce: `restart` before `best-effort`, then the lower order.
 package struct PlannerRank: Hashable, Comparable, Sendable {
-    /// Whether the VM is only restarted with what the protected ones leave.
+    /// Whether the VM only gets the memory that protected VMs leave.
     package var isBestEffort: Bool
     /// The VM's `order`; 0 comes first, a negative order last.
     package var order: Int

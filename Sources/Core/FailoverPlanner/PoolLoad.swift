@@ -1,14 +1,14 @@
 package import PoolModel
 
-/// A protected VM, as the question sees it how many host failures a pool can take.
+/// A protected VM, as the tolerance search sees it.
 package struct LoadedVM: Hashable, Sendable {
     /// Its name, unique in the pool.
     package var name: String
-    /// The memory it takes where it runs, its overhead included; in the same unit as `LoadedHost.free`.
+    /// Its memory including overhead, in the same unit as `PoolLoad.free`.
     package var size: Int
     /// Where it is accounted for; nil: it must be placed first.
     package var home: HostIndex?
-    /// The hosts on which it could run: those with its storage, its networks, CPUs enough.
+    /// The hosts that have its storage, its networks and enough CPUs.
     package var allowed: HostSet
 
     /// The VM with these needs.
@@ -22,8 +22,8 @@ package struct LoadedVM: Hashable, Sendable {
 
 /// The hosts that can take VMs, what is free on them, and the VMs that must survive.
 ///
-/// VMs that are not protected are only there as memory that is not free on their host; they are gone
-/// with it. Memory is what counts; whatever else rules a host out is in `LoadedMachine.allowed`.
+/// Unprotected VMs appear only as used memory, and are lost with their host. Constraints other than memory
+/// are in `LoadedVM.allowed`.
 package struct PoolLoad: Hashable, Sendable {
     /// The hosts that live and take VMs.
     package private(set) var alive: HostSet
@@ -31,7 +31,7 @@ package struct PoolLoad: Hashable, Sendable {
     package private(set) var free: [Int]
     /// The VMs that must survive.
     package let vms: [LoadedVM]
-    /// Where each VM is at the moment, by its place in `VMs`.
+    /// The current host of each VM, indexed like `vms`.
     package private(set) var homes: [HostIndex?]
     /// What can be known of VMs and hosts before any is placed.
     let kinds: VMKinds
@@ -62,7 +62,7 @@ package struct PoolLoad: Hashable, Sendable {
     /// What the VMs on `host` take.
     func load(of host: HostIndex) -> Int { loads[host.row] }
 
-    /// What is free on `host`; never below zero, for nothing can be placed on less than nothing.
+    /// The free memory on `host`, or zero if the host is overcommitted.
     func room(on host: HostIndex) -> Int { max(0, free[host.row]) }
 
     /// Whether the VM could be put there now.
@@ -74,7 +74,7 @@ package struct PoolLoad: Hashable, Sendable {
     /// The hosts on which a VM could run now, whatever memory they have.
     func reach(of vm: Int) -> HostSet { kinds.reaches[kinds.reachOf[vm]].intersection(alive) }
 
-    /// Whether two VMs are the same but for their names.
+    /// Whether two VMs are the same except for their names.
     func isAlike(_ left: Int, _ right: Int) -> Bool { kinds.kinds[left] == kinds.kinds[right] }
 
     /// Whether the same VMs could run on both hosts, and as many.
@@ -82,7 +82,7 @@ package struct PoolLoad: Hashable, Sendable {
         free[one.row] == free[other.row] && kinds.twins[one.row] == kinds.twins[other.row]
     }
 
-    /// Whether the VMs on both hosts are the same but for their names.
+    /// Whether the VMs on both hosts are the same except for their names.
     ///
     /// Equal sizes are not enough: where they could go next counts as well.
     func holdAlike(_ one: HostIndex, _ other: HostIndex) -> Bool {
@@ -98,7 +98,7 @@ package struct PoolLoad: Hashable, Sendable {
         loads[host.row] += vms[vm].size
     }
 
-    /// Takes back a placement.
+    /// Undoes a placement.
     mutating func lift(_ vm: Int) {
         guard let host = homes[vm] else { return }
         homes[vm] = nil
@@ -131,7 +131,7 @@ package struct PoolLoad: Hashable, Sendable {
         return PoolLoad(alive: alive, free: free, vms: left)
     }
 
-    /// The same pool with so much more memory on `host`.
+    /// The same pool with `memory` added to `host`.
     func adding(_ memory: Int, to host: HostIndex) -> PoolLoad {
         var larger = self
         larger.free[host.row] += memory

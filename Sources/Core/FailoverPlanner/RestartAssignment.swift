@@ -1,22 +1,22 @@
 package import PoolModel
 
-/// Where VMs without a host are to go, so that the pool can still take more failures afterwards.
+/// Places VMs that have no host, so that the pool still tolerates further failures.
 ///
-/// All of them where that is possible at all: softly, then by greed, then by search. Where it is not, the
-/// ones of the lowest order get the room. Soft goals, which never cost a VM its place nor the pool a
-/// failure: the host that a VM wishes for, few VMs of one anti-affinity group on a host, even load.
+/// It tries to place all VMs: first by soft goals, then greedily, then by search. If they do not all fit, the
+/// lowest restart order goes first. The soft goals are the VM's preferred host, anti-affinity and even load.
+/// They never leave a VM unplaced or reduce the failures tolerated.
 package struct RestartAssignment: Sendable {
     /// The host of each VM that got one, by its name.
     package private(set) var hosts: [String: HostIndex] = [:]
     /// The VMs that got none, in the order in which they were tried.
     package private(set) var unplaced: [String] = []
-    /// Whether every VM got a host and the pool takes the wanted failures with them there.
+    /// Whether every VM got a host and the pool then tolerates the requested failures.
     package private(set) var keepsTolerance = false
 
-    /// Places the homeless VMs of `load`, wishing that it then takes `failures` more.
+    /// Places the VMs of `load` that have no host, aiming to tolerate `failures` more failures.
     ///
-    /// `groups` are the anti-affinity groups, `orders` the restart orders and `wishes` the hosts that
-    /// VMs should go to, by place in `load.machines`; no wishes at all may be left out.
+    /// `groups` (anti-affinity), `orders` (restart order) and `wishes` (preferred hosts) are indexed like
+    /// `load.vms`. `wishes` may be empty.
     package init(
         _ load: PoolLoad,
         failures: Int,
@@ -33,7 +33,7 @@ package struct RestartAssignment: Sendable {
         )
         let noWishes = [HostIndex?](repeating: nil, count: load.vms.count)
         let wishes = wishes.isEmpty ? noWishes : wishes
-        // Where the wishes cost a failure the groups may still be kept apart.
+        // If the preferred hosts reduce the tolerance, anti-affinity alone may still work.
         let packings = wishes == noWishes ? [wishes] : [wishes, noWishes]
         let soft = packings.compactMap { Self.softly(load, groups, $0) }
         for wanted in failures > 0 ? [failures, 0] : [0] {
@@ -74,8 +74,10 @@ package struct RestartAssignment: Sendable {
         }
     }
 
-    /// Those with a wish first, each group largest first: where it wishes to go, else to the host with the
-    /// fewest of its group, then the most room; nil when one fits nowhere.
+    /// Places VMs by the soft goals; nil if one fits nowhere.
+    ///
+    /// VMs with a preferred host go first, and large VMs before small ones. A VM goes to its preferred host
+    /// if it fits. Otherwise it goes to the host with the fewest VMs of its group, then with the most room.
     private static func softly(_ load: PoolLoad, _ groups: [String?], _ wishes: [HostIndex?]) -> PoolLoad? {
         var placed = load
         let homeless = load.homeless

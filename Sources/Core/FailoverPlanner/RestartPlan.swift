@@ -4,7 +4,7 @@ package import PoolModel
 package enum HostRefusal: Hashable, Sendable {
     /// The VM is larger than what is left there.
     case notEnoughMemory(host: String, freeMiB: Int)
-    /// Something else keeps it away, in words: a failed start a moment ago, no storage.
+    /// Another reason rules the host out, such as a recent failed start or missing storage.
     case barred(host: String, reason: String)
 
     /// The host and its reason: `lab2 has 300 MiB free`.
@@ -18,7 +18,6 @@ package enum HostRefusal: Hashable, Sendable {
 
 /// A VM for which no host was found, with the reason of each.
 package struct UnplacedVM: Hashable, Sendable {
-    /// The VM.
     package var name: String
     /// What it needs, in MiB.
     package var memoryMiB: Int
@@ -48,7 +47,6 @@ package struct RestartPlan: Hashable, Sendable {
     /// The VMs that fit nowhere, in the order in which they were tried.
     package var unplaced: [UnplacedVM]
 
-    /// The plan with these parts.
     package init(placements: [String: HostIndex] = [:], unplaced: [UnplacedVM] = []) {
         self.placements = placements
         self.unplaced = unplaced

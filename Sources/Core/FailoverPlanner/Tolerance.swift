@@ -1,41 +1,39 @@
 package import PoolModel
 
-/// How many host failures a pool can take, and what breaks it beyond.
+/// How many host failures a pool tolerates, and what one more would break.
 package struct Tolerance: Hashable, Sendable {
-    /// The most failures that the pool is known to take, one after the other, whichever hosts fail.
+    /// The most successive failures that the pool is known to tolerate, whichever hosts fail.
     package let failures: Int
-    /// Whether every VM has a place as things are, with no failure at all; else `failures` is 0 and "not
-    /// even now".
+    /// Whether every VM has a place before any failure; if not, `failures` is 0.
     package let holdsNow: Bool
     /// What breaks with one failure more; nil when no number of failures breaks anything.
     package let breach: Breach?
 }
 
-/// Why a pool cannot take a number of failures.
+/// Why a pool cannot tolerate a number of failures.
 package struct Breach: Hashable, Sendable {
     /// How many failures.
     package let failures: Int
-    /// Whether it was proved; if not, the search ended at its bound, and the pool counts as not able.
+    /// Whether this is proved; otherwise the search reached its limit and the plan counts as broken.
     package let isProven: Bool
-    /// Hosts with whose failures alone it breaks; empty when it breaks with none, or nothing was proved.
+    /// The hosts whose failures are enough to break the plan.
     ///
-    /// As many as `failures` when their VMs find no place even if all of them fail at once. More when
-    /// whoever fails them chooses the next one by where the VMs of the former were put.
+    /// It is empty if no failure is needed or nothing was proved. It has `failures` hosts if their
+    /// simultaneous loss breaks the plan. It has more if the worst next failure depends on where earlier VMs
+    /// were placed.
     package let witness: [HostIndex]
-    /// VMs for which there is no place when the witness hosts fail at once; empty where only the order
-    /// breaks it.
+    /// The VMs without a place if the witness hosts fail together; empty if only a sequence breaks the plan.
     package let vms: [String]
-    /// How much memory is missing in total when the witness hosts fail at once; zero when there is enough,
-    /// but in pieces that are too small.
+    /// The total missing memory if the witness hosts fail together; zero if memory is only too fragmented.
     package let missing: Int
     /// What would help, the cheapest first.
     package let remedies: [Remedy]
 }
 
-/// What would let a pool take the failures that break it.
+/// A change that lets the pool tolerate the failures.
 package enum Remedy: Hashable, Sendable {
-    /// So much more memory on this host.
+    /// Add this much memory to the host.
     case addMemory(Int, host: HostIndex)
-    /// The VM is not protected any more.
+    /// Stop protecting the VM.
     case unprotect(vm: String, size: Int)
 }

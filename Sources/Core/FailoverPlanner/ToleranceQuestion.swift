@@ -1,19 +1,21 @@
 import PoolModel
 
-/// Asks how many host failures a pool can take: never a wrong yes, and every no that is proved carries a
-/// witness.
+/// Computes how many host failures a pool tolerates.
+///
+/// A yes is never wrong, and every proved no comes with a witness.
 package struct ToleranceQuestion: Sendable {
     private let load: PoolLoad
     private let budget: Int
 
-    /// The question for `load`; `budget` bounds how much is tried for each number of failures, and once more
-    /// for the reasons of a no.
+    /// Creates the question for `load`.
+    ///
+    /// `budget` limits the work for each number of failures, and separately the work to explain a no.
     package init(_ load: PoolLoad, budget: Int = 3_000_000) {
         self.load = load
         self.budget = budget
     }
 
-    /// Whether the pool is known to take `failures` host failures.
+    /// Whether the pool is known to tolerate `failures` host failures.
     package func holds(_ failures: Int) -> Bool { verdict(failures) == .holds }
 
     /// The largest number of failures that is known to hold, and what breaks with one more.

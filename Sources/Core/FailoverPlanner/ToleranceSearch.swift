@@ -1,33 +1,33 @@
 import PoolModel
 
-/// Whether a pool can take n more host failures, whichever hosts fail and in whatever order.
+/// Whether a pool tolerates n more host failures, of any hosts in any order.
 enum ToleranceVerdict: Sendable {
-    /// It can: there is an answer to every failure.
+    /// The VMs can be placed after every failure.
     case holds
-    /// It cannot: some failure has no answer.
+    /// After some failure the VMs cannot be placed.
     case breaks
     /// Neither was found within the bound of the search.
     case unknown
 }
 
-/// The game of failures, n times: one host fails, and its VMs are placed on the others, where they stay.
+/// Searches a game of n turns: a host fails, and its VMs are placed on other hosts for good.
 ///
-/// The pool holds when every failure has an answer after which it still holds. Exact: an answer is looked for
-/// among all placements, with what is symmetric tried once, and results of equal situations are remembered.
-/// First the cheap ways: balances of memory (a sure no or a sure yes), two packings by greed (a sure yes when
-/// one holds). The number of placements tried is bounded; beyond it the answer is `unknown`.
+/// The pool holds if every failure has a placement after which it still holds. The search is exact: it covers
+/// all placements, skips symmetric ones and caches results. Cheap checks come first: memory balances (a
+/// certain yes or no) and two greedy packings (a certain yes). When the budget runs out, the verdict is
+/// `unknown`.
 struct ToleranceSearch {
-    /// How many placements may still be tried, one being about 16 looks at a VM or a host.
+    /// The remaining work; one unit is about 16 inspections of a VM or host.
     private(set) var budget: Int
     /// Hosts that may fail; the others are spared, which is how a witness is checked.
     private let mayFail: HostSet
     private var known: [Situation: ToleranceVerdict] = [:]
-    /// The pool with its homeless VMs placed, once they were placed so that it holds.
+    /// The placement that was found to hold, if any.
     private(set) var placed: PoolLoad?
 
-    /// So many VMs at most are told apart in remembered situations.
+    /// Results are cached only for pools with at most this many VMs.
     private static let memoLimit = 48
-    /// What a step costs besides its looks.
+    /// The fixed cost of a step.
     private static let stepCost = 8
 
     init(budget: Int, mayFail: HostSet) {
@@ -41,13 +41,13 @@ struct ToleranceSearch {
         return answer(load, failures: failures, isFirst: true)
     }
 
-    /// Whether every next failure has an answer; nobody is homeless.
+    /// Whether the pool survives every next failure; all VMs must have a host.
     private mutating func withstands(_ load: PoolLoad, failures: Int) -> ToleranceVerdict {
         guard failures > 0 else { return .holds }
         if load.vms.isEmpty { return failures <= load.alive.count ? .holds : .breaks }
         let targets = load.alive.intersection(mayFail)
         guard failures <= targets.count else {
-            // Where hosts are spared, fewer failures are all there are.
+            // If some hosts are spared, only the targets can fail.
             return load.alive.isSubset(of: mayFail) ? .breaks : withstands(load, failures: targets.count)
         }
         let situation = load.vms.count <= Self.memoLimit ? Situation(load, failures) : nil
@@ -120,7 +120,7 @@ struct ToleranceSearch {
             budget -= Self.stepCost
             load.place(vm, on: host)
             let next = search(&load, left.dropFirst(), after: (vm, host), failures: failures)
-            // A placement that holds stays as it is, for whoever asks where the VMs are to go.
+            // Keep the successful placement, so that the caller can read it.
             if case .holds = next { return .holds }
             load.lift(vm)
             if case .unknown = next { verdict = .unknown }
@@ -128,7 +128,7 @@ struct ToleranceSearch {
         return verdict
     }
 
-    /// Whether nothing tells one host from the other for the rest of the search: then one of them is tried.
+    /// Whether two hosts are interchangeable for the rest of the search.
     private mutating func isAlike(
         _ one: HostIndex,
         _ other: HostIndex,
@@ -136,14 +136,14 @@ struct ToleranceSearch {
         _ failures: Int
     ) -> Bool {
         guard load.areTwins(one, other) else { return false }
-        // With no failure to come nobody moves again, and what is on a host is all the same.
+        // Without further failures no VM moves again, so the VMs on a host do not matter.
         guard failures > 0 else { return true }
         budget -= load.vms.count / 8
         return mayFail.contains(one) == mayFail.contains(other) && load.holdAlike(one, other)
     }
 }
 
-/// Two packings by greed: they give most answers at once.
+/// Two greedy packings, which settle most cases quickly.
 private enum PackingPolicy: CaseIterable {
     /// Onto the host with the most room: keeps the load even.
     case emptiest
@@ -171,7 +171,7 @@ private enum PackingPolicy: CaseIterable {
     }
 }
 
-/// A situation to remember: who is alive, where each VM is, how many failures are to come.
+/// A cache key: the live hosts, the host of each VM and the remaining failures.
 private struct Situation: Hashable {
     private let alive: UInt64
     private let homes: [UInt8]

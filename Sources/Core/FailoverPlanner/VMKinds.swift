@@ -1,14 +1,14 @@
 import PoolModel
 
-/// Which VMs are alike, and which hosts: what a search need not tell apart.
+/// Groups equivalent VMs and hosts, so that a search can skip symmetric cases.
 struct VMKinds: Hashable, Sendable {
-    /// The VMs by their places, the largest first; those of one kind stand together.
+    /// The VM indices, largest first; VMs of one kind are adjacent.
     let largestFirst: [Int]
     /// The kind of each VM: those of one kind have one size, and can run on the same hosts.
     let kinds: [Int]
     /// The sets of hosts on which VMs can run, each once.
     let reaches: [HostSet]
-    /// The place in `reaches` of each VM's set.
+    /// For each VM, the index of its set in `reaches`.
     let reachOf: [Int]
     /// By row, the first of the hosts on which the same VMs can run.
     let twins: [HostIndex]

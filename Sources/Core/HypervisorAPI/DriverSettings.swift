@@ -1,6 +1,6 @@
 
 
-/// What every driver is told of its host.
+/// The host settings that every driver receives.
 package struct DriverSettings: Sendable {
     /// The present boot; guests of another one are never adopted.
     package var boot: String
@@ -11,7 +11,6 @@ package struct DriverSettings: Sendable {
     /// Memory of this host for guests, in MiB.
     package var totalMiB: Int
 
-    /// The settings with these values.
     package init(boot: String, directory: String, guestCgroup: String?, totalMiB: Int) {
         self.boot = boot
         self.directory = directory

@@ -1,25 +1,25 @@
 package import PoolModel
 
-/// A guest that runs, is being started or stopped, or may be.
+/// A guest that runs, is starting or stopping, or may be running.
 package struct Guest: Hashable, Sendable {
-    /// How far it is; the words stand in the pool record.
+    /// The state of a guest; the pool record stores the raw values.
     package enum State: String, Codable, Hashable, Sendable {
-        /// Its start was begun.
+        /// Its start has begun.
         case starting
         /// It runs.
         case running
         /// It was paused by somebody, holds its memory and does nothing.
         case paused
-        /// It was told to stop, or what it left behind is being cleared away.
+        /// It was asked to stop, or its remains are being cleaned up.
         case stopping
-        /// It comes from another host: everything but its last step is prepared, nothing of it runs.
+        /// It is migrating to this host and does not run here yet.
         case incoming
-        /// It is being handed over to another host; until `GuestEnd.Cause.handedOver` it runs here.
+        /// It is migrating to another host, and counts as running here until `GuestEnd.Cause.migratedOut`.
         case leaving
     }
     /// The VM's name.
     package var name: String
-    /// How far it is.
+    /// The current state.
     package var state: State
     /// The memory it takes, in MiB.
     package var memoryMiB: Int
@@ -29,13 +29,11 @@ package struct Guest: Hashable, Sendable {
     package var incarnation: IncarnationNumber
     /// What the hypervisor calls it: `pid 4711`.
     package var detail: String
-    /// For one that comes in: where its present host has to send it, in the driver's own words; nil while it
-    /// is not ready.
+    /// The driver-specific address to which the source sends an incoming guest; nil until it is ready.
     package var address: String?
-    /// Why it cannot be handed over to another host (a local disk, a device passed through); nil when it can.
+    /// Why it cannot migrate to another host (a local disk, a device passed through); nil when it can.
     package var migrationBlocker: String?
 
-    /// The guest with these fields.
     package init(
         name: String,
         state: State,
@@ -53,19 +51,19 @@ package struct Guest: Hashable, Sendable {
     }
 }
 
-/// A guest that runs no more: everything of it is gone from this host.
+/// A guest that has ended and left nothing on this host.
 package struct GuestEnd: Hashable, Sendable {
     /// Why it ended.
     package enum Cause: Hashable, Sendable {
-        /// Somebody here told it to.
+        /// It was stopped on a request from this host.
         case stopped
-        /// It shut itself down, as somebody inside wanted.
+        /// It was shut down from inside.
         case shutDown
         /// It crashed, or nobody knows why it ended.
         case crashed
-        /// Somebody took it away, its memory in a file or on a host of his own choice; it is left alone.
+        /// Somebody saved it to a file or migrated it manually; the pool leaves it alone.
         case saved
-        /// All of it was handed over to the other host, and this one can never run it on.
+        /// It has migrated completely and can never resume on this host.
         case migratedOut
     }
     /// The VM's name.
@@ -76,10 +74,9 @@ package struct GuestEnd: Hashable, Sendable {
     package var cause: Cause
     /// How long it ran.
     package var ran: TimeSpan
-    /// How it ended, in words: `ended with exit status 1`.
+    /// How it ended, as text: `ended with exit status 1`.
     package var text: String
 
-    /// The end with these fields.
     package init(name: String, orderID: String?, cause: Cause, ran: TimeSpan, text: String) {
         self.name = name
         self.orderID = orderID
@@ -89,14 +86,13 @@ package struct GuestEnd: Hashable, Sendable {
     }
 }
 
-/// A handover that did not come about: the guest runs on here as if nothing had been.
+/// A migration that failed; the guest keeps running here.
 package struct FailedMigration: Hashable, Sendable {
     /// The VM's name.
     package var name: String
-    /// What went wrong, in words.
+    /// What went wrong, as text.
     package var text: String
 
-    /// The failure with these fields.
     package init(name: String, text: String) {
         self.name = name
         self.text = text

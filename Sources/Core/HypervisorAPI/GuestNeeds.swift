@@ -2,24 +2,26 @@
 package struct GuestNeeds: Codable, Hashable, Sendable {
     /// How many processors it has.
     package var cpuCount: Int?
-    /// The processor model that it wants by name; nil: whatever a host has.
+    /// The required processor model; nil accepts any model.
     package var cpuModel: String?
     /// The files and devices of the host that hold its disks.
     package var storages: [String] = []
     /// The bridges and networks of the hypervisor that it is on.
     package var networks: [String] = []
-    /// The memory that it takes of a host beside its own, in MiB; nil for none, or where an earlier version
-    /// registered it.
+    /// The host memory that it needs on top of its own, in MiB.
+    ///
+    /// It is nil if there is none, or if an earlier version registered the VM.
     package var overheadMiB: Int?
-    /// Why it cannot run on another host than its own (a device passed through); nil when it can, or where an
-    /// earlier version registered it.
+    /// Why it cannot run on another host, such as a passed-through device.
+    ///
+    /// It is nil if it can, or if an earlier version registered the VM.
     package var migrationBlocker: String?
 
     /// No needs.
     package init() {}
 }
 
-/// What a host has for VMs besides memory; what is nil is not known, and never speaks against a host.
+/// What a host offers to VMs besides memory; nil means unknown and never rules a host out.
 package struct HostCapabilities: Hashable, Sendable {
     /// How many processors it has.
     package var cpuCount: Int?
@@ -28,6 +30,6 @@ package struct HostCapabilities: Hashable, Sendable {
     /// The bridges and networks that VMs can be on there.
     package var networks: Set<String>?
 
-    /// Nothing known.
+    /// Creates an empty value.
     package init() {}
 }

@@ -6,14 +6,13 @@ package struct GuestSpec: Hashable, Sendable {
     package var name: String
     /// The memory it takes, in MiB.
     package var memoryMiB: Int
-    /// The driver's own text.
+    /// The definition, in the driver's format.
     package var definition: String
-    /// The order by which it is started, kept with it for as long as it runs.
+    /// The start order, which is stored with the guest while it runs.
     package var orderID: String
-    /// The incarnation of the host in which it is started, kept with it.
+    /// The host's incarnation at the start, which is stored with the guest.
     package var incarnation: IncarnationNumber
 
-    /// The order with these fields.
     package init(
         name: String,
         memoryMiB: Int,

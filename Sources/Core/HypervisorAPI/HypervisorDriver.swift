@@ -1,37 +1,40 @@
 package import PoolModel
 
-/// What starts, stops and lists the guests of one host.
+/// Starts, stops and lists the guests of one host.
 ///
-/// One thread owns a driver, the one that also reports what runs: so a report and a start are always one
-/// after the other, and a report lists every start that was begun ([ACT-1]). No call waits for a guest; a
-/// start may wait for the hypervisor up to a bound that its driver states. `HypervisorContract` tests every
-/// driver for what it has to keep.
+/// One thread owns the driver and also reports what runs. Reports and starts therefore never overlap, and a
+/// report lists every start that has begun ([ACT-1]). No call waits for a guest. A start may wait for the
+/// hypervisor, up to a limit that the driver states. `HypervisorContract` tests these rules for every driver.
 package protocol HypervisorDriver: AnyObject {
-    /// What it is, for log and status: `process driver, guests in /var/lib/holdfast/guests`.
+    /// A description for log and status: `process driver, guests in /var/lib/holdfast/guests`.
     var summary: String { get }
     /// The memory of this host for guests, in MiB.
     var totalMiB: Int { get }
-    /// What else this host has for guests. Does not block.
+    /// What this host offers to guests besides memory.
+    ///
+    /// Does not block.
     var capabilities: HostCapabilities { get }
-    /// What is wrong with the hypervisor, in words; nil while it answers.
+    /// What is wrong with the hypervisor, as text; nil while it answers.
     var trouble: String? { get }
 
-    /// What a VM with this definition needs of a host; no needs where it cannot be read.
+    /// What a VM with this definition needs from a host; empty if the definition cannot be read.
     func needs(of definition: String) -> GuestNeeds
 
-    /// Finds what a former run of the manager left running; called once, before anything else.
+    /// Finds the guests that an earlier run of the manager left running.
     ///
-    /// Guests of an earlier boot are never adopted: what is left of them is stopped. Returns sentences for
-    /// the log.
+    /// Call it once, before anything else. Guests of an earlier boot are never adopted; their remains are
+    /// stopped. Returns log messages.
     func recoverGuests() throws(HypervisorError) -> [String]
 
-    /// The VMs that the pool cares for, told again and again: nothing but an order may start them here.
+    /// Ensures that only a start order can start these VMs here.
     ///
-    /// Returns sentences for the log about what the driver found and did.
+    /// The manager calls it repeatedly with all VMs of the pool. Returns log messages about what the driver
+    /// found and did.
     func disableAutostart(_ vms: Set<String>) -> [String]
 
-    /// Everything that runs, is being started or stopped, or may be. Never forgets a guest that may still
-    /// write.
+    /// Lists the guests that run, are starting or stopping, or may be running.
+    ///
+    /// It never omits a guest that may still write.
     func guests() -> [Guest]
 
     /// The guests that have ended since the last call. Does not block.
@@ -39,58 +42,61 @@ package protocol HypervisorDriver: AnyObject {
 
     /// Starts a guest that does not run.
     ///
-    /// A driver that needs time throws `preparing` at once, and is asked again with the same order until the
-    /// guest runs; until then the guest is listed as starting.
+    /// A driver that needs time throws `preparing` at once. The caller repeats the call with the same order
+    /// until the guest runs. Until then the guest is listed as starting.
     ///
-    /// The driver first prepares everything up to the last step, under the control of whatever stops the
-    /// guests of a host that fences itself; then it calls `permit`, which asks the daemon and gives the end
-    /// of the host's lease; then, in one step, it looks at the boot clock and lets the guest go if the lease
-    /// is current. So whoever fences after the permit finds the guest, and whoever fenced before it gives
-    /// none.
+    /// First, the driver prepares everything except the last step, in a place where a self-fence can stop it.
+    /// Second, it calls `permit`, which asks the daemon and returns the end of the host's lease. Third, in
+    /// one step, it reads the boot clock and resumes the guest if the lease is valid. A fence after the
+    /// permit therefore finds the guest, and a fence before it prevents the permit.
     func start(_ order: GuestSpec, permit: () throws(StartRefusal) -> MonotonicInstant)
         throws(HypervisorError)
 
-    /// Makes a guest that somebody else started one that runs by `order`, as if that had started it: its end
-    /// is told, it can be handed over, and a fence stops it.
+    /// Adopts an unmanaged guest, as if `order` had started it.
     ///
-    /// A guest that is not there, or runs by an order already, is no error. After an error the guest runs on;
-    /// a driver that cannot do it yet throws `preparing`, and is asked again.
+    /// Afterwards its end is reported, it can migrate, and a fence stops it.
+    ///
+    /// It is not an error if the guest is absent or already has an order. After an error the guest keeps
+    /// running. A driver that is not ready throws `preparing`, and the caller retries.
     func adopt(_ order: GuestSpec) throws(HypervisorError)
 
-    /// Asks a guest to stop, and stops it after `grace`. A guest that is not there is no error.
+    /// Asks a guest to shut down, and kills it after `grace`.
+    ///
+    /// An absent guest is not an error.
     func stop(_ name: String, grace: TimeSpan) throws(HypervisorError)
 
-    /// Stops a guest at once, also one that comes in. A guest that is not there is no error.
+    /// Stops a guest at once, even an incoming one.
+    ///
+    /// An absent guest is not an error.
     func kill(_ name: String) throws(HypervisorError)
 
-    // Migration: the destination receives, the source hands over, the destination lets go. All three are
-    // ordered by the pool's master, which counts the VM on both hosts from before the first step until
-    // one of them has said that it does not run it any more.
+    // Migration has three steps: the destination prepares, the source sends, the destination resumes. The
+    // master orders each step. It counts the VM on both hosts from before the first step until one host
+    // reports that it no longer has the VM.
 
-    /// Destination, first: prepares everything for a guest that another host will hand over.
+    /// Step 1, on the destination: prepares for an incoming guest.
     ///
-    /// Like `start` up to its last step: nothing of the guest runs, and nothing of it runs later by itself,
-    /// not even when all its memory has arrived (libvirt: `VIR_MIGRATE_PAUSED`). `guests()` lists it as
-    /// *incoming* at once, with its address once the source may send. It is taken back with `kill`; it ends
-    /// by itself (`ended()`) when its transfer broke off.
+    /// This is `start` without its last step. The guest never runs by itself, even after all its memory has
+    /// arrived (libvirt: `VIR_MIGRATE_PAUSED`). `guests()` lists it as *incoming* at once, and adds its
+    /// address when the source may send. `kill` cancels it. If the transfer breaks, it ends by itself
+    /// (`ended()`).
     func prepareIncoming(_ order: GuestSpec) throws(HypervisorError)
 
-    /// Source, second: begins to hand a running guest over to `address`, as the destination's driver gave
-    /// it.
+    /// Step 2, on the source: begins to migrate a running guest to the destination driver's `address`.
     ///
-    /// Returns at once; `guests()` lists it as *leaving*. It ends in one of two ways, and a driver that
-    /// cannot tell which waits until it can: the guest is gone and can never run on here (`ended()`, cause
-    /// *handedOver*), or it runs on here (`failedMigrations()`).
+    /// Returns at once, and `guests()` lists the guest as *leaving*. There are two outcomes. Either the guest
+    /// is gone and can never resume here (`ended()`, cause `migratedOut`), or it keeps running here
+    /// (`failedMigrations()`). The driver reports nothing until it knows the outcome.
     func migrateOut(_ name: String, to address: String) throws(HypervisorError)
 
-    /// The handovers that have failed since the last call, as far as `ended()` has seen. Does not block.
+    /// The migrations that have failed since the last call, as far as `ended()` has seen. Does not block.
     func failedMigrations() -> [FailedMigration]
 
-    /// Destination, third: lets a guest go that has come in, with a permit as in `start`.
+    /// Step 3, on the destination: resumes an incoming guest, with a permit as in `start`.
     ///
-    /// Called only after the source has said on the record that it handed the guest over. Without that word
-    /// the memory here may be older than the disk, and the guest is killed instead. An error other than
-    /// `notPermitted` and `preparing` says that nothing of it runs or ever will.
+    /// It is called only after the source has confirmed the migration in its record area. Without that
+    /// confirmation the memory here may be older than the disk, so the guest is killed instead. Any error
+    /// except `notPermitted` and `preparing` means that this guest does not run and never will.
     func resume(_ name: String, permit: () throws(StartRefusal) -> MonotonicInstant) throws(HypervisorError)
 }
 
@@ -107,9 +113,9 @@ package struct StartRefusal: Error, Hashable, Sendable, CustomStringConvertible 
 package enum HypervisorError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The start was not permitted, or the lease ended before the last step: nothing was started.
     case notPermitted(String)
-    /// Its start goes on; to be asked for again.
+    /// The start is in progress; repeat the call.
     case preparing(name: String, reason: String)
-    /// The guest, or something that is left of it, still runs here: nothing was started.
+    /// The guest or a remnant of it still runs here: nothing was started.
     case stillRuns(name: String, detail: String)
     /// The definition cannot be used: nothing was started, and trying again does not help.
     case badDefinition(name: String, reason: String)
@@ -118,7 +124,7 @@ package enum HypervisorError: Error, Hashable, Sendable, CustomStringConvertible
     /// The driver itself cannot work.
     case unusable(String)
 
-    /// The sentence for log and ledger.
+    /// The message for log and ledger.
     package var description: String {
         switch self {
         case .notPermitted(let reason): "not permitted now: \(reason)"

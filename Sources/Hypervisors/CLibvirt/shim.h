@@ -3,9 +3,9 @@
 #include <libvirt/libvirt.h>
 #include <libvirt/virterror.h>
 
-/* The casts of callbacks and the macros with casts are C's business. */
+/* Swift cannot cast callbacks or use macros with casts, so these wrappers do. */
 
-/* Has `changed` called for each change of a domain's life; the number of the registration, or -1. */
+/* Registers `changed` for domain lifecycle events. Returns the callback id, or -1. */
 static inline int hf_libvirt_watch(
     virConnectPtr connection, virConnectDomainEventCallback changed, void *context, virFreeCallback release
 ) {

@@ -1,4 +1,4 @@
-/// What libvirt says that VMs can have on a host, as far as Holdfast asks.
+/// The part of libvirt's domain capabilities that Holdfast uses.
 package struct DomainCapabilities: Hashable, Sendable {
     /// The processor models that VMs can have, by name.
     package let cpuModels: Set<String>

@@ -1,10 +1,10 @@
-/// What a domain's devices want of its host, gathered element by element.
+/// Collects what a domain's devices need from the host.
 struct DomainDevices {
     private(set) var ties: [String] = []
     private(set) var disks: [String] = []
     private(set) var networks: [String] = []
 
-    /// Where a device's source names what it wants of the host.
+    /// The attributes of a device's source that name a host resource.
     private static let diskSources = ["file", "dev", "dir"]
     private static let networkSources = ["bridge", "network", "dev"]
 
@@ -14,7 +14,7 @@ struct DomainDevices {
         switch (place.count, place[2], place.last) {
         case (3, "hostdev", _): ties.append("hostdev of type \(attributes["type"] ?? "unknown")")
         case (4, "disk", "source"):
-            // One that libvirt may leave out is missed by nobody.
+            // An optional disk is not a requirement.
             guard attributes["startupPolicy"].map({ $0 == "mandatory" }) ?? true else { return }
             disks += DomainDevices.diskSources.compactMap { attributes[$0] }.prefix(1)
         case (4, "interface", "source"):

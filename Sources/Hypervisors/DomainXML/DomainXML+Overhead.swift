@@ -1,10 +1,10 @@
 extension DomainXML {
-    /// What the emulator takes of the host's memory beside the guest's own, in MiB: an estimate.
+    /// An estimate of the emulator's memory on top of the guest's own, in MiB.
     ///
-    /// 64 MiB for the program, 8 MiB for each processor, and a 512th of the guest's memory for the tables by
-    /// which the kernel finds it; oVirt counts so as well. What a domain really takes may be more or less.
+    /// Like oVirt, it counts 64 MiB for the program, 8 MiB per processor, and 1/512 of the guest's memory for
+    /// page tables. The real figure may be higher or lower.
     package var overheadMiB: Int {
-        // More processors than any machine can have are a mistake of the definition, and no reason to trap.
+        // Clamp an absurd processor count, so that the sum cannot overflow.
         let processors = min(max(1, cpuCount ?? 1), 4096)
         return 64 + 8 * processors + memoryMiB / 512
     }

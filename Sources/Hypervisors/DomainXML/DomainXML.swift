@@ -1,4 +1,4 @@
-/// What Holdfast has to know of a libvirt domain's definition; all else in it is libvirt's.
+/// The parts of a libvirt domain definition that Holdfast needs.
 package struct DomainXML: Hashable, Sendable {
     /// The domain's name.
     package let name: String
@@ -10,7 +10,7 @@ package struct DomainXML: Hashable, Sendable {
     package let ties: [String]
     /// How many processors it has; nil where it does not say.
     package let cpuCount: Int?
-    /// The processor model that the host must be able to show; nil: whatever it has.
+    /// The processor model that the host must support; nil accepts any.
     package let cpuModel: String?
     /// The files and devices of the host that hold its disks; not those that may be missing.
     package let disks: [String]
@@ -87,16 +87,15 @@ package struct DomainXML: Hashable, Sendable {
     }
 }
 
-/// Why a text is no usable definition.
+/// Why a text is not a usable definition.
 package enum DomainXMLError: Error, Hashable, Sendable, CustomStringConvertible {
-    /// It is no well-formed XML.
+    /// It is not well-formed XML.
     case malformed(String)
     /// An element is missing or empty.
     case missing(String)
-    /// An element holds what cannot be.
+    /// An element has an invalid value.
     case badValue(String, String)
 
-    /// The sentence.
     package var description: String {
         switch self {
         case .malformed(let what): "it is no domain XML: \(what)"

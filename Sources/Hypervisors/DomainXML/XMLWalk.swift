@@ -1,9 +1,7 @@
 /// Walks through the elements of an XML text, as far as libvirt's definitions need it.
 ///
-/// It checks that elements close in the order in which they open; whatever else an XML parser checks is left
-/// to libvirt, which reads the text before anything is started from it.
+/// It checks only that elements nest correctly. libvirt validates the rest before it starts anything.
 struct XMLWalk {
-    /// What is met.
     enum Event: Equatable {
         case open(name: String, attributes: [String: String])
         case text(String)

@@ -1,27 +1,27 @@
 import HypervisorAPI
 import PoolModel
 
-/// What every driver has to keep, one clause a case; run on the real hypervisor.
+/// The rules that every driver must follow, one per case; they are tested on the real hypervisor.
 package enum DriverContract: String, CaseIterable, Sendable {
     /// Without a permit, or with a lease that ended, nothing runs and nothing is left.
     case refusedStart = "a refused start leaves nothing"
-    /// With it the guest runs and is listed with its order and incarnation, and is never started twice.
+    /// A permitted guest runs, is listed with its order and incarnation, and is never started twice.
     case start = "a permitted start is listed, and no second one is made"
     /// A definition that cannot be used starts nothing.
     case badDefinition = "an impossible definition starts nothing"
     /// A stopped guest ends as stopped, with its order.
     case stop = "a guest that is asked to stop ends as stopped"
-    /// A killed guest as well.
+    /// A killed guest also ends as stopped.
     case kill = "a killed guest ends as stopped"
-    /// Who shuts down inside is told from who crashes.
+    /// The driver distinguishes a guest's shutdown from a crash.
     case ownEnd = "a shutdown inside the guest is told from a crash"
     /// The next run of the manager finds the guest.
     case adoption = "the next manager finds the guest with its order"
-    /// A guest that comes in does not run, and can be taken back.
+    /// An incoming guest does not run, and can be cancelled.
     case prepareIncoming = "a guest that comes in does not run, and can be taken back"
-    /// A handover: never two, never the new one before it is let go.
+    /// A migrating guest never runs twice, and does not run on the destination before `resume`.
     case migrateOut = "a guest that is handed over runs on one host at every moment"
-    /// An address that is none: the guest runs on.
+    /// After a migration to an invalid address the guest keeps running.
     case lostMigration = "a handover to nowhere leaves the guest running"
 
     /// What the driver does wrong; empty when it keeps the clause.
@@ -104,14 +104,14 @@ final class DriverTrial {
         }
     }
 
-    /// Starts the guest that runs on; false when this driver has none.
+    /// Starts a sample guest; false if the driver does not support it.
     private func begin(_ sample: SampleGuest = .runs) throws -> Bool {
         guard let definition = ground.definition(sample) else { return false }
         try start(definition)
         return true
     }
 
-    /// Lets the guest go that came to host 1.
+    /// Resumes the guest that migrated to host 1.
     private func resume(_ permit: () throws(StartRefusal) -> MonotonicInstant) throws(HypervisorError) {
         let driver = drivers[1]
         try driver.insist(on: DriverTrial.name, patience: ground.patience) { () throws(HypervisorError) in

@@ -1,11 +1,10 @@
 package import HypervisorAPI
 
-/// Where a driver is tested: two hosts, guests to start, and a look past the driver at what really runs.
+/// A driver's test environment: two hosts, sample guests and an independent check of what runs.
 package protocol DriverGround: AnyObject {
-    /// A driver of host 0 or 1 that has not looked around yet; a second one for the same host stands for the
-    /// next run of its manager.
+    /// Creates a fresh driver for host 0 or 1; a second one for the same host models a manager restart.
     func makeDriver(host: Int) throws -> any HypervisorDriver
-    /// The definition of such a guest; nil when this driver cannot have one, and its clauses are passed over.
+    /// The definition of a sample guest; nil if the driver does not support it, which skips its clauses.
     func definition(_ sample: SampleGuest) -> String?
     /// Whether the guest executes on that host at this moment, asked of the system and not of the driver.
     func isExecuting(_ name: String, host: Int) -> Bool

@@ -1,7 +1,7 @@
 package import HypervisorAPI
 package import PoolModel
 
-/// What the manager does about an order that takes its time, for tests: it asks again.
+/// Test helpers that retry a slow operation, as the manager does.
 extension HypervisorDriver {
     /// Starts a guest, and asks again while the driver only prepares it.
     package func begin(
@@ -35,7 +35,7 @@ extension HypervisorDriver {
             }
             between()
             _ = ended()
-            // It may run by now, only later than the driver waited: then nobody asks again.
+            // The guest may have started after the driver stopped waiting. The manager would not retry then.
             guard guests().contains(where: { $0.name == name && $0.state == .running }) else { return false }
             failure = nil
             return true

@@ -2,20 +2,20 @@ import FoundationEssentials
 import LinuxPlatform
 package import PoolModel
 
-/// Waits for what has no promised time, such as an emulated VM that starts.
+/// Waits for something without a guaranteed duration, such as the start of an emulated VM.
 ///
-/// A busy machine gives everybody less: while four want to run on two processors, a second counts for half a
-/// second. So a test that waits in vain ends, and one that only has to share does not fail for it.
+/// The timeout scales with load: with four runnable tasks on two processors, a second counts as half a
+/// second. A stuck test still ends, but a busy machine does not fail a test.
 package struct Patience: Sendable {
     private let span: TimeSpan
     private let clock = BootClock()
 
     private static let interval = TimeSpan.milliseconds(20)
 
-    /// Waits for so long on a VM that has nothing else to do.
+    /// Sets the timeout that applies on an idle machine.
     package init(_ span: TimeSpan) { self.span = span }
 
-    /// Looks until something is so; false when it did not come about.
+    /// Polls until the condition holds; false on timeout.
     package func wait(until isSo: () throws -> Bool) rethrows -> Bool {
         var left = span.nanoseconds
         var before = clock.now()
@@ -29,7 +29,7 @@ package struct Patience: Sendable {
         return try isSo()
     }
 
-    /// Which part of a processor everybody has who wants one: from the kernel's count of those that run.
+    /// The share of a processor that each runnable task gets, from the kernel's count.
     private static var share: Double {
         let words = SmallFile.firstLine(of: "/proc/loadavg")?.split(separator: " ") ?? []
         guard words.count > 3, let running = words[3].split(separator: "/").first.flatMap({ Double($0) })

@@ -1,14 +1,14 @@
 import LibvirtClient
 import Synchronization
 
-/// What libvirt answered to orders that nobody waited for; taken by the manager's loop.
+/// The results of asynchronous libvirt calls, which the manager's loop collects.
 final class Answers: Sendable {
     enum Answer: Sendable {
-        /// To the making of a domain.
+        /// The result of creating a domain.
         case made(Result<LibvirtDomain, LibvirtError>)
-        /// To letting it go; nil when it did.
+        /// The result of resuming it; nil on success.
         case released(LibvirtError?)
-        /// To handing it over; nil when it is gone.
+        /// The result of migrating it; nil on success.
         case migratedOut(LibvirtError?)
     }
     struct Letter: Sendable {

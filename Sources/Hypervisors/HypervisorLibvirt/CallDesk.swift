@@ -4,8 +4,8 @@ import Synchronization
 
 /// Threads that wait for libvirt, so that the manager's loop never does for long.
 ///
-/// libvirt works on one domain at a time and may take as long as an emulator does; different domains do not
-/// wait for each other while there are threads left.
+/// libvirt serializes the calls for each domain, and a call can take as long as the emulator does. Different
+/// domains do not wait for each other while threads are free.
 final class CallDesk: Sendable {
     private struct Jobs {
         var waiting: [@Sendable () -> Void] = []
@@ -21,13 +21,13 @@ final class CallDesk: Sendable {
         }
     }
 
-    /// Has it done by the next free thread.
+    /// Queues a job for the next free thread.
     func add(_ job: @escaping @Sendable () -> Void) {
         jobs.withLock { $0.waiting.append(job) }
         waker.wake()
     }
 
-    /// The threads end when they have done what waits.
+    /// Ends the threads after they finish the queued jobs.
     func close() {
         jobs.withLock { $0.isClosed = true }
         waker.wake()
@@ -42,7 +42,7 @@ final class CallDesk: Sendable {
             if let job {
                 job()
             } else if isClosed {
-                // Whoever else waits is to see it as well.
+                // Wake the next thread, so that it ends too.
                 return waker.wake()
             } else {
                 _ = waker.wait(until: clock.now() + .seconds(5))

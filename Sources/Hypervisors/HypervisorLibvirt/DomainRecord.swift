@@ -3,14 +3,14 @@ import HypervisorAPI
 import LinuxPlatform
 import PoolModel
 
-/// What is kept on disk of a domain that this host's manager started, received or took charge of.
+/// The on-disk record of a domain that this manager started, received or adopted.
 ///
-/// It stands before the domain does and goes after it: a manager that comes back while libvirt does not
-/// answer still knows what may be running here.
+/// It is written before the domain is created and removed after it ends. A restarted manager therefore knows
+/// what may be running, even if libvirt does not answer.
 struct DomainRecord: Hashable, Sendable {
     /// How far its start had come.
     enum Phase: String {
-        /// Its processors were perhaps let go.
+        /// It may have been resumed.
         case starting
         /// It ran.
         case running
@@ -27,13 +27,13 @@ struct DomainRecord: Hashable, Sendable {
     var phase: Phase
     /// Its emulator; nil while it is not known.
     var process: ProcessIdentity?
-    /// When it was told to go to another host; nil when it never was, or stayed.
+    /// When its migration began; nil if there was none or it failed.
     var sentAt: MonotonicInstant?
 
     /// The longest that a live migration may take.
     private static let longestMove = TimeSpan.seconds(3600)
 
-    /// Whether it is on its way to another host by the pool's order, also by one that a former manager had.
+    /// Whether the pool ordered its migration, possibly through an earlier run of the manager.
     func isSent(_ now: MonotonicInstant) -> Bool {
         sentAt.map { now - $0 < DomainRecord.longestMove } ?? false
     }
@@ -122,6 +122,6 @@ struct DomainFiles {
         )
     }
 
-    /// Takes the file away; one that comes back after a crash only tells of a domain that has ended.
+    /// Removes the file; if it reappears after a crash, it only describes a domain that has ended.
     func remove(_ name: String) { try? FileManager.default.removeItem(atPath: file(name).path) }
 }

@@ -5,40 +5,39 @@ import PoolModel
 
 /// One domain of this host, from the order to start it until nothing of it is left.
 final class DomainRun {
-    /// Where it is.
     enum Step: Equatable {
-        /// libvirt was asked to make it, with its processors standing still.
+        /// libvirt was asked to create it paused.
         case creating
-        /// It is there and stands still; its processors were never let go.
+        /// It exists, is paused, and was never resumed.
         case parked
-        /// Its processors were told to go; libvirt has not said that they did.
+        /// libvirt was asked to resume it and has not confirmed that.
         case released
-        /// It runs, or did when libvirt answered last.
+        /// It runs, or did when libvirt last answered.
         case running
-        /// Another host is to send it, or does, or did: it stands still.
+        /// It is expected, arriving or has arrived from another host, and is paused.
         case incoming
         /// It is being sent to another host and runs here until libvirt says that it is gone.
         case migratingOut
-        /// Its start failed, for this reason: what is left is taken away.
+        /// Its start failed, and its remains are being removed.
         case failing(HypervisorError)
         /// It is not wanted any more.
         case leaving
     }
     var record: DomainRecord
     var step: Step
-    /// A list of libvirt's that was begun earlier says nothing of it.
+    /// Domain lists requested before this instant are out of date for it.
     var changedAt: MonotonicInstant
     /// When its start was asked for last.
     var askedAt: MonotonicInstant
     var wasStopped = false
     var killAt: MonotonicInstant?
-    /// When libvirt was asked last to shut it down or to end it.
+    /// When libvirt was last asked to shut it down or to end it.
     var pressedAt = MonotonicInstant.distantPast
-    /// libvirt was told to make it or to let it go, and has not answered.
+    /// A libvirt call for it is in flight.
     var isAwaited = false
-    /// libvirt has said that it made it for us.
+    /// libvirt has confirmed that it created the domain for this driver.
     var isMade = false
-    /// Nobody ordered it: it was found, and has no file.
+    /// It was found without a start order, and has no file.
     private(set) var isUnmanaged: Bool
 
     init(_ record: DomainRecord, _ step: Step, now: MonotonicInstant, isUnmanaged: Bool = false) {
@@ -77,9 +76,9 @@ final class DomainRun {
     var isPaused = false
     /// All of it was sent to another host.
     var hasMigratedOut = false
-    /// Why libvirt did not hand it over, until it is seen whether it is still here.
+    /// Why its migration failed; kept until a list shows whether it is still here.
     var migrationFailure: String?
-    /// An interrupted handover left it standing still.
+    /// An interrupted migration left it paused.
     var isStranded = false
     /// Where another host has to send it.
     var address: String?
@@ -97,7 +96,7 @@ final class DomainRun {
         }
     }
 
-    /// It is to be gone, and at once.
+    /// It must be destroyed at once.
     var isCondemned: Bool {
         switch step {
         case .failing, .leaving: true

@@ -3,7 +3,7 @@ import Glibc
 import HypervisorAPI
 import LinuxPlatform
 
-/// Finds the process behind a domain, and sees to it that a fence stops it.
+/// Finds the process behind a domain, and ensures that a fence stops it.
 struct Emulator {
     /// Where libvirt keeps the emulators' pid files: `/run/libvirt/qemu`; nil for a driver without processes.
     let runDirectory: String?
@@ -19,9 +19,9 @@ struct Emulator {
         return ProcessIdentity(pid: pid, startTicks: state.startTicks)
     }
 
-    /// The domains that run by the files that libvirt keeps of them, whether it answers or not.
+    /// The running domains according to libvirt's files, which works even if libvirt does not answer.
     ///
-    /// Of each it has `NAME.xml` and `NAME.pid`; pid files without the other are its own and its helpers'.
+    /// Each domain has `NAME.xml` and `NAME.pid`. A lone pid file belongs to libvirt or a helper.
     func domains() -> [String] {
         guard let runDirectory else { return [] }
         let files = (try? FileManager.default.contentsOfDirectory(atPath: runDirectory)) ?? []
@@ -30,8 +30,8 @@ struct Emulator {
 
     /// Puts the process below the guest cgroup unless libvirt has done so.
     ///
-    /// With systemd libvirt makes a scope in machine.slice for each domain, and `guest-cgroup` names that
-    /// slice. Without, the emulator lies beside libvirtd, where no fence looks for it.
+    /// With systemd, libvirt creates a scope in machine.slice for each domain, and `guest-cgroup` names that
+    /// slice. Without systemd, the emulator is in libvirtd's cgroup, which a fence does not kill.
     func enclose(_ process: ProcessIdentity, name: String) throws(HypervisorError) {
         guard let guestCgroup, !holds(process.pid, guestCgroup) else { return }
         let own = guestCgroup + "/" + name

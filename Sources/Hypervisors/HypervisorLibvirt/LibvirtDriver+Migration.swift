@@ -6,11 +6,11 @@ package import PoolModel
 
 /// Live migration, from libvirtd to libvirtd.
 ///
-/// libvirt alone could let both halves run: when the answer to its last step but one is lost, the source goes
-/// on and the destination as well. So the destination's half always stands still when it has arrived, and
-/// only `resume` wakes it, after the source's manager has said that its half is gone.
+/// With libvirt alone, both copies can run if the reply to its second-last step is lost. The destination's
+/// copy therefore always arrives paused. Only `resume` starts it, after the source's manager has confirmed
+/// that its copy is gone.
 extension LibvirtDriver {
-    /// Expects a domain; libvirt itself makes it when the source sends it.
+    /// Expects a domain, which libvirt creates when the source sends it.
     package func prepareIncoming(_ order: GuestSpec) throws(HypervisorError) {
         if let run = runs[order.name] {
             guard run.step == .incoming, run.record.orderID == order.orderID else {
@@ -33,7 +33,7 @@ extension LibvirtDriver {
         runs[order.name] = run
     }
 
-    /// Has libvirt send the domain; returns at once.
+    /// Asks libvirt to migrate the domain; returns at once.
     package func migrateOut(_ name: String, to address: String) throws(HypervisorError) {
         guard let run = runs[name], run.step == .running, !run.wasStopped else {
             throw .failed(name: name, reason: "it does not run here, so it cannot be handed over")
@@ -44,7 +44,7 @@ extension LibvirtDriver {
         let now = clock.now()
         var record = run.record
         record.sentAt = now
-        // Kept: should it leave while no manager runs, the next one has to know that the pool sent it.
+        // Persist this, so that a restarted manager knows that the pool ordered the migration.
         try files.write(record)
         (run.record, run.step, run.isAwaited, run.changedAt) = (record, .migratingOut, true, now)
         let (answers, watch, uuid, orderID) = (answers, watch, record.uuid, record.orderID)
@@ -63,25 +63,26 @@ extension LibvirtDriver {
             run.hasMigratedOut = true
             return
         }
-        // Whether it is here is told by the next list: an answer that was lost is an error as well.
+        // A lost reply is also an error, so only the next list shows whether the domain is still here.
         run.migrationFailure = failure.description
     }
 
-    /// A handover has failed, and the domain is still here: it goes on here, its other half never does.
+    /// Handles a failed migration: the domain continues here, and the destination's copy never runs.
     func stay(_ run: DomainRun, _ domain: LibvirtDomain) {
         guard let reason = run.migrationFailure else { return }
         run.migrationFailure = nil
         (run.step, run.record.sentAt) = (.running, nil)
-        // Should the file not be written, it counts as sent by the pool for an hour.
+        // If the write fails, the file marks the domain as sent by the pool for an hour.
         try? files.write(run.record)
         lostMigrations.append(FailedMigration(name: run.record.name, text: reason))
-        // libvirt lets it go on by itself, unless it was interrupted, too.
+        // libvirt resumes the domain itself, unless libvirt was interrupted too.
         if domain.state == .paused { run.isStranded = true }
     }
 
-    /// Lets a domain go on that an interrupted handover left standing still.
+    /// Resumes a domain that an interrupted migration left paused.
     ///
-    /// Tried until it runs: the other half may hold the disks' locks until the master has had it ended.
+    /// It retries until the domain runs. The destination's copy may hold the disk locks until the master has
+    /// it killed.
     func wake(_ run: DomainRun, _ now: MonotonicInstant) {
         guard run.isStranded, !run.wasStopped else { return }
         guard run.isPaused else {
@@ -97,13 +98,13 @@ extension LibvirtDriver {
         }
     }
 
-    /// The handovers that failed since the last call.
+    /// The migrations that failed since the last call.
     package func failedMigrations() -> [FailedMigration] {
         defer { lostMigrations = [] }
         return lostMigrations
     }
 
-    /// Lets a domain go that has come in.
+    /// Resumes an incoming domain.
     package func resume(_ name: String, permit: () throws(StartRefusal) -> MonotonicInstant)
         throws(HypervisorError)
     {
@@ -125,7 +126,7 @@ extension LibvirtDriver {
         try release(run, permit)
     }
 
-    /// Whether all of it is here; looked at anew for a moment, since the source's word may be quicker.
+    /// Whether the transfer is complete; polls briefly, because the source's confirmation may arrive first.
     private func hasArrived(_ run: DomainRun) -> Bool {
         let deadline = clock.now() + LibvirtDriver.releaseLimit
         while true {

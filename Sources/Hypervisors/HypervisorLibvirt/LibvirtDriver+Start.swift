@@ -6,10 +6,10 @@ package import PoolModel
 
 /// Starting.
 extension LibvirtDriver {
-    /// Begins a start, or goes on with it.
+    /// Begins a start, or continues it.
     ///
-    /// Throws `preparing` until the VM runs. The daemon is asked twice: before libvirt opens the
-    /// VM's disks, and before its processors are let go.
+    /// Throws `preparing` until the VM runs. The daemon is asked twice: before libvirt opens the VM's disks,
+    /// and before the domain is resumed.
     package func start(_ order: GuestSpec, permit: () throws(StartRefusal) -> MonotonicInstant)
         throws(HypervisorError)
     {
@@ -34,7 +34,7 @@ extension LibvirtDriver {
                 reason: "libvirt does not say whether it runs; it counts as running"
             )
         case .failing:
-            // Told as a failure once nothing of it is left: then another host may try.
+            // Report the failure only after the cleanup, because another host may then try.
             throw .preparing(
                 name: order.name,
                 reason: "it could not be started; what is left of it is taken away"
@@ -44,7 +44,7 @@ extension LibvirtDriver {
         }
     }
 
-    // MARK: Making
+    // MARK: Creating
 
     private func begin(_ order: GuestSpec, _ permit: () throws(StartRefusal) -> MonotonicInstant)
         throws(HypervisorError)
@@ -71,7 +71,7 @@ extension LibvirtDriver {
         try files.write(record)
         let run = DomainRun(record, .creating, now: now)
         run.migrationBlocker = definition.migrationBlocker
-        // What libvirt told of an earlier run, too late for it, is not how this one ends.
+        // Discard a late event from an earlier run of this domain.
         _ = watch.takeEnding(definition.uuid)
         run.isAwaited = true
         runs[order.name] = run
@@ -102,7 +102,7 @@ extension LibvirtDriver {
         return definition
     }
 
-    /// Nothing was begun: after a while the order may go to another host.
+    /// The error for an unresponsive libvirt; after `silenceLimit` the start fails, so another host can try.
     private func silence(_ name: String, _ now: MonotonicInstant) -> HypervisorError {
         let trouble = watch.trouble(now: now) ?? ("it was not reached yet", .zero)
         let reason = "libvirt on this host does not answer: \(trouble.text); see 'systemctl status libvirtd'"
@@ -110,7 +110,7 @@ extension LibvirtDriver {
             ? .failed(name: name, reason: reason) : .notPermitted(reason)
     }
 
-    // MARK: Letting go
+    // MARK: Resuming
 
 
     func release(_ run: DomainRun, _ permit: () throws(StartRefusal) -> MonotonicInstant)
@@ -171,7 +171,7 @@ extension LibvirtDriver {
         run.step = run.wasStopped ? .leaving : .parked
     }
 
-    /// Finds the domain's emulator, sees to it that a fence stops it, and writes down who it is.
+    /// Finds the domain's emulator, ensures that a fence stops it, and records its process identity.
     func enclose(_ run: DomainRun) throws(HypervisorError) {
         let name = run.record.name
         if let directory = address.runDirectory {
@@ -189,7 +189,7 @@ extension LibvirtDriver {
 
     private func released(_ run: DomainRun, _ failure: LibvirtError?) throws(HypervisorError) {
         if let failure {
-            // A connection that broke says nothing of what was done: the next list tells.
+            // After a broken connection the outcome is unknown until the next list.
             guard failure.kind != .connection else { return }
             throw .failed(name: run.record.name, reason: "libvirt did not let it go: \(failure)")
         }
@@ -199,7 +199,7 @@ extension LibvirtDriver {
     /// It was seen running.
     func confirm(_ run: DomainRun) throws(HypervisorError) {
         (run.step, run.record.phase) = (.running, .running)
-        // Should the file not be written, the next manager looks whether it runs: nothing is lost.
+        // A failed write is harmless: the next run of the manager checks whether the domain runs.
         try? files.write(run.record)
     }
 }

@@ -5,7 +5,7 @@ package import PoolModel
 
 /// Stopping, and following what libvirt says.
 extension LibvirtDriver {
-    /// Presses the power button, again and again, and ends the domain after `grace`.
+    /// Presses the power button, repeatedly, and ends the domain after `grace`.
     package func stop(_ name: String, grace: TimeSpan) throws(HypervisorError) {
         guard let run = runs[name], !run.wasStopped else { return }
         let now = clock.now()
@@ -21,7 +21,7 @@ extension LibvirtDriver {
         press(run, clock.now())
     }
 
-    /// Asks libvirt for what is wanted of it: to shut down, or to be gone.
+    /// Asks libvirt to shut down or destroy the domain.
     private func press(_ run: DomainRun, _ now: MonotonicInstant) {
         guard run.step != .creating else { return }
         run.pressedAt = now
@@ -36,7 +36,7 @@ extension LibvirtDriver {
         }
     }
 
-    /// Draws the consequences of time and of libvirt's newest list.
+    /// Updates a domain's state from its timeouts and libvirt's newest list.
     func follow(_ run: DomainRun, _ sight: Sight?, _ now: MonotonicInstant) {
         if run.step == .parked, now - run.askedAt > LibvirtDriver.parkingLimit { run.step = .leaving }
         if let killAt = run.killAt, now >= killAt {
@@ -47,7 +47,7 @@ extension LibvirtDriver {
         run.isPaused = domain?.state == .paused
         if run.step == .incoming, let domain {
             run.isMade = true
-            // Somebody let it go by hand, or a former manager did.
+            // It was resumed manually or by an earlier run of the manager.
             if domain.state == .running { try? confirm(run) }
         }
         if run.step == .migratingOut, let domain { stay(run, domain) }
@@ -59,7 +59,7 @@ extension LibvirtDriver {
                 try? confirm(run)
             }
         }
-        // What nobody here made and what runs is somebody else's.
+        // A running domain that this driver did not create is unmanaged.
         if run.isCondemned, !run.isMade, let domain, domain.state != .paused {
             return disown(run, domain, now)
         }
@@ -84,9 +84,10 @@ extension LibvirtDriver {
         return sight.domain(run.record.uuid) == nil && run.record.process?.isRunning != true
     }
 
-    /// Whether libvirt has said how it ended, or had the time to: its word may come after a list without it.
+    /// Whether libvirt has reported how the domain ended, or the wait has timed out.
     ///
-    /// One that was sent to another host by hand would else be taken for crashed, and started a second time.
+    /// The event can arrive after a list without the domain. Without this wait, a manually migrated domain
+    /// would look crashed and be started a second time.
     func isToldOrLate(_ run: DomainRun, _ now: MonotonicInstant) -> Bool {
         guard !watch.knowsEnding(run.record.uuid) else { return true }
         let since = run.goneSince ?? now
@@ -94,7 +95,7 @@ extension LibvirtDriver {
         return now - since > LibvirtDriver.wordLimit
     }
 
-    /// What is told of a domain that is gone; nil when nobody is to be told.
+    /// The end to report for a domain that is gone; nil if none is reported.
     func ending(of run: DomainRun, _ now: MonotonicInstant) -> GuestEnd? {
         let record = run.record
         let how = watch.takeEnding(record.uuid) ?? .unknown

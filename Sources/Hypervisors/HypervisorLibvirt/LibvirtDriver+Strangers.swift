@@ -4,12 +4,12 @@ import LibvirtClient
 import LinuxPlatform
 import PoolModel
 
-/// Domains that somebody else started.
+/// Unmanaged guests: domains that no start order started.
 ///
-/// Each counts as running here and is left alone, whether the pool cares for it or not: a VM that
-/// somebody started by hand runs, and a second one would destroy its disks.
+/// Each counts as running here and is left alone, whether or not it is registered. A second copy would
+/// destroy its disks.
 extension LibvirtDriver {
-    /// Lists what libvirt has and nobody ordered.
+    /// Finds libvirt's domains that have no start order.
     func findUnmanaged(_ sight: Sight?, _ now: MonotonicInstant) {
         for domain in sight?.domains ?? [] where !domain.isIncoming {
             // One that was known by libvirt's files alone is now known by its uuid.
@@ -21,7 +21,8 @@ extension LibvirtDriver {
 
     /// Lists what runs while libvirt has not answered this manager yet.
     ///
-    /// A former manager may have reported it; were it missing now, another host would start it.
+    /// An earlier run may have reported these guests. If they were omitted now, another host would start
+    /// them.
     func meetUnlisted() -> [String] {
         emulator.domains().compactMap { name in
             guard runs[name] == nil, let process = emulator.process(of: name), process.isRunning else {
@@ -35,9 +36,10 @@ extension LibvirtDriver {
         }
     }
 
-    /// Writes down the order, and sees to it that a fence stops the domain.
+    /// Records the order and ensures that a fence stops the domain.
     ///
-    /// Without its file the next manager finds it as a stranger again, and is told to take charge again.
+    /// If the file is not written, the next run of the manager finds the domain unmanaged and adopts it
+    /// again.
     package func adopt(_ order: GuestSpec) throws(HypervisorError) {
         guard let run = runs[order.name], run.isUnmanaged else { return }
         let definition = try? DomainXML(order.definition)

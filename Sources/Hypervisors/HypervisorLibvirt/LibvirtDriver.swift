@@ -7,11 +7,10 @@ import Synchronization
 
 /// The hypervisor of plain Linux hosts: QEMU/KVM guests through libvirt.
 ///
-/// A protected VM is a transient domain: libvirt forgets it when it ends and never starts it by itself,
-/// so that nothing but an order does. A start has two steps, and `start` is called again in between: libvirt
-/// makes the domain with its processors standing still; then, with the daemon's permit and a current lease,
-/// they are let go. No call here waits longer for libvirt than `releaseLimit`. While libvirt does not answer,
-/// everything that may run counts as running.
+/// A protected VM is a transient domain. libvirt forgets it when it ends, so only a start order can start it.
+/// A start has two steps, each with its own call of `start`. First libvirt creates the domain paused. Then
+/// the driver resumes it, with the daemon's permit and a valid lease. No call here waits for libvirt longer
+/// than `releaseLimit`. While libvirt does not answer, every guest that may run counts as running.
 package final class LibvirtDriver: HypervisorDriver {
     let address: LibvirtAddress
     let settings: DriverSettings
@@ -23,16 +22,16 @@ package final class LibvirtDriver: HypervisorDriver {
     var runs: [String: DomainRun] = [:]
     /// Starts that failed, until they are asked for again.
     var failures: [String: (orderID: String, error: HypervisorError)] = [:]
-    /// Handovers that failed, until they are told.
+    /// Failed migrations that are not yet reported.
     var lostMigrations: [FailedMigration] = []
     /// What libvirt answered since the last turn.
     let answers = Answers()
 
-    /// How long a start waits for libvirt to let a domain go; making it is waited for by nobody.
+    /// How long a start waits for libvirt to resume a domain; it never waits for the creation.
     static let releaseLimit = TimeSpan.seconds(3)
     /// How long libvirt may be silent before an order is given back, to be tried on another host.
     static let silenceLimit = TimeSpan.seconds(30)
-    /// A domain that stands still and that nobody asks for any more is taken away.
+    /// A parked domain is destroyed if its start is not requested again within this time.
     static let parkingLimit = TimeSpan.seconds(20)
     /// How long libvirt has to say how a domain ended, once nothing is left of it.
     static let wordLimit = TimeSpan.seconds(1)
@@ -58,7 +57,7 @@ package final class LibvirtDriver: HypervisorDriver {
         desk.close()
     }
 
-    /// What it is.
+    /// A description for log and status.
     package var summary: String {
         let group =
             settings.guestCgroup.map { "a fence kills \($0)" }
@@ -92,7 +91,7 @@ package final class LibvirtDriver: HypervisorDriver {
         }
     }
 
-    /// Switches off that libvirt starts them by itself when the host boots.
+    /// Turns off libvirt's autostart for these VMs.
     package func disableAutostart(_ vms: Set<String>) -> [String] {
         watch.guardNames(vms)
         return watch.takeSentences()
@@ -100,9 +99,9 @@ package final class LibvirtDriver: HypervisorDriver {
 
     // MARK: Adopting
 
-    /// Finds the domains of a former run by their files; those of an earlier boot went with it.
+    /// Recovers the domains of an earlier run from their files, and drops those of an earlier boot.
     ///
-    /// Waits a moment for libvirt, and goes on without it: by its files it is known what runs.
+    /// It waits briefly for libvirt. Without an answer, it uses libvirt's files to see what runs.
     package func recoverGuests() throws(HypervisorError) -> [String] {
         try settings.prepare(
             "with systemd it is /sys/fs/cgroup/machine.slice, which is there when a first domain has run:"
@@ -129,7 +128,7 @@ package final class LibvirtDriver: HypervisorDriver {
             files.remove(name)
             return nil
         }
-        // One that was being started is looked at: if it still stands still, it was never let go.
+        // A domain that was starting is checked later. If it is still paused, it was never resumed.
         let steps: [DomainRecord.Phase: DomainRun.Step] = [.running: .running, .incoming: .incoming]
         let run = DomainRun(record, steps[record.phase] ?? .released, now: clock.now())
         if record.phase == .incoming { run.address = address.migrationURI }
@@ -139,7 +138,7 @@ package final class LibvirtDriver: HypervisorDriver {
 
     // MARK: Listing
 
-    /// Every domain that runs or may, those that somebody else started among them.
+    /// Every domain that runs or may run, including unmanaged ones.
     package func guests() -> [Guest] { runs.values.map(\.guest).sorted { $0.name < $1.name } }
 
     /// The guests that are gone since the last call.

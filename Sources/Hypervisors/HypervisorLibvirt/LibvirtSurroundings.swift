@@ -9,9 +9,10 @@ struct LibvirtSurroundings {
     private var cpuModels: Set<String>?
     private var isAsked = false
 
-    /// What it is at the moment; waits for libvirt.
+    /// The current capabilities; waits for libvirt.
     ///
-    /// What libvirt does not tell (its test driver has no networks) is not known, and speaks against nothing.
+    /// Anything that libvirt does not report is unknown and never rules the host out. For example, its test
+    /// driver has no networks.
     mutating func capabilities(_ connection: LibvirtConnection) -> HostCapabilities {
         if !isAsked {
             isAsked = true

@@ -15,7 +15,7 @@ struct Sight: Sendable {
 
 /// Keeps the connection to libvirt and a list of what runs, on a thread of its own.
 ///
-/// The list is made anew for each event that libvirt sends, and every ten seconds in case one was lost.
+/// The list is made again for each event that libvirt sends, and every ten seconds in case one was lost.
 final class LibvirtWatch: Sendable {
     private struct SharedState {
         var connection: LibvirtConnection?
@@ -48,7 +48,7 @@ final class LibvirtWatch: Sendable {
         _ = try PlatformThread.start(name: "hf-virt-watch") { [self] in run() }
     }
 
-    /// Lists anew at once.
+    /// Refreshes the list at once.
     func look() { waker.wake() }
 
     func close() {
@@ -61,7 +61,7 @@ final class LibvirtWatch: Sendable {
     /// The newest list; it stays when the connection is lost.
     var sight: Sight? { shared.withLock { $0.sight } }
 
-    /// What the host had for domains when it was asked last.
+    /// What the host had for domains when it was last asked.
     var capabilities: HostCapabilities { shared.withLock { $0.capabilities } }
 
     /// What is wrong with libvirt, and for how long; nil when it answers.
@@ -76,7 +76,7 @@ final class LibvirtWatch: Sendable {
     /// Whether libvirt has said how a domain ended.
     func knowsEnding(_ uuid: String) -> Bool { shared.withLock { $0.endings[uuid] != nil } }
 
-    /// How a domain ended, as far as libvirt said so; told once.
+    /// Removes and returns how a domain ended, if libvirt reported it.
     func takeEnding(_ uuid: String) -> DomainEnding.How? {
         shared.withLock { $0.endings.removeValue(forKey: uuid) }
     }

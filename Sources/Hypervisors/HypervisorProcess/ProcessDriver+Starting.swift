@@ -6,9 +6,9 @@ package import PoolModel
 extension ProcessDriver {
     // MARK: Starting
 
-    /// Parks the guest, asks for the permit, and lets it go while the lease is current.
+    /// Parks the guest, asks for the permit, and resumes the guest if the lease is valid.
     ///
-    /// Takes some 10 ms.
+    /// Takes about 10 ms.
     package func start(_ order: GuestSpec, permit: () throws(StartRefusal) -> MonotonicInstant)
         throws(HypervisorError)
     {
@@ -61,7 +61,7 @@ extension ProcessDriver {
         }
     }
 
-    /// Waits until the shell has parked, and writes down who it is; from then on no manager forgets it.
+    /// Waits until the shell has parked, then writes its runtime file for later runs of the manager.
     private func register(
         _ order: GuestSpec,
         _ child: RunningProcess.ChildHolder
@@ -101,13 +101,13 @@ extension ProcessDriver {
         files.remove(name)
     }
 
-    // MARK: Handing over
+    // MARK: Migration
 
-    /// How long a guest that is handed over may take to end.
+    /// How long a guest that migrates may take to end.
     private static let leavingLimit = TimeSpan.seconds(30)
     private static let addressPrefix = "process:"
 
-    /// What another host's driver is told: this host's name, for there is nothing to send.
+    /// The migration address; it only names this host, because no memory is sent.
     var ownAddress: String { ProcessDriver.addressPrefix + host }
 
     /// Parks the guest; it executes nothing until `resume`.
@@ -117,7 +117,7 @@ extension ProcessDriver {
 
     /// Ends the guest for good, so that the one parked on the other host can take over.
     ///
-    /// A process has no memory that could be sent: it begins anew there, as after a quick restart.
+    /// The memory of a process cannot be sent, so the guest restarts there.
     package func migrateOut(_ name: String, to address: String) throws(HypervisorError) {
         guard address.hasPrefix(ProcessDriver.addressPrefix), address != ownAddress else {
             throw .failed(name: name, reason: "'\(address)' is no other host with a process driver")
@@ -128,10 +128,10 @@ extension ProcessDriver {
         process.leave(deadline: clock.now() + ProcessDriver.leavingLimit)
     }
 
-    /// A process that was told to end for its successor ends: no handover fails once begun.
+    /// Always empty, because a migration only has to end the process.
     package func failedMigrations() -> [FailedMigration] { [] }
 
-    /// Lets the parked guest go while the lease is current.
+    /// Resumes the parked guest if the lease is valid.
     package func resume(
         _ name: String,
         permit: () throws(StartRefusal) -> MonotonicInstant

@@ -6,11 +6,11 @@ package import PoolModel
 
 /// A hypervisor whose VMs are processes of this host.
 ///
-/// A guest runs in its own session and, where `guest-cgroup` is set, in a cgroup of its own below it, so that
-/// it goes on when the manager ends and is found again by its runtime file. A start is parked first: a shell
-/// inside the cgroup stops itself (SIGSTOP) before it executes the guest's program; only with the daemon's
-/// permit and a current lease it is continued. A shell that is left parked never executes anything: it is
-/// killed at the next start of the manager.
+/// A guest runs in its own session and, if `guest-cgroup` is set, in its own cgroup below that. It survives
+/// the manager, which finds it again by its runtime file. A guest starts parked: a shell in the cgroup stops
+/// itself (SIGSTOP) before it executes the guest's program. The driver resumes it only with the daemon's
+/// permit and a valid lease. A shell that stays parked executes nothing, and the next run of the manager
+/// kills it.
 package final class ProcessDriver: HypervisorDriver {
     /// This host's name, for the guests.
     let host: String
@@ -23,18 +23,18 @@ package final class ProcessDriver: HypervisorDriver {
     /// How long a parked shell may take to park.
     static let parkingLimit = TimeSpan.seconds(5)
     static let parkedName = "holdfast-parked-guest"
-    /// The manager may be spared by the kernel's memory killer; its guests are ordinary processes.
+    /// The manager may be exempt from the OOM killer, but its guests must not inherit that.
     static let parkingScript =
         "{ echo 0 > /proc/self/oom_score_adj; } 2> /dev/null; cd / && kill -STOP $$ && exec \"$@\""
 
-    /// A driver that has not looked around yet.
+    /// Creates the driver; call `recoverGuests` next.
     package init(host: String, _ settings: DriverSettings) {
         self.host = host
         self.settings = settings
         files = RuntimeFiles(directory: settings.directory)
     }
 
-    /// What it is.
+    /// A description for log and status.
     package var summary: String {
         let group =
             settings.guestCgroup.map { "below \($0)" } ?? "without a cgroup: their end cannot be proved"
@@ -93,7 +93,7 @@ package final class ProcessDriver: HypervisorDriver {
         let process = RunningProcess(record, cgroup: cgroup, child: nil)
         let isAlive = record.identity.isRunning
         guard record.boot == settings.boot else {
-            // Another boot counts its processes anew: only one that says itself who it is may be killed.
+            // Process ids are reused after a boot, so kill only a process whose environment names this guest.
             let isOurs = isAlive && record.identity.shows("HOLDFAST_GUEST=\(name)", in: "environ")
             if isOurs { process.kill() } else if let cgroup { try? cgroup.kill() }
             files.remove(name)
@@ -104,7 +104,7 @@ package final class ProcessDriver: HypervisorDriver {
         guard isAlive else {
             return "'\(name)' (process \(record.identity.pid)) ended while no manager watched"
         }
-        // Stopped: one that was let go a moment ago may still show the shell's name.
+        // Check that it is stopped, because a guest that was just resumed may still show the shell's name.
         if ProcessIdentity.state(of: record.identity.pid)?.letter == "T",
             record.identity.shows(ProcessDriver.parkedName, in: "cmdline")
         {
@@ -145,7 +145,7 @@ package final class ProcessDriver: HypervisorDriver {
         return endings
     }
 
-    /// Every guest was started by an order: there is nothing to take charge of.
+    /// Does nothing, because this driver has no unmanaged guests.
     package func adopt(_ order: GuestSpec) throws(HypervisorError) {}
 
     // MARK: Stopping
@@ -168,8 +168,7 @@ package final class ProcessDriver: HypervisorDriver {
         return GuestCgroup(path: path)
     }
 
-    /// The guest's own cgroup, empty; it stays when the guest is gone, for it costs nothing and is used
-    /// again.
+    /// Creates the guest's empty cgroup, which is kept for reuse after the guest ends.
     func makeCgroup(_ name: String) throws(HypervisorError) -> GuestCgroup? {
         guard let path = cgroupPath(name) else { return nil }
         do {

@@ -15,11 +15,11 @@ final class RunningProcess {
     enum Phase: Hashable {
         /// Parked, for a guest that comes from another host: it has not executed anything yet.
         case parked
-        /// Let go.
+        /// Resumed.
         case running
-        /// Told to end, as its successor on another host waits for that.
+        /// Asked to end, so that it can start on another host.
         case leaving
-        /// Told to end.
+        /// Asked to end.
         case stopping
     }
     private(set) var phase: Phase
@@ -27,13 +27,13 @@ final class RunningProcess {
     private var ending: Ending?
     private var clearings = 0
 
-    /// Keeps a process that cannot be copied in a place that can be emptied.
+    /// Boxes the noncopyable process, so that it can be optional.
     final class ChildHolder {
         let process: ChildProcess
         init(_ process: consuming ChildProcess) { self.process = process }
     }
 
-    /// Without a cgroup nothing tells when the last process of a group is gone; so often it is looked for.
+    /// Without a cgroup, the end of a process group is checked at most this many times.
     private static let clearingLimit = 50
 
     init(_ record: RuntimeRecord, cgroup: GuestCgroup?, child: ChildHolder?, phase: Phase = .running) {
@@ -68,7 +68,7 @@ final class RunningProcess {
     /// Asks it to stop; at `deadline` it is stopped.
     func stop(deadline: MonotonicInstant) {
         guard phase != .stopping else { return }
-        // A parked one hears nothing but the end.
+        // A parked process reacts only to SIGKILL.
         guard phase != .parked else { return kill() }
         phase = .stopping
         killAt = deadline
@@ -85,11 +85,11 @@ final class RunningProcess {
     /// How a process ended.
     struct Ending: Hashable {
         let text: String
-        /// With exit status 0: as somebody inside wanted.
+        /// It exited with status 0, which counts as a shutdown.
         let isClean: Bool
     }
 
-    /// How it ended, once nothing of it is left; to be called again and again.
+    /// How it ended, once nothing of it is left; call it repeatedly.
     func ended(now: MonotonicInstant) -> GuestEnd? {
         if let killAt, now >= killAt {
             self.killAt = nil
@@ -131,8 +131,7 @@ final class RunningProcess {
         }
     }
 
-    /// Clears away what the leading process left behind: a VM that is started elsewhere must be gone
-    /// here.
+    /// Kills the processes that the leader left behind, because the VM may next start elsewhere.
     private func isCleared() -> Bool {
         if let cgroup {
             guard (try? cgroup.isPopulated()) == true else { return true }
@@ -148,8 +147,7 @@ final class RunningProcess {
         signalGroup(SIGKILL)
     }
 
-    /// Signals the session's process group, whose number is the leader's, unless that number is another's by
-    /// now.
+    /// Signals the leader's process group, unless its id may have been reused.
     private func signalGroup(_ signal: Int32) {
         guard record.identity.isRunning else { return }
         _ = Glibc.kill(-record.identity.pid, signal)

@@ -14,7 +14,7 @@ struct RuntimeRecord: Hashable, Sendable {
     var startedAt: MonotonicInstant
 }
 
-/// The runtime files: one a guest, `NAME.guest` in the guest directory, written before the guest is let go.
+/// The runtime files: one `NAME.guest` per guest in the guest directory, written before it is resumed.
 struct RuntimeFiles {
     let directory: String
 
@@ -63,7 +63,7 @@ struct RuntimeFiles {
         )
     }
 
-    /// Takes the file away; one that comes back after a crash only tells of a guest that has ended.
+    /// Removes the file; if it reappears after a crash, it only describes a guest that has ended.
     func remove(_ name: String) { try? FileManager.default.removeItem(atPath: file(name).path) }
 
     /// Makes room for the log of a new start; the log of the last one is kept as `NAME.log.1`.

@@ -11,7 +11,7 @@ extension LibvirtConnection {
         let flags = VIR_CONNECT_LIST_NETWORKS_ACTIVE.rawValue
         let count = unsafe virConnectListAllNetworks(connection, &found, flags)
         guard count >= 0, let list = unsafe found else { throw LibvirtError.last("list networks") }
-        // `count` networks stand in the list; each, and then the list, is this function's to free.
+        // This function must free each of the `count` networks, and then the list.
         defer { unsafe free(list) }
         var names: [String] = []
         for index in 0..<Int(count) {
@@ -29,7 +29,7 @@ extension LibvirtConnection {
         guard let text = unsafe virConnectGetDomainCapabilities(connection, nil, nil, nil, nil, 0) else {
             throw LibvirtError.last("ask for domain capabilities")
         }
-        // The text is this function's to free.
+        // This function must free the text.
         defer { unsafe free(text) }
         return unsafe String(cString: text)
     }

@@ -3,9 +3,9 @@ private import Glibc
 
 /// A connection to libvirt; any thread may call it, and each call waits for libvirt.
 ///
-/// A libvirtd that does not answer for `patienceSeconds` breaks the connection, and with it every call that
-/// waits; only `init` can wait longer, for as long as libvirtd lives without answering. Domains are looked up
-/// by their uuid for each call: nothing of libvirt's outlives one, but the connection itself.
+/// If libvirtd is silent for `patienceSeconds`, the connection and all pending calls fail. Only `init` can
+/// wait longer: as long as libvirtd hangs. Each call looks up its domain by uuid, so the connection is the
+/// only libvirt object that outlives a call.
 @safe package final class LibvirtConnection: @unchecked Sendable {
     // libvirt guards its connections with locks of its own: "all APIs are thread safe" (libvirt.org/threads).
     let connection: OpaquePointer
@@ -24,7 +24,7 @@ private import Glibc
             throw LibvirtError.last("connect to \(uri)")
         }
         unsafe self.connection = connection
-        // Not every driver has keepalive: the test driver is no daemon, and cannot hang.
+        // Not every driver has keepalive: the test driver is not a daemon, and cannot hang.
         _ = unsafe virConnectSetKeepAlive(
             connection,
             LibvirtConnection.keepaliveInterval,
@@ -38,7 +38,7 @@ private import Glibc
             DomainListener.release
         )
         guard number >= 0 else {
-            // Nothing was registered, so nobody else gives it back; the connection is closed by deinit.
+            // The registration failed, so release the listener here. `deinit` closes the connection.
             unsafe listener.release()
             throw LibvirtError.last("watch domains")
         }
@@ -51,7 +51,7 @@ private import Glibc
 
     // MARK: Listing
 
-    /// The active domains, those that are being received among them.
+    /// The active domains, including incoming ones.
     ///
     /// The corresponding C function is `virConnectListAllDomains`.
     package func domains() throws(LibvirtError) -> [LibvirtDomain] {
@@ -76,7 +76,7 @@ private import Glibc
         var found: UnsafeMutablePointer<virDomainPtr?>?
         let count = unsafe virConnectListAllDomains(connection, &found, flags)
         guard count >= 0, let list = unsafe found else { throw LibvirtError.last("list domains") }
-        // `count` domains stand in the list; each, and then the list, is this function's to free.
+        // This function must free each of the `count` domains, and then the list.
         defer { unsafe free(list) }
         var items: [Item] = []
         for index in 0..<Int(count) {
@@ -122,7 +122,7 @@ private import Glibc
 
     // MARK: Doing
 
-    /// Starts a transient domain whose processors stand still; nothing of it stays when it ends.
+    /// Creates a paused transient domain, which leaves nothing behind when it ends.
     ///
     /// The corresponding C function is `virDomainCreateXML`.
     package func createPaused(_ xml: String) throws(LibvirtError) -> LibvirtDomain {
@@ -136,7 +136,7 @@ private import Glibc
         return described
     }
 
-    /// Lets the processors go.
+    /// Resumes a paused domain.
     ///
     /// The corresponding C function is `virDomainResume`.
     package func resume(_ uuid: String) throws(LibvirtError) {
@@ -157,17 +157,17 @@ private import Glibc
         try unsafe call(uuid, "destroy") { unsafe virDomainDestroy($0) }
     }
 
-    /// Has libvirt start it no more when the host boots.
+    /// Turns off the domain's autostart.
     ///
     /// The corresponding C function is `virDomainSetAutostart`.
     package func forbidAutostart(_ uuid: String) throws(LibvirtError) {
         try unsafe call(uuid, "autostart") { unsafe virDomainSetAutostart($0, 0) }
     }
 
-    /// Sends a running domain to another host's libvirtd, where it stands still until somebody lets it go.
+    /// Migrates a running domain to another host's libvirtd, where it arrives paused.
     ///
-    /// Returns when it is gone from here, or runs on here. After any error it may stand still here as well:
-    /// its other half was never let go, so `resume` is safe. The corresponding C function is
+    /// On return the domain has left or still runs here. After an error it may also be paused here. `resume`
+    /// is then safe, because the destination's copy was never resumed. The corresponding C function is
     /// `virDomainMigrateToURI3`.
     package func migrate(_ uuid: String, to uri: String) throws(LibvirtError) {
         let flags =

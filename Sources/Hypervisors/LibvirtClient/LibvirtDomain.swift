@@ -2,15 +2,15 @@ import CLibvirt
 
 /// A domain that is active on a host: libvirt's word for a guest.
 package struct LibvirtDomain: Hashable, Sendable {
-    /// How far it is.
+    /// The current state.
     package enum State: String, Hashable, Sendable {
         /// Its processors run, or wait for something.
         case running
-        /// Its processors stand still; whoever stopped them lets them go on.
+        /// It is paused until somebody resumes it.
         case paused
         /// It was asked to shut down, or does so by itself.
         case shuttingDown = "shutting down"
-        /// It ended and is kept to be looked at.
+        /// It crashed and is kept for inspection.
         case crashed
     }
     /// Its name, unique on the host.
@@ -19,14 +19,13 @@ package struct LibvirtDomain: Hashable, Sendable {
     package var uuid: String
     /// The number of this run on this host.
     package var id: Int32
-    /// How far it is.
+    /// The current state.
     package var state: State
     /// It is being received from another host.
     package var isIncoming: Bool
     /// The most memory that it may take, in MiB.
     package var memoryMiB: Int
 
-    /// The domain with these fields.
     package init(
         name: String,
         uuid: String,
@@ -46,30 +45,27 @@ package struct LibvirtDomain: Hashable, Sendable {
 
 /// A definition that libvirt keeps on a host and starts by itself when the host boots.
 package struct AutostartedDomain: Hashable, Sendable {
-    /// Its name.
     package let name: String
     /// Its identity.
     package let uuid: String
 }
 
-/// How a domain's run ended, as libvirt tells it once.
+/// How a domain ended, which libvirt reports only once.
 package struct DomainEnding: Hashable, Sendable {
-    /// Which domain.
     package let uuid: String
-    /// How.
     package let how: How
 
     /// How a run ended.
     package enum How: String, Sendable {
-        /// Somebody inside it, or the power button.
+        /// It was shut down from inside or by the power button.
         case shutDown = "shut itself down"
-        /// Somebody who told libvirt.
+        /// Somebody destroyed it through libvirt.
         case destroyed = "was ended by somebody through libvirt"
-        /// By itself.
+        /// The guest crashed.
         case crashed = "crashed"
         /// It runs on another host now, or may.
         case migrated = "was handed over to another host"
-        /// It waits in a file.
+        /// Its memory was saved to a file.
         case saved = "was saved to a file"
         /// Its emulator ended.
         case failed = "ended because its emulator did"

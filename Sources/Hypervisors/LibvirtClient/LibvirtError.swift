@@ -8,7 +8,7 @@ package struct LibvirtError: Error, Hashable, Sendable, CustomStringConvertible 
         case connection
         /// There is no such domain.
         case noDomain
-        /// The definition cannot be used, on no host.
+        /// The definition cannot be used on any host.
         case definition
         /// Anything else: it was not done.
         case refused
@@ -40,7 +40,7 @@ package struct LibvirtError: Error, Hashable, Sendable, CustomStringConvertible 
         switch code {
         case VIR_ERR_NO_CONNECT, VIR_ERR_RPC, VIR_ERR_SYSTEM_ERROR, VIR_ERR_INVALID_CONN, VIR_ERR_NO_SERVER,
             VIR_ERR_AUTH_FAILED, VIR_ERR_AUTH_UNAVAILABLE, VIR_ERR_INTERNAL_ERROR, VIR_ERR_NO_CLIENT:
-            // An internal error says nothing of what was done: a connection that broke is one as well.
+            // An internal error can also be a broken connection, so the outcome is unknown.
             .connection
         case VIR_ERR_NO_DOMAIN: .noDomain
         case VIR_ERR_XML_ERROR, VIR_ERR_XML_DETAIL, VIR_ERR_XML_INVALID_SCHEMA: .definition

@@ -25,7 +25,7 @@ enum LibvirtEvents {
                 _ = try PlatformThread.start(name: "hf-virt-events") {
                     let clock = BootClock()
                     while true {
-                        // An error of one turn is one of a connection, which its own calls report.
+                        // An error here belongs to a connection, whose own calls report it.
                         if virEventRunDefaultImpl() < 0 {
                             clock.sleep(until: clock.now() + .milliseconds(100))
                         }
@@ -41,7 +41,7 @@ enum LibvirtEvents {
     }
 }
 
-/// What a connection tells of its domains' lives.
+/// Receives the domain lifecycle events of a connection.
 final class DomainListener: Sendable {
     let changed: @Sendable (DomainEnding?) -> Void
 
@@ -59,7 +59,7 @@ final class DomainListener: Sendable {
     }
 
     static let release: virFreeCallback = { context in
-        // Takes back what the registration was given.
+        // Balances the retain made for the registration.
         if let context = unsafe context { unsafe Unmanaged<DomainListener>.fromOpaque(context).release() }
     }
 }

@@ -6,10 +6,9 @@ import Logging
 import PoolModel
 import Synchronization
 
-/// Runs the operator's programs for events: all in `hooks.d/<event>/`, one after the other, each for a
-/// bounded time.
+/// Runs the programs in `hooks.d/<event>/` in turn, each with a timeout.
 ///
-/// A thread of its own, and a bounded queue: whatever a hook does, no restart waits for it.
+/// It has its own thread and a bounded queue, so a hook never delays a restart.
 final class HookRunner: Sendable {
     private struct State {
         var events: [EventReport] = []
@@ -22,7 +21,7 @@ final class HookRunner: Sendable {
 
     /// How long one hook may take.
     static let limit = TimeSpan.seconds(30)
-    /// The most events that wait for their hooks.
+    /// The maximum number of events that wait for their hooks.
     private static let capacity = 200
 
     init(directory: String, log: Logger) throws(SystemError) {
@@ -41,7 +40,7 @@ final class HookRunner: Sendable {
         }
     }
 
-    /// Hands an event over; the oldest one that waits is dropped when there are too many.
+    /// Queues an event; a full queue drops its oldest event.
     func push(_ event: EventReport) {
         state.withLock { state in
             if state.events.count >= HookRunner.capacity {
@@ -89,7 +88,7 @@ final class HookRunner: Sendable {
             case .exited(let status): log.warning("the hook \(path) ended with exit status \(status)")
             case .signalled(let signal): log.warning("the hook \(path) was ended by signal \(signal)")
             case nil:
-                // Its whole session, whose number is the leader's; the leader was not reaped yet.
+                // Kill the whole process group. Its id is still valid, because the leader is not yet reaped.
                 _ = kill(-child.pid, SIGKILL)
                 _ = child.ending(deadline: BootClock().now() + .seconds(5))
                 log.warning("the hook \(path) took longer than \(HookRunner.limit) and was stopped")

@@ -4,20 +4,20 @@ import DaemonConfig
 import ManagerCore
 import PoolModel
 
-/// Asks this host's daemon and kernel what the other hosts and their operators want to know of this host.
+/// Collects this host's facts from its daemon and kernel.
 struct HostSurvey {
     private let settings: DaemonSettings
-    /// What the daemon said last; nil while it does not answer.
+    /// What the daemon last said; nil while it does not answer.
     private(set) var status: StatusReport?
     private var watchdogObstacles: [String] = []
     private var nextWatchdogLook = MonotonicInstant.distantPast
 
-    /// How often the watchdog is looked at, which means to look through every process.
+    /// How often the watchdog is checked; each check scans every process.
     private static let watchdogInterval = TimeSpan.seconds(10)
 
     init(_ settings: DaemonSettings) { self.settings = settings }
 
-    /// What this host is like at `now`.
+    /// This host's facts at `now`.
     mutating func look(_ daemon: AdminClient, now: MonotonicInstant) -> HostFacts {
         let status: StatusReport
         do throws(AdminClientError) { status = try daemon.call(StatusCommand()) } catch {

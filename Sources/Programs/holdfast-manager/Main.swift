@@ -58,7 +58,7 @@ struct HoldfastManager: ParsableCommand {
     }
 }
 
-/// How the manager ends, as sysexits(3) counts.
+/// The manager's exit statuses, as in sysexits(3).
 enum ManagerExit: Int32 {
     /// Another manager runs on this host.
     case alreadyRuns = 69
@@ -72,11 +72,10 @@ enum ManagerExit: Int32 {
     case configuration = 78
 }
 
-/// Why the manager cannot run, and how it ends for it.
+/// Why the manager cannot run, and its exit status.
 struct ManagerFailure: Error, CustomStringConvertible {
-    /// How it ends.
     var status: ManagerExit
-    /// The sentence for the operator.
+    /// The message for the operator.
     var description: String
 
     init(_ status: ManagerExit, _ description: String) {

@@ -40,7 +40,7 @@ struct ManagerLog: Sendable {
         }
     }
 
-    /// Writes what waits, and ends.
+    /// Flushes the queue and ends the thread.
     func close() {
         queue.close()
         thread.join()

@@ -13,10 +13,9 @@ import PoolModel
 import StatefileMedium
 import Synchronization
 
-/// The manager put together.
+/// Assembles and runs the manager.
 ///
-/// The loop runs on the main thread; beside it are the storage thread, the control socket's
-/// and the log's.
+/// The loop runs on the main thread. Storage, the control socket and the log each have their own thread.
 final class ManagerService {
     private let settings: DaemonSettings
     private let keys: RecordKeys
@@ -59,7 +58,7 @@ final class ManagerService {
         guestLock = StaleWriteGuard(lockPath: ManagerService.guestLockPath(settings), lateWriteWait: .zero)
     }
 
-    /// The lock beside the guests, that says whose they are.
+    /// The lock in the guest directory, held by the manager that owns the guests.
     private static func guestLockPath(_ settings: DaemonSettings) -> String {
         settings.manager.guestDirectory + "/manager.lock"
     }
@@ -87,7 +86,7 @@ final class ManagerService {
         return 0
     }
 
-    /// Runs until it is asked to stop; the guests go on.
+    /// Runs until it is asked to stop; the guests keep running.
     func run() throws(ManagerFailure) {
         defer { log.close() }
         try waitForGuestLock()
@@ -144,7 +143,7 @@ final class ManagerService {
         }
     }
 
-    /// Another manager's guests are not touched; a former one that is just ending is waited for.
+    /// Waits briefly for a previous manager to exit, so that two managers never share the guests.
     private func waitForGuestLock() throws(ManagerFailure) {
         let clock = BootClock()
         let deadline = clock.now() + .seconds(10)

@@ -8,8 +8,9 @@ import ManagerCore
 import ManagerRuntime
 import PoolModel
 
-/// Watches the pool beside the manager's loop, which never waits for it: the plan, alerts, and the hooks for
-/// both and for what the daemon tells.
+/// Computes the failover plan, raises alerts, and runs the hooks for alerts and daemon events.
+///
+/// The manager's loop never waits for it.
 final class PoolMonitor: Sendable {
     private let host: String
     private let shared: ManagerSharedState
@@ -36,7 +37,7 @@ final class PoolMonitor: Sendable {
 
     /// Starts its threads, which live as long as the process.
     ///
-    /// The planner has one of its own: it may take long for a large pool, just when a host was lost.
+    /// The planner has its own thread, because it can be slow on a large pool just when a host is lost.
     func start() throws(SystemError) {
         _ = try PlatformThread.start(name: "hf-planner", stackByteCount: 8 << 20) {
             let clock = BootClock()
@@ -68,7 +69,7 @@ final class PoolMonitor: Sendable {
         }
     }
 
-    /// Whether this host tells the pool's alerts: the acting master, or the one that lacks only the storage.
+    /// Whether this host publishes alerts: it is the acting master, or the master without its storage.
     private func speaks(_ liveset: LivesetSnapshot?, _ status: StatusReport?) -> Bool {
         guard let liveset, let status else { return false }
         return liveset.isActingMaster || (liveset.master == liveset.own && !status.statefile.isLive)
@@ -125,7 +126,7 @@ final class PoolMonitor: Sendable {
         )
     }
 
-    /// To the journal and to the hooks.
+    /// Sends an event to the journal and the hooks.
     private func tell(_ event: EventReport) {
         if let kind = EventKind(rawValue: event.name), let level = EventLevel(rawValue: event.level) {
             let record = EventRecord(kind, level, event.sentence, fields: event.fields)
@@ -134,11 +135,11 @@ final class PoolMonitor: Sendable {
         hooks.push(event)
     }
 
-    /// Runs the hooks for what the daemon told since the last time; what was before the manager is past.
+    /// Runs the hooks for new daemon events, skipping those from before the manager started.
     private func follow(_ daemon: AdminClient, from next: UInt64?) -> UInt64? {
         guard let report = try? daemon.call(EventsCommand(since: next ?? .max / 2)) else { return next }
         guard let next else { return report.next }
-        // A new run of the daemon counts anew.
+        // A restarted daemon resets its count.
         guard report.next >= next else { return 0 }
         for event in report.events where event.level != "debug" && event.level != "info" { hooks.push(event) }
         return report.next
@@ -155,7 +156,7 @@ final class PoolMonitor: Sendable {
             next.hasBeenOff = true
             rearming.replace(plan, by: next)
         case .switchOn:
-            // Again and again until it is on: a wish does not outlive the daemon that heard it.
+            // Repeat until the pool is enabled, because a daemon restart loses the request.
             if rearming.mayAsk(now: now) { _ = try? daemon.call(EnableCommand(by: plan.by)) }
         case .forget:
             rearming.replace(plan, by: nil)

@@ -4,8 +4,7 @@ import LinuxPlatform
 import PoolModel
 import Synchronization
 
-/// When this host switches the pool's high availability on again; kept in a file, so that a reboot does not
-/// forget it.
+/// The plan to enable high availability again, kept in a file so that it survives a reboot.
 final class Rearming: Sendable {
     private let file: OwnFile
     private let content: Mutex<RearmingPlan?>
@@ -41,7 +40,7 @@ final class Rearming: Sendable {
         }
     }
 
-    /// Switch it on in so many seconds.
+    /// Plans to enable high availability after `seconds`.
     func set(after seconds: Int, by: String) throws(OwnFileError) {
         let next = RearmingPlan(wallSeconds: WallClock.secondsSince1970 + Int64(seconds), by: by)
         try content.withLock { plan throws(OwnFileError) in
@@ -50,14 +49,14 @@ final class Rearming: Sendable {
         }
     }
 
-    /// Forget it, whatever it is.
+    /// Cancels any plan.
     func clear() { if let plan { replace(plan, by: nil) } }
 
     /// Puts `next` in the place of `former`; a plan that somebody made meanwhile stays.
     func replace(_ former: RearmingPlan, by next: RearmingPlan?) {
         content.withLock { plan in
             guard plan == former else { return }
-            // What cannot be written down counts for this run at least.
+            // If the write fails, the change still applies to this run.
             try? write(next)
             plan = next
         }

@@ -16,7 +16,7 @@ package enum AdminClientError: Error, Sendable, CustomStringConvertible {
     /// The server refused, with its reason.
     case refused(AdminFailure)
 
-    /// The sentence for the operator.
+    /// The message for the operator.
     package var description: String {
         switch self {
         case .cannotConnect(let path, let reason):
@@ -84,7 +84,7 @@ package final class AdminClient {
             try send(Array(line), over: stream, Command.name, deadline)
             return try decode(try receive(over: stream, Command.name, deadline), of: Command.self)
         } catch {
-            // After a time-out a late reply may come; a fresh connection cannot mistake it for another's.
+            // A late reply may follow a timeout. Reconnect, so that it is not matched to the next request.
             if case .refused = error {} else { self.stream = nil }
             throw error
         }

@@ -51,7 +51,7 @@ package enum AdminFraming {
     /// The line that refuses request `id`.
     static func refusalLine(id: UInt64, _ failure: AdminFailure) -> Data {
         let reply = ReplyHead(id: id, ok: false, error: failure)
-        // Strings and a number always encode; a fixed line stands in, so that every caller is answered.
+        // Encoding should not fail. The fixed fallback line ensures that every caller gets an answer.
         let lastResort =
             #"{"id":0,"ok":false,"error":{"code":"failed","message":"the refusal could not be encoded"}}"#
         guard let data = try? line(reply) else { return Data((lastResort + "\n").utf8) }
@@ -61,7 +61,7 @@ package enum AdminFraming {
 
 /// Collects bytes into lines, with a limit.
 struct LineBuffer {
-    /// The most bytes that one line may have.
+    /// The maximum number of bytes that one line may have.
     let limitBytes: Int
     private var bytes = Data()
     private var searched = 0

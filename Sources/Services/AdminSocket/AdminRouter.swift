@@ -3,8 +3,8 @@ package import FoundationEssentials
 
 /// Answers request lines: finds the handler by the command's name, decodes, calls, encodes.
 ///
-/// A value made once at the start; handlers run one after another on the server's thread, so one that waits
-/// makes every other caller wait. Garbage is answered, never asserted.
+/// It is built once at startup. Handlers run in turn on the server's thread, so a blocking handler delays
+/// every caller. Malformed input gets an error reply and never traps.
 package struct AdminRouter: Sendable {
     private typealias Handler = @Sendable (UInt64, Data, AdminPeer) -> Data
     private var handlers: [String: Handler] = [:]

@@ -5,22 +5,22 @@ import Synchronization
 
 /// Why a control socket could not be opened.
 package struct AdminServerError: Error, Sendable, CustomStringConvertible {
-    /// The path.
     package let path: String
     /// The call that failed and why.
     package let reason: String
 
-    /// The sentence for the operator.
+    /// The message for the operator.
     package var description: String { "cannot listen on control socket \(path): \(reason)" }
 }
 
 /// The server of a control socket: one ordinary thread, poll(2), lines in, lines out.
 ///
-/// Bounded everywhere: `connectionLimit` callers (more wait in the kernel's queue), one request a caller at a
-/// time, a line limit; a caller who does not read his reply gets no further one. It may be slow or stuck
-/// without harm: nothing in the daemon waits for it (docs/decisions/0002-admin-socket-without-nio.md).
+/// It serves at most `connectionLimit` clients; more wait in the kernel's queue. It handles one request per
+/// client at a time and limits the line length. A client that does not read its reply gets no further one. A
+/// slow or stuck server does no harm, because nothing in the daemon waits for it
+/// (docs/decisions/0002-admin-socket-without-nio.md).
 package final class AdminServer: Sendable {
-    /// The most callers at once.
+    /// The maximum number of callers at once.
     package static let connectionLimit = 32
 
     /// Where it listens.
@@ -33,8 +33,8 @@ package final class AdminServer: Sendable {
 
     /// A server that answers by `router` for root and the daemon's own user, or for the given users.
     ///
-    /// Members of the group `lookers`, where the system has it, may ask what changes nothing. Nothing is
-    /// opened before `run`.
+    /// Members of the group `lookers`, if it exists, may send read-only commands. Nothing is opened before
+    /// `run`.
     package init(
         path: String,
         router: AdminRouter,
@@ -81,8 +81,7 @@ package final class AdminServer: Sendable {
         }
     }
 
-    /// Refuses when another process answers at the path already; for a clear end before anything else is
-    /// started.
+    /// Throws if another process already listens at the path, so that a program can fail early.
     package func probe() throws(AdminServerError) {
         guard !isAnswered() else {
             throw AdminServerError(path: path, reason: "another process answers there; stop it first")
@@ -124,7 +123,7 @@ package final class AdminServer: Sendable {
         let peer = AdminPeer(processID: found.process, userID: found.user, mayOnlyAsk: !isAllowed)
         let connection = AdminConnection(stream: stream, peer: peer)
         guard !isAllowed else { return connection }
-        // The socket's file lets nobody in but root and the group, which may not take every place.
+        // File permissions admit only root and the group. The group may use half of the connections.
         let count = others.count { $0.mayOnlyAsk }
         guard !listener.isShared || count >= AdminServer.connectionLimit / 2 else { return connection }
         let sentence =
@@ -153,10 +152,10 @@ final class AdminConnection {
     /// Its caller may change nothing.
     var mayOnlyAsk: Bool { peer.mayOnlyAsk }
 
-    /// Waits for room for the rest of a reply rather than for a request.
+    /// Whether part of a reply is still unsent.
     var hasMoreToSay: Bool { !outgoing.isEmpty }
 
-    /// Whether the last word is out and the connection can go.
+    /// Whether the final reply is sent and the connection can close.
     var isDone: Bool { isClosing && outgoing.isEmpty }
 
     /// Sends a refusal that belongs to no request, then ends.
@@ -170,7 +169,7 @@ final class AdminConnection {
     func serve(_ router: AdminRouter) -> Bool {
         guard flush() else { return false }
         guard !isDone else { return false }
-        // Lines that came together with one whose reply was stuck are answered before more is read.
+        // Answer buffered requests before reading more.
         guard answerLines(router) else { return false }
         guard outgoing.isEmpty else { return true }
         do {

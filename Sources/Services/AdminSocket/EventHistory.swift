@@ -16,7 +16,7 @@ package final class EventHistory: Sendable {
     /// How many events are kept, and how many one answer has at most.
     package static let usualCapacity = 2000
 
-    /// An empty history that keeps so many events.
+    /// An empty history that keeps `capacity` events.
     package init(capacity: Int = EventHistory.usualCapacity) {
         precondition(capacity > 0, "a history keeps at least one event")
         self.capacity = capacity
@@ -36,7 +36,7 @@ package final class EventHistory: Sendable {
 
     /// The events from `since` on, at most `limit`.
     ///
-    /// A `next` below `since` says that this is another run, which counts anew.
+    /// A `next` below `since` means that the program has restarted and reset its count.
     package func report(since: UInt64, limit: Int?) -> EventsReport {
         state.withLock { state in
             let kept = state.events.suffix(capacity)

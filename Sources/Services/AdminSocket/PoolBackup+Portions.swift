@@ -2,9 +2,9 @@ import AdminProtocol
 import FoundationEssentials
 
 extension PoolBackup {
-    /// The same in pieces of about `limitBytes` each, to be brought in one after the other.
+    /// Splits the backup into portions of about `limitBytes`, to be imported in order.
     ///
-    /// What is there already is kept, so all of them may be handed in again. The settings are in the first.
+    /// An import keeps existing VMs, so it can be repeated. The first portion has the settings.
     package func portions(limitBytes: Int = PoolBackup.portionBytes) -> [PoolBackup] {
         let encoder = JSONEncoder()
         var portions: [PoolBackup] = []

@@ -5,7 +5,7 @@ package import ManagerCore
 package import PoolModel
 import Synchronization
 
-/// Where the loop and the control socket's thread meet: a view to read, requests to hand in.
+/// The state shared by the loop and the control socket's thread: the latest view and the request queue.
 package final class ManagerSharedState: OperatorPort, Sendable {
     private struct Content {
         var view: ManagerView
@@ -28,19 +28,19 @@ package final class ManagerSharedState: OperatorPort, Sendable {
     private let waker: Waker
     private let run: String
 
-    /// The most answers kept for callers who ask again.
+    /// The maximum number of answers kept for callers who ask again.
     private static let answerLimit = 256
-    /// The most requests that wait for the loop to take them.
+    /// The maximum number of requests that wait for the loop to take them.
     static let inboxLimit = 256
 
-    /// A board of the host of this name; `waker` wakes the loop.
+    /// Creates the state for `host`; `waker` wakes the loop.
     package init(host: String, waker: Waker) {
         content = Mutex(Content(view: ManagerView(host: host)))
         self.waker = waker
         run = String(KernelRandom.bits64(), radix: 36)
     }
 
-    /// What the loop published last.
+    /// What the loop last published.
     package var view: ManagerView { content.withLock { $0.view } }
 
     /// What the planner said of the pool last; nil before its first answer.
@@ -49,24 +49,24 @@ package final class ManagerSharedState: OperatorPort, Sendable {
     /// Keeps what the planner says.
     package func note(_ outlook: PoolOutlook) { content.withLock { $0.outlook = outlook } }
 
-    /// What this host is like; nil before it was looked at.
+    /// This host's facts; nil before the first survey.
     package var facts: HostFacts? { content.withLock { $0.facts } }
 
-    /// Keeps what this host is like, for its next report.
+    /// Stores this host's facts for its next report.
     package func note(_ facts: HostFacts) { content.withLock { $0.facts = facts } }
 
-    /// Asks every host to try another statefile, for so long.
+    /// Asks every host to test another statefile, until the given time.
     package func ask(_ trial: StatefileTrial, until: MonotonicInstant) {
         content.withLock { $0.trial = (trial, until) }
         waker.wake()
     }
 
-    /// What is asked so at `now`.
+    /// The trial that is requested at `now`.
     package func trial(now: MonotonicInstant) -> StatefileTrial? {
         content.withLock { content in content.trial.flatMap { now < $0.until ? $0.question : nil } }
     }
 
-    /// Hands a request in and gives its name.
+    /// Queues a request and returns its id.
     package func ask(_ kind: ManagerRequest.Kind, by: String) -> String {
         let now = BootClock().now()
         let id = content.withLock { content in
@@ -86,17 +86,17 @@ package final class ManagerSharedState: OperatorPort, Sendable {
         return id
     }
 
-    /// What became of a request.
+    /// The outcome of a request.
     package enum Progress: Sendable {
         /// The master's answer.
         case answered(RequestAnswer)
         /// It waits.
         case waiting
-        /// Nobody asked that here, or it is long ago.
+        /// The request was not made here, or its answer has been dropped.
         case unknown
     }
 
-    /// What became of the request of this name.
+    /// The outcome of the request of this name.
     package func progress(of id: String) -> Progress {
         content.withLock { content in
             if let answer = content.answers.first(where: { $0.id == id }) { return .answered(answer) }
@@ -108,7 +108,7 @@ package final class ManagerSharedState: OperatorPort, Sendable {
 
     package func publish(_ view: ManagerView) { content.withLock { $0.view = view } }
 
-    /// The oldest requests with the time at which each was handed in, at most so many; the others wait here.
+    /// Removes up to `count` of the oldest requests, each with its arrival time.
     package func takeInbox(most count: Int) -> [(request: ManagerRequest, at: MonotonicInstant)] {
         content.withLock { content in
             let taken = content.inbox.prefix(max(count, 0))

@@ -2,22 +2,22 @@ package import LinuxPlatform
 package import PoolModel
 import Synchronization
 
-/// Looks whether the files and devices that hold the VMs' disks are there.
+/// Checks that the files and devices for the VMs' disks exist.
 ///
-/// On a thread of its own, for a dead server may hold whoever asks it for as long as it likes.
+/// It has its own thread, because a dead server can block a call indefinitely.
 package final class StorageProbe: Sendable {
     private struct SharedState {
         var wanted: Set<String> = []
         var missing: Set<String> = []
-        /// What is being looked for, and since when.
+        /// The path being checked, and since when.
         var current: (path: String, since: MonotonicInstant)?
     }
     private let shared = Mutex(SharedState())
     private let waker: Waker
 
-    /// How often each is looked for.
+    /// How often each path is checked.
     private static let interval = TimeSpan.seconds(10)
-    /// A storage that answers no sooner counts as missing.
+    /// Storage that does not answer within this time counts as missing.
     private static let patience = TimeSpan.seconds(10)
 
     /// Starts its thread, which lives as long as the process.
@@ -33,14 +33,14 @@ package final class StorageProbe: Sendable {
 
     /// Which of the `wanted` paths are not there.
     ///
-    /// One that was not looked for yet is not missed. Does not block.
+    /// A path that was not checked yet counts as present. Does not block.
     package func missing(of wanted: Set<String>, now: MonotonicInstant) -> Set<String> {
         let (isNew, missing) = shared.withLock { shared in
             let isNew = shared.wanted != wanted
             shared.wanted = wanted
             var missing = shared.missing.intersection(wanted)
             if let current = shared.current, now - current.since > StorageProbe.patience {
-                // Whatever lies beside it is on the same server.
+                // Other paths in the same folder are on the same server.
                 let folder = StorageProbe.folder(of: current.path)
                 missing.formUnion(wanted.filter { StorageProbe.folder(of: $0) == folder })
             }

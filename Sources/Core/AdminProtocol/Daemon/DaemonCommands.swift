@@ -2,7 +2,7 @@
 package struct StatusCommand: AdminQuestion {
     /// The whole report.
     package typealias Reply = StatusReport
-    /// The word on the wire.
+    /// The command name on the wire.
     package static let name = "status"
     /// Asks for the report.
     package init() {}
@@ -12,11 +12,11 @@ package struct StatusCommand: AdminQuestion {
 package struct EventsCommand: AdminQuestion {
     /// Events from the asked sequence on.
     package typealias Reply = EventsReport
-    /// The word on the wire.
+    /// The command name on the wire.
     package static let name = "events"
     /// The first sequence wanted; 0 for all that are kept.
     package var since: UInt64
-    /// The most events wanted; nil for the server's limit.
+    /// The maximum number of events wanted; nil for the server's limit.
     package var limit: Int?
 
     /// Asks for events from `since` on.
@@ -28,13 +28,13 @@ package struct EventsCommand: AdminQuestion {
 
 /// `fence` ([FAULT-6]): have the pool remove a host.
 package struct FenceCommand: AdminCommand {
-    /// What happens now.
+    /// The acknowledgement.
     package typealias Reply = Accepted
-    /// The word on the wire.
+    /// The command name on the wire.
     package static let name = "fence"
     /// The host, by its name in the host table.
     package var host: String
-    /// The operator, for the record.
+    /// The operator, for the log.
     package var by: String?
 
     /// Asks to have `host` fenced.
@@ -46,13 +46,13 @@ package struct FenceCommand: AdminCommand {
 
 /// `confirm-off` ([DEAD-4]): a fence agent or the storage target confirmed that a host is off.
 package struct ConfirmOffCommand: AdminCommand {
-    /// What happens now.
+    /// The acknowledgement.
     package typealias Reply = Accepted
-    /// The word on the wire.
+    /// The command name on the wire.
     package static let name = "confirm-off"
     /// The host, by its name in the host table.
     package var host: String
-    /// Who or what confirmed it, for the record.
+    /// Who or what confirmed it, for the log.
     package var by: String?
 
     /// Says that `host` is off.
@@ -62,18 +62,18 @@ package struct ConfirmOffCommand: AdminCommand {
     }
 }
 
-/// `confirm-dead` ([DEAD-5]): the operator answers for it that a host is dead.
+/// `confirm-dead` ([DEAD-5]): the operator guarantees that a host is dead.
 package struct ConfirmDeadCommand: AdminCommand {
-    /// What happens now.
+    /// The acknowledgement.
     package typealias Reply = Accepted
-    /// The word on the wire.
+    /// The command name on the wire.
     package static let name = "confirm-dead"
     /// The host, by its name in the host table.
     package var host: String
     /// The operator's name; required, it goes on record with the time.
     package var by: String
 
-    /// Says that `host` is dead, on the word of `by`.
+    /// States that `by` confirms that `host` is dead.
     package init(host: String, by: String) {
         self.host = host
         self.by = by
@@ -82,23 +82,23 @@ package struct ConfirmDeadCommand: AdminCommand {
 
 /// `leave` ([LEAVE-1]): this host leaves cleanly; refused while guests run here.
 package struct LeaveCommand: AdminCommand {
-    /// What happens now.
+    /// The acknowledgement.
     package typealias Reply = Accepted
-    /// The word on the wire.
+    /// The command name on the wire.
     package static let name = "leave"
-    /// The operator, for the record.
+    /// The operator, for the log.
     package var by: String?
     /// Asks this host to leave.
     package init(by: String? = nil) { self.by = by }
 }
 
-/// `stay`: takes a `leave` back.
+/// `stay`: cancels a `leave`.
 package struct StayCommand: AdminCommand {
-    /// What happens now.
+    /// The acknowledgement.
     package typealias Reply = Accepted
-    /// The word on the wire.
+    /// The command name on the wire.
     package static let name = "stay"
-    /// The operator, for the record.
+    /// The operator, for the log.
     package var by: String?
     /// Asks this host to stay after all.
     package init(by: String? = nil) { self.by = by }
@@ -106,25 +106,25 @@ package struct StayCommand: AdminCommand {
 
 /// `rejoin`: a host that has left joins again, in a new run of its daemon.
 package struct RejoinCommand: AdminCommand {
-    /// What happens now.
+    /// The acknowledgement.
     package typealias Reply = Accepted
-    /// The word on the wire.
+    /// The command name on the wire.
     package static let name = "rejoin"
-    /// The operator, for the record.
+    /// The operator, for the log.
     package var by: String?
     /// Asks this host to join again.
     package init(by: String? = nil) { self.by = by }
 }
 
-/// `move-master`: another host shall restart VMs.
+/// `move-master`: make another host the master.
 package struct MoveMasterCommand: AdminCommand {
-    /// What happens now.
+    /// The acknowledgement.
     package typealias Reply = Accepted
-    /// The word on the wire.
+    /// The command name on the wire.
     package static let name = "move-master"
     /// The host, by its name in the host table.
     package var host: String
-    /// The operator, for the record.
+    /// The operator, for the log.
     package var by: String?
 
     /// Asks for `host` as master.
@@ -136,11 +136,11 @@ package struct MoveMasterCommand: AdminCommand {
 
 /// `disable` ([LEAVE-2]): high availability off for the whole pool.
 package struct DisableCommand: AdminCommand {
-    /// What happens now.
+    /// The acknowledgement.
     package typealias Reply = Accepted
-    /// The word on the wire.
+    /// The command name on the wire.
     package static let name = "disable"
-    /// The operator, for the record.
+    /// The operator, for the log.
     package var by: String?
     /// Asks for the pool to be disabled.
     package init(by: String? = nil) { self.by = by }
@@ -148,11 +148,11 @@ package struct DisableCommand: AdminCommand {
 
 /// `enable` ([JOIN-3]): high availability on again for a disabled pool.
 package struct EnableCommand: AdminCommand {
-    /// What happens now.
+    /// The acknowledgement.
     package typealias Reply = Accepted
-    /// The word on the wire.
+    /// The command name on the wire.
     package static let name = "enable"
-    /// The operator, for the record.
+    /// The operator, for the log.
     package var by: String?
     /// Asks for the pool to be enabled.
     package init(by: String? = nil) { self.by = by }
@@ -160,11 +160,11 @@ package struct EnableCommand: AdminCommand {
 
 /// `emergency-disable` ([LEAVE-2]): disarms this host alone, without the statefile.
 package struct EmergencyDisableCommand: AdminCommand {
-    /// What happens now.
+    /// The acknowledgement.
     package typealias Reply = Accepted
-    /// The word on the wire.
+    /// The command name on the wire.
     package static let name = "emergency-disable"
-    /// Must be true: the operator knows that nobody restarts this host's guests until he confirms it dead.
+    /// Must be true: the operator accepts that this host's VMs are not restarted until it is confirmed dead.
     package var isConfirmed: Bool
     /// The operator's name; required, it goes on record with the time.
     package var by: String
@@ -178,11 +178,11 @@ package struct EmergencyDisableCommand: AdminCommand {
 
 /// `clear-hold-out` ([FAULT-7], [FAULT-8]): let this host join in spite of its flapping or boot loop.
 package struct ClearHoldOutCommand: AdminCommand {
-    /// What happens now.
+    /// The acknowledgement.
     package typealias Reply = Accepted
-    /// The word on the wire.
+    /// The command name on the wire.
     package static let name = "clear-hold-out"
-    /// The operator, for the record.
+    /// The operator, for the log.
     package var by: String?
     /// Asks to clear the hold-out.
     package init(by: String? = nil) { self.by = by }
@@ -190,11 +190,11 @@ package struct ClearHoldOutCommand: AdminCommand {
 
 /// `force-form` ([JOIN-4]): form the liveset although members of the last view are not certified dead.
 package struct ForceFormCommand: AdminCommand {
-    /// What happens now.
+    /// The acknowledgement.
     package typealias Reply = Accepted
-    /// The word on the wire.
+    /// The command name on the wire.
     package static let name = "force-form"
-    /// Must be true: the operator answers for it that no other member of the last view runs anything.
+    /// Must be true: the operator guarantees that no other member of the last view runs anything.
     package var isConfirmed: Bool
     /// The operator's name; required, it goes on record with the time.
     package var by: String
@@ -206,13 +206,13 @@ package struct ForceFormCommand: AdminCommand {
     }
 }
 
-/// `flight-save`: writes what this host's engine was told to the disk, for `holdfast-sim replay`.
+/// `flight-save`: saves the inputs of this host's engine to disk, for `holdfast-sim replay`.
 package struct FlightSaveCommand: AdminCommand {
     /// Where it is.
     package typealias Reply = FlightSaved
-    /// The word on the wire.
+    /// The command name on the wire.
     package static let name = "flight-save"
-    /// Asks for the saving.
+    /// Creates the command.
     package init() {}
 }
 
@@ -225,7 +225,7 @@ package struct FlightSaved: Codable, Sendable, Equatable {
     /// How far back it reaches.
     package var reachMilliseconds: Int
 
-    /// The recording with these facts.
+    /// Creates the recording.
     package init(path: String, byteCount: Int, reachMilliseconds: Int) {
         self.path = path
         self.byteCount = byteCount
@@ -237,7 +237,7 @@ package struct FlightSaved: Codable, Sendable, Equatable {
 package struct LivesetCommand: AdminQuestion {
     /// The small report.
     package typealias Reply = LivesetReport
-    /// The word on the wire.
+    /// The command name on the wire.
     package static let name = "liveset"
     /// Asks for the report.
     package init() {}
@@ -245,9 +245,9 @@ package struct LivesetCommand: AdminQuestion {
 
 /// `guests`: the manager reports whether any guest runs on this host.
 package struct GuestsCommand: AdminCommand {
-    /// Taken.
+    /// The acknowledgement.
     package typealias Reply = Accepted
-    /// The word on the wire.
+    /// The command name on the wire.
     package static let name = "guests"
     /// Whether any guest runs, is being started, or may be running.
     package var running: Bool
@@ -258,9 +258,9 @@ package struct GuestsCommand: AdminCommand {
 
 /// `permit-start` ([ACT-1]): asks whether a guest may be started here now, on this order.
 package struct PermitStartCommand: AdminCommand {
-    /// Until when.
+    /// The permit and its deadline.
     package typealias Reply = StartPermit
-    /// The word on the wire.
+    /// The command name on the wire.
     package static let name = "permit-start"
     /// The epoch that the order carries.
     package var epoch: UInt64
@@ -274,7 +274,7 @@ package struct PermitStartCommand: AdminCommand {
     }
 }
 
-/// A start permitted: the guest must have been started before the instant given, else ask again.
+/// A permit to start a guest before a deadline; after the deadline the manager must ask again.
 package struct StartPermit: Codable, Sendable, Equatable {
     /// The end of this host's lease, in nanoseconds of the boot clock.
     package var leaseUntilNanoseconds: Int64

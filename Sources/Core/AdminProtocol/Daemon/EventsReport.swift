@@ -7,7 +7,6 @@ package struct EventsReport: Codable, Sendable, Equatable {
     /// What to ask for next.
     package var next: UInt64
 
-    /// The piece with these fields.
     package init(events: [EventReport], oldestKept: UInt64, next: UInt64) {
         self.events = events
         self.oldestKept = oldestKept
@@ -29,12 +28,11 @@ package struct EventReport: Codable, Sendable, Equatable {
     package var name: String
     /// The stable MESSAGE_ID of the journal, 32 hex digits.
     package var messageID: String
-    /// The sentence with the figures.
+    /// The message with the figures.
     package var sentence: String
     /// The journal fields: HOST, EPOCH, LIVESET, REASON, LEASE_MS.
     package var fields: [String: String]
 
-    /// The event with these fields.
     package init(
         sequence: UInt64,
         atNanoseconds: Int64,

@@ -1,6 +1,5 @@
 /// What one host knows of one row of the host table.
 package struct HostReport: Codable, Sendable, Equatable {
-    /// Its name.
     package var name = ""
     /// Its row.
     package var index = 0
@@ -28,15 +27,15 @@ package struct HostReport: Codable, Sendable, Equatable {
     package var isHeard = false
     /// Slot changed within Ts + r.
     package var isStorageLive = false
-    /// As it says.
+    /// Whether it reports its network links as healthy.
     package var netOK = false
-    /// As it says.
+    /// Whether it reports guests.
     package var hasGuests = false
     /// Who it says it hears: its row of the matrix.
     package var hears: [String] = []
     /// Whom it says it vouches for.
     package var vouches: [String] = []
-    /// How its slot was read last.
+    /// How its slot was last read.
     package var slotVerdict = SlotVerdictWord.torn
     /// The proof that its removed life is over, if this host has one.
     package var certificate: CertificateReport?
@@ -49,7 +48,7 @@ package struct HostReport: Codable, Sendable, Equatable {
     /// Its last words.
     package var lastWords = ""
 
-    /// Nothing known.
+    /// Creates an empty value.
     package init() {}
 }
 

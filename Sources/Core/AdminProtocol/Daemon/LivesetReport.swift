@@ -45,6 +45,6 @@ package struct LivesetReport: Codable, Sendable, Equatable {
     /// This host is stopping itself: every guest here must be stopped at once, and `guests` reported.
     package var isFencing = false
 
-    /// A report that says nothing yet.
+    /// Creates an empty value.
     package init() {}
 }

@@ -34,7 +34,7 @@ package struct StatusReport: Codable, Sendable, Equatable {
     package var lease = LeaseReport()
     /// The shared sectors.
     package var statefile = StatefileReport()
-    /// Published netOK: links below the heartbeat networks and witness are well.
+    /// The published netOK: the heartbeat networks' links are up and the ping target answers.
     package var netOK = false
     /// A hold of [FAULT-3] is in force: the statefile alone carries liveness.
     package var hold = false
@@ -52,10 +52,10 @@ package struct StatusReport: Codable, Sendable, Equatable {
     package var hosts: [HostReport] = []
     /// What was refused since the daemon's start, by place and cause; causes with count 0 are left out.
     package var rejections: [RejectionReport] = []
-    /// What weakens protection here, each time anew.
+    /// What currently weakens protection here.
     package var warnings: [WarningReport] = []
 
-    /// A report that says nothing yet.
+    /// Creates an empty value.
     package init() {}
 }
 
@@ -97,26 +97,26 @@ package struct StatefileReport: Codable, Sendable, Equatable {
     package var trouble: String?
     /// How it is reached: file, block, iscsi or nfs; nil before it was opened.
     package var transport: String?
-    /// The ways to it: the portals of a target, else one.
+    /// The paths to it: one per portal of a target, otherwise a single one.
     package var paths: [StatefilePathReport] = []
     /// What the storage thread is doing now; nil while it waits for the next round.
     package var activity: String?
     /// For how long it has been doing that.
     package var activityAgeMilliseconds: Int?
-    /// That is longer than the pool's I/O deadline: it hangs in a call of the kernel or of a server.
+    /// The activity has exceeded the pool's I/O deadline: a kernel call or a server hangs.
     package var isHanging = false
 
-    /// Nothing known.
+    /// Creates an empty value.
     package init() {}
 }
 
-/// One way to the statefile.
+/// One path to the statefile.
 package struct StatefilePathReport: Codable, Sendable, Equatable {
     /// Where it leads.
     package var name = ""
-    /// Whether I/O goes over it, could, or cannot: untried, connecting, active, standby or failed.
+    /// The path's state: untried, connecting, active, standby or failed.
     package var state = ""
-    /// For how long.
+    /// How long it has been in that state.
     package var stateAgeMilliseconds: Int?
     /// How long its newest request took; nil before the first.
     package var lastLatencyMicroseconds: Int?
@@ -125,35 +125,34 @@ package struct StatefilePathReport: Codable, Sendable, Equatable {
     /// How often it failed since the daemon's start.
     package var failureCount: UInt64 = 0
 
-    /// Nothing known.
+    /// Creates an empty value.
     package init() {}
 }
 
 /// One heartbeat network.
 package struct NetworkReport: Codable, Sendable, Equatable {
-    /// Its name.
     package var name = ""
-    /// The own address it is bound to.
+    /// The local address it is bound to.
     package var bind = ""
     /// Whether its socket is open.
     package var isOpen = false
     /// Each physical port and whether it has a carrier.
     package var interfaces: [String: Bool] = [:]
-    /// The witness address.
+    /// The address of the ping target.
     package var pingTarget: String?
-    /// Whether the witness answers; nil without one.
+    /// Whether the ping target answers; nil without one.
     package var pingTargetAnswers: Bool?
-    /// Each peer: the address and port to which this host sends; nil from daemons that do not tell.
+    /// Each peer: the address and port to which this host sends; nil from daemons that do not report it.
     package var peers: [String: String]?
     /// Each peer: age of the last heartbeat over this network; peers never heard over it are missing.
     package var heartbeatAgesMilliseconds: [String: Int] = [:]
     /// What is wrong with it; nil when nothing is.
     package var trouble: String?
     /// Heartbeats that did not leave this host since its daemon started, by cause; nil for none, and from
-    /// daemons that do not tell.
+    /// daemons that do not report it.
     package var notSent: NotSentReport?
 
-    /// Nothing known.
+    /// Creates an empty value.
     package init() {}
 }
 
@@ -161,7 +160,7 @@ package struct NetworkReport: Codable, Sendable, Equatable {
 package struct NotSentReport: Codable, Sendable, Equatable {
     /// The socket had no room for more: peers may not have heard this host.
     package var noRoom = 0
-    /// There was no way: interface down, address gone, no route.
+    /// The peer was unreachable: interface down, address gone or no route.
     package var noRoute = 0
     /// The kernel gave another error.
     package var failed = 0
@@ -170,7 +169,7 @@ package struct NotSentReport: Codable, Sendable, Equatable {
     package init() {}
 }
 
-/// The watchdog and what stands behind it.
+/// The state of the watchdog and its driver.
 package struct FencingReport: Codable, Sendable, Equatable {
     /// The watchdog is open and resets this host unless fed.
     package var isArmed = false
@@ -186,32 +185,32 @@ package struct FencingReport: Codable, Sendable, Equatable {
     package var wasInherited = false
     /// It was disarmed, but its driver does not stop (*nowayout*): it is fed without a lease.
     ///
-    /// nil for false, and from daemons that do not tell.
+    /// nil for false, and from daemons that do not report it.
     package var isUnstoppable: Bool?
-    /// What went wrong when it was opened last; nil when nothing did.
+    /// What went wrong when it was last opened; nil when nothing did.
     package var trouble: String?
 
     /// Disarmed.
     package init() {}
 }
 
-/// The times in force (section 3).
+/// The timing in force (docs/PROTOCOL.md, section 3).
 package struct TimingReport: Codable, Sendable, Equatable {
     /// The profile or the storage-stall-tolerance from which they were derived.
     package var choice = ""
-    /// h.
+    /// The heartbeat interval, h.
     package var heartbeatIntervalMilliseconds = 0
-    /// r.
+    /// The round interval, r.
     package var roundIntervalMilliseconds = 0
-    /// Tn.
+    /// The network timeout, Tn.
     package var networkTimeoutMilliseconds = 0
-    /// Ts.
+    /// The storage timeout, Ts.
     package var storageTimeoutMilliseconds = 0
-    /// G.
+    /// The grace period, G.
     package var graceMilliseconds = 0
-    /// W.
+    /// The watchdog timeout, W.
     package var watchdogMilliseconds = 0
-    /// D.
+    /// The time after which a silent host is certainly dead, D.
     package var certainlyDeadMilliseconds = 0
     /// The header's largest D of the pool.
     package var largestCertainlyDeadMilliseconds = 0
@@ -229,7 +228,6 @@ package struct JoinObstacleReport: Codable, Sendable, Equatable {
     /// What it is and what to do, for the operator.
     package var sentence: String
 
-    /// The obstacle with these fields.
     package init(obstacle: JoinObstacleWord, hosts: [String], sentence: String) {
         self.obstacle = obstacle
         self.hosts = hosts
@@ -246,7 +244,6 @@ package struct RejectionReport: Codable, Sendable, Equatable {
     /// How often since the daemon's start.
     package var count: UInt64
 
-    /// The counter with these fields.
     package init(place: String, cause: String, count: UInt64) {
         self.place = place
         self.cause = cause
@@ -261,7 +258,6 @@ package struct WarningReport: Codable, Sendable, Equatable {
     /// What it is, the consequence and the next step.
     package var message: String
 
-    /// The warning with these fields.
     package init(code: String, message: String) {
         self.code = code
         self.message = message

@@ -1,6 +1,6 @@
 package import PoolModel
 
-/// A host's phase as a word on the wire.
+/// A host's phase as named on the wire.
 package enum PhaseWord: String, Codable, Sendable, CaseIterable {
     /// The slot as *format* wrote it.
     case empty
@@ -21,7 +21,7 @@ package enum PhaseWord: String, Codable, Sendable, CaseIterable {
     /// The pool is disabled and this host disarmed.
     case disabled
 
-    /// The word of `phase`.
+    /// The wire name of `phase`.
     package init(_ phase: HostPhase) {
         switch phase {
         case .empty: self = .empty
@@ -37,7 +37,7 @@ package enum PhaseWord: String, Codable, Sendable, CaseIterable {
     }
 }
 
-/// What the pool does, as a word on the wire.
+/// What the pool does, as named on the wire.
 package enum PoolStateWord: String, Codable, Sendable, CaseIterable {
     /// Armed for the first time, no restarts yet.
     case enabling
@@ -46,7 +46,7 @@ package enum PoolStateWord: String, Codable, Sendable, CaseIterable {
     /// Disarmed everywhere.
     case disabled
 
-    /// The word of `state`.
+    /// The wire name of `state`.
     package init(_ state: PoolState) {
         switch state {
         case .enabling: self = .enabling
@@ -56,16 +56,16 @@ package enum PoolStateWord: String, Codable, Sendable, CaseIterable {
     }
 }
 
-/// What a view says of a host, as a word on the wire.
+/// What a view says of a host, as named on the wire.
 package enum StandingWord: String, Codable, Sendable, CaseIterable {
-    /// Not in the liveset and nothing of it is open.
+    /// Not in the liveset, and no death certificate is outstanding.
     case absent
     /// In the liveset.
     case member
     /// Left out and not certified dead yet by the proposer of the view.
     case removed
 
-    /// The word of `standing`.
+    /// The wire name of `standing`.
     package init(_ standing: HostStanding) {
         switch standing {
         case .absent: self = .absent
@@ -75,9 +75,9 @@ package enum StandingWord: String, Codable, Sendable, CaseIterable {
     }
 }
 
-/// Why a view left a host out, as a word on the wire.
+/// Why a view left a host out, as named on the wire.
 package enum RemovalWord: String, Codable, Sendable, CaseIterable {
-    /// Nobody heard it and its slot stood still.
+    /// Nobody heard it and its slot did not change.
     case silent
     /// On the wrong side of a network partition.
     case partitioned
@@ -89,10 +89,10 @@ package enum RemovalWord: String, Codable, Sendable, CaseIterable {
     case left
     /// It was known dead already.
     case knownDead = "known-dead"
-    /// The pool formed anew without it.
+    /// The pool formed again without it.
     case formedWithout = "formed-without"
 
-    /// The word of `reason`.
+    /// The wire name of `reason`.
     package init(_ reason: RemovalReason) {
         switch reason {
         case .silent: self = .silent
@@ -106,7 +106,7 @@ package enum RemovalWord: String, Codable, Sendable, CaseIterable {
     }
 }
 
-/// Why a host stopped itself, as a word on the wire.
+/// Why a host stopped itself, as named on the wire.
 package enum SelfFenceWord: String, Codable, Sendable, CaseIterable {
     /// No lease was left.
     case leaseExpired = "lease-expired"
@@ -121,7 +121,7 @@ package enum SelfFenceWord: String, Codable, Sendable, CaseIterable {
     /// The daemon crashed too often in a row.
     case crashLoop = "crash-loop"
 
-    /// The word of `reason`.
+    /// The wire name of `reason`.
     package init(_ reason: SelfFenceReason) {
         switch reason {
         case .leaseExpired: self = .leaseExpired
@@ -134,7 +134,7 @@ package enum SelfFenceWord: String, Codable, Sendable, CaseIterable {
     }
 }
 
-/// Which clause certified a host dead, as a word on the wire.
+/// Which clause certified a host dead, as named on the wire.
 package enum CertificateWord: String, Codable, Sendable, CaseIterable {
     /// [DEAD-1].
     case leaseExpiry = "lease-expiry"
@@ -151,7 +151,7 @@ package enum CertificateWord: String, Codable, Sendable, CaseIterable {
     /// A newer incarnation was admitted, and its manager reports that it does not run the VM.
     case newerIncarnation = "newer-incarnation"
 
-    /// The word of `clause`.
+    /// The wire name of `clause`.
     package init(_ clause: CertificateClause) {
         switch clause {
         case .leaseExpiry: self = .leaseExpiry
@@ -164,7 +164,7 @@ package enum CertificateWord: String, Codable, Sendable, CaseIterable {
     }
 }
 
-/// Which rule carries a host's lease, as a word on the wire.
+/// Which rule carries a host's lease, as named on the wire.
 package enum LeaseGroundWord: String, Codable, Sendable, CaseIterable {
     /// No lease.
     case none
@@ -176,7 +176,7 @@ package enum LeaseGroundWord: String, Codable, Sendable, CaseIterable {
     case allLost = "all-lost"
 }
 
-/// What keeps a host from joining, as a word on the wire.
+/// What keeps a host from joining, as named on the wire.
 package enum JoinObstacleWord: String, Codable, Sendable, CaseIterable {
     /// The statefile cannot be read or written ([JOIN-2]).
     case noStatefile = "no-statefile"
@@ -196,15 +196,15 @@ package enum JoinObstacleWord: String, Codable, Sendable, CaseIterable {
     case watchdog
     /// VMs run from before; they have to be stopped first.
     case guestsFromBefore = "guests-from-before"
-    /// The host's version is older than what the pool speaks ([VIEW-7]).
+    /// The host's version is older than the pool's protocol version ([VIEW-7]).
     case olderVersion = "older-version"
     /// Another host runs under this host's name ([INC-2]).
     case otherLife = "other-life"
-    /// An earlier life of this host may go on ([INC-2]).
+    /// An earlier life of this host may still be running ([INC-2]).
     case earlierLife = "earlier-life"
 }
 
-/// How a row of the statefile was read, as a word on the wire.
+/// How a row of the statefile was read, as named on the wire.
 package enum SlotVerdictWord: String, Codable, Sendable, CaseIterable {
     /// A valid slot of this pool.
     case valid
@@ -213,7 +213,7 @@ package enum SlotVerdictWord: String, Codable, Sendable, CaseIterable {
     /// Another generation, an unknown version, a wrong MAC or a wrong owner.
     case foreign
 
-    /// The word of `verdict`.
+    /// The wire name of `verdict`.
     package init(_ verdict: SlotReading.Verdict) {
         switch verdict {
         case .valid: self = .valid

@@ -1,20 +1,19 @@
 
-/// What a host's manager says of the host itself: for lists, and for the check before high availability is
-/// switched on.
+/// What a manager reports about its host, for lists and for the check before high availability is enabled.
 ///
-/// Words stay text, so that a host of an older version reads what a newer one writes.
+/// Enumerations are stored as text, so that an older version can read what a newer one writes.
 package struct HostFacts: Codable, Hashable, Sendable {
     /// The version of its daemon; empty while the daemon does not answer.
     package var version = ""
     /// What its daemon is doing: a `PhaseWord`; empty while the daemon does not answer.
     package var phase = ""
-    /// Where its configuration says that the statefile is.
+    /// The statefile address in its configuration.
     package var statefile = ""
-    /// Why it could not be armed at the moment, in sentences; empty when nothing speaks against it.
+    /// The reasons why it cannot be armed now; empty if there are none.
     package var obstacles: [String] = []
-    /// The hosts that it hears over no heartbeat network.
+    /// The hosts that it does not hear on any heartbeat network.
     package var unheard: [String] = []
-    /// What went wrong when its watchdog was opened last; nil when nothing did.
+    /// What went wrong when its watchdog was last opened; nil when nothing did.
     package var watchdogTrouble: String?
     /// What weakens protection there: the codes of its daemon's warnings.
     package var warnings: [String] = []
@@ -22,13 +21,13 @@ package struct HostFacts: Codable, Hashable, Sendable {
     package var cpuCount: Int?
     /// What VMs of the pool need and it does not have; nil: not known.
     package var gaps: HostGaps?
-    /// What it found where it was to try another statefile; nil when it was not, or tries still.
+    /// The result of its test of another statefile; nil if none was requested or the test still runs.
     package var trial: StatefileTrialAnswer?
 
     /// The facts of a host whose daemon does not answer, for this reason.
     package init(daemonTrouble: String) { obstacles = ["its daemon does not answer: \(daemonTrouble)"] }
 
-    /// What follows from the daemon's report and from `watchdogObstacles`, which speak against the device.
+    /// Derives the facts from the daemon's report and the problems of the watchdog device.
     package init(_ status: StatusReport, watchdogObstacles: [String]) {
         (version, phase, statefile) = (status.version, status.phase.rawValue, status.statefile.path)
         unheard = status.hosts.filter { !$0.isOwn && !$0.isHeard }.map(\.name)
@@ -61,7 +60,7 @@ package struct HostFacts: Codable, Hashable, Sendable {
         }
     }
 
-    /// What keeps a host from joining and goes by itself, or is told in another way.
+    /// Join obstacles that clear by themselves or are reported elsewhere.
     private static let passing: Set<JoinObstacleWord> = [
         .noStatefile, .quarantine, .notHeard, .waitingForHosts, .notCertified, .poolDisabled, .watchdog,
     ]

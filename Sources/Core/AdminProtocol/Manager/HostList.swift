@@ -3,7 +3,7 @@
 package struct HostListCommand: AdminQuestion {
     /// The hosts, and how fresh that is.
     package typealias Reply = HostListReport
-    /// The word on the wire.
+    /// The command name on the wire.
     package static let name = "host-list"
     /// Asks for the list.
     package init() {}
@@ -13,19 +13,20 @@ package struct HostListCommand: AdminQuestion {
 package struct HostListReport: Codable, Sendable, Equatable {
     /// The hosts, in the order of the host table.
     package var hosts: [HostSummary] = []
-    /// What keeps the list from being fresh, or VMs from being started; empty when all is well.
+    /// Why the list may be stale or VMs cannot start; empty when all is well.
     package var warnings: [String] = []
 
-    /// Nothing known.
+    /// Creates an empty value.
     package init() {}
 }
 
 /// One host, for lists.
 package struct HostSummary: Codable, Sendable, Equatable {
-    /// Its name.
     package var name = ""
-    /// `member`, `joining`, `left`, `disabled` and the other words of its daemon; `silent` while its manager
-    /// says nothing; `removed` while it is not certified dead, `lost` from then on.
+    /// The daemon's phase, such as `member`, `joining`, `left` or `disabled`.
+    ///
+    /// It is `silent` while the manager does not report, `removed` until the host is certified dead, and then
+    /// `lost`.
     package var state = ""
     /// It is the master of the pool.
     package var isMaster = false
@@ -33,19 +34,19 @@ package struct HostSummary: Codable, Sendable, Equatable {
     package var isInMaintenance = false
     /// How many VMs run there, or may.
     package var vmCount = 0
-    /// Its memory for VMs, and what is left of it, in MiB.
+    /// Its memory for VMs, in MiB.
     package var totalMiB = 0
-    /// What no VM takes, in MiB.
+    /// The free memory, in MiB.
     package var freeMiB = 0
     /// Milliseconds since its manager wrote last; nil for never.
     package var reportAgeMilliseconds: Int64?
-    /// How far its clock is ahead of the clock of the host that answers, in seconds, to 10 s or so.
+    /// How far its clock is ahead of the answering host's clock, in seconds; accurate to about 10 s.
     package var clockAheadSeconds: Int64?
-    /// What it says of itself; nil while its manager is silent, or does not tell.
+    /// What it reports about itself; nil while its manager is silent, or does not report it.
     package var facts: HostFacts?
     /// Why it takes no VMs; nil when it does.
     package var objection: String?
 
-    /// Nothing known.
+    /// Creates an empty value.
     package init() {}
 }

@@ -1,8 +1,8 @@
-/// What a line of the restart ledger tells of.
+/// The kind of event in a line of the restart ledger.
 package enum LedgerKind: String, Codable, Sendable {
     /// A host was ordered to start the VM.
     case ordered
-    /// Its host reported it running: only now a restart is done.
+    /// Its host reported it running, which completes a restart.
     case running
     /// The host that ran it, or was to start it, is certified dead.
     case hostLost = "host-lost"
@@ -20,11 +20,11 @@ package enum LedgerKind: String, Codable, Sendable {
     case leftOff = "left-off"
     /// It is to move to another host.
     case moving
-    /// Its old host has handed it over.
+    /// The source host has completed the migration.
     case moved
     /// It was not moved, or not yet.
     case moveFailed = "move-failed"
-    /// Somebody saved its memory, or sent it to another host past the pool; it stays off until it runs again.
+    /// Somebody saved it or migrated it manually; the pool treats it as off until it runs again.
     case saved
     /// An operator registered, changed, started, stopped or removed it.
     case request
@@ -36,7 +36,6 @@ package struct LedgerEntry: Codable, Hashable, Sendable {
     package var number: UInt64
     /// When, in seconds since 1970.
     package var wallSeconds: Int64
-    /// The VM.
     package var vm: String
     /// What happened.
     package var kind: LedgerKind
@@ -46,7 +45,7 @@ package struct LedgerEntry: Codable, Hashable, Sendable {
     package var orderID: StartOrderID?
     /// The certificates behind it.
     package var proofs: [CertificateReport]
-    /// In words.
+    /// A description for operators.
     package var text: String
 
 package init(number: UInt64, wallSeconds: Int64, vm: String, kind: LedgerKind, host: Int?, orderID: StartOrderID?, proofs: [CertificateReport], text: String) {

@@ -1,18 +1,18 @@
 
 // The commands of `<run-directory>/manager.sock`; same framing as the daemon's socket.
 
-/// What became of an operator's request so far.
+/// The outcome of an operator's request so far.
 package struct RequestStatus: Codable, Sendable, Equatable {
-    /// How far it is.
+    /// The current state.
     package enum State: String, Codable, Sendable {
-        /// The master carries it out, and that stands in the record.
+        /// The master has accepted it and stored that in the pool record.
         case accepted
         /// It waits for the master; ask again with `vm-request`.
         case pending
     }
     /// The request's name, for `vm-request`.
     package var id: String
-    /// How far it is.
+    /// The current state.
     package var state: State
     /// What happens now, or what it waits for.
     package var message: String
@@ -24,13 +24,13 @@ self.message = message
 }
 }
 
-/// `vm-request`: what became of a request that was still pending.
+/// `vm-request`: the outcome of a request that was still pending.
 ///
 /// A refusal comes as an error.
 package struct VMRequestCommand: AdminQuestion {
-    /// How far it is.
+    /// The current state.
     package typealias Reply = RequestStatus
-    /// The word on the wire.
+    /// The command name on the wire.
     package static let name = "vm-request"
     /// The request's name, `request` on the wire.
     package var id: String
@@ -42,11 +42,11 @@ package struct VMRequestCommand: AdminQuestion {
     package init(id: String) { self.id = id }
 }
 
-/// `vm-register`: put a VM under the pool's care.
+/// `vm-register`: put a VM under the pool's management.
 package struct VMRegisterCommand: AdminCommand {
-    /// How far it is.
+    /// The current state.
     package typealias Reply = RequestStatus
-    /// The word on the wire.
+    /// The command name on the wire.
     package static let name = "vm-register"
     /// The VM's name. (`name` is the command's own.)
     package var vm: String
@@ -56,15 +56,15 @@ package struct VMRegisterCommand: AdminCommand {
     ///
     /// Give this or `definition`.
     package var command: [String]?
-    /// The driver's own text.
+    /// The definition, in the driver's format.
     package var definition: String?
     /// The host to run it on first, by name.
     package var host: String?
     /// `restart`, `best-effort` or the empty word.
     package var haRestartPriority: String?
-    /// Groups of the restart, 0 first; -1 last.
+    /// The restart group, 0 first; -1 last.
     package var order: Int?
-    /// How long the next order waits after it runs, in seconds.
+    /// How long the next restart group waits after this VM runs, in seconds.
     package var startDelaySeconds: Int?
     /// False: it is registered and stays off.
     package var start: Bool?
@@ -72,7 +72,7 @@ package struct VMRegisterCommand: AdminCommand {
     package var onGuestShutdown: String?
     /// VMs of one group are kept on different hosts where that is possible.
     package var antiAffinityGroup: String?
-    /// The host that it is put on wherever there is a choice, by name.
+    /// The preferred host, by name.
     package var affinity: String?
     /// The operator, for the ledger.
     package var by: String?
@@ -93,9 +93,9 @@ package struct VMRegisterCommand: AdminCommand {
 
 /// `vm-set`: change settings of a VM; what is left out stays as it is.
 package struct VMSetCommand: AdminCommand {
-    /// How far it is.
+    /// The current state.
     package typealias Reply = RequestStatus
-    /// The word on the wire.
+    /// The command name on the wire.
     package static let name = "vm-set"
     package var change: VMSettingsChange
     /// The name of the preferred host, which the manager turns into `change.affinity`; empty for none.
@@ -106,11 +106,11 @@ package struct VMSetCommand: AdminCommand {
     package init(_ change: VMSettingsChange) { self.change = change }
 }
 
-/// `vm-start`: a VM ought to run.
+/// `vm-start`: a VM should run.
 package struct VMStartCommand: AdminCommand {
-    /// How far it is.
+    /// The current state.
     package typealias Reply = RequestStatus
-    /// The word on the wire.
+    /// The command name on the wire.
     package static let name = "vm-start"
     /// The VM's name.
     package var vm: String
@@ -125,13 +125,13 @@ package struct VMStartCommand: AdminCommand {
 
 /// `vm-stop`: a VM is stopped and stays off.
 package struct VMStopCommand: AdminCommand {
-    /// How far it is.
+    /// The current state.
     package typealias Reply = RequestStatus
-    /// The word on the wire.
+    /// The command name on the wire.
     package static let name = "vm-stop"
     /// The VM's name.
     package var vm: String
-    /// Without asking the guest.
+    /// Stop the VM without a guest shutdown.
     package var force: Bool?
     /// The operator, for the ledger.
     package var by: String?
@@ -142,9 +142,9 @@ package struct VMStopCommand: AdminCommand {
 
 /// `vm-remove`: the pool forgets a VM that is off.
 package struct VMRemoveCommand: AdminCommand {
-    /// How far it is.
+    /// The current state.
     package typealias Reply = RequestStatus
-    /// The word on the wire.
+    /// The command name on the wire.
     package static let name = "vm-remove"
     /// The VM's name.
     package var vm: String
@@ -159,7 +159,7 @@ package struct VMRemoveCommand: AdminCommand {
 package struct VMListCommand: AdminQuestion {
     /// The VMs, and how fresh that is.
     package typealias Reply = VMListReport
-    /// The word on the wire.
+    /// The command name on the wire.
     package static let name = "vm-list"
     /// Asks for the list.
     package init() {}
@@ -167,9 +167,9 @@ package struct VMListCommand: AdminQuestion {
 
 /// `vm-why`: why a VM is where it is, or why it does not run.
 package struct VMWhyCommand: AdminQuestion {
-    /// The story of the VM.
+    /// The explanation.
     package typealias Reply = VMWhyReport
-    /// The word on the wire.
+    /// The command name on the wire.
     package static let name = "vm-why"
     /// The VM's name.
     package var vm: String
@@ -177,11 +177,11 @@ package struct VMWhyCommand: AdminQuestion {
     package init(vm: String) { self.vm = vm }
 }
 
-/// `host-why`: what a host runs, may be running, or ran when it was lost, and what became of that.
+/// `host-why`: what a host runs, may be running, or ran when it was lost, and the outcome of that.
 package struct HostWhyCommand: AdminQuestion {
-    /// The VMs' part of a host's story.
+    /// The report on the host's VMs.
     package typealias Reply = HostWhyReport
-    /// The word on the wire.
+    /// The command name on the wire.
     package static let name = "host-why"
     /// The host, by its name in the host table.
     package var host: String
@@ -193,9 +193,9 @@ package struct HostWhyCommand: AdminQuestion {
 package struct LedgerCommand: AdminQuestion {
     /// The lines.
     package typealias Reply = LedgerReport
-    /// The word on the wire.
+    /// The command name on the wire.
     package static let name = "ledger"
-    /// Only lines about this machine.
+    /// Only lines about this VM.
     package var vm: String?
     /// Only lines with a higher number; 0 for all that are kept.
     package var since: UInt64?
@@ -203,13 +203,13 @@ package struct LedgerCommand: AdminQuestion {
     package init() {}
 }
 
-/// `manager-status`: how this host's manager is.
+/// `manager-status`: the state of this host's manager.
 package struct ManagerStatusCommand: AdminQuestion {
-    /// How it is.
+    /// The status report.
     package typealias Reply = ManagerStatusReport
-    /// The word on the wire.
+    /// The command name on the wire.
     package static let name = "manager-status"
-    /// Asks for it.
+    /// Creates the command.
     package init() {}
 }
 

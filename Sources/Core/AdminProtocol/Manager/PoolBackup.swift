@@ -1,22 +1,23 @@
 
 
-/// What a backup of the pool's record holds: everything that an operator has told it.
+/// A backup of everything that operators have configured in the pool record.
 ///
-/// Not where VMs run: that is asked of the hosts.
+/// It does not say where VMs run; the hosts report that.
 package struct PoolBackup: Codable, Hashable, Sendable {
     /// The pool's settings.
     package var settings: PoolSettingsChange
     /// The VMs, by name.
     package var vms: [Registration]
-    /// The names of the hosts whose rows the VMs' wishes hold.
+    /// The host names for the rows in the VMs' host preferences.
     ///
-    /// nil in a backup by an earlier version, and once the rows are those of the pool that takes it.
+    /// It is nil in a backup from an earlier version, and after the rows were matched to the importing pool.
     package var hosts: [String]?
 
 
-    /// The same for a pool with these hosts, which may be fewer, or in another order.
+    /// Adapts the backup to a pool with these hosts, which may be fewer or in another order.
     ///
-    /// A wish for a host that is gone is dropped, and no more failures are promised than the pool could have.
+    /// A preference for a missing host is dropped. The failures to tolerate are capped to fit the pool's
+    /// size.
     package func matched(to names: [String]) -> PoolBackup {
         guard !names.isEmpty else { return self }
         let former = hosts ?? names
@@ -35,8 +36,9 @@ package struct PoolBackup: Codable, Hashable, Sendable {
         return matched
     }
 
-    /// How much of a backup is handed in at once: it passes through the control socket and through the record
-    /// area of the host that takes it.
+    /// The size of one portion of an import.
+    ///
+    /// Each portion passes through the control socket and the record area of the importing host.
     package static let portionBytes = 256 << 10
 
 

@@ -1,21 +1,21 @@
 
 // Commands of `manager.sock` about the pool as a whole.
 
-/// `pool-plan`: how many host failures the pool can take, what breaks it, and which hosts are in maintenance.
+/// `pool-plan`: the host failures that the pool tolerates, what breaks the plan, and hosts in maintenance.
 package struct PoolPlanCommand: AdminQuestion {
     /// The plan.
     package typealias Reply = PoolPlanReport
-    /// The word on the wire.
+    /// The command name on the wire.
     package static let name = "pool-plan"
-    /// Asks for it.
+    /// Creates the command.
     package init() {}
 }
 
 /// `pool-set`: change settings of the pool; what is left out stays as it is.
 package struct PoolSetCommand: AdminCommand {
-    /// How far it is.
+    /// The current state.
     package typealias Reply = RequestStatus
-    /// The word on the wire.
+    /// The command name on the wire.
     package static let name = "pool-set"
     /// The changes.
     package var wish: PoolSettingsChange
@@ -27,60 +27,60 @@ package struct PoolSetCommand: AdminCommand {
 
 /// `pool-rearm`: this host switches high availability on again after a while.
 package struct RearmCommand: AdminCommand {
-    /// What happens now.
+    /// The acknowledgement.
     package typealias Reply = Accepted
-    /// The word on the wire.
+    /// The command name on the wire.
     package static let name = "pool-rearm"
-    /// In how many seconds; nil forgets it.
+    /// The delay in seconds; nil cancels the plan.
     package var afterSeconds: Int?
-    /// The operator, for the record.
+    /// The operator, for the log.
     package var by: String?
 
-    /// Asks for it in so many seconds.
+    /// Creates the command.
     package init(afterSeconds: Int?, by: String?) { (self.afterSeconds, self.by) = (afterSeconds, by) }
 }
 
-/// `statefile-try`: every host is to try another statefile; `host-list` shows what each found.
+/// `statefile-try`: every host tests another statefile; `host-list` shows the results.
 package struct StatefileTrialCommand: AdminCommand {
-    /// What happens now.
+    /// The acknowledgement.
     package typealias Reply = Accepted
-    /// The word on the wire.
+    /// The command name on the wire.
     package static let name = "statefile-try"
-    /// What is to be tried.
+    /// The statefile to test.
     package var trial: StatefileTrial
-    /// Asks for it.
+    /// Creates the command.
     package init(_ trial: StatefileTrial) { self.trial = trial }
 }
 
-/// `pool-export`: everything that operators have told the pool.
+/// `pool-export`: everything that operators have configured in the pool.
 package struct PoolExportCommand: AdminCommand {
     /// The backup.
     package typealias Reply = PoolBackup
-    /// The word on the wire.
+    /// The command name on the wire.
     package static let name = "pool-export"
-    /// Asks for it.
+    /// Creates the command.
     package init() {}
 }
 
-/// `pool-import`: bring in VMs and settings from a backup.
+/// `pool-import`: import VMs and settings from a backup.
 package struct PoolImportCommand: AdminCommand {
-    /// How far it is.
+    /// The current state.
     package typealias Reply = RequestStatus
-    /// The word on the wire.
+    /// The command name on the wire.
     package static let name = "pool-import"
     /// The backup.
     package var backup: PoolBackup
     /// The operator, for the ledger.
     package var by: String?
-    /// Asks to bring this in.
+    /// Creates the command.
     package init(_ backup: PoolBackup) { self.backup = backup }
 }
 
-/// `vm-move`: a running VM goes to another host.
+/// `vm-move`: migrate a running VM to another host.
 package struct VMMoveCommand: AdminCommand {
-    /// How far it is.
+    /// The current state.
     package typealias Reply = RequestStatus
-    /// The word on the wire.
+    /// The command name on the wire.
     package static let name = "vm-move"
     /// The VM's name.
     package var vm: String
@@ -94,15 +94,15 @@ package struct VMMoveCommand: AdminCommand {
 
 /// `host-maintenance`: empty a host and take it out of the liveset, or bring it back.
 package struct HostMaintenanceCommand: AdminCommand {
-    /// How far it is.
+    /// The current state.
     package typealias Reply = RequestStatus
-    /// The word on the wire.
+    /// The command name on the wire.
     package static let name = "host-maintenance"
     /// The host, by name.
     package var host: String
-    /// Begin it, or end it.
+    /// True begins maintenance; false ends it.
     package var isOn: Bool
-    /// Ending: what was moved away comes back.
+    /// When maintenance ends, migrate the evacuated VMs back.
     package var movesBack: Bool?
     /// The operator, for the ledger.
     package var by: String?
@@ -118,7 +118,7 @@ package struct HostMaintenanceCommand: AdminCommand {
 package struct HostEvacuationCommand: AdminCommand {
     /// The plan, and how far it is.
     package typealias Reply = EvacuationReport
-    /// The word on the wire.
+    /// The command name on the wire.
     package static let name = "host-evacuation"
     /// The host, by name.
     package var host: String
@@ -126,30 +126,30 @@ package struct HostEvacuationCommand: AdminCommand {
     package init(host: String) { self.host = host }
 }
 
-/// How many host failures the pool can take.
+/// How many host failures the pool can tolerate.
 package struct PoolPlanReport: Codable, Sendable, Equatable {
     /// The pool as the planner sees it; `plan --from` reads it.
     package var pool = SavedPool(hosts: [], vms: [])
     /// What the planner says of it.
     package var answer = PoolAnswer()
-    /// How many host failures the pool is to take; nil: none were promised.
+    /// The host failures to tolerate; nil if none are configured.
     package var failuresToTolerate: Int?
-    /// The same less the hosts that are away for maintenance: what it has to be able to take now.
+    /// The failures to tolerate, minus the hosts that are away for maintenance.
     ///
-    /// nil where none were promised, and from managers that do not tell.
+    /// It is nil if none are configured or the manager does not report it.
     package var failuresToTolerateNow: Int?
-    /// Operations that break the plan are carried out all the same.
+    /// Operations that break the plan are carried out anyway.
     package var allowsOvercommit = false
-    /// The pool cannot take what it is to take.
+    /// The pool cannot tolerate the configured failures.
     package var isOvercommitted = false
     /// The hosts in maintenance, and those that are not back from it yet.
     package var maintenance: [String] = []
     /// The acting master, as far as this host knows.
     package var master: String?
-    /// What is wrong, in sentences.
+    /// What is wrong, as text.
     package var warnings: [String] = []
 
-    /// Nothing known.
+    /// Creates an empty value.
     package init() {}
 }
 
@@ -157,7 +157,6 @@ package struct PoolPlanReport: Codable, Sendable, Equatable {
 package struct EvacuationReport: Codable, Sendable, Equatable {
     /// One VM.
     package struct Step: Codable, Sendable, Equatable {
-        /// The VM.
         package var vm: String
         /// The host that takes it; nil when none can.
         package var target: String?
@@ -166,35 +165,33 @@ package struct EvacuationReport: Codable, Sendable, Equatable {
         /// It moves at this moment.
         package var isMoving: Bool
 
-        /// The VM with these fields.
         package init(vm: String, target: String?, reason: String?, isMoving: Bool = false) {
             (self.vm, self.target, self.reason, self.isMoving) = (vm, target, reason, isMoving)
         }
     }
-    /// The host.
     package var host = ""
-    /// The VMs that are there still, in the order in which they move.
+    /// The remaining VMs, in migration order.
     package var steps: [Step] = []
     /// It is in maintenance.
     package var isInMaintenance = false
     /// It is a member of the liveset.
     package var isMember = false
-    /// Why it would not be taken into maintenance now; nil when it would, or is in maintenance.
+    /// Why maintenance would be refused now; nil if it would be accepted or has begun.
     package var refusal: String?
 
-    /// Nothing known.
+    /// Creates an empty value.
     package init() {}
 }
 
 /// Changes of the pool's settings; nil leaves one as it is.
 package struct PoolSettingsChange: Codable, Hashable, Sendable {
-    /// How many host failures the pool is to take; below zero: no promise, and nothing is refused for it.
+    /// The host failures to tolerate; a negative value clears the setting and turns admission control off.
     package var failuresToTolerate: Int?
-    /// Operations that break the plan are carried out all the same.
+    /// Operations that break the plan are carried out anyway.
     package var allowsOvercommit: Bool?
-    /// The most VMs that move at once.
+    /// The maximum number of VMs that migrate at once.
     package var parallelMoves: Int?
-    /// How long a guest is given to stop by itself before it is stopped, in seconds.
+    /// How long a guest may take to shut down before it is killed, in seconds.
     package var stopGraceSeconds: Int?
 
     /// No change.

@@ -1,7 +1,7 @@
-/// Which of two pool records is newer: the higher epoch, then the higher sequence ([REC-1]).
+/// Orders pool records by epoch, then by sequence ([REC-1]).
 ///
-/// One epoch has one view and so one master ([SAFE-3]); a master counts its own changes. So no two different
-/// records ever have the same version.
+/// An epoch has one view and therefore one master ([SAFE-3]), which numbers its changes. Two different
+/// records never have the same version.
 package struct RecordVersion: Codable, Hashable, Comparable, Sendable, CustomStringConvertible {
     /// The epoch whose master wrote the record.
     package var epoch: UInt64
@@ -29,7 +29,9 @@ package struct RecordVersion: Codable, Hashable, Comparable, Sendable, CustomStr
     package var description: String { "\(epoch).\(sequence)" }
 }
 
-/// The name of one order to start one VM; never used twice, as an epoch has one master and it counts on.
+/// Identifies a start order.
+///
+/// An id is never reused, because an epoch has one master and its counter only grows.
 package struct StartOrderID: Codable, Hashable, Sendable, CustomStringConvertible {
     /// The epoch in which the order was given; a host that has shown a later one never carries it out
     /// ([ACT-1]).
@@ -46,7 +48,7 @@ package struct StartOrderID: Codable, Hashable, Sendable, CustomStringConvertibl
     /// Epoch and number: `e7-12`.
     package var description: String { "e\(epoch)-\(number)" }
 
-    /// The intent whose text `description` gave; nil when it is none.
+    /// Parses the format of `description`; nil for any other text.
     package init?(_ text: String) {
         let parts = text.split(separator: "-", omittingEmptySubsequences: false)
         guard parts.count == 2, parts[0].first == "e" else { return nil }

@@ -1,23 +1,21 @@
 package import HypervisorAPI
 
-/// A VM that runs on a host, is being started or stopped there, or may be.
+/// A VM that runs on a host, is starting or stopping there, or may be running there.
 package struct RunningGuest: Codable, Hashable, Sendable {
-    /// The VM.
     package var name: String
     /// The order that started it.
     package var orderID: StartOrderID?
-    /// How far it is.
+    /// The current state.
     package var state: Guest.State
     /// The memory it takes, in MiB.
     package var memoryMiB: Int
     /// What the hypervisor calls it: `pid 4711`.
     package var detail: String
-    /// For one that comes in: where its present host has to send it; nil while it is not ready.
+    /// The address to which the source sends an incoming guest; nil until it is ready.
     package var address: String?
-    /// Why it cannot be handed over to another host; nil when it can.
+    /// Why it cannot migrate to another host; nil when it can.
     package var migrationBlocker: String?
 
-    /// The guest with these fields.
     package init(name: String, orderID: StartOrderID?, state: Guest.State, memoryMiB: Int, detail: String) {
         self.name = name
         self.orderID = orderID

@@ -1,14 +1,12 @@
-/// Every host is to say whether it could use another statefile: asked by the host whose report holds it.
+/// A request, carried in one host's report, that every host test another statefile.
 package struct StatefileTrial: Codable, Hashable, Sendable {
-    /// Names the question.
+    /// Identifies the trial.
     package var id: String
-    /// Where, as a configuration writes it.
+    /// The statefile address, in configuration syntax.
     package var address: String
-    /// The generation that has to be there, as a UUID, so that it is the same place for everybody; nil:
-    /// whatever is there.
+    /// The expected generation UUID, which proves that all hosts see the same statefile; nil accepts any.
     package var generation: String?
 
-    /// The question with these fields.
     package init(id: String, address: String, generation: String?) {
         (self.id, self.address, self.generation) = (id, address, generation)
     }
@@ -16,11 +14,10 @@ package struct StatefileTrial: Codable, Hashable, Sendable {
 
 /// What one host found.
 package struct StatefileTrialAnswer: Codable, Hashable, Sendable {
-    /// The question.
+    /// The id of the trial.
     package var id: String
     /// Why the host could not use it; nil when it could.
     package var trouble: String?
 
-    /// The answer with these fields.
     package init(id: String, trouble: String?) { (self.id, self.trouble) = (id, trouble) }
 }

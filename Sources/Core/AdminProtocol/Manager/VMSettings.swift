@@ -2,14 +2,14 @@ package import HypervisorAPI
 
 /// What happens to a VM whose host was lost: the operator's `ha-restart-priority`.
 package enum RestartPriority: String, Codable, Sendable, CaseIterable {
-    /// Protected: restarted before all others, for ever, until it runs.
+    /// Protected: it is restarted before all others and retried until it runs.
     case restart
-    /// Restarted with what the protected VMs leave.
+    /// Restarted if the protected VMs leave enough memory.
     case bestEffort = "best-effort"
     /// Not restarted.
     case unprotected = ""
 
-    /// How people are shown it.
+    /// The text shown to operators.
     package var label: String { self == .unprotected ? "not protected" : rawValue }
 }
 
@@ -21,19 +21,18 @@ package enum GuestShutdownRule: String, Codable, Sendable, CaseIterable {
     case stayOff = "stay-off"
 }
 
-/// A VM to be put under the pool's care.
+/// A VM to register with the pool.
 package struct Registration: Codable, Hashable, Sendable {
-    /// Its name.
     package var name: String
     /// The memory it takes, in MiB.
     package var memoryMiB: Int
-    /// The driver's own text.
+    /// The definition, in the driver's format.
     package var definition: String
     /// What happens when its host is lost.
     package var priority = RestartPriority.unprotected
-    /// Groups of the restart.
+    /// The restart group.
     package var order = 0
-    /// How long the next order waits after it runs, in seconds.
+    /// How long the next restart group waits after this VM runs, in seconds.
     package var startDelaySeconds = 0
     /// Where it should run first; nil for the emptiest host.
     package var host: Int?
@@ -43,11 +42,11 @@ package struct Registration: Codable, Hashable, Sendable {
     package var onGuestShutdown: GuestShutdownRule?
     /// VMs of one group are kept on different hosts where that is possible.
     package var antiAffinityGroup: String?
-    /// The row of the host that it is put on wherever there is a choice.
+    /// The row of the preferred host.
     package var affinity: Int?
     /// Why it cannot run on another host; nil when it can.
     package var migrationBlocker: String?
-    /// What it needs of a host besides memory: told by the driver of the host that takes the request.
+    /// What it needs besides memory, according to the driver of the host that receives the request.
     package var needs: GuestNeeds?
 
     /// A VM with the defaults for everything that is a choice.
@@ -60,13 +59,12 @@ package struct Registration: Codable, Hashable, Sendable {
 
 /// Changes of a VM's settings; nil leaves one as it is.
 package struct VMSettingsChange: Codable, Hashable, Sendable {
-    /// The VM.
     package var name: String
     /// What happens when its host is lost.
     package var priority: RestartPriority?
-    /// Groups of the restart.
+    /// The restart group.
     package var order: Int?
-    /// How long the next order waits after it runs, in seconds.
+    /// How long the next restart group waits after this VM runs, in seconds.
     package var startDelaySeconds: Int?
     /// The memory it takes, in MiB, from its next start on.
     package var memoryMiB: Int?
@@ -74,7 +72,7 @@ package struct VMSettingsChange: Codable, Hashable, Sendable {
     package var onGuestShutdown: GuestShutdownRule?
     /// VMs of one group are kept apart; empty for no group.
     package var antiAffinityGroup: String?
-    /// The row of the host that it is put on wherever there is a choice; below zero for none.
+    /// The row of the preferred host; below zero for none.
     package var affinity: Int?
     /// Whether it can run on any host.
     package var isAgile: Bool?

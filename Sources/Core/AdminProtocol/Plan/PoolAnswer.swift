@@ -2,15 +2,15 @@
 package struct PoolAnswer: Codable, Equatable, Sendable {
     /// What breaks the pool, and what would help.
     package struct Explanation: Codable, Equatable, Sendable {
-        /// With how many failures it breaks.
+        /// The number of failures that breaks the plan.
         package var failures: Int
-        /// It was proved; else the search ended at its bound and the pool counts as not able.
+        /// Whether this is proved; otherwise the search reached its limit and the plan counts as broken.
         package var isProven: Bool
-        /// With the failures of these alone.
+        /// The hosts whose failures are enough to break the plan.
         package var hosts: [String]
-        /// What then fits nowhere.
+        /// The VMs that then fit nowhere.
         package var vms: [String]
-        /// How much memory is missing in total; 0 when there is enough in pieces that are too small.
+        /// The total missing memory; 0 if there is enough but it is too fragmented.
         package var missingBytes: Int
         /// What would help, the cheapest first.
         package var remedies: [String]
@@ -45,13 +45,13 @@ self.remedies = remedies
 }
     }
 
-    /// The most host failures that the pool takes as it was saved.
+    /// The most host failures that the saved pool tolerates.
     package var maxFailures = 0
-    /// Every protected VM has a place in the pool as it was saved; else not even 0 failures hold.
+    /// Whether every protected VM has a place in the saved pool before any failure.
     package var holdsNow = true
-    /// The failures that were asked about, after those that were named.
+    /// The number of failures to check, in addition to the named hosts.
     package var failures = 0
-    /// The pool takes them.
+    /// Whether the pool tolerates them.
     package var planExists = false
     /// The most further failures once the named hosts have failed.
     package var maxFailuresAfter: Int?
@@ -61,11 +61,11 @@ self.remedies = remedies
     package var notAgile: [String] = []
     /// Why, for each of the VMs of both lists.
     package var reasons: [String: String] = [:]
-    /// Hosts with whose failures alone it breaks.
+    /// The hosts whose failures are enough to break the plan.
     package var witness: [String] = []
     /// Where each VM without a host is to be started.
     package var assignments: [String: String] = [:]
-    /// What breaks it; nil when nothing does, for no protected VM can move.
+    /// What breaks the plan; nil if nothing does, because no protected VM can move.
     package var breach: Explanation?
 
     package init() {}

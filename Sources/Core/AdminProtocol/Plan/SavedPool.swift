@@ -1,14 +1,13 @@
-/// A pool as a file that `holdfast plan` reads and writes: hosts and VMs with what the planner wants
-/// to know.
+/// The hosts and VMs of a pool, in the file format of `holdfast plan`.
 ///
-/// Memory is in bytes. What is not given is the ordinary case: a host is enabled and live, a VM agile
-/// and unprotected. Fields that this version does not know are passed over.
+/// Memory is in bytes. By default a host is enabled and live, and a VM is agile and unprotected. Unknown
+/// fields are ignored.
 package struct SavedPool: Codable, Equatable, Sendable {
     /// One host.
     package struct Host: Equatable, Sendable {
         /// Its name, unique among the hosts.
         package var id: String
-        /// The memory of the VM.
+        /// The host's total memory.
         package var memoryTotalBytes: Int
         /// What the hypervisor and the host's own system take of it.
         package var memoryOverheadBytes: Int
@@ -32,13 +31,13 @@ package struct SavedPool: Codable, Equatable, Sendable {
         package var id: String
         /// Its memory, at most (static maximum).
         package var memoryBytes: Int
-        /// What it takes beyond that.
+        /// The host memory that it needs on top of that.
         package var overheadBytes: Int
         /// The host that it runs on.
         package var residentOn: String?
         /// `restart`, `best-effort` or empty.
         package var haRestartPriority: String
-        /// It ought to run.
+        /// It should run.
         package var haAlwaysRun: Bool
         /// It can run on any host; else it is bound to the one that it is on.
         package var agile: Bool
@@ -46,13 +45,13 @@ package struct SavedPool: Codable, Equatable, Sendable {
         package var agileObstacle: String?
         /// Which VMs are started first.
         package var order: Int
-        /// How many seconds the next order waits after it runs.
+        /// How many seconds the next restart group waits after this VM runs.
         package var startDelay: Int
         /// `Running`, `Halted`, `Paused` or `Suspended`.
         package var powerState: String
         /// VMs of one group are kept apart where that is possible.
         package var antiAffinityGroup: String?
-        /// The host that it is put on where that is possible.
+        /// The preferred host.
         package var affinity: String?
         /// How many CPUs it needs.
         package var cpuCount: Int?
@@ -94,7 +93,7 @@ extension SavedPool.Host: Codable {
         case cpuModels = "cpu_models"
     }
 
-    /// The host of a file.
+    /// Decodes a host and fills in defaults.
     package init(from decoder: any Decoder) throws {
         let fields = try decoder.container(keyedBy: CodingKeys.self)
         id = try fields.decode(String.self, forKey: .id)
@@ -125,7 +124,7 @@ extension SavedPool.VM: Codable {
         case cpuModel = "cpu_model"
     }
 
-    /// The VM of a file.
+    /// Decodes a VM and fills in defaults.
     package init(from decoder: any Decoder) throws {
         let fields = try decoder.container(keyedBy: CodingKeys.self)
         id = try fields.decode(String.self, forKey: .id)
@@ -151,10 +150,9 @@ extension SavedPool.VM: Codable {
 }
 
 extension KeyedDecodingContainer {
-    /// A whole number.
+    /// Decodes an integer.
     ///
-    /// The decoder itself takes a file with 1.5 or 1e30 in such a place for no JSON at all, and does not say
-    /// where that stands.
+    /// For 1.5 or 1e30 the decoder itself reports invalid JSON and does not name the key.
     fileprivate func whole(_ key: Key) throws -> Int {
         do {
             return try decode(Int.self, forKey: key)

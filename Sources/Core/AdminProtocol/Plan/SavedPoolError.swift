@@ -1,23 +1,23 @@
 /// What is wrong with a saved pool.
 package enum SavedPoolError: Error, Equatable, Sendable, CustomStringConvertible {
-    /// More hosts than a pool has.
+    /// The number of hosts is out of range.
     case tooManyHosts(Int)
-    /// Two hosts of one name.
+    /// Two hosts have the same name.
     case hostTwice(String)
-    /// Two VMs of one name.
+    /// Two VMs have the same name.
     case vmTwice(String)
-    /// A memory size that cannot be.
+    /// A memory size is out of range.
     case memory(owner: String, field: String, value: Int)
-    /// VMs that take more memory together than can be added up.
+    /// The total memory of the VMs is too large to add up.
     case memoryInTotal(vm: String)
     /// A VM on a host that is not there.
     case unknownHost(vm: String, host: String)
     /// A host that was named and is not there.
     case noSuchHost(String, known: [String])
-    /// A word that is none of the allowed ones.
+    /// A value is not one of the allowed words.
     case word(vm: String, field: String, value: String, allowed: [String])
 
-    /// The sentence, with what is allowed.
+    /// The message, with what is allowed.
     package var description: String {
         switch self {
         case .tooManyHosts(let count): "hosts: \(count) of them; a pool has 1 to 64"
@@ -40,7 +40,7 @@ package enum SavedPoolError: Error, Equatable, Sendable, CustomStringConvertible
 
 extension SavedPool {
     private static let mostBytes = 1 << 53
-    /// Of all VMs together, so that no sum that is made of them is too large for a number.
+    /// The limit for all VMs together, so that no sum overflows.
     private static let mostBytesInTotal = 1 << 60
 
     /// Throws the first thing that is wrong.

@@ -3,7 +3,7 @@ import PoolModel
 
 /// Which hosts of a saved pool a VM could run on, whatever memory they have.
 package struct HostFilter {
-    /// What one host has; nil is not known, or all there is, and never a reason.
+    /// What one host offers; nil means unknown or everything, and never rules the host out.
     private struct Offer {
         var name: String
         var cpuCount: Int?
@@ -25,14 +25,14 @@ package struct HostFilter {
         }
     }
 
-    /// The hosts on which nothing but memory could keep the VM away.
+    /// The hosts that could run the VM, ignoring memory.
     package func allowed(_ vm: SavedPool.VM) -> HostSet {
         var set = HostSet()
         for row in offers.indices where obstacle(vm, on: row) == nil { set.insert(HostIndex(row)) }
         return set
     }
 
-    /// Why the VM cannot run on the host in this row; nil when nothing but memory could keep it away.
+    /// Why the VM cannot run on the host in this row, ignoring memory; nil if it can.
     package func obstacle(_ vm: SavedPool.VM, on row: Int) -> String? {
         let offer = offers[row]
         if let has = offer.storages, let lacks = vm.storages.first(where: { !has.contains($0) }) {

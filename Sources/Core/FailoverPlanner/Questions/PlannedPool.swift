@@ -1,12 +1,10 @@
 import AdminProtocol
 import PoolModel
 
-/// A saved pool as the planner takes it: the VMs that have to survive and can move, and the memory that
-/// all others leave them.
+/// A saved pool as planner input: the movable protected VMs, and the memory that other VMs leave.
 ///
-/// VMs that are to be started and are bound to a host, or not protected, take memory as well: where the
-/// restart engine will put them, on the emptiest host that can run them, after protected VMs that can
-/// move.
+/// Bound and unprotected VMs that wait for a start also need memory. They are counted where the master will
+/// put them: on the emptiest suitable host, after the movable protected VMs.
 struct PlannedPool {
     /// The question to the planner.
     private(set) var load: PoolLoad
@@ -14,13 +12,13 @@ struct PlannedPool {
     let movable: [SavedPool.VM]
     /// Protected VMs that are bound to one host; they do not spoil the plan of the others.
     let bound: [SavedPool.VM]
-    /// Where VMs will be started that are no part of the load.
+    /// The planned hosts of VMs that are not part of the load.
     private(set) var starts: [String: HostIndex] = [:]
     /// Which hosts a VM could run on.
     let filter: HostFilter
     private let hosts: [SavedPool.Host]
 
-    /// The pool as it stands in the file, which was checked.
+    /// Converts a saved pool that has been validated.
     init(_ pool: SavedPool) {
         let filter = HostFilter(pool.hosts)
         var rows: [String: HostIndex] = [:]
@@ -75,7 +73,7 @@ struct PlannedPool {
         }
         for vm in sequence {
             let fitting = load.alive.filter { host in
-                // One that is bound and off lies on the host that is named with it.
+                // A bound VM that is off belongs to the host that its entry names.
                 let isElsewhere = !vm.agile && (vm.residentOn ?? name(host)) != name(host)
                 return !isElsewhere && left[host.row] >= vm.sizeBytes
                     && filter.obstacle(vm, on: host.row) == nil
@@ -110,6 +108,5 @@ struct PlannedPool {
         return !isThere && starts[vm.id] == nil
     }
 
-    /// The host's name.
     func name(_ host: HostIndex) -> String { hosts[host.row].id }
 }

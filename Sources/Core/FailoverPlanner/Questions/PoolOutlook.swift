@@ -1,15 +1,15 @@
 package import AdminProtocol
 
-/// What the planner says of the pool at one moment, made beside the manager's loop, for it may take a while.
+/// The planner's result for one moment; it is computed outside the manager's loop because it can be slow.
 package struct PoolOutlook: Sendable, Equatable {
     /// The pool that was looked at.
     package let pool: SavedPool
-    /// How many host failures the pool is to take; nil: none were promised.
+    /// The host failures to tolerate; nil if none are configured.
     package let failuresToTolerate: Int?
     /// What the planner says.
     package let answer: PoolAnswer
 
-    /// Looks at a pool; nil when the record does not make sense, which its reader has told already.
+    /// Evaluates a pool; nil if the pool record is invalid, which its reader has already reported.
     package init?(_ pool: SavedPool, failuresToTolerate: Int?) {
         guard let question = try? PoolQuestion(pool) else { return nil }
         self.pool = pool
@@ -17,6 +17,6 @@ package struct PoolOutlook: Sendable, Equatable {
         answer = question.answer(failures: failuresToTolerate ?? 0)
     }
 
-    /// The pool cannot take what it is to take.
+    /// The pool cannot tolerate the configured failures.
     package var isOvercommitted: Bool { failuresToTolerate != nil && !answer.planExists }
 }

@@ -1,8 +1,7 @@
 import AdminProtocol
 import PoolModel
 
-/// What a saved pool can take, as `holdfast plan` asks: the production planner on the file's hosts and
-/// VMs.
+/// Runs the production planner on a saved pool, for `holdfast plan`.
 package struct PoolQuestion {
     /// The pool as it was saved.
     private let before: PlannedPool
@@ -24,7 +23,7 @@ package struct PoolQuestion {
         after = names.isEmpty ? nil : PlannedPool(later)
     }
 
-    /// What breaks the pool with `failures` more failures; nil when it can take them.
+    /// What breaks the pool with `failures` more failures; nil if it tolerates them.
     func breach(failures: Int, budget: Int) -> PoolAnswer.Explanation? {
         ToleranceQuestion(now.load, budget: budget).breach(failures).map(explain)
     }
@@ -37,10 +36,10 @@ package struct PoolQuestion {
         (answer.maxFailures, answer.holdsNow) = (tolerance.failures, tolerance.holdsNow)
         if after != nil { answer.maxFailuresAfter = next.failures }
         answer.failures = failures
-        // Who takes so many failures takes fewer as well.
+        // A pool that tolerates n failures also tolerates fewer.
         answer.planExists = next.holdsNow && failures <= next.failures
         tellPlaces(failures, &answer)
-        // What is explained is the question that was asked; where that holds, what breaks next.
+        // Explain the requested number of failures. If that holds, explain the first that breaks.
         var breach = next.breach
         if !answer.planExists, let first = breach, first.failures != failures {
             breach = ToleranceQuestion(now.load).breach(failures) ?? first

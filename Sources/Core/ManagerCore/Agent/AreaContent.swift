@@ -2,9 +2,9 @@
 package enum AreaContent: Hashable, Sendable {
     /// Formatted and never written.
     case blank
-    /// The newest copy that is whole.
+    /// The newest intact copy.
     case payload(sequence: UInt64, RecordPayload)
-    /// Something was written, and no copy of it can be used; why.
+    /// No copy is usable, for the given reason.
     case damaged(String)
 }
 
@@ -15,7 +15,6 @@ package struct AreaReading: Hashable, Sendable {
     /// The content by row.
     package var areas: [AreaContent]
 
-    /// The reading with this content.
     package init(number: UInt64, areas: [AreaContent]) {
         self.number = number
         self.areas = areas

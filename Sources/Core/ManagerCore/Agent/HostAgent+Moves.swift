@@ -2,7 +2,7 @@ import AdminProtocol
 import HypervisorAPI
 
 extension HostAgent {
-    /// What to do about a guest that comes in, or that another host has prepared for.
+    /// What to do about an incoming guest, or one that another host has prepared for.
     func migration(_ guest: RunningGuest, _ record: PoolRecord, _ liveset: LivesetSnapshot) -> AgentAction? {
         let vm = record.vm(guest.name)
         let startOrder = vm?.startOrders.first {
@@ -23,13 +23,13 @@ extension HostAgent {
         }
     }
 
-    /// The old host has handed it over, by its own word or by what the master made of it.
+    /// Whether the source's report or the pool record confirms the migration.
     private func hasWord(_ arrival: Arrival) -> Bool {
         arrival.stage == .freed
             || reports.values.contains { $0.result(of: arrival.of)?.outcome == .migratedOut }
     }
 
-    /// The handover to the host that says it is ready; once for each order.
+    /// Begins the migration when the destination is ready; it is tried once per order.
     private func successor(of startOrder: StartOrder, _ vm: VMEntry) -> AgentAction? {
         guard let next = vm.startOrders.first(where: { $0.arrival?.of == startOrder.orderID }),
             next.arrival?.stage == .preparing, !results.contains(where: { $0.orderID == next.orderID }),

@@ -1,7 +1,7 @@
 import AdminProtocol
 import HypervisorAPI
 
-/// Guests that no order started, and that the record follows with a claim.
+/// Unmanaged guests, for which the master creates a start order afterwards.
 extension HostAgent {
     /// What the record says of a VM on this host in its present life.
     func startOrder(on vm: VMEntry) -> StartOrder? {
@@ -18,10 +18,9 @@ extension HostAgent {
         return .adopt(GuestSpec(vm, startOrder, definition: record.definition(of: vm) ?? ""), startOrder)
     }
 
-    /// Reports what was found running here and is gone without a word.
+    /// Reports guests that were found running here and have vanished.
     ///
-    /// No order ever said to start it, so it is not started here again by itself: what becomes of it is the
-    /// master's to decide.
+    /// No order asked to start them, so the agent does not restart them. The master decides.
     mutating func reportMissingUnmanaged(_ running: [ListedGuest], _ record: PoolRecord) {
         let names = Set(running.map(\.guest.name))
         for vm in record.vms where vm.isWantedOn && !names.contains(vm.name) {

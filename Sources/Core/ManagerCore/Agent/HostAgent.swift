@@ -5,17 +5,17 @@ import HypervisorAPI
 package enum AgentAction: Hashable, Sendable {
     /// Start a VM by this order, if the daemon permits it at that moment.
     case start(GuestSpec, StartOrder)
-    /// Make a guest that somebody else started one that runs by this order.
+    /// Adopt an unmanaged guest under this order.
     case adopt(GuestSpec, StartOrder)
-    /// Ask it to stop, and stop it after the grace.
+    /// Ask it to shut down, and kill it after the grace period.
     case stop(vm: String, graceSeconds: Int, why: String)
     /// Stop it at once.
     case kill(vm: String, why: String)
     /// Prepare for a VM that comes from another host.
     case prepareIncoming(GuestSpec, StartOrder)
-    /// Let a VM go that has come in, if the daemon permits it at that moment.
+    /// Resume an incoming VM, if the daemon permits it at that moment.
     case resume(GuestSpec, StartOrder)
-    /// Hand a running VM over to the host that has prepared for it.
+    /// Migrate a running VM to the host that has prepared for it.
     case migrateOut(vm: String, address: String, to: Int)
     /// This host is in maintenance and empty: leave the liveset.
     case leave(by: String)
@@ -31,7 +31,6 @@ package struct ListedGuest: Hashable, Sendable {
     /// The host's incarnation under which it was started; nil when the driver does not know.
     package var number: UInt32?
 
-    /// The guest with these fields.
     package init(guest: RunningGuest, number: UInt32?) {
         self.guest = guest
         self.number = number
@@ -40,9 +39,9 @@ package struct ListedGuest: Hashable, Sendable {
 
 /// The part of the manager that runs on every host: carries out the orders that name this host, and reports.
 ///
-/// A decider: one thread owns it, and the same thread calls the driver, so that starting and reporting are
-/// one after the other ([ACT-1]: "under one lock"). What it has once reported binds it, also after a restart
-/// of the manager: it begins from the host's own newest report.
+/// This is a decider. The thread that owns it also calls the driver, so starts and reports never overlap
+/// ([ACT-1]: "under one lock"). Its reports stay binding after a manager restart, because it continues from
+/// the host's newest report.
 package struct HostAgent: Sendable {
     /// The host's row.
     package let host: Int
@@ -56,32 +55,32 @@ package struct HostAgent: Sendable {
     package private(set) var record: PoolRecord?
     /// The newest record that this host ever said it acts on.
     package private(set) var seen = RecordVersion.zero
-    /// What became of orders that the record still holds.
+    /// The outcome of orders that the record still holds.
     package private(set) var results: [StartOrderResult] = []
     /// Why orders wait here.
     package private(set) var waiting: [String: String] = [:]
-    /// The newest report of each host: the word of those that hand VMs over.
+    /// The newest report of each host, which carries the confirmations of migrations.
     var reports: [Int: AgentReport] = [:]
     private var liveset: LivesetSnapshot?
     private var hasForgotten: Bool
 
-    /// The agent of `host`, going on from the newest report in its own area.
+    /// Creates the agent of `host`, continuing from the newest report in its area.
     ///
-    /// With `hasForgotten` that report is lost: orders given before may have been carried out and ended
-    /// already, and the master may know it, so none that stands in the first record is carried out; each is
-    /// reported as failed.
+    /// `hasForgotten` means that this report is lost. Earlier orders may already have run and ended, and the
+    /// master may know that. The agent therefore reports each of its orders in the first record as failed,
+    /// and carries out none of them.
     package init(host: Int, boot: String, previous: AgentReport?, hasForgotten: Bool = false) {
         self.host = host
         self.boot = boot
         self.hasForgotten = hasForgotten
         guard let previous, previous.host == host else { return }
         seen = previous.seen
-        // Another boot is another life: its orders and its epoch are not this one's.
+        // A new boot is a new life, so the old orders and epoch do not apply.
         guard previous.boot == boot else { return }
         (number, epoch, results) = (previous.number, previous.epoch, previous.results)
     }
 
-    /// Takes what the daemon says.
+    /// Records the daemon's liveset.
     package mutating func learn(_ snapshot: LivesetSnapshot) {
         liveset = snapshot
         guard snapshot.isMember, let admitted = snapshot.members[host] else { return }
@@ -93,7 +92,7 @@ package struct HostAgent: Sendable {
         epoch = max(epoch, snapshot.epoch)
     }
 
-    /// Takes the newest record that was read; an older one than was ever adopted is not taken.
+    /// Adopts a record, unless it is older than one adopted before.
     package mutating func learn(_ part: PoolRecord) {
         guard part.version >= seen else { return }
         record = part
@@ -117,7 +116,7 @@ package struct HostAgent: Sendable {
 
     // MARK: What to do
 
-    /// Takes what the other hosts say.
+    /// Records the other hosts' reports.
     package mutating func learn(_ reports: [Int: AgentReport]) { self.reports = reports }
 
     /// What to do now, given what runs; stops before starts.
@@ -133,7 +132,7 @@ package struct HostAgent: Sendable {
         actions += running.compactMap { takeover($0.guest, record) }
         actions += running.compactMap { migration($0.guest, record, liveset) }
         reportMissingUnmanaged(running, record)
-        // A start that needs time goes on by being asked for again.
+        // A slow start advances only when the call is repeated.
         let names = Set(running.filter { $0.guest.state != .starting }.map(\.guest.name))
         for vm in record.vms where vm.isWantedOn && !names.contains(vm.name) {
             if let action = start(vm, record, liveset) { actions.append(action) }
@@ -156,7 +155,7 @@ package struct HostAgent: Sendable {
 
     private func stops(_ running: [ListedGuest], _ record: PoolRecord) -> [AgentAction] {
         running.compactMap { listed in
-            // One that the master does not know of yet may be wanted: somebody may have started it by hand.
+            // Leave a guest alone until the master knows of it; somebody may have started it manually.
             guard let vm = record.vm(listed.guest.name), !vm.isWantedOn,
                 startOrder(on: vm) != nil
             else { return nil }
@@ -207,7 +206,7 @@ return startOrder.arrival == nil ? .start(guest, startOrder) : .prepareIncoming(
     /// The daemon did not permit the start now; the order stands and is tried again.
     package mutating func refused(_ vm: String, _ text: String) { waiting[vm] = text }
 
-    /// A guest ended, was stopped, or was handed over.
+    /// A guest ended, was stopped, or has migrated.
     package mutating func ended(
         _ vm: String,
         _ orderID: StartOrderID?,
@@ -227,7 +226,7 @@ return startOrder.arrival == nil ? .start(guest, startOrder) : .prepareIncoming(
         )
     }
 
-    /// A handover failed: the guest runs on here, and the host that prepared for it need not wait.
+    /// A migration failed: the guest keeps running here, and the host that prepared for it need not wait.
     package mutating func notMigrated(_ vm: String, _ text: String) {
         let startOrders = record?.vm(vm)?.startOrders ?? []
         guard let successor = startOrders.first(where: { $0.arrival != nil && $0.host != host }) else { return }
@@ -247,7 +246,7 @@ return startOrder.arrival == nil ? .start(guest, startOrder) : .prepareIncoming(
         results.append(result)
     }
 
-    /// What this host says of itself, with everything that runs at this moment.
+    /// What this host reports about itself, with everything that runs at this moment.
     package func report(_ running: [ListedGuest], totalMiB: Int, requests: [ManagerRequest], beat: UInt64)
         -> AgentReport
     {

@@ -1,15 +1,15 @@
 package import AdminProtocol
 package import PoolModel
 
-/// What a host does about the record as a whole.
+/// The stage of a host's work as master.
 package enum MasterRole: Hashable, Sendable {
     /// It is not master, as far as it knows.
     case none
-    /// It acts as master in this epoch, and waits for a reading of all areas that was begun after it knew.
+    /// It has become master and waits for a fresh reading of all areas.
     case surveying(epoch: UInt64, reading: UInt64)
     /// It writes the newest record into its own area, under its own epoch ([REC-1]).
     case takingOver(epoch: UInt64)
-    /// Its record stands; it decides.
+    /// Its record is written, and it makes decisions.
     case acting(epoch: UInt64)
 
     /// The epoch in which it is master.
@@ -21,33 +21,30 @@ package enum MasterRole: Hashable, Sendable {
     }
 }
 
-/// One write of the own area.
+/// One write of this host's area.
 package struct AreaWrite: Hashable, Sendable {
     /// What to write.
     package var payload: RecordPayload
 
-    /// The write of this payload.
     package init(payload: RecordPayload) { self.payload = payload }
 }
 
-/// One host's manager without its surroundings: what to write, what to start and what to decide, given what
-/// was read.
+/// The manager's pure core, which decides what to write and what to start from what was read.
 ///
-/// The shell asks the daemon, reads and writes the areas, drives the guests and tells the core about it; one
-/// thread owns it. There is at most one write under way. The rules that keep a VM from running twice:
+/// The shell talks to the daemon, the record areas and the driver, and passes the results in. One thread owns
+/// the core. At most one write is in flight. These rules keep a VM from running twice:
 ///
-/// - What this host says of itself and what it decides go into its area in one write, so that neither counts
-///   without the other.
-/// - A record, once composed for a write, is never taken back, whether or not that write is known to have
-///   landed ([ACT-2]): whoever has read it may have acted on it. Changes are made on top of it.
-/// - A new master begins with a reading that it began after it acted ([ACT-3]), and decides only after its
-///   own copy of the newest record is acknowledged.
+/// - This host's report and its decisions go into its area in one write, so neither counts without the other.
+/// - A record composed for a write is never withdrawn, even if the write's outcome is unknown ([ACT-2]).
+///   A reader may have acted on it, so later changes build on it.
+/// - A new master uses a reading that began after it became acting master ([ACT-3]). It decides only after
+///   its own copy of the newest record is acknowledged.
 package struct ManagerState: Sendable {
     /// The part that every host has.
     package private(set) var agent: HostAgent
     /// What this host does about the record.
     package private(set) var role = MasterRole.none
-    /// The newest liveset that the daemon told; nil before its first answer.
+    /// The newest liveset that the daemon reported; nil before its first answer.
     package private(set) var liveset: LivesetSnapshot?
     /// The newest payload of each host's area.
     package private(set) var payloads: [Int: RecordPayload] = [:]
@@ -55,11 +52,11 @@ package struct ManagerState: Sendable {
     package private(set) var damaged: [Int: String] = [:]
     /// What operators asked through this host and has no answer yet.
     package private(set) var requests: [ManagerRequest] = []
-    /// The decisions made since they were taken last, for the log.
+    /// The decisions made since they were last taken, for the log.
     package private(set) var journal: [RecordChange] = []
-    /// What this host is like, as its next report tells it.
+    /// The host facts for the next report.
     package var facts: HostFacts?
-    /// What this host asks all others to try.
+    /// The statefile that this host asks all hosts to test.
     package var trial: StatefileTrial?
 
     private let budgetBytes: Int
@@ -81,9 +78,9 @@ package struct ManagerState: Sendable {
 
     /// How often a report is written although nothing changed.
     package static let beatInterval = TimeSpan.seconds(5)
-    /// Without a change of its area for so long a manager counts as silent.
+    /// A manager counts as silent when its area has not changed for this long.
     package static let silence = TimeSpan.seconds(20)
-    /// The most requests that wait at once.
+    /// The maximum number of requests that wait at once.
     package static let requestLimit = 16
 
     /// The core of `host`, whose own area held `content` when this run of the manager took the area over.
@@ -98,7 +95,7 @@ package struct ManagerState: Sendable {
         }
         distrustsOwnArea = isDamaged
         agent = HostAgent(host: host, boot: boot, previous: previous?.report, hasForgotten: isDamaged)
-        // Requests of a former run have nobody left who waits for them.
+        // Nobody waits for the requests of an earlier run.
         report = agent.report([], totalMiB: 0, requests: [], beat: 0)
         beat = previous?.report.beat ?? 0
         part = previous?.master
@@ -106,13 +103,12 @@ package struct ManagerState: Sendable {
 
     // MARK: What comes in
 
-    /// The daemon told its liveset.
+    /// Records the daemon's liveset.
     package mutating func learn(_ snapshot: LivesetSnapshot) {
         liveset = snapshot
         agent.learn(snapshot)
         guard snapshot.isActingMaster else {
-            // Another epoch has another master; in the same epoch this host stays the only one, and goes on
-            // later.
+            // A newer epoch ends the role. Within the same epoch no other host can be master, so keep it.
             if let epoch = role.epoch, epoch < snapshot.epoch { role = .none }
             return
         }
@@ -135,8 +131,8 @@ package struct ManagerState: Sendable {
             case .blank: break
             case .damaged(let reason): damaged[row] = reason
             case .payload(let sequence, let payload):
-                // An older copy than one seen before: the newer one is being written or cannot be read for
-                // the moment.
+                // Skip a copy older than one already seen. The newer one is being written or is briefly
+                // unreadable.
                 guard sequence >= sequences[row] ?? 0 else { continue }
                 if sequence > sequences[row] ?? 0 || payloads[row] == nil { changedAt[row] = now }
                 sequences[row] = sequence
@@ -148,37 +144,36 @@ package struct ManagerState: Sendable {
         if case .surveying(let epoch, let needed) = role, reading.number >= needed { takeOver(epoch, now) }
     }
 
-    /// The newest record that stands in any area, as far as it was read.
+    /// The newest record in any area, as far as it was read.
     package var newestRecord: PoolRecord? {
         payloads.values.compactMap(\.master).max { $0.version < $1.version }
     }
 
-    /// An operator asks for something; false when too much waits already.
+    /// Queues an operator's request; false if the queue is full.
     package mutating func ask(_ request: ManagerRequest) -> Bool {
         guard requests.count < ManagerState.requestLimit else { return false }
         requests.append(request)
         return true
     }
 
-    /// What the master made of a request; nil while it has not answered.
+    /// The master's answer to a request; nil while it has not answered.
     package func answer(to id: String) -> RequestAnswer? { newestRecord?.answers.first { $0.id == id } }
 
-    /// Takes a request back, because it was answered or nobody waits any more.
+    /// Withdraws a request, because it was answered or nobody waits any more.
     ///
     /// One that the master has read already may still be carried out.
     package mutating func forget(_ id: String) { requests.removeAll { $0.id == id } }
 
-    /// What some host asks all hosts to try; of several the one of the lowest row.
+    /// The requested statefile trial; if there are several, the lowest row wins.
     package var wantedTrial: StatefileTrial? {
         var trials = payloads.compactMapValues(\.report.trial)
         trials[agent.host] = trial
         return trials.min { $0.key < $1.key }?.value
     }
 
-    /// The record areas are others from now on: those to which the pool has moved with all that stood in the
-    /// former ones (docs/decisions/0055).
+    /// Switches to the record areas of a moved statefile (docs/decisions/0055).
     ///
-    /// What this host knows stands, and is written there anew; what the others wrote is read anew.
+    /// This host keeps its state and writes it there. It reads the other hosts' areas again.
     package mutating func areasChanged() {
         (inFlight, acknowledged) = (nil, nil)
         (payloads, sequences) = ([:], [:])
@@ -187,7 +182,7 @@ package struct ManagerState: Sendable {
 
     // MARK: Own guests
 
-    /// What to do about the own guests now.
+    /// What to do about this host's guests now.
     package mutating func actions(_ running: [ListedGuest]) -> [AgentAction] { agent.actions(running) }
 
     /// A start failed for good.
@@ -207,14 +202,14 @@ package struct ManagerState: Sendable {
         _ text: String
     ) { agent.ended(vm, orderID, outcome, ranSeconds: ranSeconds, text) }
 
-    /// A handover failed; the guest runs on here.
+    /// A migration failed; the guest keeps running here.
     package mutating func notMigrated(_ vm: String, _ text: String) {
         agent.notMigrated(vm, text)
     }
 
     // MARK: Deciding and writing
 
-    /// Reports what runs, and as acting master decides; called after the own guests were dealt with.
+    /// Reports what runs, and as acting master decides; called after this host's guests were dealt with.
     package mutating func turn(
         _ running: [ListedGuest],
         totalMiB: Int,
@@ -228,7 +223,7 @@ package struct ManagerState: Sendable {
         report = agent.report(running, totalMiB: totalMiB, requests: requests, beat: beat)
         (report.beatWallSeconds, report.facts, report.trial) = (beatWallSeconds, facts, trial)
         guard case .acting(let epoch) = role, let liveset, liveset.epoch == epoch, let part else { return }
-        // One change after another: the last one is acknowledged before the next is thought of.
+        // Decide only after the previous change is acknowledged.
         guard inFlight == nil, acknowledged?.master == part else { return }
         var reports: [Int: AgentReport] = [:]
         for (row, payload) in payloads { reports[row] = payload.report }
@@ -249,7 +244,7 @@ package struct ManagerState: Sendable {
         journal += decision.changes
     }
 
-    /// When a change of a host's area was read last; nil for never.
+    /// When a change of a host's area was last read; nil for never.
     package func lastSign(of host: Int) -> MonotonicInstant? { changedAt[host] }
 
     /// Hosts whose area has not changed for long.
@@ -257,7 +252,7 @@ package struct ManagerState: Sendable {
         Set(changedAt.filter { $0.key != agent.host && now - $0.value > ManagerState.silence }.map(\.key))
     }
 
-    /// The next write of the own area, if there is anything to say and none is under way.
+    /// The next write of this host's area, if there is anything to say and none is in flight.
     package mutating func nextWrite() -> AreaWrite? {
         let payload = RecordPayload(report: report, master: newestKnown)
         guard inFlight == nil, payload != acknowledged else { return nil }
@@ -267,18 +262,17 @@ package struct ManagerState: Sendable {
         return AreaWrite(payload: payload)
     }
 
-    /// The record that stands in the own area: what this host composed as master, or the newest that it
-    /// adopted.
+    /// The record for this host's area: the newer of the one it composed and the one it adopted.
     ///
-    /// Every host keeps a copy of the record that it acts on beside what it says of itself: one damaged area
-    /// loses nothing, and no host ever acted on a record that is not in its own area as well.
+    /// Every host stores the record that it acts on next to its report. One damaged area therefore loses
+    /// nothing, and every record that a host acted on is also in its own area.
     private var newestKnown: PoolRecord? {
         guard let adopted = agent.record else { return part }
         guard let part, part.version >= adopted.version else { return adopted }
         return part
     }
 
-    /// The write under way has ended; without success it may have landed or not, and what it said stands.
+    /// Ends the write in flight; a failed write may have landed, so its content stays binding.
     package mutating func writeEnded(succeeded: Bool) {
         guard let written = inFlight else { return }
         inFlight = nil
@@ -291,7 +285,7 @@ package struct ManagerState: Sendable {
         role = .acting(epoch: epoch)
     }
 
-    /// Hands the decisions out for the log.
+    /// Removes and returns the decisions to log.
     package mutating func takeJournal() -> [RecordChange] {
         defer { journal = [] }
         return journal
@@ -300,7 +294,7 @@ package struct ManagerState: Sendable {
     private mutating func takeOver(_ epoch: UInt64, _ now: MonotonicInstant) {
         guard let liveset, liveset.epoch == epoch else { return }
         isRecordComplete = damaged.isEmpty && !distrustsOwnArea
-        // What this run composed itself and does not know to have landed counts as well.
+        // Include a record that this run composed, even if its write is unconfirmed.
         let known = [newestRecord, newestKnown].compactMap { $0 }.max { $0.version < $1.version }
         var taken =
             known ?? PoolRecord(version: .zero, master: agent.host, masterNumber: liveset.masterNumber)

@@ -2,8 +2,8 @@ import PoolModel
 
 /// Finds VMs that run on two hosts, each once when it begins.
 ///
-/// The pool starts none twice; somebody who works past it can. While a VM is moved by hand both hosts
-/// may name it for a moment.
+/// The pool never starts a VM twice, but a person who bypasses it can. During a manual migration both hosts
+/// may briefly report the VM.
 struct DoubleRuns: Sendable {
     private var doubles = OngoingCondition()
 

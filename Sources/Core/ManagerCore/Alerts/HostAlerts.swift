@@ -1,15 +1,15 @@
 import AdminProtocol
 import PoolModel
 
-/// What a member's daemon sees happen to the hosts, as far as it is worth an alert.
+/// Derives alerts about hosts from the status of a member's daemon.
 struct HostAlerts: Sendable {
-    /// One host as it was seen last.
+    /// One host as it was last seen.
     private struct Sight {
         var number: UInt32
         var selfFences: Int
         var isFenceTold = false
     }
-    /// Whose way to the statefile is gone.
+    /// The hosts that cannot reach the statefile.
     private enum Loss: Equatable {
         case hosts(Set<String>)
         case everybody
@@ -31,7 +31,7 @@ struct HostAlerts: Sendable {
         return [PoolAlert(.masterChanged, present, "\(present) is the pool's master now, \(before)")]
     }
 
-    /// A host that stopped itself says so in the slot of that life, or, where it had no time, of the next.
+    /// A host records a self-fence in its slot, or in its next life if it had no time.
     private mutating func fence(of host: HostReport) -> PoolAlert? {
         var sight = Sight(number: host.incarnation.number, selfFences: host.selfFences)
         let former = sights[host.name]
@@ -87,7 +87,7 @@ struct HostAlerts: Sendable {
             return .hosts(before.union([status.host]))
         }
         let members = status.hosts.filter { !$0.isOwn && $0.standing == .member }
-        // One that is not heard either is dying, which is another matter.
+        // A host that is also not heard is failing, which is a different alert.
         return .hosts(Set(members.filter { $0.isHeard && !$0.isStorageLive }.map(\.name)))
     }
 }

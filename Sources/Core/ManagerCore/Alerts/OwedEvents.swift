@@ -1,17 +1,16 @@
 package import AdminProtocol
 package import PoolModel
 
-/// Alerts that somebody still has to tell to journal and hooks: the acting master does.
+/// Alerts that the acting master must still send to the journal and the hooks.
 ///
-/// Every member finds every alert. A master that dies may leave some untold, its own loss among them; so each
-/// host keeps those of the last minute, and whoever acts as master next tells them, some perhaps twice.
+/// A master can die with alerts unsent, including the one about its own loss. Every member therefore keeps
+/// the alerts of the last minute, and the next master sends them. Some may be sent twice.
 package struct OwedEvents: Sendable {
     private var events: [(event: EventReport, at: MonotonicInstant)] = []
 
-    /// For so long an alert is kept by a host that is not master.
+    /// How long a host that is not master keeps an alert.
     package static let memory = TimeSpan.seconds(60)
 
-    /// Nothing owed.
     package init() {}
 
     /// Adds what was found at `now`, and forgets what is old.
@@ -20,7 +19,7 @@ package struct OwedEvents: Sendable {
         events += found.map { ($0, now) }
     }
 
-    /// Everything that is owed; the caller tells it.
+    /// Removes all pending alerts, for the caller to send.
     package mutating func takeAll() -> [EventReport] {
         defer { events = [] }
         return events.map(\.event)

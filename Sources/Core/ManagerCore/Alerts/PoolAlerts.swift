@@ -2,12 +2,11 @@ package import AdminProtocol
 import FailoverPlanner
 package import PoolModel
 
-/// Finds what is worth an alert in what a member of the pool sees, each thing once when it begins and once
-/// when it ends.
+/// Derives alerts from a member's state, once when a condition begins and once when it ends.
 ///
-/// Every member looks, so that each can show the alerts; who else tells them is the caller's business.
+/// Every member does this, so that each can show the alerts. The caller decides who publishes them.
 package struct PoolAlerts: Sendable {
-    /// What the planner says, as far as it is told.
+    /// The part of the planner's result that alerts report.
     private struct Promise: Equatable {
         var isBroken = false
         var most = 0
@@ -20,29 +19,29 @@ package struct PoolAlerts: Sendable {
     private var doubles = DoubleRuns()
     private var isFirst = true
 
-    /// A protected VM that has been down for so long is told.
+    /// How long a protected VM must be down before an alert.
     package static let patience = TimeSpan.seconds(30)
-    /// What comes and goes within this time is not told.
+    /// Conditions shorter than this are not reported.
     static let settling = TimeSpan.seconds(5)
 
     /// Alerts of a host that has seen nothing yet.
     package init() {}
 
-    /// What is new.
+    /// Returns the new alerts.
     ///
-    /// What was there before the first look is no news, unless it is still wrong.
+    /// The first call skips past events, but not problems that persist.
     package mutating func look(
         _ view: ManagerView,
         _ outlook: PoolOutlook?,
         _ status: StatusReport?,
         now: MonotonicInstant
     ) -> [PoolAlert] {
-        // What happens while the daemon is slow to answer is told once it does.
+        // What happens while the daemon is slow to answer is reported once it does.
         guard let status else { return [] }
         guard let core = view.core, let liveset = view.liveset, liveset.isMember,
             let record = core.newestRecord
         else {
-            // From outside of the pool nothing of it can be judged.
+            // A host outside the pool cannot judge its state.
             self = PoolAlerts()
             return []
         }
@@ -62,7 +61,7 @@ package struct PoolAlerts: Sendable {
                         $0.index == proof.index && $0.number == proof.number
                     }
             }
-            // A host that left cleanly, or is in maintenance, is no loss.
+            // A host that left cleanly, or is in maintenance, is not a loss.
             let isExpected = proof.clause == .tombstone || record.maintenance(of: proof.index) != nil
             guard !lost.isEmpty || !isExpected else { return nil }
             let names = lost.map(\.name).joined(separator: ", ")
@@ -107,7 +106,7 @@ package struct PoolAlerts: Sendable {
             let text = "the pool can take \(present.most) host failures, not \(wanted)\(why)"
             return [PoolAlert(.overcommitted, "", text)]
         }
-        // With a host away for maintenance it is to take one fewer as well.
+        // A host in maintenance also lowers the required number by one.
         guard !present.isBroken, present.most < former.most,
             former.most - present.most > former.wanted - present.wanted
         else { return [] }

@@ -2,15 +2,15 @@ import AdminProtocol
 import FailoverPlanner
 import PoolModel
 
-/// Whether the pool can still take the failures that it is to take once a request is carried out.
+/// Checks that the pool still tolerates the configured failures after a request.
 enum Admission {
     /// How much the search may try while an operator waits.
     private static let budget = 800_000
 
-    /// Why `request` is refused for the plan's sake; nil when it is not.
+    /// Why the failover plan rules out `request`; nil if it does not.
     ///
-    /// What is broken already stands in nobody's way: after a failure that the pool was to take it has taken
-    /// it, and VMs are started and changed as before.
+    /// A request is not refused when the pool was already over-committed. After a host failure, operators can
+    /// therefore still start and change VMs.
     static func refusal(of request: ManagerRequest, _ transaction: RecordTransaction) -> String? {
         let before = transaction.record
         guard isHeavier(request, before) else { return nil }
@@ -33,7 +33,7 @@ enum Admission {
         return "the pool could no longer \(loss): \(breach.sentence)\(remedy); \(allowing)"
     }
 
-    /// What breaks the pool of this record; nil when it takes so many failures.
+    /// What breaks the plan for this record; nil if the pool tolerates `failures` failures.
     static func breach(
         _ record: PoolRecord,
         failures: Int,
@@ -43,7 +43,7 @@ enum Admission {
         return (try? PoolQuestion(pool))?.breach(failures: failures, budget: budget)
     }
 
-    /// As many hosts are away for maintenance as the pool was to lose.
+    /// Refuses maintenance if the hosts already away use up the failures to tolerate.
     private static func awayAlready(_ request: ManagerRequest, _ after: PoolRecord, _ transaction: RecordTransaction) -> String?
     {
         guard case .maintenance(let wish) = request.kind, let promised = after.settings.failuresToTolerate,
@@ -62,7 +62,7 @@ enum Admission {
         if case .pool = request.kind { true } else { false }
     }
 
-    /// Whether the request asks more of the pool than it gives now.
+    /// Whether the request increases the demand on the pool.
     private static func isHeavier(_ request: ManagerRequest, _ record: PoolRecord) -> Bool {
         switch request.kind {
         case .register(let wish): return wish.isStarted

@@ -6,14 +6,13 @@ import PoolModel
 package struct Evacuation: Codable, Hashable, Sendable {
     /// One VM of the host.
     package struct Step: Codable, Hashable, Sendable {
-        /// The VM.
         package var vm: String
         /// The host that takes it; nil when none can.
         package var target: Int?
         /// Why it cannot move; nil when it can.
         package var reason: String?
     }
-    /// What runs on the host and is to go on, in the order in which it would move.
+    /// The host's VMs that must keep running, in migration order.
     package var steps: [Step]
 
     /// The VMs that cannot move.
@@ -38,7 +37,7 @@ package struct Evacuation: Codable, Hashable, Sendable {
                 reason: reasons[vm.name]
             )
         }
-        // The host does not leave before they are gone as well.
+        // Unmanaged guests also keep the host from leaving.
         let running = transaction.evidence.report(of: host)?.running ?? []
         for guest in running where transaction.record.vm(guest.name) == nil {
             let reason = "the pool does not know it: stop it there, or put it under the pool's care"
@@ -46,7 +45,7 @@ package struct Evacuation: Codable, Hashable, Sendable {
         }
     }
 
-    /// Protected VMs first, for them the pool answers; the large ones while there is room.
+    /// Protected VMs go first; within a rank, large VMs go first while there is still room.
     static func isEarlier(_ left: VMEntry, _ right: VMEntry) -> Bool {
         if left.rank < right.rank { return true }
         if right.rank < left.rank { return false }
@@ -55,7 +54,7 @@ package struct Evacuation: Codable, Hashable, Sendable {
 }
 
 extension PoolRecord {
-    /// What runs on a host, or is to, and goes on elsewhere when the host is emptied.
+    /// The VMs running or starting on a host that must migrate when it is evacuated.
     func vms(toLeave host: Int) -> [VMEntry] {
         vms.filter { $0.isWantedOn && $0.startOrders.first?.host == host }
     }

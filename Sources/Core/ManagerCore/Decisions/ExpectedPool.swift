@@ -1,16 +1,16 @@
 import AdminProtocol
 
 extension SavedPool {
-    /// The pool as it will be once every VM that moves has arrived: its promise is measured by that.
+    /// The pool after all current migrations, which is the basis for the failures to tolerate.
     ///
-    /// While a VM moves it takes memory on both hosts, which is no reason to alarm anybody.
+    /// A migrating VM briefly uses memory on both hosts, and that should not raise an alert.
     package init(expecting record: PoolRecord, liveset: LivesetSnapshot, reports: [Int: AgentReport]) {
         self.init(record.withMovesDone, liveset: liveset, reports: reports)
     }
 }
 
 extension PoolRecord {
-    /// The record as if every move had ended; a VM that is called back stays where it is.
+    /// The record as if every migration had ended; a cancelled one leaves the VM on its source.
     fileprivate var withMovesDone: PoolRecord {
         var record = self
         for vm in vms where vm.startOrders.count > 1 {

@@ -7,10 +7,11 @@ struct HostFitness {
     private let facts: [HostFacts?]
     /// By row, what a host does not have and another one has.
     ///
-    /// What no host has, as far as they say, is not there: then it is their look that fails, not they.
+    /// If every reporting host lacks something, the probe is assumed to be wrong and the gap is ignored.
     private let gaps: [HostGaps]
 
-    /// From the newest reports, those of dead hosts among them: what was on a dead host alone is missing.
+    /// Uses the newest reports, including those of dead hosts, so what only a dead host had counts as
+    /// missing.
     init(_ reports: [Int: AgentReport], hostCount: Int) {
         facts = (0..<hostCount).map { reports[$0]?.facts }
         var nowhere: HostGaps?
@@ -34,7 +35,7 @@ struct HostFitness {
         }
     }
 
-    /// Why a VM with these needs cannot run on `host`; nil when nothing but memory could keep it away.
+    /// Why a VM with these needs cannot run on `host`, ignoring memory; nil if it can.
     func objection(_ needs: GuestNeeds?, on host: Int) -> String? {
         guard let needs, let facts = facts[host] else { return nil }
         if let has = facts.cpuCount, let count = needs.cpuCount, count > has {

@@ -1,10 +1,9 @@
 package import AdminProtocol
 
-/// What the daemon of this host says of the pool at one moment: the only source of who is alive.
+/// The local daemon's picture of the pool, which is the only source for which hosts are alive.
 ///
-/// It may be old by the time it is used. That is safe for everything built on it: a certificate stays true
-/// for ever, and an order carries its epoch, which the daemon of the host that starts the VM checks once
-/// more ([ACT-1]).
+/// It is safe to use when stale. A death certificate stays true forever, and the daemon of the starting host
+/// checks the epoch of a start order again ([ACT-1]).
 package struct LivesetSnapshot: Hashable, Sendable {
     /// The names of the hosts, by row.
     package var hosts: [String]
@@ -16,7 +15,7 @@ package struct LivesetSnapshot: Hashable, Sendable {
     package var ownNumber: UInt32
     /// This host adopted a view that includes it, and has not left since.
     package var isMember: Bool
-    /// What this host is doing, for people.
+    /// What this host is doing, for display.
     package var phase: String
     /// What the pool as a whole does.
     package var poolState: PoolStateWord
@@ -34,11 +33,11 @@ package struct LivesetSnapshot: Hashable, Sendable {
     package var masterNumber: UInt32
     /// This host acts as master ([VIEW-6]).
     package var isActingMaster: Bool
-    /// Certificates that this host issued: one a host, the newest.
+    /// The newest death certificate that this host issued for each host.
     package var certificates: [CertificateReport]
-    /// This host is stopping itself: no guest may run on.
+    /// This host is stopping itself: no guest may keep running.
     package var isFencing: Bool
-    /// The generation of the statefile on which all of this rests, as a UUID; empty where it is not told.
+    /// The statefile's generation UUID; empty if the daemon does not report it.
     package var generation = ""
     /// Where that statefile is.
     package var statefile = ""

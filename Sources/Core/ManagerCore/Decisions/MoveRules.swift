@@ -52,7 +52,7 @@ enum MoveRules {
         return nil
     }
 
-    /// What happens now, in words.
+    /// What happens now, as text.
     static func acceptance(_ wish: MaintenanceRequest, _ transaction: RecordTransaction) -> String {
         let name = transaction.name(wish.host)
         guard wish.isOn else {

@@ -3,10 +3,9 @@ import PoolModel
 
 /// Finds hosts for VMs that are to be started or moved.
 ///
-/// Protected VMs go where the exact planner puts them, so that the pool can still take the failures that
-/// it is to take; best-effort and unprotected ones get what is left. Where nothing hangs on it the quick
-/// planner decides alone. An operator's word for one start counts more than the failures, a VM's
-/// affinity less.
+/// The exact planner places protected VMs, so that the pool still tolerates the configured failures.
+/// Best-effort and unprotected VMs get the remaining memory. In simple cases the quick planner decides alone.
+/// A host that the operator names for a start outranks the failures to tolerate; a VM's affinity does not.
 struct Placement {
     /// How much the exact search may try while a restart waits for it.
     private static let budget = 200_000
@@ -35,7 +34,7 @@ struct Placement {
             if free.count > exact.count { exact = free }
         }
         var plan = fill(needs, exact)
-        // Told with the memory that there was before VMs of a later order took theirs.
+        // Report the free memory as it was before VMs of later restart groups were placed.
         plan.unplaced = plan.unplaced.map { missing in
             quick.unplaced.first { $0.name == missing.name } ?? missing
         }
@@ -46,7 +45,7 @@ struct Placement {
 
     private func isProtected(_ need: PlannerVM) -> Bool { !need.rank.isBestEffort }
 
-    /// The VMs that the exact planner left out, and those that are not its business, by the quick one.
+    /// Uses the quick planner for all VMs that the exact planner did not place.
     private func fill(_ needs: [PlannerVM], _ exact: [String: HostIndex]) -> RestartPlan {
         var left = hosts
         for need in needs {
@@ -85,7 +84,7 @@ struct Placement {
         let asked = Set(needs.map(\.name))
         for entry in transaction.record.vms where entry.priority == .restart && !asked.contains(entry.name) {
             guard let startOrder = entry.startOrders.first, alive.contains(HostIndex(startOrder.host)) else { continue }
-            // One that no other host could run is gone with its host, whatever is planned for the rest.
+            // A VM that no other host can run is lost with its host under any plan.
             let fitting = fitting(entry, alive)
             guard transaction.migrationBlocker(of: entry) == nil, fitting.count > 1 else { continue }
             vms.append(
@@ -151,7 +150,7 @@ extension RecordTransaction {
         )
     }
 
-    /// Why a running VM cannot leave its host, by the operator's word or its driver's; nil when it can.
+    /// Why a running VM cannot leave its host, according to the operator or the driver; nil if it can.
     func migrationBlocker(of vm: VMEntry) -> String? {
         vm.agileObstacle ?? evidence.guest(of: vm)?.migrationBlocker
     }

@@ -2,19 +2,19 @@ package import AdminProtocol
 
 /// One change of the pool record, decided by the acting master.
 package enum RecordChange: Hashable, Sendable {
-    /// A host shall start a VM.
+    /// A host must start a VM.
     case order(vm: String, StartOrder)
     /// A host reported it running: the restart is done.
     case running(vm: String, StartOrderID, detail: String)
-    /// A claim is over, for this reason; the VM may be started again if it is wanted.
+    /// A start order is over, for this reason; the VM may be started again if it is wanted.
     case release(vm: String, StartOrderID, Release, LedgerKind, failures: Int)
     /// The record follows the fact that a host runs a VM.
     case found(vm: String, StartOrder)
-    /// Somebody started it past the pool: it is on from now on.
+    /// Somebody started it manually: it is on from now on.
     case turnOn(vm: String, text: String)
     /// It is not protected, or was stopped: it stays off from now on.
     case leaveOff(vm: String, text: String)
-    /// A step of its move to another host.
+    /// A step of its migration to another host.
     case move(vm: String, MoveChange)
     /// A host whose maintenance was over is back.
     case returned(host: Int)
@@ -98,8 +98,9 @@ extension PoolRecord {
         }
     }
 
-    /// The most answers kept; while so many wait to be seen, no further request is answered, so none is done
-    /// twice.
+    /// The maximum number of stored answers.
+    ///
+    /// At this limit no further request is answered, so that none is carried out twice.
     static let answerLimit = 64
 
     private func orderReason(_ vm: String, _ startOrder: StartOrder) -> String {

@@ -2,7 +2,7 @@ import AdminProtocol
 import FailoverPlanner
 import PoolModel
 
-/// The record in the making: each change is carried out on a copy at once, so that the next one sees it.
+/// The next pool record; each change is applied to a copy at once, so that later changes see it.
 struct RecordTransaction {
     let input: DecisionInput
     let evidence: Evidence
@@ -48,9 +48,9 @@ struct RecordTransaction {
 
     /// Why no VM may be started because the record may be an old one; nil when there is no doubt.
     ///
-    /// With an area lost a newer record may be lost, and in it an order. A host that has adopted a record of
-    /// this master carries out no lost order any more, and says what it runs; every host that may be alive
-    /// has to do so first.
+    /// A lost area may have held a newer record with a start order. Once a host has adopted a record of this
+    /// master, it ignores lost orders and reports what it runs. Every host that may be alive must do so
+    /// first.
     func doubtAboutRecord() -> String? {
         guard let since = [input.doubtedBefore, record.restoredIn].compactMap({ $0 }).max() else { return nil }
         let mute = input.liveset.liveset.filter { host in
@@ -81,7 +81,7 @@ struct RecordTransaction {
         return report.totalMiB > 0 ? nil : "takes no VMs"
     }
 
-    /// The hosts with the memory that no claim and no guest takes.
+    /// The hosts with the memory that no start order and no guest takes.
     func plannerHosts() -> [PlannerHost] {
         input.liveset.hosts.indices.map { row in
             PlannerHost(index: HostIndex(row), name: name(row), freeMiB: freeMiB(row))

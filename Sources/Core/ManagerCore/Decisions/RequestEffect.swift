@@ -59,7 +59,7 @@ extension PoolRecord {
             }
             if let host = settings.affinity {
                 entry.affinity = host < 0 ? nil : host
-                // The newer wish counts, also for its next start.
+                // The new affinity also replaces the host chosen for the next start.
                 if host >= 0 { entry.homeHost = nil }
             }
             if let isAgile = settings.isAgile {
@@ -71,10 +71,10 @@ extension PoolRecord {
     private mutating func start(_ name: String, on host: Int?) {
         let version = self.version
         update(name) { entry in
-            // A host is named for one start; the next one goes where the VM belongs.
+            // A named host applies to one start; the next start follows the VM's affinity.
             if host != nil || entry.affinity != nil { entry.homeHost = host }
             if !entry.isWantedOn { entry.release = nil }
-            // It waits for the promise's sake; the operator's word counts more.
+            // An operator's start overrides the hold that reserves memory for failover.
             if entry.priority == .bestEffort { entry.release?.cause = .requested }
             (entry.isWantedOn, entry.wantedSince, entry.isStopForced, entry.failures) = (
                 true, version, false, 0
@@ -109,7 +109,7 @@ extension PoolRecord {
         maintenance = entries
     }
 
-    /// VMs that are there already keep what they are; the others come in as they were.
+    /// Imports the VMs that are missing; existing VMs are not changed.
     private mutating func restore(_ backup: PoolBackup) {
         set(backup.settings)
         for wish in backup.vms where vm(wish.name) == nil { register(wish) }

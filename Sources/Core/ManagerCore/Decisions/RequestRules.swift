@@ -1,8 +1,8 @@
 import AdminProtocol
 
-/// Whether an operator's request can be carried out on the record as it is, and what to tell him.
+/// Decides whether an operator's request can be applied to the pool record, and words the answer.
 package enum RequestRules {
-    /// What is told to whoever asks for a change while no master acts.
+    /// The answer to a request while high availability is off.
     package static let whileDisabled =
         "high availability is off, so no host acts as master, and VMs and settings of the pool stay as they are;"
         + " 'holdfast pool ha-enable' switches it on"
@@ -60,7 +60,7 @@ package enum RequestRules {
     }
 
     private static func registeredText(_ wish: Registration, _ transaction: RecordTransaction) -> String {
-        // Started or not: what runs is neither started again nor stopped.
+        // A VM that already runs is neither restarted nor stopped, whatever `isStarted` says.
         if let host = transaction.evidence.hosts(running: wish.name).first {
             return "registered; it runs on \(transaction.name(host)) already, and goes on there"
         }

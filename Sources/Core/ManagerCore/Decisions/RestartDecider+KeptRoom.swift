@@ -4,7 +4,7 @@ import PoolModel
 
 /// Which best-effort VMs of a lost host wait, worked out once for each state of the pool.
 struct KeptRoom: Sendable {
-    /// All that the answer hangs on.
+    /// The inputs on which the result depends.
     struct State: Hashable, Sendable {
         var version: RecordVersion
         var hosts: [PlannerHost]
@@ -18,8 +18,8 @@ struct KeptRoom: Sendable {
 extension RestartDecider {
     /// Holds back best-effort VMs whose memory the next failures need.
     ///
-    /// A pool that is to take two failures has to take the second one after the first. What is broken already
-    /// holds nothing back.
+    /// A pool configured for two failures must still tolerate the second after the first. No VM is held back
+    /// if the plan is broken even without these VMs.
     mutating func keepRoom(_ ready: [VMEntry], _ transaction: RecordTransaction) -> [String: String] {
         let optional = ready.filter { $0.priority == .bestEffort && $0.release?.cause == .hostLost }
         guard let failures = failuresToCome(transaction), failures > 0, !optional.isEmpty,
@@ -30,7 +30,7 @@ extension RestartDecider {
         return room.reasons
     }
 
-    /// How many of the promised failures have not happened yet.
+    /// How many of the configured failures have not happened yet.
     private func failuresToCome(_ transaction: RecordTransaction) -> Int? {
         let liveset = transaction.input.liveset
         let lost = liveset.hosts.indices.count {
@@ -50,7 +50,7 @@ extension RestartDecider {
         for vm in optional.sorted(by: { $0.memoryMiB < $1.memoryMiB }) {
             var next = record
             next.update(vm.name) { $0.isWantedOn = true }
-            // What is larger than one that is held waits as well: nobody searches long for it.
+            // A VM at least as large as a held one also waits, without another search.
             if vm.memoryMiB < least, holds(next) {
                 record = next
                 continue

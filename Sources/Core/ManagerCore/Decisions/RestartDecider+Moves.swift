@@ -4,11 +4,11 @@ import HypervisorAPI
 import PoolModel
 
 extension RestartDecider {
-    /// Moves running VMs: those that an operator moves, and those on hosts in maintenance.
+    /// Migrates VMs on an operator's request, and off hosts in maintenance.
     ///
-    /// Restarts come first, as far as there is a place for them: one that fits nowhere may need just this
-    /// move. Few VMs move at once. A VM counts on both hosts from the change on that is made here;
-    /// nothing moves before that stands in the record.
+    /// Restarts that have a place go first. A restart without a place does not block migrations, because one
+    /// of them may make room for it. Only a few VMs migrate at once. The change made here counts the VM on
+    /// both hosts, and the migration begins only after that change is written.
     mutating func moves(_ transaction: inout RecordTransaction, _ ordering: inout Ordering) {
         comeBack(&transaction)
         let wishes = transaction.record.vms.filter { isToMove($0, transaction) }
@@ -92,7 +92,7 @@ extension RestartDecider {
         return true
     }
 
-    /// A move that an operator asked for is tried once; those of a maintenance again and again.
+    /// An operator's migration is tried once; migrations for maintenance are retried.
     private func giveUp(_ vm: VMEntry, _ ordering: Ordering, _ transaction: inout RecordTransaction) {
         guard let wish = vm.moveTo, !wish.isReturn, let reason = ordering.reasons[vm.name] else {
             return
@@ -108,9 +108,9 @@ extension RestartDecider {
 
     // MARK: Arrivals
 
-    /// The claim of a host to which a VM moves.
+    /// Updates the start order of a migration's destination.
     mutating func settleArrival(_ name: String, _ orderID: StartOrderID, _ transaction: inout RecordTransaction) {
-        // What was decided about the source a moment ago counts.
+        // Read the VM again, to include what was just decided about the source.
         guard let vm = transaction.record.vm(name),
             let startOrder = vm.startOrders.first(where: { $0.orderID == orderID }), let arrival = startOrder.arrival
         else { return }
@@ -120,11 +120,11 @@ extension RestartDecider {
             if arrival.epoch < transaction.input.liveset.epoch { transaction.add(.move(vm: name, .renewed(orderID))) }
             return withdrawInVain(vm, startOrder, arrival, source, isSilent: false, &transaction)
         }
-        // Freed, it is the VM's only claim, and what happens to it happens to the VM.
+        // After the source is freed, this is the VM's only start order.
         if arrival.stage == .freed { return settle(vm, startOrder, standing, &transaction) }
         switch standing {
         case .running:
-            // It was let go on the source's word, which this reading may not show yet.
+            // It was resumed after the source's confirmation, which this reading may not show yet.
             if source == nil { settle(vm, startOrder, standing, &transaction) }
         case .hostDead(let proof): if transaction.isActive { clear(vm, startOrder, proof.sentence, &transaction) }
         case .done(let result): clear(vm, startOrder, result.text, &transaction)
@@ -136,7 +136,7 @@ extension RestartDecider {
         }
     }
 
-    /// Has the destination clear away what will never be needed.
+    /// Cancels a migration that cannot complete, so that the destination cleans up.
     private func withdrawInVain(
         _ vm: VMEntry,
         _ startOrder: StartOrder,
@@ -156,7 +156,7 @@ extension RestartDecider {
                 return
             }
         } else {
-            // Without the source's word what has come here may be older than the disk.
+            // Without the source's confirmation, the received memory may be older than the disk.
             reason = "its host lost it before it was handed over"
         }
         transaction.add(.move(vm: vm.name, .withdrawn(startOrder.orderID, reason)))

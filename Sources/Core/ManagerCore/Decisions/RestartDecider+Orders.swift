@@ -2,11 +2,11 @@ import FailoverPlanner
 import PoolModel
 
 extension RestartDecider {
-    /// What came out for the VMs that need a start, or a move, and got no order.
+    /// The outcome for VMs that need a start or a migration but got no order.
     struct Ordering {
         /// Why it is not started, or cannot leave its host.
         var reasons: [String: String] = [:]
-        /// Why one that is to move does not do so yet.
+        /// Why a migration has not begun yet.
         var delays: [String: String] = [:]
         /// Protected VMs that have a place and are started before anything moves.
         var next: [String] = []
@@ -71,7 +71,7 @@ extension RestartDecider {
         }
     }
 
-    /// What keeps the ranks after `rank` waiting, in words.
+    /// What keeps the ranks after `rank` waiting, as text.
     private mutating func blocker(of rank: PlannerRank, _ transaction: RecordTransaction, _ now: MonotonicInstant) -> String? {
         for vm in transaction.record.vms where vm.rank == rank && vm.isWantedOn {
             let place = rank.isBestEffort ? "\(vm.name)" : "\(vm.name) (order \(vm.order))"

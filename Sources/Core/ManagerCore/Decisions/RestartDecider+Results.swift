@@ -3,7 +3,7 @@ import HypervisorAPI
 import PoolModel
 
 extension RestartDecider {
-    /// Sees for each claim whether it stands, has come true, or is over.
+    /// Checks whether each start order is pending, running or finished.
     mutating func settleStartOrders(_ transaction: inout RecordTransaction) {
         for vm in transaction.record.vms {
             for startOrder in vm.startOrders {
@@ -20,7 +20,7 @@ extension RestartDecider {
         }
     }
 
-    /// A claim of a VM that nobody hands over.
+    /// Updates a start order that is not part of a migration.
     mutating func settle(
         _ vm: VMEntry,
         _ startOrder: StartOrder,
@@ -29,8 +29,7 @@ extension RestartDecider {
     ) {
         switch standing {
         case .hostDead(let proof):
-            // Outside *active* nothing is restarted, so nothing needs to be known dead ([JOIN-3],
-            // [LEAVE-2]).
+            // Outside *active* nothing is restarted, so nothing needs to be known dead ([JOIN-3], [LEAVE-2]).
             if transaction.isActive { hostLost(vm, startOrder, proof, &transaction) }
         case .running(let guest):
             guard !startOrder.isRunning, guest.state != .starting, guest.state != .incoming else { return }
@@ -57,7 +56,7 @@ extension RestartDecider {
         leaveOff(vm, text, &transaction)
     }
 
-    /// It is not started again, unless another host runs it already: there it stays on.
+    /// Marks the VM as off, unless another host already runs it.
     private func leaveOff(_ vm: VMEntry, _ text: String, _ transaction: inout RecordTransaction) {
         guard vm.isWantedOn, transaction.evidence.hosts(running: vm.name).isEmpty else { return }
         transaction.add(.leaveOff(vm: vm.name, text: text))
@@ -93,7 +92,7 @@ extension RestartDecider {
             let release = Release(cause: .requested, host: startOrder.host, text: text)
             transaction.add(.release(vm: vm.name, startOrder.orderID, release, .stopped, failures: 0))
         case .saved:
-            // It may run where the pool sees nothing of it: only an operator may have a second one started.
+            // It may run outside the pool, so only an operator may start it again.
             let release = Release(cause: .requested, host: startOrder.host, text: text)
             transaction.add(.release(vm: vm.name, startOrder.orderID, release, .saved, failures: 0))
             let stays =
@@ -104,7 +103,7 @@ extension RestartDecider {
         }
     }
 
-    /// It ended by itself: started again when it is protected, at once or, after quick ends, with waits.
+    /// Handles a guest that ended by itself: a protected VM restarts, with a backoff after early exits.
     private mutating func ended(
         _ vm: VMEntry,
         _ startOrder: StartOrder,
@@ -132,12 +131,11 @@ extension RestartDecider {
         }
     }
 
-    /// Turns a VM on that is off in the record and that somebody started past the pool.
+    /// Marks a VM as on if the record has it as off but somebody started it manually.
     ///
-    /// Stopped for the record's sake it would lose what it came back with: the memory that was saved, or that
-    /// its former host sent.
+    /// Stopping it to match the record would lose its restored or migrated memory.
     func followWish(_ vm: VMEntry, _ guest: RunningGuest, on host: Int, _ transaction: inout RecordTransaction) {
-        // One that runs by an order was stopped since by an operator; only a backup is older than that.
+        // If the guest has an order, an operator has stopped it since, unless the record is from a backup.
         guard !vm.isWantedOn, guest.isExecuting, guest.state != .stopping,
             guest.orderID == nil || transaction.record.restoredIn != nil
         else { return }

@@ -12,17 +12,17 @@ package struct DecisionInput: Sendable {
     package var reports: [Int: AgentReport]
     /// Hosts whose manager has shown no sign of life for long.
     package var silent: Set<Int> = []
-    /// Set when a record area could not be used as this master took over, so that a newer record may be lost:
-    /// the first version that is beyond doubt.
+    /// The first trustworthy record version after a takeover that found a damaged area.
+    ///
+    /// That area may have held a newer record.
     package var doubtedBefore: RecordVersion?
-    /// What definitions and entries may take in a record area.
+    /// The space that definitions and entries may use in a record area.
     package var budgetBytes = 256 << 10
     /// This host's clock.
     package var now: MonotonicInstant
-    /// Seconds since 1970, for people.
+    /// Seconds since 1970, for display.
     package var wallSeconds: Int64
 
-    /// The input with these parts.
     package init(
         liveset: LivesetSnapshot,
         record: PoolRecord,
@@ -38,19 +38,18 @@ package struct DecisionInput: Sendable {
     }
 }
 
-/// The restart engine of the acting master: looks at what is and says what to change in the record.
+/// The master's restart engine, which derives changes to the pool record from the current state.
 ///
-/// Level-triggered: it keeps nothing but its pacing, so that it may be called at any time, by any master, and
-/// goes on where another stopped. A VM is ordered to a host only when it has no claim; `StartOrderStatus`
-/// says when a claim ends. What it decides counts once it stands in the record, acknowledged.
+/// It is level-triggered and keeps only its pacing, so any master can call it at any time and continue
+/// another's work. A VM gets a start order only if it has none; `StartOrderStatus` says when one ends. A
+/// decision takes effect when its write is acknowledged.
 package struct RestartDecider: Sendable {
     var pacing = StartPacing()
     var room = KeptRoom()
 
-    /// A decider that has decided nothing yet.
     package init() {}
 
-    /// What to change now; carried out already on the copy that is returned.
+    /// Returns the changes to make, and a copy of the record with them applied.
     ///
     /// Nothing is decided unless this host acts as master in the epoch of the record.
     package mutating func decide(_ input: DecisionInput) -> (changes: [RecordChange], record: PoolRecord) {
@@ -76,7 +75,7 @@ package struct RestartDecider: Sendable {
     private mutating func answerRequests(_ transaction: inout RecordTransaction) {
         let reports = transaction.input.reports.sorted { $0.key < $1.key }
         let asked = Set(reports.flatMap { $0.value.requests.map(\.id) })
-        // First, for the next answers need the room.
+        // Drop seen answers first, to make room for new ones.
         let seen = transaction.record.answers.map(\.id).filter { !asked.contains($0) }
         if !seen.isEmpty { transaction.add(.forgetAnswers(seen)) }
         let answered = Set(transaction.record.answers.map(\.id))
@@ -96,7 +95,7 @@ package struct RestartDecider: Sendable {
         }
     }
 
-    /// A guest that runs without a claim gets one before anything else is decided about it.
+    /// A guest that runs without a start order gets one before anything else is decided about it.
     private func followFacts(_ transaction: inout RecordTransaction) {
         for (host, report) in transaction.input.reports.sorted(by: { $0.key < $1.key })
         where transaction.evidence.report(of: host) != nil {
@@ -157,7 +156,7 @@ package struct RestartDecider: Sendable {
 }
 
 extension ManagerRequest {
-    /// A host that left for maintenance is no member, and may ask to come back all the same.
+    /// A host that left for maintenance may ask to return although it is not a member.
     func endsMaintenance(of host: Int) -> Bool {
         guard case .maintenance(let wish) = kind else { return false }
         return !wish.isOn && wish.host == host

@@ -36,7 +36,7 @@ extension SavedPool {
                 hosts[startOrder.host].memoryOverheadBytes += vm.sizeBytes
             }
         }
-        // Guests that the record does not know take memory all the same.
+        // Guests that the record does not know take memory anyway.
         for row in hosts.indices {
             for guest in evidence.report(of: row)?.running ?? [] where record.vm(guest.name) == nil {
                 hosts[row].memoryOverheadBytes += guest.memoryMiB << 20

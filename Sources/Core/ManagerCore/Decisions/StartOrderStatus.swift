@@ -1,27 +1,26 @@
 import AdminProtocol
 import HypervisorAPI
 
-/// What the evidence says of one claim: whether its host may still be running the VM.
+/// What the evidence says of one start order: whether its host may still be running the VM.
 enum StartOrderStatus: Hashable, Sendable {
     /// Its host's life is over.
     case hostDead(CertificateReport)
     /// Its host reports it running, starting or stopping.
     case running(RunningGuest)
-    /// Its host says what became of the order, and does not run the VM.
+    /// Its host says the outcome of the order, and does not run the VM.
     case done(StartOrderResult)
-    /// The order is of an earlier epoch and its host, in this one, does not run the VM: it never will by
-    /// it.
+    /// The order is from an earlier epoch, and its host has shown this epoch without running the VM.
     case lapsed
     /// The operator wants it off, and its host has seen that and does not run it.
     case withdrawn
-    /// The order stands and nothing is known yet, in words.
+    /// The order is valid and has no result yet; the text says why.
     case pending(String)
-    /// Its host is in the liveset and has not shown this epoch with a report ([ACT-3]), in words.
+    /// Its host is in the liveset and has not shown this epoch with a report ([ACT-3]), as text.
     case unknown(String)
 }
 
 extension RunningGuest {
-    /// It was let go here, and has not ended.
+    /// It was resumed here, and has not ended.
     var isExecuting: Bool {
         switch state {
         case .running, .paused, .stopping, .leaving: true
@@ -51,7 +50,7 @@ struct Evidence {
         return report
     }
 
-    /// What is known of `claim` on `VM`.
+    /// The status of `startOrder` for `vm`.
     func standing(of startOrder: StartOrder, on vm: VMEntry) -> StartOrderStatus {
         if let proof = deathProof(of: startOrder, on: vm.name) { return .hostDead(proof) }
         let name = liveset.name(startOrder.host)
@@ -60,7 +59,7 @@ struct Evidence {
                 "\(name) (incarnation \(startOrder.number)) is not certified dead and its manager has not reported"
             )
         }
-        // Whatever epoch it shows: what runs, runs.
+        // A running guest counts, whatever epoch the report shows.
         if let guest = report.running.first(where: { $0.name == vm.name }) { return .running(guest) }
         guard report.epoch == liveset.epoch else {
             return .unknown(
@@ -89,13 +88,13 @@ struct Evidence {
         }
     }
 
-    /// Whether the claim's host has said that it handed the guest over; its word counts on after its death.
+    /// Whether the order's host has confirmed the migration; this stays valid after the host dies.
     func hasMigratedOut(_ startOrder: StartOrder) -> Bool {
         guard let report = reports[startOrder.host], report.number == startOrder.number else { return false }
         return report.result(of: startOrder.orderID)?.outcome == .migratedOut
     }
 
-    /// What the host of `source` says against the handover to `successor`; nil while it says nothing.
+    /// The failure that the source host reports for the migration to `successor`; nil if there is none.
     func refusal(of successor: StartOrder, by source: StartOrder) -> String? {
         guard let report = reports[source.host], report.number == source.number,
             let result = report.result(of: successor.orderID), result.outcome == .notMigrated
@@ -103,11 +102,11 @@ struct Evidence {
         return result.text
     }
 
-    /// Why the life that `claim` is for is over; nil while that is not proved.
+    /// The proof that the life named in `startOrder` is over; nil without one.
     ///
-    /// A liveset that leaves a host out says that all its lives are certified ([SAFE-1]). A higher admitted
-    /// number says the same of the lower one ([DEAD-3]); without the certificate in hand the new life's own
-    /// word is awaited.
+    /// If the liveset omits a host, all its lives are certified dead ([SAFE-1]). A higher admitted
+    /// incarnation proves the same for lower ones ([DEAD-3]). In that case, without the certificate itself,
+    /// the master waits for the new life's report.
     func deathProof(of startOrder: StartOrder, on vm: String) -> CertificateReport? {
         if let certificate = liveset.certificate(for: startOrder.host, number: startOrder.number) { return certificate }
         func proof(_ clause: CertificateWord) -> CertificateReport {

@@ -1,10 +1,10 @@
 import AdminProtocol
 import PoolModel
 
-/// When the next start of a VM may be tried, and where not: kept by one acting master, in memory only.
+/// Tracks when and where a VM's start may be retried; the acting master keeps it in memory only.
 ///
-/// A new master begins with an empty one: it then tries at once, which is never unsafe, and counts on from
-/// the failures in the record.
+/// A new master starts empty and retries at once, which is safe. It continues the failure counts from the
+/// pool record.
 struct StartPacing: Sendable {
     private var notBefore: [String: MonotonicInstant] = [:]
     private var bars: [String: [Int: MonotonicInstant]] = [:]
@@ -13,10 +13,10 @@ struct StartPacing: Sendable {
     private var failedMoves: [String: Int] = [:]
     private var stayUntil: [String: MonotonicInstant] = [:]
 
-    /// How long an order that nobody answers holds back the VMs of a later order.
+    /// How long an unanswered start order holds back later restart groups.
     static let longestHold = TimeSpan.seconds(60)
 
-    /// The wait after so many failures in a row: none after the first, then 5 s, 10 s, 20 s ...
+    /// The wait after `failures` failures in a row: none after the first, then 5 s, 10 s, 20 s and so on.
     static func wait(failures: Int, longestSeconds: Int) -> TimeSpan {
         guard failures > 1 else { return .zero }
         let seconds = min(5 << min(failures - 2, 20), longestSeconds)
@@ -35,7 +35,8 @@ struct StartPacing: Sendable {
         bars[vm, default: [:]][host] = now + wait
     }
 
-    /// Its move to `host` failed: it stays where it is for a while, and that host is left out for longer.
+    /// Its migration to `host` failed: it stays where it is for a while, and that host is left out for
+    /// longer.
     mutating func moveFailed(_ vm: String, to host: Int, longestSeconds: Int, now: MonotonicInstant) {
         let count = (failedMoves[vm] ?? 0) + 1
         failedMoves[vm] = count
@@ -49,12 +50,12 @@ struct StartPacing: Sendable {
         (stayUntil[vm] ?? .distantPast) > now
     }
 
-    /// It ended by itself; after a quick end the next try waits.
+    /// It ended by itself; after an early exit the next try waits.
     mutating func ended(_ vm: String, failures: Int, longestSeconds: Int, now: MonotonicInstant) {
         notBefore[vm] = now + StartPacing.wait(failures: failures, longestSeconds: longestSeconds)
     }
 
-    /// It was seen running for the first time; VMs of a later order wait `delay` from now.
+    /// Records that the VM first ran; later restart groups wait for `delay`.
     mutating func running(_ vm: String, delay: TimeSpan, now: MonotonicInstant) {
         settledAt[vm] = now + delay
         bars[vm] = nil
@@ -87,15 +88,14 @@ struct StartPacing: Sendable {
         (settledAt[vm] ?? .distantPast) > now
     }
 
-    /// Whether an order still holds back the VMs of a later order; one unknown to this master counts
-    /// from now on.
+    /// Whether a start order still holds back later restart groups; an unknown order is timed from now.
     mutating func holdsBack(_ orderID: StartOrderID, now: MonotonicInstant) -> Bool {
         let since = orderedAt[orderID] ?? now
         orderedAt[orderID] = since
         return now < since + StartPacing.longestHold
     }
 
-    /// Forgets what belongs to VMs and orders that are no more.
+    /// Drops the state of VMs and orders that no longer exist.
     mutating func keep(vms: Set<String>, orderIDs: Set<StartOrderID>) {
         notBefore = notBefore.filter { vms.contains($0.key) }
         bars = bars.filter { vms.contains($0.key) }

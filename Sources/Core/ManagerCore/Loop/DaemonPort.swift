@@ -4,11 +4,11 @@ package import PoolModel
 
 /// The daemon of this host, as the manager's loop sees it.
 ///
-/// One thread uses it; every call may block up to its time-out.
+/// One thread uses it; every call may block up to its timeout.
 package protocol DaemonPort: AnyObject {
     /// What the daemon says of the pool at this moment.
     func liveset() throws(DaemonTrouble) -> LivesetSnapshot
-    /// Tells whether any guest runs here, is being started, or may be running.
+    /// Reports whether any guest runs here, is being started, or may be running.
     func report(guestsRunning: Bool) throws(DaemonTrouble)
     /// May a guest be started here now, on this order? Gives the end of this host's lease ([ACT-1]).
     func permit(epoch: UInt64, masterNumber: UInt32) throws(StartRefusal) -> MonotonicInstant
@@ -20,10 +20,9 @@ package protocol DaemonPort: AnyObject {
 
 /// The daemon did not answer.
 package struct DaemonTrouble: Error, Hashable, Sendable, CustomStringConvertible {
-    /// The sentence for the operator.
+    /// The message for the operator.
     package let description: String
 
-    /// The trouble in these words.
     package init(_ description: String) { self.description = description }
 }
 

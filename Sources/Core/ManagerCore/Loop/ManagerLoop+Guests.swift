@@ -55,8 +55,7 @@ extension ManagerLoop {
         }
     }
 
-    /// Before the record is open nothing is started; a host that fences or is in another life stops its
-    /// guests.
+    /// Before the record is open nothing starts, but a host that fences or has a new life stops its guests.
     private func earlyActions(_ running: [ListedGuest]) -> [AgentAction] {
         guard let liveset = view.liveset else { return [] }
         var agent = HostAgent(host: liveset.own, boot: settings.boot, previous: nil)
@@ -76,7 +75,7 @@ extension ManagerLoop {
             let text = "'\(spec.name)', started by somebody else, runs by order \(order.orderID) from now on"
             log.notice(text, metadata: ["vm": spec.name])
         } catch {
-            // It runs whatever comes of this: the order has not failed.
+            // The guest keeps running in any case, so the order has not failed.
             if case .preparing = error { return }
             log.error("\(error)", metadata: ["vm": spec.name])
         }
@@ -88,7 +87,7 @@ extension ManagerLoop {
         }
     }
 
-    /// Told before the permit is asked for, so that no clean leave slips in between.
+    /// Reports a running guest before it asks for the permit, so that the host cannot leave in between.
     private func permit(_ order: StartOrder) throws(StartRefusal) -> MonotonicInstant {
         tell(running: true)
         return try daemon.permit(epoch: order.permitEpoch, masterNumber: order.masterNumber)
@@ -117,7 +116,7 @@ extension ManagerLoop {
                 core?.failed(spec.name, order.orderID, error.description)
             }
         }
-        // A permit that was not used is given back at once: a fence need not fear that it still comes.
+        // Return an unused permit at once, so that a fence need not allow for a late start.
         tell(running: !driver.guests().isEmpty)
     }
 
@@ -174,7 +173,7 @@ extension ManagerLoop {
 
 
 extension StartOrderResult.Outcome {
-    /// The end as the driver tells it.
+    /// The end as the driver reports it.
     init(_ cause: GuestEnd.Cause) {
         switch cause {
         case .stopped: self = .stopped

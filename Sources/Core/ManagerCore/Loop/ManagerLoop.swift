@@ -4,10 +4,9 @@ package import PoolModel
 
 /// The manager's loop: asks the daemon, reads and writes the record, drives the guests, decides as master.
 ///
-/// One ordinary thread owns it, the driver and the core; so a start and a report are always one after the
-/// other.
+/// One ordinary thread owns the loop, the driver and the core, so a start and a report never overlap.
 package final class ManagerLoop {
-    /// What the loop is told.
+    /// The loop's settings.
     package struct Settings: Sendable {
         /// This host's name in the host table.
         package var host: String
@@ -16,7 +15,6 @@ package final class ManagerLoop {
         /// How often the record areas are read: half a statefile round.
         package var readInterval: TimeSpan
 
-        /// The settings with these values.
         package init(host: String, boot: String, readInterval: TimeSpan) {
             self.host = host
             self.boot = boot
@@ -30,7 +28,7 @@ package final class ManagerLoop {
     let operators: any OperatorPort
     var log: LoopLog
     var core: ManagerState?
-    /// What is wrong, by part: told once when it begins and once when it ends.
+    /// The current problem of each component; it is logged when it begins and when it ends.
     var troubles: [String: String] = [:]
     private let store: any RecordPort
     let host: any HostPort
@@ -51,14 +49,13 @@ package final class ManagerLoop {
 
     /// How often the daemon is asked.
     package static let pollInterval = TimeSpan.milliseconds(200)
-    /// How often the daemon is told again whether guests run, although it did not change.
+    /// How often an unchanged guest report is repeated to the daemon.
     private static let retellInterval = TimeSpan.seconds(2)
-    /// How long a request waits for a master before it is taken back.
+    /// How long a request waits for a master before it is withdrawn.
     package static let requestPatience = TimeSpan.seconds(600)
     /// The same while high availability is off, when no host acts as master.
     private static let disabledPatience = TimeSpan.seconds(5)
 
-    /// A loop that has not begun.
     package init(
         settings: Settings,
         daemon: any DaemonPort,
@@ -80,7 +77,7 @@ package final class ManagerLoop {
 
     /// Finds the guests that run already.
     ///
-    /// To be called once, before the first turn.
+    /// Call it once, before the first turn.
     package func begin() throws(HypervisorError) {
         for sentence in try driver.recoverGuests() { log.notice("\(sentence)") }
         log.info("\(driver.summary)")
@@ -126,7 +123,7 @@ package final class ManagerLoop {
             view.writtenAt = host.now()
             settle("record-writing", nil)
             core?.writeEnded(succeeded: true)
-            // What was written is to be acted upon at once, here as well.
+            // Read at once, so that this host also acts on the write without delay.
             nextReading = .distantPast
         case .writingFailed(let reason):
             settle("record-writing", reason)
@@ -162,14 +159,15 @@ package final class ManagerLoop {
         )
     }
 
-    /// Whether the daemon speaks of the pool whose areas are open: a master that wrote its decisions to the
-    /// areas of a former statefile would decide for nobody.
+    /// Whether the daemon uses the statefile whose areas are open.
+    ///
+    /// No host would see decisions written to a previous statefile.
     private func isOfOpenAreas(_ liveset: LivesetSnapshot) -> Bool {
         guard let generation, !liveset.generation.isEmpty else { return true }
         return liveset.generation == generation.uuid
     }
 
-    /// The daemon works on another statefile than the one whose areas are open here.
+    /// Follows the daemon to another statefile.
     private func follow(_ liveset: LivesetSnapshot) {
         settle("record-place", "the pool's statefile is \(liveset.statefile) now: its record is opened there")
         if !isMoving { isMoving = store.move(to: liveset.statefile) }
@@ -262,10 +260,10 @@ package final class ManagerLoop {
         askedAt[request.id] = nil
     }
 
-    /// Why nobody need wait any longer for what the master makes of a request; nil while it may still come.
+    /// Why the request should be abandoned; nil while an answer may still come.
     private func hopelessness(of request: ManagerRequest, _ now: MonotonicInstant) -> String? {
         let age = now - (askedAt[request.id] ?? now)
-        // One that was asked a moment ago may have been answered just before the pool went off.
+        // A recent request may have been answered just before the pool was disabled.
         if view.liveset?.poolState == .disabled, age > ManagerLoop.disabledPatience {
             return "\(RequestRules.whileDisabled); the request was taken back"
         }
@@ -291,7 +289,7 @@ package final class ManagerLoop {
     }
 
     private func decide(_ now: MonotonicInstant) {
-        // Told before the core is touched: it is read for them.
+        // Compute the facts before changing the core, because `facts()` reads it.
         core?.trial = operators.trial(now: now)
         let facts = facts()
         core?.facts = facts
@@ -300,7 +298,7 @@ package final class ManagerLoop {
         if let role = core?.role, role != view.core?.role ?? .none { tell(role) }
     }
 
-    /// What this host is like, with what the record's VMs would miss on it.
+    /// This host's facts, including what it lacks for the pool's VMs.
     private func facts() -> HostFacts? {
         guard var facts = operators.facts else { return nil }
         facts.trial = core?.wantedTrial.flatMap { host.answer(to: $0) }
@@ -318,7 +316,7 @@ package final class ManagerLoop {
         operators.publish(view)
     }
 
-    /// Notes that something began or ceased to be wrong.
+    /// Records and logs the beginning or end of a problem.
     func settle(_ part: String, _ trouble: String?) {
         guard troubles[part] != trouble else { return }
         if let trouble {

@@ -15,11 +15,11 @@ package struct ManagerView: Sendable {
     package var guests: [RunningGuest] = []
     /// Memory for guests.
     package var totalMiB = 0
-    /// When the daemon answered last.
+    /// When the daemon last answered.
     package var daemonAnsweredAt: MonotonicInstant?
-    /// When the areas were read last.
+    /// When the areas were last read.
     package var readAt: MonotonicInstant?
-    /// When the own area was written last.
+    /// When this host's area was last written.
     package var writtenAt: MonotonicInstant?
     /// What is wrong, by part.
     package var troubles: [String: String] = [:]

@@ -20,7 +20,6 @@ package struct RearmingPlan: Hashable, Sendable {
     /// The pool was seen switched off since.
     package var hasBeenOff: Bool
 
-    /// The plan with these fields.
     package init(wallSeconds: Int64, by: String, hasBeenOff: Bool = false) {
         (self.wallSeconds, self.by, self.hasBeenOff) = (wallSeconds, by, hasBeenOff)
     }
@@ -30,8 +29,8 @@ package struct RearmingPlan: Hashable, Sendable {
 
     /// What is to be done while the pool is in this state.
     ///
-    /// The plan is made before the pool is switched off. Somebody may switch it on before the time, on any
-    /// host, and off again for good: then it has to stay off.
+    /// The plan is made before the pool is disabled. An operator may enable the pool early, on any host, and
+    /// then disable it permanently. In that case it must stay disabled.
     package func step(_ state: PoolStateWord, wallSeconds now: Int64) -> Step {
         switch state {
         case .active: hasBeenOff || isDue(now) ? .forget : .wait

@@ -14,8 +14,7 @@ package protocol RecordPort: AnyObject {
 
 /// What the storage thread tells the manager's loop.
 package enum RecordEvent: Sendable {
-    /// The areas are open and the own one is ours: what stands in them, and the most bytes that the own one
-    /// takes.
+    /// The areas are open, and this run has taken over the host's own area.
     case opened(OpenedAreas)
     /// A reading that was asked for.
     case reading(AreaReading)
@@ -35,9 +34,9 @@ package struct OpenedAreas: Sendable {
     package var hostNames: [String]
     /// This host's row.
     package var own: Int
-    /// What stands in the areas.
+    /// The content of the areas.
     package var areas: [AreaContent]
-    /// The most bytes that the own one takes.
+    /// The capacity of this host's area, in bytes.
     package var payloadLimit: Int
     /// The generation of the statefile.
     package var generation: PoolGeneration

@@ -1,7 +1,7 @@
 package import AdminProtocol
 package import HypervisorAPI
 
-/// What became of an order on the host that it was for; once reported, the order is never carried out again.
+/// The outcome of an order on the host that it was for; once reported, the order is never carried out again.
 package struct StartOrderResult: Codable, Hashable, Sendable {
     /// How it went.
     package enum Outcome: String, Codable, Sendable {
@@ -11,28 +11,24 @@ package struct StartOrderResult: Codable, Hashable, Sendable {
         case ended
         /// Its guest shut itself down.
         case shutDown = "shut-down"
-        /// Somebody took it away: its memory waits in a file, or went to a host of his own choice.
+        /// Somebody saved it to a file or migrated it manually.
         case saved
-        /// It was handed over to the next host and never runs here again by this order.
+        /// It has migrated away and never runs here again under this order.
         case migratedOut = "handed-over"
-        /// Said by the host that runs the VM, of the order on the other host: the handover did not come
-        /// about.
+        /// The migration failed; the source host reports this for the destination's order.
         case notMigrated = "not-handed-over"
         /// It ran and was stopped on request.
         case stopped
     }
-    /// The order.
     package var orderID: StartOrderID
-    /// The VM.
     package var vm: String
     /// How it went.
     package var outcome: Outcome
     /// How long it ran, in seconds; 0 for a start that failed.
     package var ranSeconds: Int64
-    /// In words.
+    /// A description for operators.
     package var text: String
 
-    /// The result with these fields.
     package init(orderID: StartOrderID, vm: String, outcome: Outcome, ranSeconds: Int64, text: String) {
         self.orderID = orderID
         self.vm = vm
@@ -50,14 +46,13 @@ package struct AgentReport: Codable, Hashable, Sendable {
     package var boot: String
     /// The admitted incarnation number; 0 when the host was not admitted in this life.
     package var number: UInt32 = 0
-    /// The newest epoch that this manager has seen its host adopt: it starts nothing for an earlier one any
-    /// more.
+    /// The newest epoch that this manager saw its host adopt; it starts nothing for earlier epochs.
     package var epoch: UInt64 = 0
     /// The newest record that it acts on: it acts on nothing older any more.
     package var seen = RecordVersion.zero
     /// What runs, with every start begun or pending.
     package var running: [RunningGuest] = []
-    /// What became of the orders that the record still holds.
+    /// The outcome of the orders that the record still holds.
     package var results: [StartOrderResult] = []
     /// Per VM: why an order of this epoch waits here.
     package var waiting: [String: String] = [:]
@@ -65,16 +60,16 @@ package struct AgentReport: Codable, Hashable, Sendable {
     package var totalMiB = 0
     /// What operators asked through this host and the master has not answered yet.
     package var requests: [ManagerRequest] = []
-    /// Counts on while the manager lives, so that others see that it does.
+    /// A counter that grows while the manager runs, as a sign of life.
     package var beat: UInt64 = 0
     /// This host's clock at that beat, in seconds since 1970.
     package var beatWallSeconds: Int64?
-    /// What the host is like; nil from a manager that does not tell.
+    /// Facts about the host; nil if its manager does not report them.
     package var facts: HostFacts?
-    /// Another statefile that every host is to try; nil when nobody asked for that through this host.
+    /// Another statefile that every host should test; nil unless requested through this host.
     package var trial: StatefileTrial?
 
-    /// A report that says nothing yet.
+    /// Creates an empty value.
     package init(host: Int, boot: String) {
         self.host = host
         self.boot = boot
@@ -83,6 +78,6 @@ package struct AgentReport: Codable, Hashable, Sendable {
     /// Whether the host runs the VM, or may be.
     package func runs(_ vm: String) -> Bool { running.contains { $0.name == vm } }
 
-    /// What became of an order.
+    /// The outcome of an order.
     package func result(of orderID: StartOrderID) -> StartOrderResult? { results.first { $0.orderID == orderID } }
 }

@@ -1,11 +1,11 @@
 /// The LZ4 block format, so that the record of a thousand VMs fits into one area.
 ///
-/// Written from the format's public description: tokens with the lengths of a run of literals and of a match,
-/// the literals, then how far back the match lies in two bytes. Any LZ4 library reads it. The record repeats
-/// itself (the same keys, much the same definitions), which is all that this takes advantage of.
+/// The code follows the public format description, so any LZ4 library can read the output. Each sequence has
+/// a token with the literal and match lengths, the literals, and a two-byte match offset. The pool record
+/// compresses well because its keys and definitions repeat.
 package enum BlockCompression {
     private static let shortestMatch = 4
-    /// The format wants the last bytes to be literals.
+    /// The format requires the last bytes to be literals.
     private static let literalTail = 12
     private static let longestDistance = 65_535
     private static let tableBits = 14
@@ -70,7 +70,7 @@ package enum BlockCompression {
         output.append(UInt8(left))
     }
 
-    /// The original bytes; nil when `input` is none of these blocks, or gives another count.
+    /// The original bytes; nil if `input` is invalid or does not yield `byteCount` bytes.
     package static func decompress(_ input: ArraySlice<UInt8>, byteCount: Int) -> [UInt8]? {
         var reader = BlockReader(input: input)
         var output: [UInt8] = []

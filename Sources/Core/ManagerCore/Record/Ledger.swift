@@ -2,19 +2,18 @@ import AdminProtocol
 
 /// The restart ledger: the newest lines of what was decided and why, carried from master to master.
 ///
-/// Beyond the newest of the pool it keeps the newest of each kind for each VM: a host that is lost with
-/// many VMs would else push out what explains the first of them before anybody reads it.
+/// It keeps the newest lines overall, plus the newest line of each kind for each VM. Otherwise the loss of a
+/// host with many VMs would push out the first explanations before anybody reads them.
 package struct Ledger: Codable, Hashable, Sendable {
-    /// The newest lines, which are kept whatever they tell.
+    /// The number of newest lines that are always kept.
     package static let newestCount = 64
-    /// The most lines kept; the oldest go first.
+    /// The maximum number of lines kept; the oldest go first.
     package static let limit = 512
     /// The lines, oldest first.
     package private(set) var entries: [LedgerEntry] = []
     /// How many lines were ever written.
     package private(set) var count: UInt64 = 0
 
-    /// An empty ledger.
     package init() {}
 
     /// Adds a line.
@@ -44,7 +43,7 @@ package struct Ledger: Codable, Hashable, Sendable {
         shorten(to: Ledger.limit)
     }
 
-    /// Drops older lines that a newer one of the same kind about the same VM stands for.
+    /// Drops old lines for which a newer line has the same kind and VM.
     private mutating func dropSuperseded() {
         guard entries.count > Ledger.newestCount else { return }
         struct Topic: Hashable {

@@ -5,40 +5,39 @@ package import HypervisorAPI
 package struct ManagerRequest: Codable, Hashable, Sendable {
     /// What is asked.
     package enum Kind: Codable, Hashable, Sendable {
-        /// Put a VM under the pool's care.
+        /// Put a VM under the pool's management.
         case register(Registration)
         /// Change its settings.
         case set(VMSettingsChange)
-        /// It ought to run; where, if the operator says.
+        /// Start it, optionally on a given host.
         case start(name: String, host: Int?)
-        /// It ought to be off; `isForced`: without asking the guest.
+        /// Stop it; `isForced` skips the guest's shutdown.
         case stop(name: String, isForced: Bool)
         /// Forget it; it must be off.
         case remove(name: String)
         /// Move it while it runs; to the best place unless the operator names one.
         case move(name: String, host: Int?)
-        /// Change how the pool as a whole restarts.
+        /// Change the pool's settings.
         case pool(PoolSettingsChange)
         /// Take a host into maintenance, or end that.
         case maintenance(MaintenanceRequest)
-        /// Bring in VMs and settings from a backup.
+        /// Import VMs and settings from a backup.
         case restore(PoolBackup)
     }
     /// Unique: host, run of its manager, count.
     package var id: String
     /// Who asks, for the ledger.
     package var by: String
-    /// What.
+    /// The requested operation.
     package var kind: Kind
 
-    /// The request with these fields.
     package init(id: String, by: String, kind: Kind) {
         self.id = id
         self.by = by
         self.kind = kind
     }
 
-    /// The VM that it is about; a word for the pool where it is about none.
+    /// The VM concerned, or "(pool)" if there is none.
     package var vm: String {
         switch kind {
         case .register(let registration): registration.name
@@ -51,7 +50,7 @@ package struct ManagerRequest: Codable, Hashable, Sendable {
         }
     }
 
-    /// The VM that has to be there already; nil where the request presupposes none.
+    /// The VM that must already exist; nil if the request needs none.
     var presupposed: String? {
         switch kind {
         case .set, .start, .stop, .remove, .move: vm
@@ -67,30 +66,28 @@ package struct ManagerRequest: Codable, Hashable, Sendable {
 package struct MaintenanceRequest: Codable, Hashable, Sendable {
     /// The host's row.
     package var host: Int
-    /// Begin it, or end it.
+    /// True begins maintenance; false ends it.
     package var isOn: Bool
-    /// Ending: what was moved away comes back.
+    /// When maintenance ends, migrate the evacuated VMs back.
     package var movesBack = false
 
-    /// The wish for `host`.
+    /// Creates a request for `host`.
     package init(host: Int, isOn: Bool) {
         self.host = host
         self.isOn = isOn
     }
 }
 
-/// What the master made of a request.
+/// The master's answer to a request.
 package struct RequestAnswer: Codable, Hashable, Sendable {
-    /// The request.
     package var id: String
     /// Whether it was carried out, or is being.
     package var isAccepted: Bool
     /// What happens now, or why not.
     package var text: String
-    /// Refused because there is no VM of that name; nil for false, and from masters that do not tell.
+    /// Refused because there is no VM of that name; nil for false, and from masters that do not report it.
     package var isUnknownVM: Bool?
 
-    /// The answer with these fields.
     package init(id: String, isAccepted: Bool, text: String) {
         self.id = id
         self.isAccepted = isAccepted

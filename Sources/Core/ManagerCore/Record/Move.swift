@@ -1,38 +1,38 @@
 package import AdminProtocol
 
-/// How a guest comes to the host of a claim from another host, until it runs there.
+/// The state of a migration, kept in the destination's start order until the guest runs there.
 package struct Arrival: Codable, Hashable, Sendable {
-    /// How far the handover is.
+    /// How far the migration is.
     package enum Stage: String, Codable, Sendable {
-        /// The guest runs on its old host, and both count.
+        /// The guest runs on the source and counts on both hosts.
         case preparing
-        /// The old host has said that it handed the guest over: it may run here.
+        /// The source has confirmed the migration, so the guest may resume here.
         case freed
-        /// It does not come: what is prepared here is cleared away.
+        /// The migration is cancelled, and the destination cleans up.
         case withdrawn
     }
     /// The order by which the guest runs on its old host.
     package var of: StartOrderID
-    /// The epoch in which the master said last that the guest may come in ([ACT-1]).
+    /// The latest epoch in which the master authorized the migration ([ACT-1]).
     package var epoch: UInt64
-    /// How far it is.
+    /// The current state.
     package var stage = Stage.preparing
 
-    /// A handover that begins.
+    /// A migration that begins.
     package init(of: StartOrderID, epoch: UInt64) {
         self.of = of
         self.epoch = epoch
     }
 }
 
-/// A running VM that is to go to another host.
+/// A request to migrate a running VM.
 package struct MoveRequest: Codable, Hashable, Sendable {
-    /// Where to; nil for the best place.
+    /// The destination; nil lets the planner choose.
     package var host: Int?
-    /// It goes back after maintenance: it waits for its host as long as it takes.
+    /// The VM returns after maintenance, and waits for its host without a time limit.
     package var isReturn = false
 
-    /// The wish to have it on `host`.
+    /// Creates a request to migrate to `host`.
     package init(host: Int?, isReturn: Bool = false) {
         self.host = host
         self.isReturn = isReturn
@@ -47,7 +47,7 @@ package struct Maintenance: Codable, Hashable, Sendable {
     package var by: String
     /// When, in seconds since 1970.
     package var wallSeconds: Int64
-    /// It is over: the host comes back, and then this is forgotten.
+    /// The maintenance has ended; the entry is removed when the host is back.
     package var isOver = false
 
     /// The maintenance of `host`.
@@ -58,19 +58,19 @@ package struct Maintenance: Codable, Hashable, Sendable {
     }
 }
 
-/// One change of a VM that is moved.
+/// One step of a migration in the pool record.
 package enum MoveChange: Hashable, Sendable {
     /// Both hosts count from now on; the destination prepares.
     case begin(StartOrder)
-    /// A new master says that the guest may still come in.
+    /// A new master authorizes the migration again.
     case renewed(StartOrderID)
-    /// The source handed the guest over by this order and is free of it.
+    /// The source has completed the migration, which ends this start order.
     case freed(StartOrderID)
-    /// It does not come to the host of this order, for this reason.
+    /// The migration to this order's host is cancelled for the given reason.
     case withdrawn(StartOrderID, String)
-    /// What was prepared by this order is gone; the VM is where it was.
+    /// The destination has cleaned up; the VM is where it was.
     case cleared(StartOrderID, String)
-    /// The wish to move it is fulfilled or given up.
+    /// The migration request is fulfilled or abandoned.
     case forgotten(String)
 }
 
@@ -81,15 +81,15 @@ extension PoolRecord {
     /// Whether a host must not get VMs because of its maintenance.
     package func isInMaintenance(_ host: Int) -> Bool { maintenance(of: host).map { !$0.isOver } ?? false }
 
-    /// How many host failures the pool is to take as things are; nil: none were promised.
+    /// The host failures that the pool must tolerate now; nil if none are configured.
     ///
-    /// A host that is away for maintenance, or not back from it yet, is one of the failures that the pool was
-    /// to take. Admission, alerts and status all go by this figure.
+    /// A host in maintenance, or not yet back from it, counts as one failure. Admission, alerts and status
+    /// all use this figure.
     package var failuresToTolerateNow: Int? {
         settings.failuresToTolerate.map { max(0, $0 - (maintenance?.count ?? 0)) }
     }
 
-    /// Carries out a step of a move.
+    /// Carries out a step of a migration.
     mutating func apply(
         _ change: MoveChange,
         on vm: String,

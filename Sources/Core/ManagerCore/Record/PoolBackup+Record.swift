@@ -1,7 +1,7 @@
 import AdminProtocol
 
 extension PoolBackup {
-    /// The backup of `part`, in a pool whose hosts have these names.
+    /// The backup of `record`, in a pool whose hosts have these names.
     package init(_ record: PoolRecord, hosts: [String]? = nil) {
         self.init(settings: PoolSettingsChange(), vms: [], hosts: hosts)
         settings.failuresToTolerate = record.settings.failuresToTolerate

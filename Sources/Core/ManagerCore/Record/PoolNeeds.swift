@@ -17,7 +17,7 @@ struct PoolNeeds: Hashable {
         }
     }
 
-    /// What a host with this `offer` does not have; `missing` are the storages that were looked for in vain.
+    /// What a host with these capabilities lacks; `missing` lists the storage paths that were not found.
     func gaps(_ capabilities: HostCapabilities, missing: Set<String>) -> HostGaps {
         var gaps = HostGaps()
         gaps.storages = missing.sorted()

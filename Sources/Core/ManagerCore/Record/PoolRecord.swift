@@ -1,8 +1,8 @@
 import AdminProtocol
 
-/// What the master alone writes: the VMs of the pool, where each may run, and why ("the pool record").
+/// The pool's VMs, where each may run, and why; only the master writes it.
 package struct PoolRecord: Codable, Hashable, Sendable {
-    /// Which of two is newer.
+    /// Determines which of two records is newer.
     package var version: RecordVersion
     /// The row of the master that wrote it.
     package var master: Int
@@ -18,12 +18,11 @@ package struct PoolRecord: Codable, Hashable, Sendable {
     package var ledger = Ledger()
     /// The number of the next order.
     package var nextOrderID: UInt64 = 1
-    /// What became of operators' requests, newest last; a host takes its request back once it sees the
-    /// answer.
+    /// The answers to operators' requests, newest last; a host drops its request when it sees the answer.
     package var answers: [RequestAnswer] = []
     /// Hosts in maintenance.
     package var maintenance: [Maintenance]?
-    /// Set when VMs were brought in from a backup: the first record with them.
+    /// The first record version with VMs imported from a backup.
     ///
     /// Nothing is started before every host that may be alive has acted on it and said what it runs.
     package var restoredIn: RecordVersion?
@@ -85,28 +84,27 @@ package struct PoolRecord: Codable, Hashable, Sendable {
 
 /// How the pool restarts VMs.
 package struct PoolSettings: Codable, Hashable, Sendable {
-    /// The most starts under way at once in the whole pool.
+    /// The maximum number of starts in flight at once in the whole pool.
     package var parallelStarts = 16
-    /// How long a guest is given to stop by itself before it is stopped, in seconds.
+    /// How long a guest may take to shut down before it is killed, in seconds.
     package var stopGraceSeconds = 60
-    /// How long a VM must have run for its end to count as no quick one, in seconds.
+    /// A VM that ends before this many seconds counts as an early exit.
     package var stableRunSeconds = 60
     /// The longest wait between two tries, in seconds.
     package var longestWaitSeconds = 300
-    /// How many host failures the pool is to take; nil: no operation is refused for the plan's sake.
+    /// The host failures to tolerate; nil turns admission control off.
     package var failuresToTolerate: Int?
-    /// Operations that break the plan are carried out all the same.
+    /// Operations that break the plan are carried out anyway.
     package var allowsOvercommit: Bool?
-    /// The most VMs that move at once; nil: 2.
+    /// The maximum number of VMs that migrate at once; nil: 2.
     package var parallelMoves: Int?
 
-    /// The defaults.
     package init() {}
 }
 
-/// A hash by which equal definitions are stored once and damaged ones noticed: FNV-1a, 128 bits, in hex.
+/// A 128-bit FNV-1a hash in hex, used to store equal definitions once and to detect damage.
 ///
-/// No protection against forgery: that is the record's message code.
+/// It does not protect against forgery; the record's MAC does.
 package enum ContentHash {
     private static let offset: UInt128 = 0x6c62_272e_07bb_0142_62b8_2175_6295_c58d
     private static let prime: UInt128 = 0x0000_0000_0100_0000_0000_0000_0000_013b

@@ -1,6 +1,6 @@
-/// What one host's record area holds: its own report, and the newest master part that it wrote.
+/// The content of a host's record area: its report, and the newest pool record that it wrote.
 ///
-/// JSON, so that a later version can add fields; compressed once it is large, so that a thousand VMs
+/// It is JSON, so that later versions can add fields. A large payload is compressed, so that a thousand VMs
 /// fit (docs/FORMATS.md).
 package struct RecordPayload: Codable, Hashable, Sendable {
     /// The format that this code writes; a reader refuses a higher one.

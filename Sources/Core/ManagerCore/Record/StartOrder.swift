@@ -20,14 +20,14 @@ package enum StartCause: String, Codable, Sendable {
     case moved
 }
 
-/// One host that may be running a VM: an order to start it, until something proves that it does not run
-/// there.
+/// An order to start a VM on a host; the VM may be running there until the opposite is proved.
 ///
-/// While a VM has a claim nobody else may start it. A claim ends in three ways only: its host's life is
-/// certified dead; its host, having shown the master's epoch, reports that this start failed or ended; or its
-/// host, having shown the master's epoch, does not run it and the order is of an earlier epoch, which that
-/// host can no longer carry out. A VM that moves has two, from before the destination prepares until one
-/// of the hosts is free of it.
+/// While a VM has a start order, no other host may start it. An order ends in only three cases. (1) The
+/// host's life is certified dead. (2) The host has shown the master's epoch and reports that the start failed
+/// or the guest ended. (3) The host has shown the master's epoch and does not run the VM, and the order is
+/// from an earlier epoch, so the host can no longer carry it out.
+///
+/// A migrating VM has two orders, from before the destination prepares until one host no longer has the VM.
 package struct StartOrder: Codable, Hashable, Sendable {
     /// The host's row.
     package var host: Int
@@ -37,21 +37,19 @@ package struct StartOrder: Codable, Hashable, Sendable {
     package var orderID: StartOrderID
     /// The incarnation number of the master that gave it ([ACT-1]).
     package var masterNumber: UInt32
-    /// The record in which it first stood.
+    /// The first record version that contained the order.
     package var issued: RecordVersion
-    /// Why.
+    /// Why the VM is started.
     package var cause: StartCause
-    /// What proves that the VM runs nowhere else; empty for a first start and on the host where it
-    /// ended.
+    /// What proves that the VM runs nowhere else; empty for a first start and on the host where it ended.
     package var proofs: [CertificateReport]
     /// When, in seconds since 1970.
     package var wallSeconds: Int64
     /// Its host has reported it running.
     package var isRunning = false
-    /// How the guest comes from another host; nil for a start, and once it runs.
+    /// The incoming migration; nil for a normal start, and once the guest runs.
     package var arrival: Arrival?
 
-    /// The order with these fields.
     package init(
         host: Int,
         number: UInt32,
@@ -73,18 +71,17 @@ package struct StartOrder: Codable, Hashable, Sendable {
     }
 }
 
-/// What the last claim of a VM left behind: why it may be started again.
+/// How a VM's last start order ended, and so why the VM may be started again.
 package struct Release: Codable, Hashable, Sendable {
     /// Why it has to be started again.
     package var cause: StartCause
-    /// The host that it is free of; nil when it never had one.
+    /// The VM's previous host; nil if it never had one.
     package var host: Int?
     /// The proof that the host's life is over, where that is the reason.
     package var proofs: [CertificateReport]
-    /// What happened, in words.
+    /// What happened, as text.
     package var text: String
 
-    /// The release with these fields.
     package init(cause: StartCause, host: Int?, proofs: [CertificateReport] = [], text: String) {
         self.cause = cause
         self.host = host

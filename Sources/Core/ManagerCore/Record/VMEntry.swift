@@ -11,23 +11,23 @@ package struct VMEntry: Codable, Hashable, Sendable {
     package var definitionHash: String
     /// What happens when its host is lost.
     package var priority = RestartPriority.unprotected
-    /// Groups of the restart: 0 first; a negative order last.
+    /// The restart group: 0 first; a negative order last.
     package var order = 0
-    /// How long the next order waits after this machine runs, in seconds.
+    /// How long the next restart group waits after this VM runs, in seconds.
     package var startDelaySeconds = 0
-    /// Whether it ought to run.
+    /// Whether it should run.
     package var isWantedOn = false
-    /// The record that said so first: a host that has seen it acts on nothing older.
+    /// The record version that set `isWantedOn`; a host that has seen it acts on nothing older.
     package var wantedSince = RecordVersion.zero
     /// Stop without asking the guest.
     package var isStopForced = false
-    /// The operator's wish where it runs first; nil for none.
+    /// The host that the operator chose for the first start; nil for none.
     package var homeHost: Int?
-    /// Where it may be running: none, or one; more only where the record had to follow facts.
+    /// The hosts that may be running it: at most one, unless it migrates or was found on another host.
     package var startOrders: [StartOrder] = []
-    /// What the last claim left behind.
+    /// How the last start order ended.
     package var release: Release?
-    /// Failed starts and quick ends in a row.
+    /// Failed starts and early exits in a row.
     package var failures = 0
     /// Why it is where it is, or why it does not run: a sentence of the master.
     package var note = ""
@@ -36,13 +36,13 @@ package struct VMEntry: Codable, Hashable, Sendable {
     package var onGuestShutdown: GuestShutdownRule?
     /// VMs of one group are kept on different hosts where that is possible.
     package var antiAffinityGroup: String?
-    /// The row of the host that it is put on wherever there is a choice; nil for none.
+    /// The row of the preferred host; nil for none.
     package var affinity: Int?
-    /// The operator's word that it cannot run on another host than its own, and why.
+    /// The operator's reason why it cannot run on another host.
     package var migrationBlocker: String?
     /// What it needs of a host besides memory; nil: not known.
     package var needs: GuestNeeds?
-    /// It is to go to another host.
+    /// A pending migration request.
     package var moveTo: MoveRequest?
     /// The host in maintenance that it was moved away from.
     package var movedFrom: Int?
@@ -54,10 +54,9 @@ package struct VMEntry: Codable, Hashable, Sendable {
         self.definitionHash = definitionHash
     }
 
-    /// Why it cannot run on another host than its own, by the operator's word or by its definition; nil:
-    /// nothing is known against it.
+    /// Why it cannot run on another host, according to the operator or its definition; nil if it can.
     package var agileObstacle: String? { migrationBlocker ?? needs?.migrationBlocker }
 
-    /// It ought to run and may be started: no host may be running it.
+    /// It should run and may be started: no host may be running it.
     package var needsStart: Bool { isWantedOn && startOrders.isEmpty }
 }

@@ -3,7 +3,7 @@ import FailoverPlanner
 import PoolModel
 
 extension ReportBuilder {
-    /// Every host, told at `now` by the boot clock and `wallSeconds` by the clock on the wall.
+    /// Lists every host; `now` is boot clock time and `wallSeconds` is wall clock time.
     package func hosts(now: MonotonicInstant, wallSeconds: Int64) -> HostListReport {
         var report = HostListReport()
         report.hosts = liveset.hosts.indices.map { summary(of: $0, now, wallSeconds) }
@@ -35,7 +35,7 @@ extension ReportBuilder {
         return summary
     }
 
-    /// Its own word, as long as it is heard and the liveset does not know better.
+    /// The phase that the host reports, unless it is silent or the liveset contradicts it.
     private func state(of row: Int, _ facts: HostFacts?, isSilent: Bool) -> String {
         let isMember = liveset.members[row] != nil
         let isStale = !isMember && facts?.phase == "member"

@@ -36,7 +36,7 @@ extension ReportBuilder {
         return report
     }
 
-    /// What the master would say against it, by the rules that it goes by.
+    /// Why the master's rules would refuse the maintenance; nil if they would not.
     private func refusal(ofMaintenance row: Int, _ record: PoolRecord) -> String? {
         guard !record.isInMaintenance(row) else { return nil }
         guard liveset.poolState != .disabled else { return RequestRules.whileDisabled }

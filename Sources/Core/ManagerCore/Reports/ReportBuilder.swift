@@ -4,8 +4,7 @@ import FailoverPlanner
 import HypervisorAPI
 import PoolModel
 
-/// Tells people what stands in the record and what it means; made from one view, on the control socket's
-/// thread.
+/// Builds reports for operators from one `ManagerView`, on the control socket's thread.
 package struct ReportBuilder {
     let view: ManagerView
     let liveset: LivesetSnapshot
@@ -196,7 +195,7 @@ package struct ReportBuilder {
 
     // MARK: What is wrong
 
-    /// What keeps the record from being fresh, or VMs from being started.
+    /// Why the record may be stale or VMs cannot start.
     func warnings() -> [String] {
         var warnings = view.troubles.sorted { $0.key < $1.key }.map(\.value)
         guard view.liveset != nil else { return warnings }

@@ -8,7 +8,7 @@ package import PoolModel
 package final class DaemonClient: DaemonPort {
     private let client: AdminClient
 
-    /// How long one call may take; the loop stands still for so long.
+    /// The timeout of one call, during which the loop is blocked.
     package static let timeout = TimeSpan.seconds(1)
 
     /// The daemon that listens at `path`.

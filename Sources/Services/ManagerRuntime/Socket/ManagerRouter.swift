@@ -5,15 +5,15 @@ import LinuxPlatform
 import ManagerCore
 import PoolModel
 
-/// The commands of `manager.sock`, answered from the board.
+/// Answers the commands of `manager.sock` from the shared state.
 ///
-/// A request is handed to the loop, which puts it into this host's record area; the master of the pool finds
-/// it there, carries it out and answers in the record. No handler waits for that, for one thread answers all
-/// callers: the request is *pending*, and the caller asks again by its name.
+/// The loop writes a request into this host's record area. The master reads it there, carries it out and
+/// answers in the pool record. No handler waits for that, because one thread serves all callers. The request
+/// is *pending*, and the caller polls with its id.
 package enum ManagerRouter {
     
 
-    /// The router over this board.
+    /// Creates the router over the shared state.
     package static func make(_ shared: ManagerSharedState) -> AdminRouter {
         var router = AdminRouter()
         addRequests(&router, shared)

@@ -14,7 +14,7 @@ package struct RecordKeys: Sendable {
     /// The key that is accepted as well while one is rotated.
     package let previous: PoolKey?
 
-    /// The keys with these bytes; nil when one has not 32 bytes.
+    /// Creates the keys; nil if one is not 32 bytes long.
     package init?(current: [UInt8], previous: [UInt8]?) {
         guard let current = PoolKey(current) else { return nil }
         self.current = current
@@ -37,10 +37,10 @@ package final class RecordMedium {
     package let own: HostIndex
     /// The pool generation.
     package let generation: PoolGeneration
-    /// The most bytes of payload that one copy takes.
+    /// The maximum number of bytes of payload that one copy takes.
     package var payloadLimit: Int { codec.poolPayloadLimit }
 
-    /// The way by which a write of a former life may still come; nil when there is none.
+    /// The path on which a write of an earlier life may still land; nil if there is none.
     var pathOfFormerWrites: String? { device.pathOfFormerWrites }
 
     private let path: String
@@ -103,8 +103,9 @@ package final class RecordMedium {
         copies = Array(repeating: blank, count: header.hostNames.count)
     }
 
-    /// Holds the lock of `lives` until nothing writes by way of this medium any more: a later run of the
-    /// manager takes the own area only then ([VIEW-3]).
+    /// Holds the lock of `lives` for as long as this medium can write.
+    ///
+    /// A later run of the manager can take over the area only after that ([VIEW-3]).
     func hold(_ lives: consuming StaleWriteGuard) { staleWrites = consume lives }
 
     // MARK: Reading
@@ -117,11 +118,10 @@ package final class RecordMedium {
         return areas
     }
 
-    /// Reads one area until no copy was torn, or twice in a row found the same.
+    /// Reads one area until no copy is torn or two readings agree.
     ///
-    /// A copy that is torn may be one that its owner writes at this moment, and then the others may have been
-    /// read too early to hold what was newest when the reading began. Found the same twice, nobody writes
-    /// there.
+    /// The owner may be writing a torn copy right now. The other copies may then have been read too early to
+    /// include the newest record. Two equal readings show that nobody is writing.
     private func readArea(_ row: Int) throws(RecordMediumError) -> AreaContent {
         var former: [RecordCopy]?
         for _ in 0..<RecordMedium.readingLimit {
@@ -143,7 +143,7 @@ package final class RecordMedium {
         if copies[row][copy].isWhole, copies[row][copy].head == head { return copies[row][copy] }
         let need = buffer.withBytes(in: 0..<block) { codec.poolRecordBytes(firstBlock: $0) }
         if need > block { try read(place.lowerBound, need) }
-        // The whole was read anew, so its head is as well.
+        // The record may have been read again, so take its head again.
         let newHead = buffer.withBytes(in: 0..<RecordMedium.headBytes) { bytes in
             bytes.indices.map { bytes[$0] }
         }
@@ -171,8 +171,8 @@ package final class RecordMedium {
             }
         }
         guard let newest else {
-            // Where the sequences are lost the time of day stands in, so that readers do not take the next
-            // for old.
+            // The sequence is lost. Derive one from the wall clock, so that readers accept the next write as
+            // new.
             if row == own.row { take(0, UInt64(max(WallClock.secondsSince1970, 0)) << 20) }
             return .damaged("no copy of it is whole (\(reason))")
         }
@@ -190,7 +190,7 @@ package final class RecordMedium {
         return content
     }
 
-    /// Learns where the own newest record stands; before the first own write that is what the last run left.
+    /// Notes which copy holds this host's newest record; before the first write it is the previous run's.
     private func take(_ copy: Int, _ sequence: UInt64) {
         guard sequence >= lastSequence else { return }
         lastSequence = sequence
@@ -199,13 +199,13 @@ package final class RecordMedium {
 
     // MARK: Writing
 
-    /// Writes the own area: on the medium when it returns.
+    /// Writes this host's area durably.
     ///
-    /// To be called after the first reading only.
+    /// Call it only after the first reading.
     ///
     /// The copy that holds the newest record known to be on the medium is never the one overwritten. After a
-    /// failure the sequence is used up and the next copy is taken; a copy with a write that may still land
-    /// is not written again until the device says that it cannot ([VIEW-3]).
+    /// failure the sequence is used up and the next copy is taken; a copy with a write that may still land is
+    /// not written again until the device says that it cannot ([VIEW-3]).
     package func write(_ payload: RecordPayload) throws(RecordMediumError) {
         try reopenIfNeeded()
         let bytes: [UInt8]
@@ -291,7 +291,7 @@ package final class RecordMedium {
         }
     }
 
-    /// After an error the device is opened anew, and must lead to the same pool generation.
+    /// After an error the device is opened again, and must lead to the same pool generation.
     private func reopenIfNeeded() throws(RecordMediumError) {
         do throws(StatefileError) {
             guard try device.open(until: deadline) || !isOpen else { return }
@@ -307,7 +307,7 @@ package final class RecordMedium {
     }
 }
 
-/// One copy of a record area as it was read last.
+/// One copy of a record area as it was last read.
 struct RecordCopy: Equatable {
     enum State: Equatable {
         case unread
@@ -334,12 +334,12 @@ package enum RecordMediumError: Error, Equatable, Sendable, CustomStringConverti
     case noRoom(path: String)
     /// An area changed whenever it was read.
     case restless(host: String, path: String)
-    /// Every copy that could be written has a write under way that may still land.
+    /// Every copy that could be written has a write in flight that may still land.
     case unsettled(path: String)
     /// The record does not fit, or cannot be encoded.
     case payload(String)
 
-    /// The sentence, with the next step.
+    /// The message, with the next step.
     package var description: String {
         switch self {
         case .statefile(let error): error.description

@@ -4,12 +4,12 @@ import PoolModel
 import StatefileMedium
 import StatefileTransports
 
-/// The way to the own record area: alone on this host first, then open, then with no former write left that
-/// could land ([VIEW-3]).
+/// Takes over this host's record area.
 ///
-/// The medium that comes of it keeps the lock.
+/// It takes the host's lock, opens the statefile, and waits until no earlier write can land ([VIEW-3]). The
+/// resulting medium keeps the lock.
 struct RecordOpening: ~Copyable {
-    /// What one attempt came to.
+    /// The result of one attempt.
     enum Outcome {
         case opened(RecordMedium, [AreaContent])
         case waiting(String)
@@ -29,7 +29,7 @@ struct RecordOpening: ~Copyable {
         self.lockPath = lockPath
     }
 
-    /// Goes on from where the last attempt ended.
+    /// Continues from where the last attempt ended.
     mutating func attempt() -> Outcome {
         do throws(RecordMediumError) {
             let now = BootClock().now()
@@ -40,7 +40,7 @@ struct RecordOpening: ~Copyable {
             }
             guard staleWrites?.isAlone(now: now) == true else { return obstacle }
             let medium = try opened()
-            // Reading serves the ways that are not taken over yet.
+            // Reading also services the paths that are not taken over yet.
             let areas = try medium.readAreas()
             guard staleWrites?.isOver(now: now, openPath: medium.pathOfFormerWrites) == true else {
                 return obstacle

@@ -3,7 +3,7 @@ import FoundationEssentials
 import ManagerCore
 
 extension RecordPayload {
-    /// Below so many bytes the JSON stands as it is, for people to read.
+    /// JSON up to this size stays uncompressed, so that people can read it.
     private static let plainLimit = 4096
     /// The first byte of compressed JSON, which no JSON begins with; its size follows in four bytes.
     private static let compressedMark: UInt8 = 0x04
@@ -29,7 +29,7 @@ extension RecordPayload {
         return plain
     }
 
-    /// The bytes, with so many of the oldest ledger lines dropped that they fit into `limitBytes`.
+    /// Encodes the payload, dropping the oldest ledger lines until it fits into `limitBytes`.
     package func encoded(limitBytes: Int) throws -> [UInt8] {
         var payload = self
         var lines = payload.master?.ledger.entries.count ?? 0
@@ -91,7 +91,7 @@ package enum RecordPayloadError: Error, Hashable, Sendable, CustomStringConverti
     /// A newer program wrote it.
     case newerFormat(Int)
 
-    /// The sentence for the operator.
+    /// The message for the operator.
     package var description: String {
         switch self {
         case .tooLarge(let bytes, let limit):

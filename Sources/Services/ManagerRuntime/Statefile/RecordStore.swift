@@ -8,7 +8,7 @@ import Synchronization
 
 /// The storage thread of the manager: one reading and one write at a time, each on demand.
 ///
-/// It may hang as long as the storage does; the loop goes on without it. The first thing it does is to make
+/// It may hang as long as the storage does; the loop continues without it. The first thing it does is to make
 /// sure that no write of a former run or boot can land any more ([VIEW-3]).
 package final class RecordStore: RecordPort, Sendable {
     private struct Jobs {
@@ -42,14 +42,14 @@ package final class RecordStore: RecordPort, Sendable {
         _ = try PlatformThread.start(name: "hf-record", stackByteCount: 4 << 20) {
             var source = source
             while true {
-                // Given up before the next one is opened: it holds this host's lock.
+                // Release the medium before opening the next, because it holds this host's lock.
                 if let medium = self.open(source, hostName, keys, lockPath) { self.work(over: medium) }
                 if let place = self.jobs.withLock({ $0.place.take() }) { source.address = place }
             }
         }
     }
 
-    /// The record areas are on another statefile: they are opened there, and told anew.
+    /// Reopens the record areas on another statefile, which sends a new `opened` event.
     package func move(to address: String) -> Bool {
 guard let place = try? StatefileAddress(address) else { return false }
 jobs.withLock { $0.place = place }
@@ -72,7 +72,7 @@ return true
         ownWaker.wake()
     }
 
-    /// Asks for a write of the own area; there is at most one at a time.
+    /// Asks for a write of this host's area; there is at most one at a time.
     package func write(_ payload: RecordPayload) {
         jobs.withLock { jobs in
             precondition(jobs.write == nil, "one write of the record at a time")
@@ -94,8 +94,7 @@ return true
         loopWaker.wake()
     }
 
-    /// Takes over the areas, and waits as long as anything keeps this run from them; nil when they are
-    /// elsewhere by then.
+    /// Takes over the areas, retrying as long as needed; nil if the statefile moves meanwhile.
     private func open(
         _ source: StatefileSource,
         _ hostName: String,
@@ -114,7 +113,7 @@ return true
                     payloadLimit: medium.payloadLimit,
                     generation: medium.generation
                 )
-                // What was asked of the former areas is forgotten with their answers.
+                // Drop the jobs for the previous areas.
                 jobs.withLock { ($0.write, $0.reading) = (nil, nil) }
                 tell(.opened(opened))
                 return medium

@@ -10,7 +10,7 @@ import Synchronization
 
 /// Tries another statefile as this host's daemon would use it, before a pool moves there.
 ///
-/// On a thread of its own, for what is tried may hang.
+/// It has its own thread, because the test may hang.
 package final class StatefileProbe: Sendable {
     private struct SharedState {
         var wanted: StatefileTrial?
@@ -21,7 +21,7 @@ package final class StatefileProbe: Sendable {
     private let source: StatefileSource
     private let keys: RecordKeys
 
-    /// Starts its thread, which lives as long as the process; `source` says as whom this host logs in.
+    /// Starts its thread, which lives as long as the process; `source` supplies this host's credentials.
     package init(source: StatefileSource, keys: RecordKeys) throws(SystemError) {
         (self.source, self.keys) = (source, keys)
         waker = try Waker()
@@ -72,7 +72,7 @@ package final class StatefileProbe: Sendable {
         }
     }
 
-    /// Opens what is there; a file that is still to be made needs no more than its folder.
+    /// Opens the statefile; if the file does not exist yet, its folder is enough.
     private func reach(_ device: inout TransportDevice) throws(StatefileError) -> String? {
         do throws(StatefileError) {
             _ = try device.open(until: ToolPatience.deadline)
