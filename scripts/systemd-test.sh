@@ -273,7 +273,7 @@ told() {
 
 group_may_look() {
     told holdfast lab1 holdfast status && told holdfast web1 holdfast vm list &&
-        told holdfast 'may look and change nothing' holdfast host fence lab2 --yes --by systemd-test &&
+        told holdfast 'has read-only access' holdfast host fence lab2 --yes --by systemd-test &&
         told nogroup 'run it again with sudo' holdfast status
 }
 

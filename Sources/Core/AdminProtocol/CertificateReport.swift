@@ -35,11 +35,11 @@ package struct CertificateReport: Codable, Hashable, Sendable {
             "its last sign of life was \(seconds(issuedAtNanoseconds - evidenceFromNanoseconds)) s old,"
                 + " longer than it can live without one (\(seconds(Int64(boundMilliseconds) * 1_000_000)) s)"
         case .tombstone: "its own last record says that it had stopped every guest"
-        case .newBoot: "it has booted anew"
+        case .newBoot: "it has rebooted"
         case .confirmedOff: "a fence agent or the storage target confirmed that it is off"
         case .operatorConfirmed: "an operator confirmed it"
         case .carriedByView: "the liveset no longer carries it, an earlier view's proposer had certified it"
-        case .newerIncarnation: "a newer life of it was admitted and does not run this machine"
+        case .newerIncarnation: "a newer life of it was admitted and does not run this VM"
         }
     }
 

@@ -21,7 +21,7 @@ package enum PermitRule {
         }
         guard !isFencing else { throw refusal("this host is stopping itself") }
         guard status.phase == .member else {
-            throw refusal("this host is no member of the liveset (\(PhaseWord(status.phase).rawValue))")
+            throw refusal("this host is not a member of the liveset (\(PhaseWord(status.phase).rawValue))")
         }
         guard status.view.state == .active else {
             throw refusal("the pool is \(PoolStateWord(status.view.state).rawValue), not active")

@@ -98,7 +98,7 @@ package enum DomainXMLError: Error, Hashable, Sendable, CustomStringConvertible 
 
     package var description: String {
         switch self {
-        case .malformed(let what): "it is no domain XML: \(what)"
+        case .malformed(let what): "it is not domain XML: \(what)"
         case .missing(let element):
             "it has no <\(element)>; 'virsh dumpxml --inactive --security-info NAME' writes a complete one"
         case .badValue(let element, let text): "<\(element)> holds '\(text)'"

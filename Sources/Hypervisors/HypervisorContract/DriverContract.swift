@@ -187,7 +187,7 @@ final class DriverTrial {
         let end = end()
         expect(end?.cause == .stopped, "it ended as \(end.map { "\($0.cause)" } ?? "nothing")")
         expect(end?.orderID == "e3-17", "its end names order \(end?.orderID ?? "none")")
-        expect(!isExecuting(0) && state(drivers[0]) == nil, "it is told ended and still there")
+        expect(!isExecuting(0) && state(drivers[0]) == nil, "it is reported as ended but is still there")
         try drivers[0].kill("not-there")
         try drivers[0].stop("not-there", grace: .seconds(1))
     }
@@ -196,7 +196,7 @@ final class DriverTrial {
         for (sample, cause) in [(SampleGuest.shutsDown, GuestEnd.Cause.shutDown), (.crashes, .crashed)]
         where try begin(sample) {
             let end = end()
-            expect(end?.cause == cause, "\(sample): told as \(end.map { "\($0.cause)" } ?? "nothing")")
+            expect(end?.cause == cause, "\(sample): reported as \(end.map { "\($0.cause)" } ?? "nothing")")
         }
     }
 
@@ -217,10 +217,10 @@ final class DriverTrial {
         try drivers[1].prepareIncoming(order(definition))
         expect(state(drivers[1])?.state == .incoming, "it is not listed as incoming at once")
         expect(eventually { state(drivers[1])?.address != nil }, "it never gives an address")
-        expect(!isExecuting(1), "it executes although nobody let it go")
+        expect(!isExecuting(1), "it executes although nobody resumed it")
         try drivers[1].kill(DriverTrial.name)
-        expect(end(of: 1)?.orderID == "e3-17", "taken back, it does not end with its order")
-        expect(state(drivers[1]) == nil, "taken back, it is still listed")
+        expect(end(of: 1)?.orderID == "e3-17", "after a cancel, it does not end with its order")
+        expect(state(drivers[1]) == nil, "after a cancel, it is still listed")
     }
 
     func migrateOut() throws {
@@ -233,17 +233,17 @@ final class DriverTrial {
         }
         try drivers[0].migrateOut(DriverTrial.name, to: address)
         let end = end()
-        expect(end?.cause == .migratedOut, "the source tells \(end.map { "\($0)" } ?? "nothing")")
+        expect(end?.cause == .migratedOut, "the source reports \(end.map { "\($0)" } ?? "nothing")")
         expect(!isExecuting(0), "it still executes on the source")
-        expect(!isExecuting(1), "it executes on the destination before it is let go")
+        expect(!isExecuting(1), "it executes on the destination before it is resumed")
         do {
             try resume { () throws(StartRefusal) in throw StartRefusal("no") }
-            expect(false, "letting go without a permit was no error")
-        } catch { expect(error == .notPermitted("no"), "letting go without a permit gave: \(error)") }
+            expect(false, "resuming without a permit was no error")
+        } catch { expect(error == .notPermitted("no"), "resuming without a permit gave: \(error)") }
         expect(state(drivers[1])?.state == .incoming && !isExecuting(1), "a refusal changed its state")
         try resume { .distantFuture }
-        expect(eventually { isExecuting(1) }, "let go, it does not execute")
-        expect(eventually { state(drivers[1])?.state == .running }, "let go, it is not listed as running")
+        expect(eventually { isExecuting(1) }, "after resume, it does not execute")
+        expect(eventually { state(drivers[1])?.state == .running }, "after resume, it is not listed as running")
     }
 
     func lostMigration() throws {
@@ -257,8 +257,8 @@ final class DriverTrial {
                 return !drivers[0].failedMigrations().isEmpty
             }
         } catch { isTold = true }
-        expect(isTold, "nobody is told that the handover failed")
+        expect(isTold, "the failed migration is not reported")
         expect(eventually { state(drivers[0])?.state == .running }, "it is not listed as running")
-        expect(isExecuting(0), "it does not run on")
+        expect(isExecuting(0), "it does not keep running")
     }
 }

@@ -44,7 +44,7 @@ struct Emulator {
                 name: name,
                 reason:
                     "its emulator, process \(process.pid), is not below guest-cgroup \(guestCgroup) and cannot be "
-                    + "moved there (\(error)), so a fence could not stop it; mend [fencing] guest-cgroup"
+                    + "moved there (\(error)), so a fence could not stop it; fix [fencing] guest-cgroup"
             )
         }
     }

@@ -36,10 +36,10 @@ extension LibvirtDriver {
     /// Asks libvirt to migrate the domain; returns at once.
     package func migrateOut(_ name: String, to address: String) throws(HypervisorError) {
         guard let run = runs[name], run.step == .running, !run.wasStopped else {
-            throw .failed(name: name, reason: "it does not run here, so it cannot be handed over")
+            throw .failed(name: name, reason: "it does not run here, so it cannot be migrated")
         }
         guard let connection = watch.connection else {
-            throw .failed(name: name, reason: "libvirt does not answer, so it cannot be handed over now")
+            throw .failed(name: name, reason: "libvirt does not answer, so it cannot be migrated now")
         }
         let now = clock.now()
         var record = run.record
@@ -110,7 +110,7 @@ extension LibvirtDriver {
     {
         takeAnswers()
         guard let run = runs[name], run.step == .incoming || run.step == .released, !run.wasStopped else {
-            throw .failed(name: name, reason: "it has not come in")
+            throw .failed(name: name, reason: "it has not arrived")
         }
         guard run.step == .incoming else {
             throw .preparing(name: name, reason: "libvirt does not say whether it runs; it counts as running")

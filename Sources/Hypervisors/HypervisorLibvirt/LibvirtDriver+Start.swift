@@ -16,7 +16,7 @@ extension LibvirtDriver {
         takeAnswers()
         guard let run = runs[order.name] else {
             try begin(order, permit)
-            throw .preparing(name: order.name, reason: "libvirt makes its domain")
+            throw .preparing(name: order.name, reason: "libvirt is creating its domain")
         }
         let now = clock.now()
         guard !run.isUnmanaged, run.record.orderID == order.orderID, !run.wasStopped else {
@@ -26,7 +26,7 @@ extension LibvirtDriver {
         switch run.step {
         case .creating:
             let span = TimeSpan.milliseconds((now - run.record.startedAt).inMilliseconds)
-            throw .preparing(name: order.name, reason: "libvirt makes its domain, for \(span) now")
+            throw .preparing(name: order.name, reason: "libvirt is creating its domain, for \(span) now")
         case .parked: try release(run, permit)
         case .released:
             throw .preparing(
@@ -37,7 +37,7 @@ extension LibvirtDriver {
             // Report the failure only after the cleanup, because another host may then try.
             throw .preparing(
                 name: order.name,
-                reason: "it could not be started; what is left of it is taken away"
+                reason: "it could not be started; its remains are being removed"
             )
         case .running, .incoming, .migratingOut, .leaving:
             throw .stillRuns(name: order.name, detail: run.guest.detail)
@@ -164,7 +164,7 @@ extension LibvirtDriver {
         do throws(LibvirtError) { _ = try result.get() } catch {
             throw error.kind == .definition
                 ? .badDefinition(name: name, reason: error.description)
-                : .failed(name: name, reason: "libvirt could not make it: \(error)")
+                : .failed(name: name, reason: "libvirt could not create it: \(error)")
         }
         run.isMade = true
         try enclose(run)
@@ -191,7 +191,7 @@ extension LibvirtDriver {
         if let failure {
             // After a broken connection the outcome is unknown until the next list.
             guard failure.kind != .connection else { return }
-            throw .failed(name: run.record.name, reason: "libvirt did not let it go: \(failure)")
+            throw .failed(name: run.record.name, reason: "libvirt did not resume it: \(failure)")
         }
         try confirm(run)
     }

@@ -54,7 +54,7 @@ extension LibvirtDriver {
         wake(run, now)
         if run.step == .released, let domain {
             if domain.state == .paused {
-                run.step = .failing(.failed(name: run.record.name, reason: "libvirt did not let it go"))
+                run.step = .failing(.failed(name: run.record.name, reason: "libvirt did not resume it"))
             } else {
                 try? confirm(run)
             }

@@ -120,7 +120,7 @@ package final class LibvirtDriver: HypervisorDriver {
     private func recoverGuests(_ name: String) throws(HypervisorError) -> String? {
         guard let record = files.read(name) else {
             throw .unusable(
-                "the file \(settings.directory)/\(name).domain is damaged, so nothing tells whether '\(name)' runs; "
+                "the file \(settings.directory)/\(name).domain is damaged, so it is unknown whether '\(name)' runs; "
                     + "make sure that it does not ('virsh list'), then remove the file"
             )
         }
@@ -133,7 +133,7 @@ package final class LibvirtDriver: HypervisorDriver {
         let run = DomainRun(record, steps[record.phase] ?? .released, now: clock.now())
         if record.phase == .incoming { run.address = address.migrationURI }
         runs[name] = run
-        return "'\(name)' may run on as domain \(record.uuid), order \(record.orderID)"
+        return "'\(name)' may still run as domain \(record.uuid), order \(record.orderID)"
     }
 
     // MARK: Listing

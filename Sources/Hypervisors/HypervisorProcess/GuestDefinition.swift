@@ -29,7 +29,7 @@ struct GuestDefinition: Codable {
         guard FileManager.default.isExecutableFile(atPath: program) else {
             throw .failed(
                 name: order.name,
-                reason: "\(program) is no program that can be executed on this host"
+                reason: "\(program) is not a program that can be executed on this host"
             )
         }
         let words = ["host": host, "guest": order.name, "intent": order.orderID]

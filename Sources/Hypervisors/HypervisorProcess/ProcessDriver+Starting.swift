@@ -70,7 +70,7 @@ extension ProcessDriver {
         var state = ProcessIdentity.state(of: child.process.pid)
         while state?.letter != "T" {
             guard state != nil, state?.letter != "Z", clock.now() - begun < ProcessDriver.parkingLimit else {
-                throw .failed(name: order.name, reason: "its process ended or hung before it was let go")
+                throw .failed(name: order.name, reason: "its process ended or hung before it was resumed")
             }
             clock.sleep(until: clock.now() + .milliseconds(1))
             state = ProcessIdentity.state(of: child.process.pid)
@@ -120,10 +120,10 @@ extension ProcessDriver {
     /// The memory of a process cannot be sent, so the guest restarts there.
     package func migrateOut(_ name: String, to address: String) throws(HypervisorError) {
         guard address.hasPrefix(ProcessDriver.addressPrefix), address != ownAddress else {
-            throw .failed(name: name, reason: "'\(address)' is no other host with a process driver")
+            throw .failed(name: name, reason: "'\(address)' is not another host with a process driver")
         }
         guard let process = running[name], process.phase == .running else {
-            throw .failed(name: name, reason: "it does not run here and so cannot be handed over")
+            throw .failed(name: name, reason: "it does not run here and so cannot be migrated")
         }
         process.leave(deadline: clock.now() + ProcessDriver.leavingLimit)
     }

@@ -71,7 +71,7 @@ package final class ProcessDriver: HypervisorDriver {
 
     /// Finds the guests of a former run; what is left of an earlier boot is killed.
     package func recoverGuests() throws(HypervisorError) -> [String] {
-        try settings.prepare("create it, or mend [fencing] guest-cgroup")
+        try settings.prepare("create it, or fix [fencing] guest-cgroup")
         var sentences: [String] = []
         for name in try files.names() { sentences.append(try recoverGuests(name)) }
         return sentences
@@ -83,7 +83,7 @@ package final class ProcessDriver: HypervisorDriver {
             guard let cgroup else {
                 throw .unusable(
                     "the runtime file \(settings.directory)/\(name).guest is damaged, and without a guest-cgroup"
-                        + " nothing tells whether '\(name)' runs; make sure that it does not, then remove the file"
+                        + " it is unknown whether '\(name)' runs; make sure that it does not, then remove the file"
                 )
             }
             try? cgroup.kill()
@@ -109,9 +109,9 @@ package final class ProcessDriver: HypervisorDriver {
             record.identity.shows(ProcessDriver.parkedName, in: "cmdline")
         {
             process.kill()
-            return "'\(name)' was parked by a former manager and never let go: it is stopped"
+            return "'\(name)' was parked by a former manager and never resumed: it is stopped"
         }
-        return "'\(name)' runs on as process \(record.identity.pid), order \(record.orderID)"
+        return "'\(name)' still runs as process \(record.identity.pid), order \(record.orderID)"
     }
 
     // MARK: Listing

@@ -117,7 +117,7 @@ final class RunningProcess {
 
     private func leaderEnding() -> Ending? {
         guard let child else {
-            let text = "ended; with which status is not known, a former manager started it"
+            let text = "ended with an unknown status, because a former manager started it"
             return record.identity.isRunning ? nil : Ending(text: text, isClean: false)
         }
         switch child.process.ending(deadline: .distantPast) {

@@ -12,8 +12,8 @@ struct HoldfastManager: ParsableCommand {
         commandName: "holdfast-manager",
         abstract: "Keep the pool's VMs running: start, stop and restart them as the pool record says.",
         discussion: """
-            Needs the daemon, holdfastd, which says who is alive; may be stopped and started again at any time, the \
-            guests go on. Exit status: 0 stopped on request; 69 another manager runs on this host; 70 a bug; 71 the \
+            Needs the daemon, holdfastd, which reports the live hosts. You can restart the manager at any time; \
+            guests keep running. Exit status: 0 stopped on request; 69 another manager runs here; 70 a bug; 71 the \
             system refused something; 73 a directory or file cannot be used; 78 the configuration is wrong.
             """,
         version: "0.1.0"
@@ -25,7 +25,7 @@ struct HoldfastManager: ParsableCommand {
     )
     var config = DaemonSettings.defaultFile
 
-    @Flag(help: "Check the configuration and the key file, say what follows for the manager, and exit.")
+    @Flag(help: "Check the configuration and the key file, print the manager's settings, and exit.")
     var checkConfig = false
 
     func run() throws {

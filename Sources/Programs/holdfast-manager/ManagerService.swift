@@ -41,7 +41,7 @@ final class ManagerService {
         guard let id = BootID(readingFrom: settings.host.bootIDFile) else {
             throw ManagerFailure(
                 .configuration,
-                "host.boot-id-file = \(settings.host.bootIDFile) holds no boot id (a UUID); mend the path"
+                "host.boot-id-file = \(settings.host.bootIDFile) holds no boot id (a UUID); fix the path"
             )
         }
         boot = String(id.rawValue, radix: 16)
@@ -101,7 +101,7 @@ final class ManagerService {
             if let signal = signals.next() {
                 let count = loop.guestCount
                 log.logger.notice(
-                    "the manager stops (\(signal)); \(count) guests of this host go on, and its next start finds them"
+                    "the manager stops (\(signal)); \(count) guests keep running here, and its next start finds them"
                 )
                 return
             }
@@ -250,7 +250,7 @@ log: LoopLog(log.logger)
             do throws(OwnFileError) {
                 try rearming.set(after: seconds, by: command.by ?? "user \(peer.userID)")
             } catch {
-                throw AdminFailure(.failed, "it cannot be written down: \(error)")
+                throw AdminFailure(.failed, "the plan cannot be saved: \(error)")
             }
             return Accepted(message: "this host switches high availability on again in \(seconds) s")
         }

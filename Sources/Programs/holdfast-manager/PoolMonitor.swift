@@ -163,7 +163,7 @@ final class PoolMonitor: Sendable {
             let text =
                 plan.isDue(wallSeconds)
                 ? "high availability is on again, as \(plan.by) asked when it was disabled"
-                : "high availability is on again before the time that \(plan.by) asked for: that is forgotten"
+                : "high availability is on again before the time that \(plan.by) asked for; the timer is cancelled"
             let event = makeEvent(.manager, .notice, text)
             history.append(event)
             tell(event)

@@ -21,7 +21,7 @@ package struct AdminRouter: Sendable {
         handlers[Command.name] = { id, line, peer in
             guard !peer.mayOnlyAsk || Command.self is any AdminQuestion.Type else {
                 let sentence =
-                    "user \(peer.userID) may look and change nothing: '\(Command.name)' is for root; run it with sudo"
+                    "user \(peer.userID) has read-only access: '\(Command.name)' is for root; run it with sudo"
                 return AdminFraming.refusalLine(id: id, AdminFailure(.forbidden, sentence))
             }
             let command: Command
@@ -62,7 +62,7 @@ package struct AdminRouter: Sendable {
             head = try JSONDecoder().decode(AdminFraming.RequestHead.self, from: line)
         } catch {
             let sentence =
-                "the line is no JSON object with a number 'id' and a string 'command': \(Self.say(error))"
+                "the line is not a JSON object with a number 'id' and a string 'command': \(Self.say(error))"
             return AdminFraming.refusalLine(id: 0, AdminFailure(.malformedRequest, sentence))
         }
         guard let handler = handlers[head.command] else {

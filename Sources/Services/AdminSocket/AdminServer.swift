@@ -128,7 +128,7 @@ package final class AdminServer: Sendable {
         guard !listener.isShared || count >= AdminServer.connectionLimit / 2 else { return connection }
         let sentence =
             listener.isShared
-            ? "\(count) callers look already, which is the limit; try again"
+            ? "\(count) read-only clients are connected, which is the limit; try again"
             : "user \(peer.userID) may not use \(path); only root and the daemon's own user may"
         connection.refuseAndClose(AdminFailure(.forbidden, sentence))
         return connection.isDone ? nil : connection

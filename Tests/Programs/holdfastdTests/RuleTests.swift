@@ -36,7 +36,7 @@ import Testing
         let member = StatusFixture.member()
         #expect(refusal(good, nil)?.contains("no engine yet") == true)
         #expect(refusal(good, member, isFencing: true)?.contains("stopping itself") == true)
-        #expect(refusal(good, StatusFixture.fresh())?.contains("no member") == true)
+        #expect(refusal(good, StatusFixture.fresh())?.contains("not a member") == true)
         #expect(refusal(good, member, later: .seconds(3))?.contains("lease ran out") == true)
         let old = PermitStartCommand(epoch: 4, masterIncarnation: 4)
         #expect(refusal(old, member)?.contains("carries epoch 4, this host's newest view is 5") == true)

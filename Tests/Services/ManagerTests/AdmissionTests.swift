@@ -30,7 +30,7 @@ struct AdmissionTests {
         #expect(pool.ask(promise(1), with: &decider)?.isAccepted == true)
         let refusal = pool.ask(promise(2), with: &decider)
         #expect(refusal?.isAccepted == false)
-        #expect(refusal?.text.contains("could no longer take 2 host failures") == true)
+        #expect(refusal?.text.contains("could no longer tolerate 2 host failures") == true)
         #expect(pool.record.settings.failuresToTolerate == 1)
         #expect(pool.ask(promise(-1), with: &decider)?.isAccepted == true)
         #expect(pool.record.settings.failuresToTolerate == nil)
@@ -45,7 +45,7 @@ struct AdmissionTests {
             wish.priority = priority
             let answer = pool.ask(.register(wish), with: &decider)
             #expect(answer?.isAccepted == false)
-            #expect(answer?.text.contains("could no longer take 1 host failure") == true)
+            #expect(answer?.text.contains("could no longer tolerate 1 host failure") == true)
         }
         wish.memoryMiB = 100
         #expect(pool.ask(.register(wish), with: &decider)?.isAccepted == true)
@@ -129,7 +129,7 @@ struct AdmissionTests {
         pool.decide(&decider)
         #expect(pool.ask(promise(2), with: &decider)?.isAccepted == true)
         let answer = pool.ask(maintenance(1), with: &decider)
-        #expect(answer?.text.contains("could no longer take 1 host failure: lab1 fails") == true)
+        #expect(answer?.text.contains("could no longer tolerate 1 host failure: lab1 fails") == true)
     }
 
     @Test("a lost VM goes where the pool can still take the next failure")

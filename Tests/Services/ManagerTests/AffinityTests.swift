@@ -97,7 +97,7 @@ struct AffinityTests {
         #expect(pool.ask(.register(wish), with: &decider)?.isAccepted == true)
         let answer = pool.ask(.start(name: "local", host: nil), with: &decider)
         #expect(answer?.isAccepted == false)
-        #expect(answer?.text.contains("could no longer take 1 host failure") == true)
+        #expect(answer?.text.contains("could no longer tolerate 1 host failure") == true)
     }
 
     @Test("the plan counts what the hypervisor takes beside a guest's memory")

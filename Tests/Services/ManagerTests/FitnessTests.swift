@@ -83,7 +83,7 @@ struct FitnessTests {
         #expect(fitness.objection(needs { $0.networks = ["br0"] }, on: 1) == "is not on the network br0")
         #expect(
             fitness.objection(needs { $0.cpuModel = "Skylake" }, on: 1)
-                == "cannot show a CPU of model Skylake"
+                == "does not support the CPU model Skylake"
         )
         #expect(fitness.objection(needs { $0.cpuCount = 8 }, on: 0) == "has 4 CPUs, 8 are needed")
         #expect(fitness.objection(needs { $0.cpuCount = 4 }, on: 0) == nil)

@@ -25,7 +25,7 @@ struct PlanTests {
         )
         #expect(!answer.planExists && answer.maxFailures == 0 && answer.holdsNow)
         #expect(answer.assignments == ["p": "b"] && answer.notRestartable.isEmpty)
-        #expect(answer.reasons["p"]?.hasSuffix("bound to b, and down as long as that is") == true)
+        #expect(answer.reasons["p"]?.hasSuffix("bound to b, and down while that host is down") == true)
     }
 
     @Test("one that is bound to a host that is gone has no place, and the others' plan holds")
@@ -83,6 +83,6 @@ struct PlanTests {
             return
         }
         #expect(context.codingPath.last?.stringValue == "memory_bytes")
-        #expect(context.debugDescription.contains("is no whole number"))
+        #expect(context.debugDescription.contains("is not a whole number"))
     }
 }

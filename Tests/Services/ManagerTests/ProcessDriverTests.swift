@@ -177,7 +177,7 @@ struct ProcessDriverTests {
         let second = ground.driver()
         let sentences = try second.recoverGuests()
         #expect(sentences.count == 1)
-        #expect(sentences.first?.contains("runs on as process \(pid(guest)), order e1-1") == true)
+        #expect(sentences.first?.contains("still runs as process \(pid(guest)), order e1-1") == true)
         #expect(second.guests() == first.guests())
         try second.kill("a")
         // The first driver is the parent and has to reap.
@@ -203,7 +203,7 @@ struct ProcessDriverTests {
             do { sentences = try second.recoverGuests() } catch { throw StartRefusal("\(error)") }
             return self.lease()
         }
-        #expect(sentences.first?.contains("was parked by a former manager and never let go") == true)
+        #expect(sentences.first?.contains("was parked by a former manager and never resumed") == true)
         #expect(eventually { !first.ended().isEmpty })
         #expect(eventually { second.ended().first?.orderID == "e1-1" })
         #expect(!FileManager.default.fileExists(atPath: touched))
@@ -258,7 +258,7 @@ struct ProcessDriverTests {
         #expect(reason("sleep 5").contains("it is not like {\"command\""))
         #expect(reason("{\"command\": []}").contains("absolute path"))
         #expect(reason("{\"command\": [\"sleep\"]}").contains("absolute path"))
-        #expect(reason("{\"command\": [\"/no/such\"]}").contains("/no/such is no program"))
+        #expect(reason("{\"command\": [\"/no/such\"]}").contains("/no/such is not a program"))
         #expect(
             reason("{\"command\": [\"/bin/true\"], \"environment\": {\"A=B\": \"\"}}").contains("holds '='")
         )

@@ -102,9 +102,9 @@ struct RequestTests {
         var bad = Registration(name: "db", memoryMiB: 10, definition: "x")
         #expect(text(.register(bad)).contains("there is a VM 'db' already"))
         bad.name = "a b"
-        #expect(text(.register(bad)).contains("is no name for a VM"))
+        #expect(text(.register(bad)).contains("is not a valid VM name"))
         bad.name = "../etc"
-        #expect(text(.register(bad)).contains("is no name for a VM"))
+        #expect(text(.register(bad)).contains("is not a valid VM name"))
         (bad.name, bad.memoryMiB) = ("ok", 0)
         #expect(text(.register(bad)).contains("memory = 0 MiB is not in"))
         (bad.memoryMiB, bad.definition) = (1, String(repeating: "x", count: 70_000))

@@ -116,7 +116,7 @@ struct UnmanagedGuestTests {
         var wish = Registration(name: "web", memoryMiB: 100, definition: "x")
         wish.isStarted = false
         let answer = pool.ask(.register(wish), with: &decider)
-        #expect(answer?.text == "registered; it runs on lab3 already, and goes on there")
+        #expect(answer?.text == "registered; it runs on lab3 already, and keeps running there")
         #expect(pool.place("web") == 2)
         #expect(pool.record.vm("web")?.isWantedOn == true)
     }

@@ -160,7 +160,7 @@ extension KeyedDecodingContainer {
             throw error
         } catch {
             guard let number = try? decode(Double.self, forKey: key) else { throw error }
-            let words = "\(number) is no whole number, or too large,"
+            let words = "\(number) is not a whole number, or is too large,"
             throw DecodingError.dataCorruptedError(forKey: key, in: self, debugDescription: words)
         }
     }

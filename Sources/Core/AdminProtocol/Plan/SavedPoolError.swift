@@ -21,14 +21,14 @@ package enum SavedPoolError: Error, Equatable, Sendable, CustomStringConvertible
     package var description: String {
         switch self {
         case .tooManyHosts(let count): "hosts: \(count) of them; a pool has 1 to 64"
-        case .hostTwice(let name): "hosts: '\(name)' stands there twice; ids are unique"
-        case .vmTwice(let name): "vms: '\(name)' stands there twice; ids are unique"
+        case .hostTwice(let name): "hosts: '\(name)' appears twice; ids must be unique"
+        case .vmTwice(let name): "vms: '\(name)' appears twice; ids must be unique"
         case .memory(let owner, let field, let value):
             "\(owner): \(field) = \(value); it is a number of bytes, 0 to 2^53"
         case .memoryInTotal(let vm):
             "vms: up to '\(vm)' they take more than 2^60 bytes in total; memory_bytes is a number of bytes"
         case .unknownHost(let vm, let host):
-            "vms: '\(vm)' is resident_on '\(host)', which is none of the hosts"
+            "vms: '\(vm)' is resident_on '\(host)', which is not a listed host"
         case .noSuchHost(let host, let known):
             "there is no host '\(host)' in this pool: it has \(known.joined(separator: ", "))"
         case .word(let vm, let field, let value, let allowed):

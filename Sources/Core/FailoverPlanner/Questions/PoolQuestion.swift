@@ -79,7 +79,7 @@ package struct PoolQuestion {
     private func obstacle(_ vm: SavedPool.VM) -> String {
         let why = now.filter.migrationBlocker(of: vm) ?? "it is not agile"
         let home = vm.residentOn ?? now.starts[vm.id].map(now.name)
-        return "\(why): bound to \(home ?? "the host that has its disk"), and down as long as that is"
+        return "\(why): bound to \(home ?? "the host that has its disk"), and down while that host is down"
     }
 
     private func explain(_ breach: Breach) -> PoolAnswer.Explanation {
@@ -94,7 +94,7 @@ package struct PoolQuestion {
                 case .addMemory(let memory, let host):
                     "give \(now.name(host)) \(MemoryText.of(memory)) more memory"
                 case .unprotect(let vm, let size):
-                    "protect \(vm) (\(MemoryText.of(size))) no more: "
+                    "stop protecting \(vm) (\(MemoryText.of(size))): "
                         + "'holdfast vm set \(vm) ha-restart-priority=best-effort'"
                 }
             }

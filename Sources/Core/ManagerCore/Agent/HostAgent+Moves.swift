@@ -11,7 +11,7 @@ extension HostAgent {
         switch guest.state {
         case .incoming:
             guard let vm, let startOrder, let arrival = startOrder.arrival, arrival.stage != .withdrawn else {
-                return .kill(vm: guest.name, why: "its move to this host was taken back")
+                return .kill(vm: guest.name, why: "its move to this host was cancelled")
             }
             guard vm.isWantedOn, hasWord(arrival) else { return nil }
             guard liveset.isMember, record.version.epoch == epoch, arrival.epoch == epoch else { return nil }

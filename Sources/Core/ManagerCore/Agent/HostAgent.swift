@@ -176,7 +176,7 @@ _ vm: VMEntry,
         guard let startOrder = startOrder(on: vm) else { return nil }
         guard !results.contains(where: { $0.orderID == startOrder.orderID }) else { return nil }
         guard startOrder.arrival?.stage != .withdrawn else {
-            failed(vm.name, startOrder.orderID, "its move to this host was taken back")
+            failed(vm.name, startOrder.orderID, "its move to this host was cancelled")
             return nil
         }
         guard startOrder.orderID.epoch == epoch, record.version.epoch == epoch else { return nil }
@@ -188,7 +188,7 @@ _ vm: VMEntry,
             failed(
                 vm.name,
                 startOrder.orderID,
-                "its definition in the pool record is damaged; register it anew"
+                "its definition in the pool record is damaged; register it again"
             )
             return nil
         }
@@ -203,7 +203,7 @@ return startOrder.arrival == nil ? .start(guest, startOrder) : .prepareIncoming(
         conclude(StartOrderResult(orderID: orderID, vm: vm, outcome: .failed, ranSeconds: 0, text: text))
     }
 
-    /// The daemon did not permit the start now; the order stands and is tried again.
+    /// The daemon did not permit the start now; the order stays valid and is retried.
     package mutating func refused(_ vm: String, _ text: String) { waiting[vm] = text }
 
     /// A guest ended, was stopped, or has migrated.

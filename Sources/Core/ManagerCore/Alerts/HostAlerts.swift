@@ -57,7 +57,7 @@ struct HostAlerts: Sendable {
                 PoolAlert(
                     .hostStorageLost,
                     name,
-                    "\(name) has lost its way to the statefile and gets no VMs"
+                    "\(name) has lost access to the statefile and gets no VMs"
                 )
             }
             let back = before.subtracting(after).sorted().map { name in

@@ -101,16 +101,16 @@ package struct PoolAlerts: Sendable {
         let why = outlook.answer.breach.map { ": \($0.sentence)" } ?? ""
         if present.isBroken != former.isBroken {
             guard present.isBroken else {
-                return [PoolAlert(.planHolds, "", "the pool can take \(wanted) host failures again")]
+                return [PoolAlert(.planHolds, "", "the pool can tolerate \(wanted) host failures again")]
             }
-            let text = "the pool can take \(present.most) host failures, not \(wanted)\(why)"
+            let text = "the pool can tolerate \(present.most) host failures, not \(wanted)\(why)"
             return [PoolAlert(.overcommitted, "", text)]
         }
         // A host in maintenance also lowers the required number by one.
         guard !present.isBroken, present.most < former.most,
             former.most - present.most > former.wanted - present.wanted
         else { return [] }
-        let text = "the pool can take \(present.most) host failures, before it was \(former.most)\(why)"
+        let text = "the pool can tolerate \(present.most) host failures, before it was \(former.most)\(why)"
         return [PoolAlert(.planDropped, "", text)]
     }
 }

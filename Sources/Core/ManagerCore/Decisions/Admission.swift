@@ -19,7 +19,7 @@ enum Admission {
         guard let wanted = after.failuresToTolerateNow, after.settings.allowsOvercommit != true else {
             return nil
         }
-        let allowing = "'holdfast pool set ha-allow-overcommit=true' does it all the same"
+        let allowing = "'holdfast pool set ha-allow-overcommit=true' overrides this check"
         if let reason = awayAlready(request, after, transaction) { return "\(reason); \(allowing)" }
         guard let breach = breach(after, failures: wanted, transaction) else { return nil }
         if !isPromise(request), let former = before.failuresToTolerateNow,
@@ -28,7 +28,7 @@ enum Admission {
             return nil
         }
         let loss =
-            wanted == 0 ? "hold every protected VM" : "take \(PoolAnswer.Explanation.words(wanted))"
+            wanted == 0 ? "hold every protected VM" : "tolerate \(PoolAnswer.Explanation.words(wanted))"
         let remedy = breach.remedies.first.map { "; what would help: \($0)" } ?? ""
         return "the pool could no longer \(loss): \(breach.sentence)\(remedy); \(allowing)"
     }
@@ -53,7 +53,7 @@ enum Admission {
         guard others.count >= promised else { return nil }
         let names = others.map { transaction.name($0.host) + ($0.isOver ? " (on its way back)" : "") }
         return
-            "the pool is to take \(PoolAnswer.Explanation.words(promised)), and that many hosts are away for"
+            "the pool must tolerate \(PoolAnswer.Explanation.words(promised)), and that many hosts are away for"
             + " maintenance already:"
             + " \(names.joined(separator: ", "))"
     }

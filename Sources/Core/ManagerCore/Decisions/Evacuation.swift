@@ -40,7 +40,7 @@ package struct Evacuation: Codable, Hashable, Sendable {
         // Unmanaged guests also keep the host from leaving.
         let running = transaction.evidence.report(of: host)?.running ?? []
         for guest in running where transaction.record.vm(guest.name) == nil {
-            let reason = "the pool does not know it: stop it there, or put it under the pool's care"
+            let reason = "the pool does not know it: stop it there, or register it"
             steps.append(Step(vm: guest.name, target: nil, reason: reason))
         }
     }
@@ -65,6 +65,6 @@ extension RecordTransaction {
     func hindrance(of vm: VMEntry) -> String? {
         if let migrationBlocker = migrationBlocker(of: vm) { return migrationBlocker }
         guard evidence.guest(of: vm)?.state == .paused else { return nil }
-        return "somebody paused it: let it go on, or stop it"
+        return "somebody paused it: resume it, or stop it"
     }
 }

@@ -38,7 +38,7 @@ enum MoveRules {
         guard !transaction.record.isInMaintenance(wish.host) else { return nil }
         guard transaction.isActive else { return "the pool is \(liveset.poolState.rawValue), not active" }
         guard liveset.members[wish.host] != nil else {
-            return "\(name) is no member of the liveset: there is nothing to take out of it"
+            return "\(name) is not a member of the liveset: there is nothing to take out of it"
         }
         let others = liveset.members.keys.filter { $0 != wish.host && transaction.targetObjection($0) == nil }
         guard !others.isEmpty else { return "no other host could take the VMs of \(name)" }

@@ -72,7 +72,7 @@ extension PoolRecord {
                 vm: vm,
                 host: startOrder.host,
                 orderID: startOrder.orderID,
-                text: "\(name(startOrder.host)) reports that it runs; the record did not know and follows",
+                text: "\(name(startOrder.host)) reports that it runs; the pool record is updated",
                 wallSeconds: wallSeconds
             )
         case .turnOn(let vm, let text):

@@ -129,7 +129,7 @@ extension ManagerRequest {
         case .move: "move it to another host"
         case .pool: "change the pool's settings"
         case .maintenance(let wish): wish.isOn ? "take a host into maintenance" : "end a host's maintenance"
-        case .restore(let backup): "bring in \(backup.vms.count) VMs from a backup"
+        case .restore(let backup): "import \(backup.vms.count) VMs from a backup"
         }
     }
 }

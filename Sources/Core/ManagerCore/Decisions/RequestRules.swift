@@ -52,7 +52,7 @@ package enum RequestRules {
         case .restore(let backup):
             refusal = refusalOf(backup, on: record, liveset: liveset, budgetBytes: budgetBytes)
             accepted =
-                "brought in; they are started once every host has said what it runs, and what is there already was kept"
+                "imported; the VMs start once every host has reported what it runs; existing VMs were kept"
         }
         if refusal == nil { refusal = Admission.refusal(of: request, transaction) }
         if let refusal { return RequestAnswer(id: request.id, isAccepted: false, text: refusal) }
@@ -62,7 +62,7 @@ package enum RequestRules {
     private static func registeredText(_ wish: Registration, _ transaction: RecordTransaction) -> String {
         // A VM that already runs is neither restarted nor stopped, whatever `isStarted` says.
         if let host = transaction.evidence.hosts(running: wish.name).first {
-            return "registered; it runs on \(transaction.name(host)) already, and goes on there"
+            return "registered; it runs on \(transaction.name(host)) already, and keeps running there"
         }
         return wish.isStarted ? "registered; \(startText(transaction.input.liveset))" : "registered; it is off"
     }
@@ -105,7 +105,7 @@ package enum RequestRules {
 
     private static func refusalOf(_ wish: PoolSettingsChange, _ liveset: LivesetSnapshot) -> String? {
         if let failures = wish.failuresToTolerate, failures >= liveset.hosts.count {
-            return "the pool has \(liveset.hosts.count) hosts: it cannot take \(failures) host failures"
+            return "the pool has \(liveset.hosts.count) hosts: it cannot tolerate \(failures) host failures"
         }
         if let moves = wish.parallelMoves, !(1...32).contains(moves) {
             return "parallel-moves = \(moves) is not in 1 ... 32"
@@ -130,7 +130,7 @@ package enum RequestRules {
                 memory: wish.memoryMiB
             )
             if let reason = nameRefusal(wish.name) ?? wrongHost(wish.host, liveset) ?? values {
-                return "\(wish.name): \(reason); nothing was brought in"
+                return "\(wish.name): \(reason); nothing was imported"
             }
         }
         let texts = Set(backup.vms.map(\.definition)).union(record.definitions.values)
@@ -195,7 +195,7 @@ package enum RequestRules {
             && !".-".contains(name.first ?? ".")
         return isGood
             ? nil
-            : "'\(name)' is no name for a VM: 1 to 64 letters, digits, '.', '_' or '-',"
+            : "'\(name)' is not a valid VM name: 1 to 64 letters, digits, '.', '_' or '-',"
                 + " not beginning with '.' or '-'"
     }
 

@@ -57,7 +57,7 @@ extension RestartDecider {
             }
             least = min(least, vm.memoryMiB)
             held[vm.name] =
-                "it is best-effort, and its memory is kept for the next host failure that the pool is to take"
+                "it is best-effort, and its memory is kept for the next host failure that the pool must tolerate"
         }
         return held
     }

@@ -157,7 +157,7 @@ extension RestartDecider {
             }
         } else {
             // Without the source's confirmation, the received memory may be older than the disk.
-            reason = "its host lost it before it was handed over"
+            reason = "its host lost it before the migration completed"
         }
         transaction.add(.move(vm: vm.name, .withdrawn(startOrder.orderID, reason)))
     }

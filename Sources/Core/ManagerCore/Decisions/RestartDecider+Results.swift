@@ -39,7 +39,7 @@ extension RestartDecider {
         case .done(let result): done(vm, startOrder, result, &transaction)
         case .lapsed: lapsed(vm, startOrder, &transaction)
         case .withdrawn:
-            let text = "its start on \(transaction.name(startOrder.host)) was taken back before it began"
+            let text = "its start on \(transaction.name(startOrder.host)) was cancelled before it began"
             let release = Release(cause: .requested, host: startOrder.host, text: text)
             transaction.add(.release(vm: vm.name, startOrder.orderID, release, .stopped, failures: 0))
         case .pending, .unknown: break
@@ -97,7 +97,7 @@ extension RestartDecider {
             transaction.add(.release(vm: vm.name, startOrder.orderID, release, .saved, failures: 0))
             let stays =
                 "it \(result.text): it stays off until a host of the pool runs it again; if it runs nowhere,"
-                + " 'holdfast vm start \(vm.name)' starts it anew from its disks"
+                + " 'holdfast vm start \(vm.name)' boots it from its disks"
             leaveOff(vm, stays, &transaction)
         case .shutDown, .ended, .migratedOut, .notMigrated: ended(vm, startOrder, result, &transaction)
         }

@@ -19,10 +19,10 @@ extension ManagerLoop {
             log.notice("'\(vm)' is seen running (\(orderID), \(detail))", metadata: ["vm": vm])
         case .release(let vm, let orderID, let release, let kind, _):
             let fields: LoopLog.Fields = ["vm": vm, "reason": kind.rawValue]
-            log.notice("'\(vm)' is free of order \(orderID): \(release.text)", metadata: fields)
+            log.notice("'\(vm)' is released from order \(orderID): \(release.text)", metadata: fields)
         case .found(let vm, let startOrder):
             let text =
-                "'\(vm)' runs on \(name(startOrder.host)) although the record did not know; the record follows"
+                "'\(vm)' runs on \(name(startOrder.host)) without a start order; the pool record is updated"
             log.error(text, metadata: ["vm": vm])
         case .turnOn(let vm, let text):
             log.notice("'\(vm)': \(text)", metadata: ["vm": vm])
@@ -47,8 +47,8 @@ extension ManagerLoop {
     private func words(_ step: MoveChange) -> String {
         switch step {
         case .begin(let startOrder): "moves to \(name(startOrder.host)) (\(startOrder.orderID))"
-        case .renewed(let orderID): "goes on moving under the new master (\(orderID))"
-        case .freed(let orderID): "was handed over and is free of \(orderID)"
+        case .renewed(let orderID): "continues to migrate under the new master (\(orderID))"
+        case .freed(let orderID): "has migrated, which ends order \(orderID)"
         case .withdrawn(let orderID, let reason): "does not move (\(orderID)): \(reason)"
         case .cleared(let orderID, let text): "nothing is left of its move (\(orderID)): \(text)"
         case .forgotten(let reason): "is not moved: \(reason)"

@@ -19,7 +19,7 @@ extension ManagerLoop {
         earlyEnds = []
         for failure in driver.failedMigrations() {
             log.warning(
-                "'\(failure.name)' was not handed over and runs on here: \(failure.text)",
+                "'\(failure.name)' failed to migrate and keeps running here: \(failure.text)",
                 metadata: ["vm": failure.name, "reason": "move-failed"]
             )
             core?.notMigrated(failure.name, failure.text)
@@ -110,7 +110,7 @@ extension ManagerLoop {
                 }
                 core?.refused(spec.name, reason)
             case .stillRuns(_, let detail):
-                core?.refused(spec.name, "something of it is still being cleared away (\(detail))")
+                core?.refused(spec.name, "its previous run is still being cleaned up (\(detail))")
             case .badDefinition, .failed, .unusable:
                 log.error("\(error)", metadata: ["vm": spec.name, "epoch": "\(order.permitEpoch)"])
                 core?.failed(spec.name, order.orderID, error.description)
@@ -129,7 +129,7 @@ extension ManagerLoop {
     }
 
     private func resume(_ spec: GuestSpec, _ order: StartOrder) {
-        carryOut(spec, order, "has come here and runs on") { () throws(HypervisorError) in
+        carryOut(spec, order, "has migrated here and was resumed") { () throws(HypervisorError) in
             try driver.resume(spec.name) { () throws(StartRefusal) in try permit(order) }
         }
     }
@@ -137,7 +137,7 @@ extension ManagerLoop {
     private func migrateOut(_ vm: String, _ address: String, to host: Int) {
         do throws(HypervisorError) {
             try driver.migrateOut(vm, to: address)
-            log.notice("'\(vm)' is being handed over to \(name(host))", metadata: ["vm": vm])
+            log.notice("'\(vm)' is migrating to \(name(host))", metadata: ["vm": vm])
         } catch {
             core?.notMigrated(vm, error.description)
         }

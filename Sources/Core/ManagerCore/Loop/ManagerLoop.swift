@@ -265,10 +265,10 @@ package final class ManagerLoop {
         let age = now - (askedAt[request.id] ?? now)
         // A recent request may have been answered just before the pool was disabled.
         if view.liveset?.poolState == .disabled, age > ManagerLoop.disabledPatience {
-            return "\(RequestRules.whileDisabled); the request was taken back"
+            return "\(RequestRules.whileDisabled); the request was cancelled"
         }
         guard age > ManagerLoop.requestPatience else { return nil }
-        return "no master answered within \(ManagerLoop.requestPatience); the request was taken back"
+        return "no master answered within \(ManagerLoop.requestPatience); the request was cancelled"
     }
 
     /// The driver alone can read a definition.

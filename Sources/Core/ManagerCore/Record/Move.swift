@@ -132,7 +132,7 @@ extension PoolRecord {
             for startOrder in startOrders where startOrder.arrival?.of == orderID {
                 alter(vm, startOrder.orderID) { $0.arrival?.stage = .freed }
             }
-            tell(.moved, source, orderID, "\(source.map(name) ?? "its host") has handed it over")
+            tell(.moved, source, orderID, "\(source.map(name) ?? "its host") has completed the migration")
         case .withdrawn(let orderID, let reason):
             alter(vm, orderID) { $0.arrival?.stage = .withdrawn }
             tell(
@@ -147,7 +147,7 @@ extension PoolRecord {
                 .moveFailed,
                 host(orderID),
                 orderID,
-                "\(host(orderID).map(name) ?? "?") is free of it again: \(text)"
+                "\(host(orderID).map(name) ?? "?") has cleaned up the migration: \(text)"
             )
         case .forgotten(let reason):
             update(vm) { $0.moveTo = nil }

@@ -87,10 +87,10 @@ package struct ReportBuilder {
         } else if let release = entry.release {
             sentences.append("before that: \(release.text)")
         }
-        if entry.failures > 0 { sentences.append("\(entry.failures) failed starts or quick ends in a row") }
+        if entry.failures > 0 { sentences.append("\(entry.failures) failed starts or early exits in a row") }
         switch entry.priority {
         case .restart: break
-        case .bestEffort: sentences.append("it is restarted with what protected VMs leave (best-effort)")
+        case .bestEffort: sentences.append("it is restarted if protected VMs leave room (best-effort)")
         case .unprotected: sentences.append("it is not protected: when its host is lost it stays off")
         }
         return sentences
@@ -209,7 +209,7 @@ package struct ReportBuilder {
         }
         if !liveset.isMember {
             warnings.append(
-                "this host is \(liveset.phase), no member of the liveset: nothing is started here"
+                "this host is \(liveset.phase), not a member of the liveset: nothing is started here"
             )
         }
         if liveset.master == nil, liveset.poolState == .active {
@@ -223,7 +223,7 @@ package struct ReportBuilder {
         guard view.core != nil else { return "waits for the record areas to be opened" }
         guard view.liveset != nil else { return "waits for the daemon of this host, which does not answer" }
         if let trouble = view.troubles["record-writing"] {
-            return "waits, for it cannot be written: \(trouble)"
+            return "waits because it cannot be written: \(trouble)"
         }
         guard liveset.poolState != .disabled else { return RequestRules.whileDisabled }
         guard let master = liveset.master else { return "waits for the pool to have a master" }

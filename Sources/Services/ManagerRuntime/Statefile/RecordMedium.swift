@@ -345,14 +345,14 @@ package enum RecordMediumError: Error, Equatable, Sendable, CustomStringConverti
         case .statefile(let error): error.description
         case .unknownHost(let name, let path, let table):
             "host.name = \"\(name)\" is not in the host table of the statefile \(path)"
-                + " (\(table.joined(separator: ", "))); mend the name, or format the statefile with it"
+                + " (\(table.joined(separator: ", "))); fix the name, or format the statefile with it"
         case .noRoom(let path):
             "the statefile \(path) is too small for pool records, so no VM can be protected; format a larger one"
         case .restless(let host, let path):
             "the record area of \(host) on \(path) changed each time it was read; it is read again"
         case .unsettled(let path):
             "the statefile \(path) took writes of the pool record without an answer, and they may still land; the next "
-                + "one waits until the way to it is made anew"
+                + "one waits until the path to it is reconnected"
         case .payload(let reason): "the pool record was not written: \(reason)"
         }
     }

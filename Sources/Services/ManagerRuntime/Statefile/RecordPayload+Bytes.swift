@@ -25,7 +25,7 @@ extension RecordPayload {
         guard bytes.count > 5 else { throw RecordPayloadError.malformed("it is cut off") }
         let size = (0..<4).reduce(0) { $0 | Int(bytes[$1 + 1]) << ($1 * 8) }
         guard size <= largestBytes, let plain = BlockCompression.decompress(bytes[5...], byteCount: size)
-        else { throw RecordPayloadError.malformed("what is compressed in it is damaged") }
+        else { throw RecordPayloadError.malformed("its compressed data is damaged") }
         return plain
     }
 
@@ -59,7 +59,7 @@ extension RecordPayload {
         }
         guard payload.report.host == row else {
             throw RecordPayloadError.malformed(
-                "a report of row \(payload.report.host) stands in the area of row \(row)"
+                "a report of row \(payload.report.host) is in the area of row \(row)"
             )
         }
         if let master = payload.master { try RecordPayload.check(master, hostCount: hostCount) }
@@ -70,13 +70,13 @@ extension RecordPayload {
         for vm in record.vms {
             for startOrder in vm.startOrders where !(0..<hostCount).contains(startOrder.host) {
                 throw RecordPayloadError.malformed(
-                    "\(vm.name) is claimed by row \(startOrder.host) of \(hostCount)"
+                    "\(vm.name) has a start order for row \(startOrder.host) of \(hostCount)"
                 )
             }
         }
         for (one, next) in zip(record.vms, record.vms.dropFirst()) where one.name >= next.name {
             throw RecordPayloadError.malformed(
-                "\(next.name) stands twice in the record, or in the wrong place"
+                "\(next.name) appears twice in the record, or out of order"
             )
         }
     }
