@@ -1,27 +1,27 @@
 import HypervisorAPI
 import PoolModel
 
-/// What every driver has to keep, one clause a case; run on the real hypervisor.
+/// The rules that every driver must follow, one per case; they are tested on the real hypervisor.
 package enum DriverContract: String, CaseIterable, Sendable {
     /// Without a permit, or with a lease that ended, nothing runs and nothing is left.
     case refusedStart = "a refused start leaves nothing"
-    /// With it the guest runs and is listed with its order and incarnation, and is never started twice.
+    /// A permitted guest runs, is listed with its order and incarnation, and is never started twice.
     case start = "a permitted start is listed, and no second one is made"
     /// A definition that cannot be used starts nothing.
     case badDefinition = "an impossible definition starts nothing"
     /// A stopped guest ends as stopped, with its order.
     case stop = "a guest that is asked to stop ends as stopped"
-    /// A killed guest as well.
+    /// A killed guest also ends as stopped.
     case kill = "a killed guest ends as stopped"
-    /// Who shuts down inside is told from who crashes.
+    /// The driver distinguishes a guest's shutdown from a crash.
     case ownEnd = "a shutdown inside the guest is told from a crash"
     /// The next run of the manager finds the guest.
     case adoption = "the next manager finds the guest with its order"
-    /// A guest that comes in does not run, and can be taken back.
+    /// An incoming guest does not run, and can be cancelled.
     case prepareIncoming = "a guest that comes in does not run, and can be taken back"
-    /// A handover: never two, never the new one before it is let go.
+    /// A migrating guest never runs twice, and does not run on the destination before `resume`.
     case migrateOut = "a guest that is handed over runs on one host at every moment"
-    /// An address that is none: the guest runs on.
+    /// After a migration to an invalid address the guest keeps running.
     case lostMigration = "a handover to nowhere leaves the guest running"
 
     /// What the driver does wrong; empty when it keeps the clause.
@@ -104,14 +104,14 @@ final class DriverTrial {
         }
     }
 
-    /// Starts the guest that runs on; false when this driver has none.
+    /// Starts a sample guest; false if the driver does not support it.
     private func begin(_ sample: SampleGuest = .runs) throws -> Bool {
         guard let definition = ground.definition(sample) else { return false }
         try start(definition)
         return true
     }
 
-    /// Lets the guest go that came to host 1.
+    /// Resumes the guest that migrated to host 1.
     private func resume(_ permit: () throws(StartRefusal) -> MonotonicInstant) throws(HypervisorError) {
         let driver = drivers[1]
         try driver.insist(on: DriverTrial.name, patience: ground.patience) { () throws(HypervisorError) in
@@ -187,7 +187,7 @@ final class DriverTrial {
         let end = end()
         expect(end?.cause == .stopped, "it ended as \(end.map { "\($0.cause)" } ?? "nothing")")
         expect(end?.orderID == "e3-17", "its end names order \(end?.orderID ?? "none")")
-        expect(!isExecuting(0) && state(drivers[0]) == nil, "it is told ended and still there")
+        expect(!isExecuting(0) && state(drivers[0]) == nil, "it is reported as ended but is still there")
         try drivers[0].kill("not-there")
         try drivers[0].stop("not-there", grace: .seconds(1))
     }
@@ -196,7 +196,7 @@ final class DriverTrial {
         for (sample, cause) in [(SampleGuest.shutsDown, GuestEnd.Cause.shutDown), (.crashes, .crashed)]
         where try begin(sample) {
             let end = end()
-            expect(end?.cause == cause, "\(sample): told as \(end.map { "\($0.cause)" } ?? "nothing")")
+            expect(end?.cause == cause, "\(sample): reported as \(end.map { "\($0.cause)" } ?? "nothing")")
         }
     }
 
@@ -217,10 +217,10 @@ final class DriverTrial {
         try drivers[1].prepareIncoming(order(definition))
         expect(state(drivers[1])?.state == .incoming, "it is not listed as incoming at once")
         expect(eventually { state(drivers[1])?.address != nil }, "it never gives an address")
-        expect(!isExecuting(1), "it executes although nobody let it go")
+        expect(!isExecuting(1), "it executes although nobody resumed it")
         try drivers[1].kill(DriverTrial.name)
-        expect(end(of: 1)?.orderID == "e3-17", "taken back, it does not end with its order")
-        expect(state(drivers[1]) == nil, "taken back, it is still listed")
+        expect(end(of: 1)?.orderID == "e3-17", "after a cancel, it does not end with its order")
+        expect(state(drivers[1]) == nil, "after a cancel, it is still listed")
     }
 
     func migrateOut() throws {
@@ -233,17 +233,17 @@ final class DriverTrial {
         }
         try drivers[0].migrateOut(DriverTrial.name, to: address)
         let end = end()
-        expect(end?.cause == .migratedOut, "the source tells \(end.map { "\($0)" } ?? "nothing")")
+        expect(end?.cause == .migratedOut, "the source reports \(end.map { "\($0)" } ?? "nothing")")
         expect(!isExecuting(0), "it still executes on the source")
-        expect(!isExecuting(1), "it executes on the destination before it is let go")
+        expect(!isExecuting(1), "it executes on the destination before it is resumed")
         do {
             try resume { () throws(StartRefusal) in throw StartRefusal("no") }
-            expect(false, "letting go without a permit was no error")
-        } catch { expect(error == .notPermitted("no"), "letting go without a permit gave: \(error)") }
+            expect(false, "resuming without a permit was no error")
+        } catch { expect(error == .notPermitted("no"), "resuming without a permit gave: \(error)") }
         expect(state(drivers[1])?.state == .incoming && !isExecuting(1), "a refusal changed its state")
         try resume { .distantFuture }
-        expect(eventually { isExecuting(1) }, "let go, it does not execute")
-        expect(eventually { state(drivers[1])?.state == .running }, "let go, it is not listed as running")
+        expect(eventually { isExecuting(1) }, "after resume, it does not execute")
+        expect(eventually { state(drivers[1])?.state == .running }, "after resume, it is not listed as running")
     }
 
     func lostMigration() throws {
@@ -257,8 +257,8 @@ final class DriverTrial {
                 return !drivers[0].failedMigrations().isEmpty
             }
         } catch { isTold = true }
-        expect(isTold, "nobody is told that the handover failed")
+        expect(isTold, "the failed migration is not reported")
         expect(eventually { state(drivers[0])?.state == .running }, "it is not listed as running")
-        expect(isExecuting(0), "it does not run on")
+        expect(isExecuting(0), "it does not keep running")
     }
 }

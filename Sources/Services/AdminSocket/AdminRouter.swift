@@ -3,8 +3,8 @@ package import FoundationEssentials
 
 /// Answers request lines: finds the handler by the command's name, decodes, calls, encodes.
 ///
-/// A value made once at the start; handlers run one after another on the server's thread, so one that waits
-/// makes every other caller wait. Garbage is answered, never asserted.
+/// It is built once at startup. Handlers run in turn on the server's thread, so a blocking handler delays
+/// every caller. Malformed input gets an error reply and never traps.
 package struct AdminRouter: Sendable {
     private typealias Handler = @Sendable (UInt64, Data, AdminPeer) -> Data
     private var handlers: [String: Handler] = [:]
@@ -21,7 +21,7 @@ package struct AdminRouter: Sendable {
         handlers[Command.name] = { id, line, peer in
             guard !peer.mayOnlyAsk || Command.self is any AdminQuestion.Type else {
                 let sentence =
-                    "user \(peer.userID) may look and change nothing: '\(Command.name)' is for root; run it with sudo"
+                    "user \(peer.userID) has read-only access: '\(Command.name)' is for root; run it with sudo"
                 return AdminFraming.refusalLine(id: id, AdminFailure(.forbidden, sentence))
             }
             let command: Command
@@ -62,7 +62,7 @@ package struct AdminRouter: Sendable {
             head = try JSONDecoder().decode(AdminFraming.RequestHead.self, from: line)
         } catch {
             let sentence =
-                "the line is no JSON object with a number 'id' and a string 'command': \(Self.say(error))"
+                "the line is not a JSON object with a number 'id' and a string 'command': \(Self.say(error))"
             return AdminFraming.refusalLine(id: 0, AdminFailure(.malformedRequest, sentence))
         }
         guard let handler = handlers[head.command] else {

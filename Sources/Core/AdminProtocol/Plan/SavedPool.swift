@@ -1,14 +1,13 @@
-/// A pool as a file that `holdfast plan` reads and writes: hosts and VMs with what the planner wants
-/// to know.
+/// The hosts and VMs of a pool, in the file format of `holdfast plan`.
 ///
-/// Memory is in bytes. What is not given is the ordinary case: a host is enabled and live, a VM agile
-/// and unprotected. Fields that this version does not know are passed over.
+/// Memory is in bytes. By default a host is enabled and live, and a VM is agile and unprotected. Unknown
+/// fields are ignored.
 package struct SavedPool: Codable, Equatable, Sendable {
     /// One host.
     package struct Host: Equatable, Sendable {
         /// Its name, unique among the hosts.
         package var id: String
-        /// The memory of the VM.
+        /// The host's total memory.
         package var memoryTotalBytes: Int
         /// What the hypervisor and the host's own system take of it.
         package var memoryOverheadBytes: Int
@@ -44,13 +43,13 @@ self.networks = networks
         package var id: String
         /// Its memory, at most (static maximum).
         package var memoryBytes: Int
-        /// What it takes beyond that.
+        /// The host memory that it needs on top of that.
         package var overheadBytes: Int
         /// The host that it runs on.
         package var residentOn: String?
         /// `restart`, `best-effort` or empty.
         package var haRestartPriority: String
-        /// It ought to run.
+        /// It should run.
         package var haAlwaysRun: Bool
         /// It can run on any host; else it is bound to the one that it is on.
         package var agile: Bool
@@ -58,13 +57,13 @@ self.networks = networks
         package var agileObstacle: String?
         /// Which VMs are started first.
         package var order: Int
-        /// How many seconds the next order waits after it runs.
+        /// How many seconds the next restart group waits after this VM runs.
         package var startDelay: Int
         /// `Running`, `Halted`, `Paused` or `Suspended`.
         package var powerState: String
         /// VMs of one group are kept apart where that is possible.
         package var antiAffinityGroup: String?
-        /// The host that it is put on where that is possible.
+        /// The preferred host.
         package var affinity: String?
         /// How many CPUs it needs.
         package var cpuCount: Int?
@@ -126,7 +125,7 @@ extension SavedPool.Host: Codable {
         case cpuModels = "cpu_models"
     }
 
-    /// The host of a file.
+    /// Decodes a host and fills in defaults.
     package init(from decoder: any Decoder) throws {
         let fields = try decoder.container(keyedBy: CodingKeys.self)
         id = try fields.decode(String.self, forKey: .id)
@@ -157,7 +156,7 @@ extension SavedPool.VM: Codable {
         case cpuModel = "cpu_model"
     }
 
-    /// The VM of a file.
+    /// Decodes a VM and fills in defaults.
     package init(from decoder: any Decoder) throws {
         let fields = try decoder.container(keyedBy: CodingKeys.self)
         id = try fields.decode(String.self, forKey: .id)
@@ -183,10 +182,9 @@ extension SavedPool.VM: Codable {
 }
 
 extension KeyedDecodingContainer {
-    /// A whole number.
+    /// Decodes an integer.
     ///
-    /// The decoder itself takes a file with 1.5 or 1e30 in such a place for no JSON at all, and does not say
-    /// where that stands.
+    /// For 1.5 or 1e30 the decoder itself reports invalid JSON and does not name the key.
     fileprivate func whole(_ key: Key) throws -> Int {
         do {
             return try decode(Int.self, forKey: key)
@@ -194,7 +192,7 @@ extension KeyedDecodingContainer {
             throw error
         } catch {
             guard let number = try? decode(Double.self, forKey: key) else { throw error }
-            let words = "\(number) is no whole number, or too large,"
+            let words = "\(number) is not a whole number, or is too large,"
             throw DecodingError.dataCorruptedError(forKey: key, in: self, debugDescription: words)
         }
     }

@@ -1,8 +1,7 @@
 package import AdminProtocol
 import PoolModel
 
-/// What a saved pool can take, as `holdfast plan` asks: the production planner on the file's hosts and
-/// VMs.
+/// Runs the production planner on a saved pool, for `holdfast plan`.
 package struct PoolQuestion {
     /// The pool as it was saved.
     private let before: PlannedPool
@@ -37,10 +36,10 @@ package struct PoolQuestion {
         (answer.maxFailures, answer.holdsNow) = (tolerance.failures, tolerance.holdsNow)
         if after != nil { answer.maxFailuresAfter = next.failures }
         answer.failures = failures
-        // Who takes so many failures takes fewer as well.
+        // A pool that tolerates n failures also tolerates fewer.
         answer.planExists = next.holdsNow && failures <= next.failures
         tellPlaces(failures, &answer)
-        // What is explained is the question that was asked; where that holds, what breaks next.
+        // Explain the requested number of failures. If that holds, explain the first that breaks.
         var breach = next.breach
         if !answer.planExists, let first = breach, first.failures != failures {
             breach = ToleranceQuestion(now.load).breach(failures) ?? first
@@ -80,7 +79,7 @@ package struct PoolQuestion {
     private func obstacle(_ vm: SavedPool.VM) -> String {
         let why = now.filter.migrationBlocker(of: vm) ?? "it is not agile"
         let home = vm.residentOn ?? now.starts[vm.id].map(now.name)
-        return "\(why): bound to \(home ?? "the host that has its disk"), and down as long as that is"
+        return "\(why): bound to \(home ?? "the host that has its disk"), and down while that host is down"
     }
 
     private func explain(_ breach: Breach) -> PoolAnswer.Explanation {
@@ -95,7 +94,7 @@ package struct PoolQuestion {
                 case .addMemory(let memory, let host):
                     "give \(now.name(host)) \(MemoryText.of(memory)) more memory"
                 case .unprotect(let vm, let size):
-                    "protect \(vm) (\(MemoryText.of(size))) no more: "
+                    "stop protecting \(vm) (\(MemoryText.of(size))): "
                         + "'holdfast vm set \(vm) ha-restart-priority=best-effort'"
                 }
             }
