@@ -139,7 +139,7 @@ pause_of_protection() {
     [ "$(guest vm-db)" = "$before" ] || fail "vm-db was to run on as process $before"
 }
 
-is_unheard() { { on lab1 pool ha-enable --check 2>&1 || true; } | grep -q "hears nothing of $1"; }
+is_unheard() { { on lab1 pool ha-enable --check 2>&1 || true; } | grep -q "does not hear $1"; }
 
 arming() {
     on lab1 pool ha-disable --yes

@@ -63,7 +63,7 @@ typo() {
 
 typos() {
     [ -f "$folder/other.key" ] || "$binaries/holdfast" pool key new "$folder/other.key" >/dev/null
-    typo "own address" 's/^bind = .*/bind = "10.77.0.11"/' 'is no address of this host'
+    typo "own address" 's/^bind = .*/bind = "10.77.0.11"/' 'is not an address of this host'
     typo "peer's address" 's/^lab2 = .*/lab2 = "10.77.0.22"/' 'its heartbeats come from 10.77.0.2:'
     typo "port" 's/^port = .*/port = 7695/' 'no heartbeat of lab2 arrives there'
     typo "key of another pool" "s#^key-file = .*#key-file = \"$folder/other.key\"#" 'statefile'

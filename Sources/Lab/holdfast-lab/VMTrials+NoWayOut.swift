@@ -28,7 +28,7 @@ extension VMTrials {
                 for vm in vms {
                     try drill.order(drill.host(1), "holdfast vm start \(vm) --by holdfast-lab")
                 }
-                if host.line(with: "feeds it until the daemon is started anew", since: since) == nil {
+                if host.line(with: "feeds it until the daemon is started again", since: since) == nil {
                     seen.append("nothing was left behind to feed it")
                 }
             }

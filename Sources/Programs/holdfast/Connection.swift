@@ -8,7 +8,7 @@ import PoolModel
 struct Connection: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "Where the sockets of this host are; HOLDFAST_RUN_DIRECTORY says the same. (default: /run/holdfast)",
+            "The directory of this host's sockets. (default: HOLDFAST_RUN_DIRECTORY, or /run/holdfast)",
             valueName: "dir"
         ),
         completion: .directory
@@ -44,7 +44,7 @@ struct Connection: ParsableArguments {
 }
 
 extension AdminClient {
-    /// Asks, and tells a failure the way the command line does.
+    /// Sends the command and converts an error into a `CommandFailure`.
     func ask<Command: AdminCommand>(_ server: Server, _ command: Command) throws(CommandFailure)
         -> Command.Reply
     {

@@ -1,6 +1,6 @@
 import ArgumentParser
 
-/// The command line of Holdfast: reads and steers the pool through the sockets of the host that it runs on.
+/// The Holdfast command line, which inspects and controls the pool through this host's sockets.
 @main
 struct Holdfast: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -19,7 +19,7 @@ struct Holdfast: ParsableCommand {
         ]
     )
 
-    /// Runs the command of the arguments and ends with its exit status.
+    /// Runs the command and exits with its status.
     static func main() {
         do {
             var command = try parseAsRoot()

@@ -14,12 +14,12 @@ enum Server: String {
         }
     }
 
-    /// What it means that nobody listens, and what to do.
+    /// Explains the consequence of an unreachable server, and what to do.
     func unreachable(path: String, reason: String) -> String {
         let consequence =
             switch self {
             case .daemon:
-                "While it does not run, this host is in no liveset and its guests are not protected."
+                "While it does not run, this host is not in the liveset and its guests are not protected."
             case .manager: "While it does not run, no VM is restarted or placed by this host."
             }
         return """

@@ -10,11 +10,11 @@ import NodeRuntime
 import PoolModel
 import StatefileLayout
 
-/// The daemon from its start to its end: the order in which things must happen.
+/// Runs the daemon's startup and shutdown in the required order.
 ///
-/// Signals before threads; log before anything that can fail; control socket before the statefile, so that a
-/// host without its statefile can say so; the engine once the header is there; then the bridge, on this
-/// thread.
+/// Signals are set up before threads, and the log before anything that can fail. The control socket opens
+/// before the statefile, so that a host can report a missing statefile. The engine starts once the header is
+/// read. Then the bridge runs on this thread.
 struct Daemon {
     let settings: DaemonSettings
     let keys: PoolKeyPair
@@ -49,7 +49,7 @@ struct Daemon {
         }
     }
 
-    /// Runs until the daemon may exit; every way out of here has told its reason to the log.
+    /// Runs until the daemon may exit, and always logs the reason.
     func run() -> ExitStatus {
         let status: ExitStatus
         do throws(StartFailure) {
@@ -60,7 +60,7 @@ struct Daemon {
         }
         notice("STOPPING=1", nil)
         log.queue.close()
-        // A journal that stands still keeps nobody from ending, least of all a restart.
+        // A stalled journal must not block the exit, especially during a restart.
         _ = logEnd.wait(until: BootClock().now() + .seconds(1))
         return status
     }
@@ -71,9 +71,8 @@ struct Daemon {
         guard let boot = BootID(readingFrom: settings.host.bootIDFile) else {
             throw StartFailure(
                 .configuration,
-                "host.boot-id-file = \(settings.host.bootIDFile): holds no boot id (a UUID); without it a"
-                    + " new boot cannot"
-                    + " be told from a daemon restart"
+                "host.boot-id-file = \(settings.host.bootIDFile): holds no boot id (a UUID); without it a new"
+                    + " boot cannot be distinguished from a daemon restart"
             )
         }
         let returns = ReturnKeeper(
@@ -100,7 +99,7 @@ struct Daemon {
             server.stop()
             serverThread.join()
         }
-        // From here on no other daemon runs here: before that, a second one would count as a crash.
+        // Only now is this the only daemon. Any earlier, a second daemon would be counted as a crash.
         let runs = RunKeeper(
             directory: settings.paths.runDirectory,
             boot: String(boot.rawValue, radix: 16),
@@ -108,7 +107,7 @@ struct Daemon {
             limit: settings.policy.crashLimit,
             log: log
         )
-        defer { runs.noteEnd() }  // Whatever ends this run by itself is no crash.
+        defer { runs.noteEnd() }  // An orderly exit is not a crash.
         if !resumes, try !hasPorts(shared) { return .stopped }
         notice("READY=1\nSTATUS=reading the statefile's header", nil)
         let disarmed = DisarmedWatchdog(settings: settings, log: log)
@@ -136,7 +135,7 @@ struct Daemon {
         return .stopped
     }
 
-    /// Locks the memory, and tells what starts and what weakens it.
+    /// Locks the memory, and logs the start and any safety warnings.
     private func tellStart(_ shared: DaemonSharedState) {
         log.note(
             .daemonStarted,
@@ -181,16 +180,14 @@ struct Daemon {
                 .heldOut,
                 .error,
                 "this host stays out, with fencing disarmed (\(reason)): \(decision.recentRemovals) unclean"
-                    + " ends within an"
-                    + " hour, \(decision.selfFences) self-fences in a row; find the cause, then run"
-                    + " 'holdfast host"
-                    + " clear-hold-out'",
+                    + " ends within an hour, \(decision.selfFences) self-fences in a row; find the cause,"
+                    + " then run 'holdfast host clear-hold-out'",
                 ["REASON": reason]
             )
         }
         engine.bootedAtWallSeconds =
             WallClock.secondsSince1970 - BootClock().now().nanoseconds / 1_000_000_000
-        // For the engine one that was disarmed is closed, whether it could be stopped or not.
+        // The engine treats a disarmed watchdog as closed, even if it could not be stopped.
         if let number = disarmed.handOver() {
             return RunStart(engine: engine, binding: binding, disarmedWatchdog: number)
         }
@@ -199,13 +196,13 @@ struct Daemon {
         return RunStart(engine: engine, binding: binding, inheritedWatchdog: inherited?.number)
     }
 
-    /// The descriptor that systemd kept under this name over a restart.
+    /// The descriptor that systemd kept under this name across a restart.
     private func stored(_ name: String) -> Int32? {
         let environment = ProcessInfo.processInfo.environment
         return InheritedDescriptors.number(named: name, in: environment, ownProcess: OwnProcess.number)
     }
 
-    /// The watchdog that systemd kept over a restart; not fed before a lease is in hand ([LEASE-2]).
+    /// The watchdog that systemd kept across a restart; it is fed only with a lease ([LEASE-2]).
     private func inheritedWatchdog() -> (number: Int32, timeout: TimeSpan)? {
         guard let number = stored("watchdog") else { return nil }
         let kept = Descriptor(owning: number)
@@ -220,8 +217,7 @@ struct Daemon {
                 .watchdogArmed,
                 .notice,
                 "the watchdog \(settings.fencing.watchdog) is still armed from before the restart, W ="
-                    + " \(timeout); it is"
-                    + " fed once a lease is in hand"
+                    + " \(timeout); it is fed once this host has a lease"
             )
             return (kept.release(), timeout)
         } catch {
@@ -251,7 +247,7 @@ struct Daemon {
         do throws(SystemError) {
             let thread = try PlatformThread.start(name: "hf-admin") {
                 do throws(AdminServerError) { try server.run() } catch {
-                    log.note(.weakenedSafety, .error, "\(error): this host cannot be asked or steered")
+                    log.note(.weakenedSafety, .error, "\(error): this host accepts no commands")
                 }
             }
             return (server, thread)
@@ -322,7 +318,7 @@ struct Daemon {
                 let state =
                     shared.guests.mayHaveInherited
                     ? "it could not resume; a watchdog that a former daemon armed resets this host"
-                    : "it was no member"
+                    : "it was not a member"
                 log.note(.daemonStopping, .notice, "the daemon stops (\(signal)): \(state)")
                 return nil
             }
@@ -331,7 +327,7 @@ struct Daemon {
         }
     }
 
-    /// Runs the bridge until the daemon may end; whether it makes way for a newer run.
+    /// Runs the bridge until the daemon may exit; returns true for a graceful restart.
     private func bridge(
         _ shared: DaemonSharedState,
         _ returns: ReturnKeeper,
@@ -341,7 +337,7 @@ struct Daemon {
         _ formerEnd: FormerEnd?
     ) throws(StartFailure) -> Bool {
         guard let parts = shared.parts else {
-            preconditionFailure("the assembly has put the parts on the board")
+            preconditionFailure("the assembly has put the parts into the shared state")
         }
         var bridge = Bridge(
             shared: shared,
@@ -365,8 +361,8 @@ struct Daemon {
                 log.note(
                     .daemonStopping,
                     .notice,
-                    "the daemon makes way for a newer run: nothing is left or disarmed; it has to be back within"
-                        + " \(settings.timing.derived.restartBudget)"
+                    "the daemon exits for a graceful restart: membership and watchdog are unchanged; it must"
+                        + " be back within \(settings.timing.derived.restartBudget)"
                 )
                 return true
             }

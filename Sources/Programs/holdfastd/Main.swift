@@ -8,12 +8,11 @@ struct Holdfastd: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "holdfastd",
         abstract:
-            "Guard this host: agree with the pool's other hosts who is alive, and stop this host when it"
-            + " must.",
+            "Guard this host: agree with the other hosts on who is alive, and fence this host when necessary.",
         discussion: """
-            Exit status: 0 stopped cleanly, or --check-config found nothing wrong; 3 --check-config: the file is \
-            right, and this host or the pool is not as it says; 69 another daemon runs on this host; 70 or 71 the \
-            system refused something; 73 a directory cannot be made; 78 the configuration is wrong.
+            Exit status: 0 stopped cleanly, or --check-config found nothing wrong; 3 --check-config: the file \
+            is valid but does not match this host or the pool; 69 another daemon runs on this host; 70 or 71 \
+            the system refused something; 73 a directory cannot be created; 78 the configuration is wrong.
             """,
         version: HoldfastVersion.text
     )

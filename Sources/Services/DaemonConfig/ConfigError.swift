@@ -1,13 +1,12 @@
-/// One mistake in a configuration file, told so that a person can mend it.
+/// One mistake in a configuration file, described so that the operator can fix it.
 package struct ConfigMistake: Error, Equatable, Sendable, CustomStringConvertible {
     /// Where it is: `heartbeat.port`, `heartbeat.network[2].peers.lab3`; empty for the file as a whole.
     package var key: String
-    /// What stands there, as written; nil when nothing does.
+    /// The value as written; nil if there is none.
     package var value: String?
     /// What is wrong, what is allowed and why.
     package var problem: String
 
-    /// The mistake at `key`.
     package init(key: String, value: String?, problem: String) {
         self.key = key
         self.value = value
@@ -24,18 +23,16 @@ package struct ConfigMistake: Error, Equatable, Sendable, CustomStringConvertibl
 
 /// Everything that is wrong with one configuration file; never empty.
 package struct ConfigError: Error, Equatable, Sendable, CustomStringConvertible {
-    /// The file.
     package var file: String
     /// The mistakes in the order of the file's sections.
     package var mistakes: [ConfigMistake]
 
-    /// The error of `file` with these mistakes.
     package init(file: String, mistakes: [ConfigMistake]) {
         self.file = file
         self.mistakes = mistakes
     }
 
-    /// One line a mistake, each with the file's name.
+    /// One line per mistake, each with the file's name.
     package var description: String {
         mistakes.map { "\(file): \($0)" }.joined(separator: "\n")
     }

@@ -9,9 +9,9 @@ final class ConfigMistakes {
     }
 }
 
-/// Reads the keys of one table; whatever was not asked for when it is closed is an unknown key.
+/// Reads the keys of one table, and reports all unread keys as unknown when it is closed.
 ///
-/// A mistake is noted and a stand-in given back, so that reading goes on; the stand-ins are never used.
+/// After a mistake it returns a placeholder so that reading can continue. Placeholders are never used.
 final class ConfigReader {
     let path: String
     private let values: [String: ConfigValue]
@@ -26,7 +26,7 @@ final class ConfigReader {
 
     func name(_ key: String) -> String { path.isEmpty ? key : "\(path).\(key)" }
 
-    /// What stands at `key`, which counts as known from now on.
+    /// The value at `key`; reading it marks the key as known.
     func value(_ key: String) -> ConfigValue? {
         known.insert(key)
         return values[key]
@@ -37,7 +37,7 @@ final class ConfigReader {
 
     func complain(_ key: String, _ problem: String) { mistakes.add(name(key), values[key], problem) }
 
-    /// A mistake whose value is not to be shown: it may hold a secret.
+    /// Reports a mistake without its value, which may contain a secret.
     func complainHidden(_ key: String, _ problem: String) { mistakes.add(name(key), nil, problem) }
 
     /// The table at `key`; an empty one when there is none.
@@ -120,7 +120,6 @@ final class ConfigReader {
         return truth
     }
 
-    /// True or false.
     func truth(_ key: String, default: Bool) -> Bool { truth(key) ?? `default` }
 
     /// One of a few words.
@@ -164,7 +163,7 @@ final class ConfigReader {
         return texts
     }
 
-    /// Notes every key that nobody asked for.
+    /// Reports every key that was not read.
     func close() {
         for key in values.keys.sorted() where !known.contains(key) {
             var problem = "there is no such key"

@@ -1,6 +1,6 @@
 import TOMLKit
 
-/// A value of a configuration file, apart from the library that read it.
+/// A value of a configuration file, independent of the TOML library.
 indirect enum ConfigValue {
     case text(String)
     case integer(Int)
@@ -8,7 +8,7 @@ indirect enum ConfigValue {
     case truth(Bool)
     case list([ConfigValue])
     case table([String: ConfigValue])
-    /// Something that no key of ours takes, such as a date.
+    /// A type that no key accepts, such as a date.
     case other(String)
 
     /// Reads TOML; a syntax error names line and column.
@@ -22,10 +22,10 @@ indirect enum ConfigValue {
             throw ConfigMistake(
                 key: "",
                 value: nil,
-                problem: "\(place): this is no TOML: \(error.description)"
+                problem: "\(place): this is not valid TOML: \(error.description)"
             )
         } catch {
-            throw ConfigMistake(key: "", value: nil, problem: "this is no TOML: \(error)")
+            throw ConfigMistake(key: "", value: nil, problem: "this is not valid TOML: \(error)")
         }
     }
 
@@ -53,7 +53,7 @@ indirect enum ConfigValue {
         }
     }
 
-    /// The value as it could stand in the file, for messages.
+    /// The value in TOML notation, for messages.
     var written: String {
         switch self {
         case .text(let text): "\"\(text)\""
@@ -71,7 +71,7 @@ indirect enum ConfigValue {
         switch self {
         case .text: "a string"
         case .integer: "a whole number"
-        case .real: "a number with a point"
+        case .real: "a decimal number"
         case .truth: "true or false"
         case .list: "a list"
         case .table: "a table"

@@ -2,9 +2,9 @@ package import LivesetEngine
 package import PoolModel
 package import StatefileMedium
 
-/// What one host's configuration file says, checked (docs/CONFIGURATION.md).
+/// One host's validated configuration; see holdfast.toml(5).
 package struct DaemonSettings: Sendable, Equatable {
-    /// The group whose members may ask daemon and manager what changes nothing (systemd/sysusers.d).
+    /// The group with read-only access to the daemon and the manager (systemd/sysusers.d).
     package static let lookers = "holdfast"
 
     /// The file it was read from.
@@ -41,15 +41,14 @@ package struct HostSettings: Sendable, Equatable {
     package var weight: UInt16 = 100
     /// Where the kernel's boot id is read.
     package var bootIDFile = "/proc/sys/kernel/random/boot_id"
-    /// Where the hardware's own UUID is read, which a cloned disk does not bring along.
+    /// The file with the hardware UUID, which is not copied when a disk is cloned.
     package var hardwareIDFile = "/sys/class/dmi/id/product_uuid"
-    /// Where systemd's machine-id is read, which a cloned disk does bring along.
+    /// The file with systemd's machine-id, which is copied when a disk is cloned.
     package var machineIDFile = "/etc/machine-id"
 }
 
-/// The operator's choice of times and what it gives.
+/// The operator's timing choice and the times derived from it.
 package struct TimingSettings: Sendable, Equatable {
-    /// The choice.
     package var choice = TimingChoice.standard
     /// The choice as written, for status: `profile "fast"`.
     package var words = "profile \"default\""
@@ -57,7 +56,7 @@ package struct TimingSettings: Sendable, Equatable {
     package var derived = Timing(.standard)
 }
 
-/// How this host is heard.
+/// How this host sends and receives heartbeats.
 package struct HeartbeatSettings: Sendable, Equatable {
     /// The UDP port to bind on every network.
     package var port: UInt16 = 7694
@@ -69,11 +68,11 @@ package struct HeartbeatSettings: Sendable, Equatable {
 package struct HeartbeatNetwork: Sendable, Equatable {
     /// Its name, for messages.
     package var name = ""
-    /// The own address on it.
+    /// This host's address on the network.
     package var bind: NetworkEndpoint
-    /// The physical ports below it, whose carrier makes netOK.
+    /// The physical ports below it, whose carrier determines netOK.
     package var interfaces: [String] = []
-    /// An address that answers ICMP echo while the network is well.
+    /// An address that answers ICMP echo while the network works.
     package var pingTarget: NetworkAddress?
     /// Where the other hosts are, by their names in the host table.
     package var peers: [String: NetworkEndpoint] = [:]
@@ -81,23 +80,22 @@ package struct HeartbeatNetwork: Sendable, Equatable {
 
 /// The shared sectors.
 package struct StatefileSettings: Sendable, Equatable {
-    /// Where it lies, and with what it is reached.
+    /// The location and the transport settings.
     package var source = StatefileSource(path: "")
-    /// Where it lies, for messages.
+    /// The location, for messages.
     package var path: String { "\(source)" }
-    /// What the file names, where the pool has moved since to `source`; else nil (docs/decisions/0055).
+    /// The configured location if the pool has since moved to `source`; else nil (docs/decisions/0055).
     package var movedFrom: String?
-    /// The operator's word whether a path below may execute a write twice ([DEAD-1]); nil where there is
-    /// none.
+    /// The configured `path-may-repeat-writes` ([DEAD-1]); nil if it is not set.
     package var saysThatPathRepeatsWrites: Bool?
 
-    /// What the file names.
+    /// The location in the configuration file.
     package var configured: String { movedFrom ?? path }
 
     /// Whether a path below the device with these facts may execute a write twice ([DEAD-1]).
     ///
-    /// With several portals it may: a write that one holds back is sent over another. Where the kernel says
-    /// that it is multipath it may as well, unless the operator knows better.
+    /// This is always true with several portals, because a write that one portal delays is sent again over
+    /// another. It is also true for a multipath device, unless the configuration overrides that.
     package func pathMayRepeatWrites(_ facts: DeviceFacts) -> Bool {
         if case .iscsi(let address) = source.address, address.portals.count > 1 { return true }
         return saysThatPathRepeatsWrites ?? facts.mayRepeatWrites
@@ -112,11 +110,11 @@ package struct FencingSettings: Sendable, Equatable {
     package var allowSoftdog = false
     /// How long before its timeout the watchdog warns the kernel, which then panics; zero for never.
     package var watchdogPretimeout = TimeSpan.zero
-    /// Whether the operator measured that the watchdog resets in time, whatever is known of its driver.
+    /// Whether the operator measured that the watchdog resets in time; this overrides the driver list.
     package var isWatchdogTimeMeasured = false
-    /// What a host that fences itself does in the end.
+    /// The last step of a self-fence.
     package var end = FenceEnd.reset
-    /// Where an immediate reset is asked of the kernel.
+    /// The file that triggers an immediate reset.
     package var sysrq = "/proc/sysrq-trigger"
     /// The cgroup v2 directory that holds every guest; nil when there is none.
     package var guestCgroup: String?
@@ -138,9 +136,9 @@ package struct PolicySettings: Sendable, Equatable {
     package var crashLimit = 3
 }
 
-/// Where the daemons keep things.
+/// The directories of the daemon and the manager.
 package struct PathSettings: Sendable, Equatable {
-    /// What must outlive a boot.
+    /// State that must survive a reboot.
     package var stateDirectory = "/var/lib/holdfast"
     /// The control sockets.
     package var runDirectory = "/run/holdfast"
@@ -149,11 +147,11 @@ package struct PathSettings: Sendable, Equatable {
     package var daemonSocket: String { runDirectory + "/holdfastd.sock" }
     /// The manager's control socket.
     package var managerSocket: String { runDirectory + "/manager.sock" }
-    /// Recordings of what the engine was told.
+    /// Recordings of the engine's inputs.
     package var flightDirectory: String { stateDirectory + "/flight" }
 }
 
-/// How much of what the engine was told is kept.
+/// The limits of the flight recorder.
 package struct FlightSettings: Sendable, Equatable {
     /// Locked memory for it; nil to record nothing.
     package var memoryBytes: Int? = 4 << 20
@@ -161,7 +159,7 @@ package struct FlightSettings: Sendable, Equatable {
     package var fileLimit = 8
 }
 
-/// What the manager is told.
+/// The settings of `holdfast-manager`.
 package struct ManagerSettings: Sendable, Equatable {
     /// Which hypervisor runs the guests.
     package enum Driver: String, Sendable, CaseIterable {

@@ -8,7 +8,6 @@ package struct HeaderFacts: Sendable, Equatable {
     /// The largest D of the pool.
     package var largestD: TimeSpan
 
-    /// The facts with these fields.
     package init(hosts: [String], largestD: TimeSpan) {
         self.hosts = hosts
         self.largestD = largestD
@@ -29,8 +28,9 @@ extension DaemonSettings {
         return HostIndex(row)
     }
 
-    /// What the engine is told at its start, checked against the statefile's header; what follows from the
-    /// statefile's device is added by whoever has it.
+    /// The engine's settings, checked against the statefile's header.
+    ///
+    /// The caller adds the settings that depend on the statefile's device.
     package func engineSettings(header: HeaderFacts) throws(ConfigError) -> EngineSettings {
         let own = try ownIndex(in: header)
         var mistakes = peerMistakes(header)
@@ -39,8 +39,7 @@ extension DaemonSettings {
             let problem =
                 "gives D = \(largest), above the pool's largest D = \(header.largestD) in the header of"
                 + " statefile \(statefile.path) ([JOIN-1]): others would count this host dead while it still"
-                + " runs;"
-                + " choose faster times here, or format the statefile anew with the slower ones"
+                + " runs; choose faster times here, or reformat the statefile with the slower ones"
             mistakes.append(ConfigMistake(key: "timing", value: timing.words, problem: problem))
         }
         guard mistakes.isEmpty else { throw ConfigError(file: file, mistakes: mistakes) }
@@ -57,7 +56,7 @@ extension DaemonSettings {
         return settings
     }
 
-    /// Peers that are in no row, and rows that are no peer.
+    /// Finds peers that are not in the host table, and hosts that are not configured as peers.
     private func peerMistakes(_ header: HeaderFacts) -> [ConfigMistake] {
         var mistakes: [ConfigMistake] = []
         let others = header.hosts.filter { $0 != host.name }
@@ -65,7 +64,7 @@ extension DaemonSettings {
             let key = "heartbeat.network[\(index + 1)].peers"
             for (name, endpoint) in network.peers.sorted(by: { $0.key < $1.key }) where !others.contains(name)
             {
-                var problem = "is in no row of the header's host table of statefile \(statefile.path)"
+                var problem = "is not in the header's host table of statefile \(statefile.path)"
                 if let near = NearestWord.of(name, among: others) { problem += "; did you mean '\(near)'?" }
                 mistakes.append(
                     ConfigMistake(key: "\(key).\(name)", value: "\"\(endpoint)\"", problem: problem)
@@ -74,7 +73,7 @@ extension DaemonSettings {
             for name in others where network.peers[name] == nil {
                 let problem =
                     "is missing: the header's host table has '\(name)', and a host that is not heard over"
-                    + " every network cannot be told from a broken network"
+                    + " every network cannot be distinguished from a broken network"
                 mistakes.append(ConfigMistake(key: "\(key).\(name)", value: nil, problem: problem))
             }
         }

@@ -25,9 +25,9 @@ extension HeartbeatNetwork {
         }
     }
 
-    /// The address that `text` writes; nil where it is none, which is told.
+    /// Parses an address; reports a mistake and returns nil if it is invalid.
     ///
-    /// A link-local one without a port is behind the port of the bind address.
+    /// A link-local address without a zone gets the zone of the bind address.
     private static func address(
         _ text: String,
         _ key: String,
@@ -83,35 +83,35 @@ extension HeartbeatNetwork {
 
     private static func objection(toPeer address: NetworkAddress, _ bind: NetworkAddress?) -> String? {
         if let objection = address.objection { return objection }
-        if address.isUnspecified { return "is the address of no host" }
+        if address.isUnspecified { return "is not a host address" }
         guard let bind else { return nil }
         if bind.isIPv6 != address.isIPv6 {
             return "is not of the same kind (IPv4, IPv6) as the network's bind address \(bind)"
         }
         if address.isLinkLocal != bind.isLinkLocal || address.zone != bind.zone {
             return
-                "cannot be reached from the network's bind address \(bind): link-local addresses (fe80::) of one"
-                + " network are all behind the same port"
+                "cannot be reached from the network's bind address \(bind): link-local addresses (fe80::) of"
+                + " one network must all use the same interface"
         }
         return nil
     }
 }
 
 extension NetworkAddress {
-    /// A link-local address without a port is behind that of `other`.
+    /// Gives a link-local address without a zone the zone of `other`.
     func completed(by other: NetworkAddress?) -> NetworkAddress {
         isLinkLocal && zone == nil ? behind(other?.zone) : self
     }
 
     /// Why no socket could be bound to it, or send to it; nil when one could.
     var objection: String? {
-        if isGroup { return "is a group of hosts; each host needs an address of its own" }
+        if isGroup { return "is a multicast or broadcast address; each host needs its own" }
         if let plain = mappedVersion4 { return "is an IPv4 address: write \"\(plain)\"" }
         if isLinkLocal, zone == nil {
-            return "is link-local, so it needs the port of this host that it is behind: \"fe80::1%eth0\""
+            return "is link-local, so it needs the name of a local interface: \"fe80::1%eth0\""
         }
         if !isLinkLocal, let zone {
-            return "has a port, '%\(zone)', which only link-local addresses (fe80::) have; leave it out"
+            return "has a zone, '%\(zone)', which only link-local addresses (fe80::) have; leave it out"
         }
         return nil
     }

@@ -1,8 +1,8 @@
 package import LinuxPlatform
 
-// What the configuration says of this host's ports and addresses, held against those that it has.
+// Compares the configured ports and addresses with those that this host has.
 extension DaemonSettings {
-    /// Each port that `interfaces` names and this host has not: nothing could be read there.
+    /// The ports in `interfaces` that this host does not have.
     package func missingPorts(among ports: OwnPorts) -> [(port: String, mistake: ConfigMistake)] {
         heartbeat.networks.enumerated().flatMap { index, network in
             network.interfaces.filter { !ports.names.contains($0) }.map { name in
@@ -18,7 +18,7 @@ extension DaemonSettings {
         }
     }
 
-    /// Each bind address that is none of this host's.
+    /// The bind addresses that this host does not have.
     package func foreignAddresses(among ports: OwnPorts) -> [ConfigMistake] {
         heartbeat.networks.enumerated().compactMap { index, network in
             let address = network.bind.address
@@ -28,7 +28,7 @@ extension DaemonSettings {
             return ConfigMistake(
                 key: "heartbeat.network[\(index + 1)].bind",
                 value: "\"\(address)\"",
-                problem: "is no address of this host, which \(list)"
+                problem: "is not an address of this host, which \(list)"
             )
         }
     }

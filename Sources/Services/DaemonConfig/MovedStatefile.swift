@@ -2,7 +2,7 @@ package import LinuxPlatform
 package import StatefileMedium
 
 extension DaemonSettings {
-    /// The settings with the statefile to which this host has followed its pool, if it has.
+    /// The settings with the new statefile location, if this host has followed a move.
     ///
     /// Reads the state directory.
     package func followingMoves() throws(OwnFileError) -> DaemonSettings {

@@ -1,8 +1,8 @@
-/// A numeric IPv4 or IPv6 address; names are not resolved, for a daemon that fences must not wait for DNS.
+/// A numeric IPv4 or IPv6 address; names are not resolved, because fencing must not wait for DNS.
 package struct NetworkAddress: Hashable, Sendable, CustomStringConvertible {
     /// 4 or 16 bytes in network order.
     package let bytes: [UInt8]
-    /// The port of this host behind which a link-local address is: `eth0` of `fe80::1%eth0` (RFC 4007).
+    /// The local interface of a link-local address: `eth0` in `fe80::1%eth0` (RFC 4007).
     package private(set) var zone: String?
 
     /// Whether it is an IPv6 address.
@@ -11,23 +11,22 @@ package struct NetworkAddress: Hashable, Sendable, CustomStringConvertible {
     /// Whether it is 0.0.0.0 or ::.
     package var isUnspecified: Bool { bytes.allSatisfy { $0 == 0 } }
 
-    /// Whether it is valid behind one port only: fe80::/10.
+    /// Whether it is valid on one link only: fe80::/10.
     package var isLinkLocal: Bool { isIPv6 && bytes[0] == 0xFE && bytes[1] & 0xC0 == 0x80 }
 
-    /// Whether it is a group of hosts: 224.0.0.0/4, ff00::/8, 255.255.255.255.
+    /// Whether it is multicast or broadcast: 224.0.0.0/4, ff00::/8, 255.255.255.255.
     var isGroup: Bool {
         isIPv6 ? bytes[0] == 0xFF : bytes[0] & 0xF0 == 0xE0 || bytes == [255, 255, 255, 255]
     }
 
-    /// The IPv4 address that stands in `::ffff:10.0.0.1`, which no socket for IPv6 alone takes.
+    /// The IPv4 address inside a mapped address such as `::ffff:10.0.0.1`, which IPv6-only sockets reject.
     var mappedVersion4: NetworkAddress? {
         let prefix: [UInt8] = Array(repeating: 0, count: 10) + [0xFF, 0xFF]
         guard isIPv6, bytes.starts(with: prefix) else { return nil }
         return NetworkAddress(bytes[12...].map { "\($0)" }.joined(separator: "."))
     }
 
-    /// The address that `text` writes, with the port of this host after `%` where it has one; nil when it is
-    /// none.
+    /// Parses an address with an optional `%interface` suffix; nil if it is invalid.
     package init?(withZone text: String) {
         guard let mark = text.firstIndex(of: "%") else {
             self.init(text)
@@ -35,20 +34,20 @@ package struct NetworkAddress: Hashable, Sendable, CustomStringConvertible {
         }
         self.init(String(text[..<mark]))
         let name = text[text.index(after: mark)...]
-        // What the kernel takes as the name of a port.
+        // The kernel's rules for interface names.
         guard isIPv6, (1...15).contains(name.utf8.count) else { return nil }
         guard !name.contains(where: { "/:%".contains($0) || $0.isWhitespace }) else { return nil }
         zone = String(name)
     }
 
-    /// The same address behind a port of this host.
+    /// The same address with `port` as its zone.
     func behind(_ port: String?) -> NetworkAddress {
         var address = self
         address.zone = port
         return address
     }
 
-    /// The address that `text` writes in numbers alone, nil when it is none.
+    /// Parses a numeric address without a zone; nil if it is invalid.
     package init?(_ text: String) {
         guard let bytes = NetworkAddress.version4(text) ?? NetworkAddress.version6(text) else {
             return nil
@@ -107,7 +106,7 @@ package struct NetworkAddress: Hashable, Sendable, CustomStringConvertible {
         return bytes.count <= 16 ? bytes : nil
     }
 
-    /// The address in plain notation, an IPv6 one without shortening zeros away.
+    /// The address as text; IPv6 zeros are not compressed.
     package var description: String {
         guard isIPv6 else { return bytes.map { "\($0)" }.joined(separator: ".") }
         let groups = stride(from: 0, to: 16, by: 2).map { UInt16(bytes[$0]) << 8 | UInt16(bytes[$0 + 1]) }
@@ -117,12 +116,9 @@ package struct NetworkAddress: Hashable, Sendable, CustomStringConvertible {
 
 /// An address with a UDP port.
 package struct NetworkEndpoint: Hashable, Sendable, CustomStringConvertible {
-    /// The address.
     package var address: NetworkAddress
-    /// The port.
     package var port: UInt16
 
-    /// The endpoint with these two.
     package init(address: NetworkAddress, port: UInt16) {
         self.address = address
         self.port = port

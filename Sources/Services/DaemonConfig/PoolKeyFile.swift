@@ -1,7 +1,7 @@
 import FoundationEssentials
 import Glibc
 
-/// What the kernel says of a key file, and the rule about who may read it.
+/// A key file's attributes, and the rule about who may read it.
 struct KeyFileAccess {
     var isRegular: Bool
     var mode: Int
@@ -12,11 +12,11 @@ struct KeyFileAccess {
         guard isRegular else { return "must be a regular file, not a link, directory or device" }
         guard owner == 0 || owner == effectiveUser else {
             return
-                "belongs to user \(owner); it must belong to root, for its owner can stop every host"
+                "belongs to user \(owner); it must belong to root, because its owner can stop every host"
         }
         guard mode & 0o077 == 0 else {
-            return "has mode \(String(mode & 0o7777, radix: 8)): others than its owner can read or change it,"
-                + " and with it stop every host of the pool; run 'chmod 600' on it"
+            return "has mode \(String(mode & 0o7777, radix: 8)): users other than its owner can read or"
+                + " change it, and with it stop every host of the pool; run 'chmod 600' on it"
         }
         return nil
     }
@@ -48,7 +48,7 @@ extension PoolKeys {
         if let objection = access.objection(effectiveUser: Int(geteuid())) {
             throw refusal("the pool's key file \(objection)")
         }
-        guard data.count <= 4096 else { throw refusal("is \(data.count) bytes long; this is no key file") }
+        guard data.count <= 4096 else { throw refusal("is \(data.count) bytes long; not a key file") }
         do throws(ConfigMistake) {
             self = try PoolKeys(text: String(decoding: data, as: UTF8.self))
         } catch {
@@ -56,7 +56,7 @@ extension PoolKeys {
         }
     }
 
-    /// A number among file attributes, -1 when it is none, which no rule accepts as an owner.
+    /// Converts a file attribute to a number, or to -1, which is never a valid owner.
     private static func integer(_ value: Any?) -> Int {
         if let value = value as? UInt { return Int(value) }
         if let value = value as? Int { return value }

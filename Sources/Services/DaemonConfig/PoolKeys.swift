@@ -1,4 +1,4 @@
-/// The pool's keys, as they stand in the key file: the secret that authenticates heartbeats and records.
+/// The pool's keys from the key file: the secret that authenticates heartbeats and records.
 ///
 /// They are never logged; `description` hides them.
 package struct PoolKeys: Sendable, Equatable, CustomStringConvertible {
@@ -7,10 +7,10 @@ package struct PoolKeys: Sendable, Equatable, CustomStringConvertible {
     /// The key that is still accepted while one is rotated.
     package let previous: [UInt8]?
 
-    /// How many keys there are, without them.
+    /// The number of keys, without their values.
     package var description: String { previous == nil ? "1 key" : "2 keys" }
 
-    /// Reads the text of a key file: one key a line in 64 hex digits, the current one first, at most two.
+    /// Reads the text of a key file: one key per line in 64 hex digits, the current one first, at most two.
     package init(text: String) throws(ConfigMistake) {
         var keys: [[UInt8]] = []
         let lines = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline)
@@ -45,7 +45,7 @@ package struct PoolKeys: Sendable, Equatable, CustomStringConvertible {
             throw ConfigMistake(
                 key: "line 1",
                 value: nil,
-                problem: "is no random key; anyone could guess it and stop hosts"
+                problem: "is not a random key; anyone could guess it and stop hosts"
             )
         }
         current = first

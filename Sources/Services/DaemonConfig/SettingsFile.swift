@@ -17,7 +17,7 @@ extension DaemonSettings {
             throw ConfigError(file: path, mistakes: [ConfigMistake(key: "", value: nil, problem: problem)])
         }
         guard data.count <= 1 << 20, let text = String(validating: data, as: UTF8.self) else {
-            let problem = "the file is larger than 1 MiB or no UTF-8 text; is it the right one?"
+            let problem = "the file is larger than 1 MiB or not UTF-8 text; is it the right one?"
             throw ConfigError(file: path, mistakes: [ConfigMistake(key: "", value: nil, problem: problem)])
         }
         try self.init(toml: text, file: path)

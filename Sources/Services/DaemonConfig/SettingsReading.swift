@@ -85,7 +85,7 @@ extension TimingSettings {
         do throws(TimingError) {
             try derived.check()
         } catch {
-            let least = TimingSettings.leastStall().map { "; the least that holds is \($0)" } ?? ""
+            let least = TimingSettings.leastStall().map { "; the smallest valid value is \($0)" } ?? ""
             table.complain("storage-stall-tolerance", "\(error)\(least)")
         }
     }
@@ -101,7 +101,7 @@ extension TimingSettings {
 }
 
 extension HeartbeatSettings {
-    /// The protocol's most networks.
+    /// The maximum number of networks in the protocol.
     static let networkLimit = 4
 
     init(reading table: ConfigReader, own: String) {
@@ -128,7 +128,7 @@ extension HeartbeatSettings {
         if case .list(let list)? = table.value("network"), list.count > HeartbeatSettings.networkLimit {
             table.complain(
                 "network",
-                "\(list.count) networks; at most \(HeartbeatSettings.networkLimit) are carried"
+                "\(list.count) networks; at most \(HeartbeatSettings.networkLimit) are supported"
             )
         }
         if table.value("network") == nil {
@@ -153,12 +153,12 @@ extension FencingSettings {
             default: .reset,
             among: [("reset", FenceEnd.reset), ("power-off", .powerOff), ("crash-dump", .crashDump)]
         )
-        // More than half of W would make a panic of every feed that is a little late.
+        // With more than half of W, a slightly late feed would cause a panic.
         watchdogPretimeout =
             table.timeSpan(
                 "watchdog-pretimeout",
                 in: TimeSpan.seconds(1)...max(.seconds(1), watchdogTimeout / 2),
-                "half of W at most: what is left is the time in which a late feed does no harm"
+                "at most half of W, so that a slightly late feed does not cause a panic"
             ) ?? .zero
         table.close()
     }
@@ -183,7 +183,7 @@ extension PolicySettings {
                 table.timeSpan(
                     "storage-loss-limit",
                     in: TimeSpan.seconds(10)...TimeSpan.seconds(7 * 86_400),
-                    "or \"never\"; a shorter one would fence a host for what its peers can carry"
+                    "or \"never\"; a shorter one would fence a host that its peers can still vouch for"
                 ) ?? .forever
         }
         removalLimit = table.integer(
@@ -224,7 +224,7 @@ extension PathSettings {
 }
 
 extension FlightSettings {
-    /// The most locked memory that is given to a recorder.
+    /// The maximum locked memory for the recorder.
     static let largestBytes = 256 << 20
 
     init(reading table: ConfigReader) {
@@ -259,7 +259,7 @@ extension ManagerSettings {
         migrationURI = table.text("migration-uri")
         for (key, uri) in [("libvirt-uri", libvirtURI), ("migration-uri", migrationURI ?? libvirtURI)]
         where !uri.contains("://") {
-            table.complain(key, "must be an address of libvirt such as \"qemu:///system\"")
+            table.complain(key, "must be a libvirt URI such as \"qemu:///system\"")
         }
         guestDirectory = table.path("guest-directory", default: guestDirectory)
         if let text = table.text("memory") {

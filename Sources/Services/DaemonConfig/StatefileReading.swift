@@ -26,7 +26,7 @@ extension StatefileSettings {
         guard path == nil || url == nil else {
             table.complainHidden(
                 "url",
-                "stands beside statefile.path; one of them says where the statefile is"
+                "conflicts with statefile.path; set only one of them"
             )
             return nil
         }
@@ -74,7 +74,7 @@ extension StatefileSettings {
         if !ISCSIAddress.isName(name) {
             table.complain(
                 "initiator-name",
-                "must be a name of iSCSI, unique to this host: iqn.2026-01.com.example:lab1"
+                "must be an iSCSI name, unique to this host: iqn.2026-01.com.example:lab1"
             )
         }
         return name

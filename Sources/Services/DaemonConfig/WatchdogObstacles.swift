@@ -3,11 +3,10 @@ import LinuxPlatform
 import PoolModel
 
 extension DaemonSettings {
-    /// Why this host could not be armed with the watchdog at `path`, in sentences; empty when nothing speaks
-    /// against it.
+    /// The reasons why this host cannot be armed with the watchdog at `path`; empty if it can.
     ///
-    /// Opens nothing, for opening a watchdog arms it: asks the kernel's sysfs, and what is known of the
-    /// driver. Looks at the open files of every process, which takes some milliseconds.
+    /// It does not open the device, because that would arm it. It uses sysfs and the list of known drivers.
+    /// It also scans the open files of every process, which takes a few milliseconds.
     package func watchdogObstacles(of path: String) -> [String] {
         guard FileManager.default.fileExists(atPath: path) else {
             return [

@@ -1,14 +1,13 @@
 package import LivesetEngine
 package import PoolModel
 
-/// What the sentences need besides the announcement itself: names, the present instant, the times and the
-/// figures.
+/// The names, times and figures that are needed to describe an announcement.
 package struct AnnouncementContext: Sendable {
     /// Host names by row.
     package var hosts: [String]
     /// This host's row.
     package var own: HostIndex
-    /// When the announcement is put into words; not earlier than it was made.
+    /// When the announcement is formatted; never earlier than it was made.
     package var now: MonotonicInstant
     /// The times in force.
     package var timing: Timing
@@ -17,7 +16,6 @@ package struct AnnouncementContext: Sendable {
     /// The members of the view that was announced last; nil before the first.
     package var members: HostSet?
 
-    /// The context with these fields.
     package init(
         hosts: [String],
         own: HostIndex,
@@ -34,7 +32,7 @@ package struct AnnouncementContext: Sendable {
         self.status = status
     }
 
-    /// A host's name, its row where it has none.
+    /// A host's name, or its row if it has none.
     package func name(_ host: HostIndex) -> String {
         host.row < hosts.count ? hosts[host.row] : host.description
     }

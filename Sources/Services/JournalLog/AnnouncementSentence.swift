@@ -36,8 +36,8 @@ extension EventRecord {
             self.init(
                 .heldOut,
                 .warning,
-                "this host was held out, and joins after all: no member of the pool has shown a sign of life for D ="
-                    + " \(context.timing.certainlyDead)",
+                "this host was held out, but joins anyway: no member of the pool has shown a sign of life for"
+                    + " D = \(context.timing.certainlyDead)",
                 fields: context.fields()
             )
         case .watchdogRefused(let readBack):
@@ -45,10 +45,9 @@ extension EventRecord {
             self.init(
                 .watchdogRefused,
                 .error,
-                "the watchdog took \(readBack) as its timeout instead of \(asked), which makes D larger than"
-                    + " the pool"
-                    + " allows; this host does not join; use a driver that takes \(asked), or slower times"
-                    + " for the pool",
+                "the watchdog set \(readBack) as its timeout instead of \(asked), which makes D larger than"
+                    + " the pool allows; this host does not join; use a driver that accepts \(asked), or"
+                    + " slower times for the pool",
                 fields: context.fields(["REASON": "watchdog"])
             )
         }

@@ -1,11 +1,11 @@
 /// The kinds of events, each with a word and a MESSAGE_ID that never change.
 ///
 /// Look one up in the journal with `journalctl MESSAGE_ID=...`. The ids are random 128-bit numbers, as
-/// `journalctl --new-id128` makes them; a kind that is given up keeps its id for ever.
+/// `journalctl --new-id128` makes them; the id of a retired kind is never reused.
 package enum EventKind: String, Sendable, CaseIterable {
     /// This run works under an incarnation number.
     case started
-    /// What this host is doing changed.
+    /// This host's phase changed.
     case phaseChanged = "phase-changed"
     /// A view was adopted.
     case viewAdopted = "view-adopted"
@@ -25,11 +25,11 @@ package enum EventKind: String, Sendable, CaseIterable {
     case peerSlotFresh = "peer-slot-fresh"
     /// No good round for Ts.
     case storageLost = "storage-lost"
-    /// Good rounds again.
+    /// Rounds succeed again.
     case storageBack = "storage-back"
-    /// The lease is carried by the peers' vouches.
+    /// The lease depends on the peers' vouches.
     case livingOnVouches = "living-on-vouches"
-    /// The lease is carried by the whole pool having lost its storage.
+    /// The lease holds because the whole pool has lost its storage.
     case livingOnAllLost = "living-on-all-lost"
     /// A hold began or ended.
     case holdChanged = "hold-changed"
@@ -39,9 +39,9 @@ package enum EventKind: String, Sendable, CaseIterable {
     case mastershipChanged = "mastership-changed"
     /// This host waits to join.
     case waitingToJoin = "waiting-to-join"
-    /// This host stops itself.
+    /// This host fences itself.
     case selfFence = "self-fence"
-    /// The statefile gives back what was not written.
+    /// The statefile returns something other than what this host wrote.
     case readBackMismatch = "read-back-mismatch"
     /// Another host, or a former run, lives under this host's name.
     case otherLife = "other-life"
@@ -51,11 +51,11 @@ package enum EventKind: String, Sendable, CaseIterable {
     case daemonStarted = "daemon-started"
     /// The daemon was asked to stop.
     case daemonStopping = "daemon-stopping"
-    /// A former run of the daemon ended without saying goodbye.
+    /// The previous daemon exited unexpectedly.
     case daemonCrashed = "daemon-crashed"
     /// The host's life before this boot did not end cleanly.
     case formerLife = "former-life"
-    /// Something about the configuration or the statefile's header.
+    /// A message about the configuration or the statefile's header.
     case configuration
     /// Something weakens protection on this host.
     case weakenedSafety = "weakened-safety"
@@ -77,33 +77,33 @@ package enum EventKind: String, Sendable, CaseIterable {
     case statefileMove = "statefile-move"
     /// Datagrams or records were refused.
     case rejections
-    /// Something about the manager.
+    /// A message from the manager.
     case manager
     /// A flight recording was saved, or could not be.
     case flightRecording = "flight-recording"
-    /// The master tells of a host that was lost, and what becomes of its VMs.
+    /// The master reports a lost host and what becomes of its VMs.
     case hostLost = "host-lost"
-    /// A protected machine does not run and could not be started.
+    /// A protected VM does not run and could not be started.
     case vmDown = "machine-down"
-    /// It is no longer down.
+    /// A protected VM is no longer down.
     case vmBack = "machine-back"
-    /// A machine runs on two hosts.
+    /// A VM runs on two hosts.
     case vmTwice = "machine-twice"
-    /// The pool cannot take the host failures that it is to take.
+    /// The pool cannot tolerate the configured failures.
     case overcommitted = "over-committed"
-    /// It can again.
+    /// The pool can tolerate the configured failures again.
     case planHolds = "plan-holds"
-    /// A host of the pool stopped itself.
+    /// A host of the pool fenced itself.
     case hostFenced = "host-fenced"
-    /// A member lost its way to the statefile and lives on.
+    /// A member lost its path to the statefile and keeps running.
     case hostStorageLost = "host-storage-lost"
-    /// It has it again.
+    /// A member reaches the statefile again.
     case hostStorageBack = "host-storage-back"
-    /// Every host lost the statefile: the pool stands still, and nobody fences.
+    /// Every host lost the statefile: the pool makes no decisions, and no host is fenced.
     case statefileLost = "statefile-lost"
     /// The statefile is back.
     case statefileBack = "statefile-back"
-    /// The pool can take fewer host failures than before.
+    /// The pool can tolerate fewer host failures than before.
     case planDropped = "plan-dropped"
     /// Another host is master.
     case masterChanged = "master-changed"

@@ -1,4 +1,4 @@
-/// How bad an event is (docs/OPERATING.md says what to do at each).
+/// The severity of an event (docs/OPERATING.md says what to do at each level).
 package enum EventLevel: String, Sendable, CaseIterable {
     /// This host is about to stop or is unguarded.
     case critical
@@ -13,7 +13,7 @@ package enum EventLevel: String, Sendable, CaseIterable {
     /// Off in production.
     case debug
 
-    /// The journal's PRIORITY, as syslog(3) counts.
+    /// The journal's PRIORITY, as in syslog(3).
     package var priority: Int {
         switch self {
         case .critical: 2
@@ -26,19 +26,15 @@ package enum EventLevel: String, Sendable, CaseIterable {
     }
 }
 
-/// One thing that happened, ready to be logged: kind, level, a sentence with its figures, and structured
-/// fields.
+/// An event that is ready to be logged.
 package struct EventRecord: Equatable, Sendable {
-    /// What kind.
     package var kind: EventKind
-    /// How bad.
     package var level: EventLevel
     /// One line for people, with the numbers behind it; no secrets.
     package var sentence: String
     /// HOST, PEER, EPOCH, LIVESET, REASON, LEASE_MS, in upper case as the journal wants them.
     package var fields: [String: String]
 
-    /// The record with these fields.
     package init(_ kind: EventKind, _ level: EventLevel, _ sentence: String, fields: [String: String] = [:]) {
         self.kind = kind
         self.level = level

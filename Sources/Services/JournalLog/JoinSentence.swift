@@ -2,7 +2,7 @@ import LinuxPlatform
 package import LivesetEngine
 import PoolModel
 
-/// What keeps a host from joining, told to the operator with the next step; used by log and status alike.
+/// Explains why a host cannot join and what to do next, for the log and the status.
 package enum JoinSentence {
     /// The sentence of [JOIN-2], word for word.
     package static let noStatefile =
@@ -34,22 +34,19 @@ package enum JoinSentence {
                 + " check the"
                 + " heartbeat networks, the peers' addresses and the pool key on both sides."
         case .waitingForHosts:
-            "The host waits for the pool to be enabled, for which every configured host must have joined;"
-                + " missing:"
-                + " \(names)."
+            "The host waits for the pool to be enabled. Every configured host must join first; missing: \(names)."
         case .notCertified:
             "The host cannot form the liveset: these members of the last view are not certified dead:"
                 + " \(names);"
                 + " start them, or confirm that they are off with 'holdfast host confirm-dead NAME'."
         case .heldOut:
-            "The host stays out by itself, with fencing disarmed, because it flapped or fenced itself in a"
-                + " row;"
-                + " find the cause, then run 'holdfast host clear-hold-out'."
+            "The host stays out by itself, with fencing disarmed, because it flapped or fenced itself too"
+                + " often in a row; find the cause, then run 'holdfast host clear-hold-out'."
         case .poolDisabled:
             "The pool is disabled; run 'holdfast pool ha-enable' when every host is back."
         case .olderVersion:
-            "The host cannot join: its version of Holdfast is older than what the pool speaks. Upgrade it to the"
-                + " version of the other hosts ('holdfast --version')."
+            "The host cannot join: its version of Holdfast is too old for the pool's protocol. Upgrade it to"
+                + " the version of the other hosts ('holdfast --version')."
         case .earlierLife:
             "The host waits before it joins: an earlier life of it may still run VMs, or another host may have its"
                 + " name [INC-2]. That takes up to the pool's D. If it takes longer, and you know that no such host"
@@ -58,12 +55,12 @@ package enum JoinSentence {
             "The host does not join: another host runs under its name [INC-2]. Give each host a name of its own"
                 + " in holdfast.toml."
         case .guestsFromBefore:
-            "The host cannot join while VMs run on it from before: the pool may count them as lost and start"
-                + " them elsewhere. Stop them, or move them to another host; it then joins by itself."
+            "The host cannot join while it still runs VMs that were started earlier: the pool may count them"
+                + " as lost and start them elsewhere. Stop them, or move them to another host; it then joins"
+                + " by itself."
         case .watchdog:
             "The host could not join the liveset because its watchdog could not be opened; it runs no"
-                + " protected"
-                + " machine until it is armed."
+                + " protected VM until it is armed."
         }
     }
 }

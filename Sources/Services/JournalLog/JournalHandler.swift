@@ -1,6 +1,6 @@
 package import Logging
 
-/// swift-log's way into the queue: for code that logs through a `Logger`.
+/// A swift-log handler that writes to the log queue.
 package struct JournalHandler: LogHandler {
     /// What is attached to every line.
     package var metadata: Logger.Metadata = [:]
@@ -17,7 +17,6 @@ package struct JournalHandler: LogHandler {
         self.wallClock = wallClock
     }
 
-    /// One piece of metadata.
     package subscript(metadataKey key: String) -> Logger.Metadata.Value? {
         get { metadata[key] }
         set { metadata[key] = newValue }

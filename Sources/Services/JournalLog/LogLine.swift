@@ -4,19 +4,17 @@ import PoolModel
 package struct LogLine: Sendable, Equatable {
     /// The syslog priority.
     package var priority: Int
-    /// The level's word.
+    /// The level's name.
     package var level: String
-    /// The sentence.
     package var message: String
     /// Journal fields besides MESSAGE and PRIORITY, names in upper case.
     package var fields: [String: String]
     /// Wall clock, nanoseconds since 1970.
     package var wallNanoseconds: Int64
 
-    /// The longest message that is passed on; what is beyond is cut.
+    /// Longer messages are truncated.
     static let messageLimit = 2000
 
-    /// The line with these fields.
     package init(
         priority: Int,
         level: String,
@@ -41,9 +39,9 @@ package struct LogLine: Sendable, Equatable {
         return String(scalars)
     }
 
-    /// A datagram of the journal's native protocol: one `NAME=value` a line.
+    /// A datagram of the journal's native protocol: one `NAME=value` per line.
     ///
-    /// Source: systemd.io/JOURNAL_NATIVE_PROTOCOL. Values hold no line break, so the simple form does.
+    /// Source: systemd.io/JOURNAL_NATIVE_PROTOCOL. Values hold no line break, so the simple form is enough.
     func journalDatagram(identifier: String) -> String {
         var text = "MESSAGE=\(message)\nPRIORITY=\(priority)\nSYSLOG_IDENTIFIER=\(identifier)\n"
         for (name, value) in fields.sorted(by: { $0.key < $1.key }) where LogLine.isFieldName(name) {
@@ -52,8 +50,7 @@ package struct LogLine: Sendable, Equatable {
         return text
     }
 
-    /// The journal takes upper-case letters, digits and underscores, not beginning with an underscore or
-    /// digit.
+    /// Whether the journal accepts the name: an upper-case letter, then upper-case letters, digits or `_`.
     static func isFieldName(_ name: String) -> Bool {
         guard let first = name.utf8.first, (65...90).contains(first), name.utf8.count <= 64 else {
             return false

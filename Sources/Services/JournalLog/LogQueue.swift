@@ -1,9 +1,9 @@
 import Synchronization
 
-/// Lines that wait for the writer: bounded, so that nothing in the daemon ever waits for the journal.
+/// A bounded queue of log lines, so that the daemon never waits for the journal.
 ///
-/// Full: the oldest line is dropped and counted; the next line written tells how many were lost. A line that
-/// repeats the one before it is counted, not queued again; the count is told before the next other line.
+/// When it is full, the oldest line is dropped, and the writer reports how many were lost. A line that
+/// repeats the previous one is only counted. The count is logged before the next different line.
 package final class LogQueue: Sendable {
     private struct State {
         var lines: [LogLine] = []
@@ -17,21 +17,21 @@ package final class LogQueue: Sendable {
     enum Next: Equatable {
         /// Write this line.
         case line(LogLine)
-        /// So many lines were dropped before the next one.
+        /// This many lines were dropped before the next one.
         case lost(Int)
-        /// Nothing now.
+        /// No line is waiting.
         case empty
-        /// Nothing any more.
+        /// The queue is closed and empty.
         case closed
     }
 
     private let state = Mutex(State())
     private let wake: @Sendable () -> Void
-    /// The most lines that wait.
     package let capacity: Int
 
-    /// A queue for `capacity` lines; `wake` is called after each push, on the pusher's thread, and must not
-    /// wait.
+    /// A queue for `capacity` lines.
+    ///
+    /// `wake` runs on the pushing thread after each push and must not block.
     package init(capacity: Int = 1024, wake: @escaping @Sendable () -> Void) {
         precondition(capacity > 0, "a queue has room for at least one line")
         self.capacity = capacity
@@ -70,7 +70,7 @@ package final class LogQueue: Sendable {
         return LogLine(
             priority: last.priority,
             level: last.level,
-            message: "the line before came \(repeats) more times",
+            message: "the previous line was repeated \(repeats) more times",
             fields: last.fields,
             wallNanoseconds: line.wallNanoseconds
         )

@@ -2,7 +2,7 @@
 package struct LogWriter: Sendable {
     /// Where lines go.
     package enum Destination: Sendable {
-        /// To the journal: the closure sends one datagram to its socket and tells whether that was possible.
+        /// To the journal: the closure sends one datagram to its socket and returns whether it succeeded.
         case journal(identifier: String, send: @Sendable (String) -> Bool)
         /// Readable lines: the closure writes text to standard error.
         case console(write: @Sendable (String) -> Void)
@@ -11,13 +11,12 @@ package struct LogWriter: Sendable {
     private let queue: LogQueue
     private let destination: Destination
 
-    /// A writer of `queue`.
     package init(queue: LogQueue, destination: Destination) {
         self.queue = queue
         self.destination = destination
     }
 
-    /// Writes all that waits; false when the queue is closed and empty.
+    /// Writes all queued lines; false when the queue is closed and empty.
     package func drain() -> Bool {
         while true {
             switch queue.next() {
@@ -36,7 +35,7 @@ package struct LogWriter: Sendable {
     private func write(_ line: LogLine) {
         switch destination {
         case .journal(let identifier, let send):
-            // A journal that is away loses lines; there is nowhere to tell it.
+            // Lines are lost while the journal is down; there is nowhere to report that.
             _ = send(line.journalDatagram(identifier: identifier))
         case .console(let write):
             write(line.consoleLine())

@@ -1,9 +1,8 @@
 import LivesetEngine
 package import PoolModel
 
-/// The protocol's own values in words, for sentences.
+/// Names and descriptions of protocol values, for messages.
 package enum ProtocolWords {
-    /// The word of a phase.
     package static func of(_ phase: HostPhase) -> String {
         switch phase {
         case .empty: "empty"
@@ -40,13 +39,13 @@ package enum ProtocolWords {
 
     static func sentence(_ reason: RemovalReason) -> String {
         switch reason {
-        case .silent: "nobody hears it, its slot stands still, nobody vouches for it [FAULT-1]"
+        case .silent: "nobody hears it, its slot does not change, nobody vouches for it [FAULT-1]"
         case .partitioned: "it is on the smaller side of a network partition [FAULT-2]"
         case .storageLost: "it is without storage for longer than storage-loss-limit [FAULT-4]"
         case .askedOut: "the operator asked for it [FAULT-6]"
         case .left: "it leaves cleanly [LEAVE-1]"
         case .knownDead: "it is known dead already [FAULT-9]"
-        case .formedWithout: "the pool forms anew without it [JOIN-4]"
+        case .formedWithout: "the pool forms again without it [JOIN-4]"
         }
     }
 
@@ -63,9 +62,9 @@ package enum ProtocolWords {
 
     static func sentence(_ reason: SelfFenceReason) -> String {
         switch reason {
-        case .leaseExpired: "its lease ended: neither storage, nor vouchers, nor an all-lost pool carries it"
+        case .leaseExpired: "its lease ended: no statefile round, vouch or all-lost echo renewed it"
         case .removedFromView: "a decided view leaves this incarnation out [VIEW-5]"
-        case .stalledFeed: "too long passed between the check of the lease and the feed [TIME-1]"
+        case .stalledFeed: "too much time passed between the check of the lease and the feed [TIME-1]"
         case .watchdogUnavailable: "the watchdog could not be opened or fed"
         case .operatorRequest: "the operator asked for it"
         case .crashLoop: "the daemon crashed too often in a row"

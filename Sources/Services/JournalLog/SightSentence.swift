@@ -17,7 +17,7 @@ extension EventRecord {
                 fields: context.fields(["PEER": context.name(host)])
             )
         }
-        /// A host that left is silent by right.
+        /// Silence is expected from a host that has left.
         func silence(of host: HostIndex) -> EventLevel {
             context.status?.peers[host].phase.isTombstone == true ? .info : .warning
         }
@@ -50,19 +50,17 @@ extension EventRecord {
         case .holdChanged(let isHeld):
             let sentence =
                 isHeld
-                ? "hold: no two hosts hear each other, so the statefile alone carries liveness and nobody is"
-                    + " removed for"
-                    + " the network [FAULT-3]; repair the heartbeat networks: losing the storage as well"
-                    + " stops hosts"
+                ? "hold: no two hosts hear each other, so only the statefile shows who is alive, and no host"
+                    + " is removed for the partition [FAULT-3]; repair the heartbeat networks: losing the"
+                    + " storage as well stops hosts"
                 : "the hold is over: hosts hear each other again [FAULT-3]"
             return EventRecord(.holdChanged, isHeld ? .error : .notice, sentence, fields: context.fields())
         case .netOKChanged(let isOK):
             let sentence =
                 isOK
-                ? "the links of this host's heartbeat networks are well again (netOK)"
-                : "a link or witness of this host's heartbeat networks is down (netOK false): in a partition"
-                    + " this host"
-                    + " gives way; check cables and switch ports of the configured interfaces"
+                ? "the links of this host's heartbeat networks work again (netOK)"
+                : "a link or ping target of this host's heartbeat networks is down (netOK false): this host"
+                    + " would lose in a partition; check cables and switch ports of the configured interfaces"
             return EventRecord(.netOKChanged, isOK ? .notice : .warning, sentence, fields: context.fields())
         case .started, .phaseChanged, .viewAdopted, .proposing, .ballotLost, .certified, .storageLost,
             .storageBack,
@@ -82,7 +80,7 @@ extension EventRecord {
         let isArmed = context.status.map { $0.watchdog != nil } ?? true
         let consequence =
             isArmed
-            ? "\(left); this host fences itself at its end unless a round succeeds or the peers carry it"
+            ? "\(left); this host fences itself when it ends, unless a round succeeds or peers renew it"
             : "; this host is not armed and is not fenced for it; it cannot join before the statefile is back"
         return EventRecord(
             .storageLost,
@@ -94,7 +92,7 @@ extension EventRecord {
         )
     }
 
-    /// Announcements about the own statefile and what carries the lease.
+    /// Announcements about this host's statefile access and the basis of its lease.
     static func storage(_ announcement: Announcement, _ context: AnnouncementContext) -> EventRecord {
         let left = context.leaseLeft.map { "; the lease has \($0) left" } ?? ""
         switch announcement {
@@ -111,7 +109,7 @@ extension EventRecord {
             return EventRecord(
                 .livingOnVouches,
                 .error,
-                "this host is without storage and lives on its peers' vouches [LEASE-M]\(left)",
+                "this host is without storage and depends on its peers' vouches [LEASE-M]\(left)",
                 fields: context.fields()
             )
         case .livingOnAllLost where context.members?.count == 1:
@@ -125,9 +123,8 @@ extension EventRecord {
             return EventRecord(
                 .livingOnAllLost,
                 .error,
-                "every member has lost the statefile; hosts live because all hear each other"
-                    + " [LEASE-A]\(left); do not"
-                    + " restart daemons or pull network cables until the storage is back",
+                "every member has lost the statefile; hosts keep running because all hear each other"
+                    + " [LEASE-A]\(left); do not restart daemons or pull network cables until the storage is back",
                 fields: context.fields()
             )
         case .readBackMismatch(let doubt):

@@ -2,11 +2,11 @@ import LivesetEngine
 import PoolModel
 
 extension EventRecord {
-    /// Announcements about views, certificates and who leads.
+    /// Announcements about views, certificates and the master.
     static func view(_ announcement: Announcement, _ context: AnnouncementContext) -> EventRecord {
         switch announcement {
         case .started(let number, let resumed):
-            let how = resumed ? "goes on as the member it was, after a daemon restart," : "starts"
+            let how = resumed ? "resumes its membership after a daemon restart" : "starts"
             return EventRecord(
                 .started,
                 .info,
@@ -117,9 +117,9 @@ extension EventRecord {
             let waited = certificate.issuedAt - certificate.evidenceFrom
             why = "no sign of life, no grant and no vouch for \(waited), D = \(certificate.bound) [DEAD-1]"
         case .tombstone: why = "its own last record says so [DEAD-2]"
-        case .newBoot: why = "it booted anew [DEAD-3]"
+        case .newBoot: why = "it rebooted [DEAD-3]"
         case .confirmedOff: why = "a fence agent or the storage target confirmed that it is off [DEAD-4]"
-        case .operatorConfirmed: why = "the operator answers for it [DEAD-5]"
+        case .operatorConfirmed: why = "the operator confirmed it [DEAD-5]"
         case .carriedByView: why = "the host that proposed a later view had certified it (section 4)"
         }
         let removal =

@@ -56,7 +56,7 @@ struct EnableCheckTests {
         }
         let check = EnableCheck(report, statefile: wanted)
         #expect(!check.isReady)
-        #expect(check.hosts[0].obstacles == ["it hears nothing of lab2 over any heartbeat network"])
+        #expect(check.hosts[0].obstacles == ["it does not hear lab2 over any heartbeat network"])
         #expect(check.hosts[1].obstacles[0].contains("names the statefile /srv/other, not /srv/statefile"))
         #expect(check.hosts[2].obstacles.count == 1)
         #expect(
@@ -89,7 +89,7 @@ struct EnableCheckTests {
             }
         )
         #expect(check.isReady)
-        #expect(check.hosts[1].remarks == ["its clock is 40 s behind: times in logs will not fit"])
+        #expect(check.hosts[1].remarks == ["its clock is 40 s behind: times in logs will not match"])
         #expect(check.hosts[2].remarks == ["it runs version 0.9, others 1.0"])
     }
 
@@ -103,6 +103,6 @@ struct EnableCheckTests {
         let lines = HostListText.of(report, Ink(isColoured: false)).split(separator: "\n")
         #expect(lines[1] == "lab1  master  0         0 MiB   0 MiB  1.0")
         #expect(lines[2].hasSuffix("1.0      is in maintenance"))
-        #expect(lines[3].hasPrefix("lab3  lost ") && lines[3].contains("nothing was heard of its manager"))
+        #expect(lines[3].hasPrefix("lab3  lost ") && lines[3].contains("its manager has never reported"))
     }
 }

@@ -25,7 +25,7 @@ struct PlanTextTests {
         let lines = text(answer, failed: ["lab1"]).split(separator: "\n")
         #expect(
             lines.first
-                == "yes: every protected VM has a place once lab1 failed, but for those bound to one host: m"
+                == "yes: every protected VM has a place once lab1 failed, except for VMs bound to one host: m"
         )
         #expect(lines.contains("  ! no place for m: its disk is on lab1"))
         #expect(lines.last?.contains("every protected VM is bound to one host") == true)

@@ -26,12 +26,12 @@ struct PoolCommandTests {
         let lines = PoolStatusText(report: report, ink: plain).text.split(separator: "\n")
         #expect(
             lines.first
-                == "the pool can take 1 host failure (2 promised, less the hosts in maintenance), as it is to"
+                == "the pool can tolerate 1 host failure (2 promised, minus the hosts in maintenance), as configured"
         )
         #expect(lines.last == "in maintenance: lab2")
         report.failuresToTolerateNow = nil
         let earlier = PoolStatusText(report: report, ink: plain).text
-        #expect(earlier.hasPrefix("the pool can take 2 host failures, as it is to"))
+        #expect(earlier.hasPrefix("the pool can tolerate 2 host failures, as configured"))
     }
 
     @Test("a dry run tells where each VM goes, and what the real command would say")

@@ -50,7 +50,7 @@ struct StatusTests {
         },
         Weakness(words: "the storage thread hangs") { report in
             report.statefile.isHanging = true
-            report.statefile.trouble = "the storage thread hangs in the write of its slot since 12 s"
+            report.statefile.trouble = "the storage thread hangs in the write of its slot, so far for 12 s"
         },
         Weakness(words: "a hold is in force") { $0.hold = true },
         Weakness(words: "heartbeat link of this host is down") { $0.netOK = false },

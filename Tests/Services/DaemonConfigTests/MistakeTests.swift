@@ -63,7 +63,7 @@ struct Spoiled: Sendable, CustomTestStringConvertible {
             #"storage-stall-tolerance = "1s""#,
             "timing.storage-stall-tolerance = \"1s\": unsafe timing:",
             "is more than",
-            "the least that holds is"
+            "the smallest valid value is"
         ),
         Spoiled(#"profile = "fast""#, #"storage-stall-tolerance = "20""#, "must be a length of time such as"),
         Spoiled(#"profile = "fast""#, #"storage-stall-tolerance = "11min""#, "must be 0 s ... 600 s"),
@@ -81,17 +81,17 @@ struct Spoiled: Sendable, CustomTestStringConvertible {
         Spoiled(
             #"bind = "10.77.0.1""#,
             #"bind = "fe80::1""#,
-            "heartbeat.network[1].bind = \"fe80::1\": is link-local, so it needs the port of this host",
+            "heartbeat.network[1].bind = \"fe80::1\": is link-local, so it needs the name of a local interface",
             "\"fe80::1%eth0\""
         ),
         Spoiled(#"bind = "10.77.0.1""#, #"bind = "fd00::1%eth0""#, "only link-local addresses (fe80::) have"),
-        Spoiled(#"bind = "10.77.0.1""#, #"bind = "224.0.0.7""#, "is a group of hosts"),
+        Spoiled(#"bind = "10.77.0.1""#, #"bind = "224.0.0.7""#, "is a multicast or broadcast address"),
         Spoiled(
             #"bind = "10.77.0.1""#,
             #"bind = "::ffff:10.77.0.1""#,
             "is an IPv4 address: write \"10.77.0.1\""
         ),
-        Spoiled(#"lab2 = "10.77.0.2""#, #"lab2 = "0.0.0.0""#, "peers.lab2", "is the address of no host"),
+        Spoiled(#"lab2 = "10.77.0.2""#, #"lab2 = "0.0.0.0""#, "peers.lab2", "is not a host address"),
         Spoiled(#"lab2 = "10.77.0.2""#, #"lab2 = "10.77.0.1""#, "peers.lab2", "which is this host's own"),
         Spoiled(#"interfaces = ["eth0"]"#, #"interfaces = "eth0""#, "must be a list of strings"),
         Spoiled(#"interfaces = ["eth0"]"#, "interfaces = [3]", "must hold strings"),
@@ -128,7 +128,7 @@ struct Spoiled: Sendable, CustomTestStringConvertible {
         Spoiled(
             #"path = "/srv/statefile""#,
             "path = \"/srv/statefile\"\nurl = \"iscsi://10.0.0.1/iqn.a/1\"",
-            "statefile.url: stands beside statefile.path"
+            "statefile.url: conflicts with statefile.path"
         ),
         Spoiled(
             #"path = "/srv/statefile""#,
@@ -139,7 +139,7 @@ struct Spoiled: Sendable, CustomTestStringConvertible {
         Spoiled(
             #"path = "/srv/statefile""#,
             "url = \"iscsi://10.0.0.1/iqn.a/1\"\ninitiator-name = \"lab1\"",
-            "statefile.initiator-name = \"lab1\": must be a name of iSCSI"
+            "statefile.initiator-name = \"lab1\": must be an iSCSI name"
         ),
         Spoiled(
             #"storage-loss-limit = "never""#,
@@ -158,7 +158,7 @@ struct Spoiled: Sendable, CustomTestStringConvertible {
             #"driver = "kvm""#,
             "manager.driver = \"kvm\": must be one of \"process\""
         ),
-        Spoiled("[statefile]", "[statefile", "line 17", "this is no TOML"),
+        Spoiled("[statefile]", "[statefile", "line 17", "this is not valid TOML"),
     ]
 }
 
@@ -240,7 +240,7 @@ struct Spoiled: Sendable, CustomTestStringConvertible {
             Issue.record("lab3 is in no row")
         } catch {
             let said = error.description
-            #expect(said.contains("peers.lab3 = \"10.77.0.3:7700\": is in no row"))
+            #expect(said.contains("peers.lab3 = \"10.77.0.3:7700\": is not in the header's host table"))
             #expect(said.contains("peers.lab4: is missing"))
             #expect(said.contains("timing = profile \"fast\": gives D ="))
         }

@@ -39,7 +39,7 @@ private func drained(_ queue: LogQueue) -> String {
         queue.push(line("other"))
         let lines = drained(queue).split(separator: "\n")
         #expect(lines.count == 3)
-        #expect(lines[1].hasSuffix("the line before came 3 more times"))
+        #expect(lines[1].hasSuffix("the previous line was repeated 3 more times"))
     }
 
     @Test func aClosedQueueEndsTheWriterAfterTheLastLine() {

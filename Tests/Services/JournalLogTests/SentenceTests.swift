@@ -51,9 +51,9 @@ private func freshStatus() -> EngineStatus {
         #expect(record.kind == .selfFence)
         #expect(
             record.sentence
-                == "this host stops itself: its lease ended: neither storage, nor vouchers, nor an all-lost"
-                + " pool"
-                + " carries it; view 12, lease ended 0 s ago, newest good round 8 s ago, newest grant never,"
+                == "this host stops itself: its lease ended: no statefile round, vouch or all-lost"
+                + " echo"
+                + " renewed it; view 12, lease ended 0 s ago, newest good round 8 s ago, newest grant never,"
                 + " grace G ="
                 + " 8 s, heard: lab3, members: lab1, lab3"
         )
@@ -69,7 +69,7 @@ private func freshStatus() -> EngineStatus {
         status.watchdog = .seconds(4)
         let armed = record(lost, status: status)
         #expect(armed.level == .error)
-        #expect(armed.sentence.contains("this host fences itself at its end"))
+        #expect(armed.sentence.contains("this host fences itself when it ends"))
     }
 
     @Test func aViewTellsMembersMasterAndWhoIsLeftOut() {

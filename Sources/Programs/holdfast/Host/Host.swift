@@ -1,10 +1,10 @@
 import AdminProtocol
 import ArgumentParser
 
-/// `holdfast host`: what an operator does about one host.
+/// `holdfast host`: commands that act on one host.
 struct Host: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "List hosts, take them out of the liveset, and say what is known about dead ones.",
+        abstract: "List hosts, take them out of the liveset, or confirm that they are dead.",
         subcommands: [
             HostList.self, HostMaintenance.self, HostFence.self, HostLeave.self, HostStay.self,
             HostConfirmDead.self,
@@ -21,7 +21,7 @@ protocol DaemonOrder: ParsableCommand {
 }
 
 extension DaemonOrder {
-    /// Sends the order and shows the sentence that says what happens now.
+    /// Sends the command and prints the daemon's reply.
     func order<Command: AdminCommand>(_ command: Command) throws where Command.Reply == Accepted {
         let reply = try connection.ask(.daemon, command)
         try output.show(reply) { _ in reply.message }

@@ -7,7 +7,7 @@ struct HostClearHoldOut: DaemonOrder {
         commandName: "clear-hold-out",
         abstract: "Let this host join again although it was removed, or fenced itself, too often.",
         discussion: """
-            Find out first what made it fall out so often: 'holdfast why' with the name of this host.
+            First find out why it failed so often: run 'holdfast why' with the name of this host.
 
             EXAMPLE: holdfast host clear-hold-out
             """

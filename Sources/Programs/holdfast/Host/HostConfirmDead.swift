@@ -5,14 +5,15 @@ import ArgumentParser
 struct HostConfirmDead: DaemonOrder {
     static let configuration = CommandConfiguration(
         commandName: "confirm-dead",
-        abstract: "Answer with your name for it that a host is dead, so that its VMs may be restarted.",
+        abstract: "Confirm that a host is dead, so that its VMs can be restarted.",
         discussion: """
-            Only ever needed where nothing else can prove it, such as after an emergency disable or a full \
-            outage. If the host is not dead its VMs will run twice and their disks will be destroyed: \
-            pull its power cord first. Your name and the time are kept with every restart that rests on it.
+            Use this only when the pool cannot prove that the host is dead, for example after an emergency \
+            disable or a full outage. If the host is not dead, its VMs will run twice and their disks will be \
+            destroyed. Pull its power cord first. Your name and the time are recorded with every restart that \
+            relies on this.
 
-            On a host that waits because it may have a clone, its own name says that no other host has that name, and \
-            that no earlier life of it runs anything.
+            If this host waits because it may have a clone, give its own name. You then confirm that no other \
+            host has this name, and that no earlier life of this host runs anything.
 
             EXAMPLE: holdfast host confirm-dead lab3 --by "Ada Lovelace"
             """
@@ -30,9 +31,9 @@ struct HostConfirmDead: DaemonOrder {
         let name = try asker.answerable()
         try confirmation.ask(
             """
-            You say that \(host) has no power, runs nothing and writes to no disk. If it is this host: that no other
-            host has its name, and that no earlier life of it runs anything.
-            If that is wrong its VMs run twice and their disks are destroyed. On record: \(name).
+            You confirm that \(host) has no power, runs nothing and writes to no disk.
+            If it is this host, you confirm that no other host has its name and no earlier life of it runs anything.
+            If that is wrong, its VMs run twice and their disks are destroyed. On record: \(name).
             """
         )
         try order(ConfirmDeadCommand(host: host, by: name))

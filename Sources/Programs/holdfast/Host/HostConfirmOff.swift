@@ -8,9 +8,9 @@ struct HostConfirmOff: DaemonOrder {
         abstract:
             "Report that a fence agent saw a host's power off, or that its access to the disks is revoked.",
         discussion: """
-            For scripts around a power switch, a management board or a storage target. It only ever shortens \
-            the wait for the certificate. Report only what the device confirmed, never what it was asked to \
-            do.
+            This command is for scripts that control a power switch, a management board or a storage target. \
+            It only shortens the wait for the death certificate. Report only what the device confirmed, never \
+            what it was asked to do.
 
             EXAMPLE: holdfast host confirm-off lab3 --by ipmi --yes
             """
@@ -26,7 +26,7 @@ struct HostConfirmOff: DaemonOrder {
 
     func run() throws {
         try confirmation.ask(
-            "You say that \(host) is confirmed to be off; its VMs are restarted at once."
+            "You confirm that \(host) is off. Its VMs will be restarted at once."
         )
         try order(ConfirmOffCommand(host: host, by: asker.name))
     }

@@ -5,14 +5,14 @@ import ArgumentParser
 struct HostEmergencyDisable: DaemonOrder {
     static let configuration = CommandConfiguration(
         commandName: "emergency-ha-disable",
-        abstract: "Disarm this host alone, without the statefile; its guests run on unguarded.",
+        abstract: "Disarm only this host, without the statefile. Its guests keep running unguarded.",
         discussion: """
-            The last resort when the statefile is gone for good and guests must not be reset. The host says \
-            that it is unguarded, and disarms once that stands on the statefile or every other host has heard \
-            it: from then on nobody restarts its VMs until it is seen to boot anew or 'holdfast host \
-            confirm-dead' says so. A host that can tell nobody stays armed, for the others would restart its \
-            VMs; its lease ends as it would have. To turn high availability off for the pool while the \
-            statefile works, use 'holdfast pool ha-disable'.
+            This is the last resort when the statefile is permanently lost and guests must not be reset. The \
+            host announces that it is unguarded. It disarms once the announcement is on the statefile or every \
+            other host has heard it. After that, the pool restarts its VMs only when it sees the host reboot \
+            or you run 'holdfast host confirm-dead'. A host that cannot deliver the announcement stays armed, \
+            because the others would restart its VMs. Its lease then expires as usual. If the statefile works, \
+            use 'holdfast pool ha-disable' to turn high availability off for the pool.
 
             EXAMPLE: holdfast host emergency-ha-disable --by "Ada Lovelace"
             """

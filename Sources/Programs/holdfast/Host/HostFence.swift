@@ -7,9 +7,9 @@ struct HostFence: DaemonOrder {
         commandName: "fence",
         abstract: "Have the pool stop a host and restart its protected VMs elsewhere.",
         discussion: """
-            The pool decides a view without the host. The host resets itself when it reads that view, or \
-            when its lease runs out; nothing of it is restarted before it is certified dead. To take a host \
-            out while its VMs run on elsewhere, use 'holdfast host maintenance on' instead.
+            The pool decides a view without the host. The host resets itself when it reads that view, or when \
+            its lease runs out; its VMs are restarted only after it is certified dead. To take a host out \
+            without stopping its VMs, use 'holdfast host maintenance on' instead.
 
             EXAMPLE: holdfast host fence lab2
             """
@@ -24,7 +24,7 @@ struct HostFence: DaemonOrder {
     @OptionGroup var output: Output
 
     func run() throws {
-        try confirmation.ask("\(host) will be reset, and every guest that runs on it with it.")
+        try confirmation.ask("\(host) will be reset. Every guest on it will be killed.")
         try order(FenceCommand(host: host, by: asker.name))
     }
 }

@@ -10,14 +10,14 @@ struct HostLeave: DaemonOrder {
         commandName: "leave",
         abstract: "Take this host out of the liveset cleanly, for maintenance or shutdown.",
         discussion: """
-            Works only while no guest runs here: the daemon refuses otherwise and stays armed. Afterwards \
-            the watchdog is disarmed, nothing is restarted and nothing is alarmed. 'holdfast host stay' \
-            takes it back.
+            This works only while no guest runs here. Otherwise the daemon refuses and stays armed. After the \
+            host has left, its watchdog is disarmed. No VM is restarted and no alert is raised. 'holdfast host \
+            stay' cancels a leave that has not finished.
 
             With --stop-machines the VMs that run here are stopped first, and stay off. With --wait the \
-            command ends only once the host has left. With --or-fence a host that has not left by then stops \
-            itself: its VMs are killed and it resets, so that they can be restarted elsewhere at once; a \
-            shutdown of the system does it so.
+            command ends only once the host has left. With --or-fence a host that has not left by then fences \
+            itself: its VMs are killed and it resets, so that they can be restarted elsewhere at once. A \
+            system shutdown uses these options.
 
             EXAMPLE: holdfast host leave
             EXAMPLE: holdfast host leave --stop-machines --wait 180
@@ -30,7 +30,7 @@ struct HostLeave: DaemonOrder {
     @Option(help: ArgumentHelp("Seconds to wait until this host has left.", valueName: "seconds"))
     var wait = 0.0
 
-    @Flag(help: "Fence this host if it has not left by then.")
+    @Flag(help: "Fence this host if it has not left when --wait expires.")
     var orFence = false
 
     @OptionGroup var asker: Operator
@@ -48,9 +48,9 @@ struct HostLeave: DaemonOrder {
 
     func run() throws {
         let status = try connection.ask(.daemon, StatusCommand())
-        // Nothing to leave: a host that shuts down without having joined is not kept.
+        // A host that never joined has nothing to leave. Do not delay its shutdown.
         if status.phase != .member, status.phase != .leaving {
-            print("\(status.host) is no member (\(status.phase.rawValue)): there is nothing to leave")
+            print("\(status.host) is not a member (\(status.phase.rawValue)): there is nothing to leave")
             return
         }
         var deadline = now + wait
@@ -58,7 +58,7 @@ struct HostLeave: DaemonOrder {
         while true {
             do {
                 if stopVMs { try stopAll(on: status.host, deadline: wait > 0 ? deadline : now + 60) }
-                // Its VMs may have taken all the time.
+                // Stopping the VMs may have used up the whole timeout.
                 if !hasStopped { deadline = max(deadline, now + min(wait, 30)) }
                 hasStopped = true
                 try order(LeaveCommand(by: asker.name))
@@ -86,7 +86,7 @@ struct HostLeave: DaemonOrder {
                 let list = try connection.ask(.manager, VMListCommand())
                 let here = list.vms.filter { $0.host == host && $0.state != "off" }
                 if here.isEmpty, !mayRun { return }
-                // A guest that was asked to stop has its time, however long this command was to wait.
+                // A guest always gets its full stop grace, even if --wait is shorter.
                 if here.contains(where: { !asked.contains($0.name) }) {
                     deadline = max(deadline, now + Double(list.stopGraceSeconds ?? 60) + 20)
                 }
@@ -94,12 +94,12 @@ struct HostLeave: DaemonOrder {
                 guard now < deadline else {
                     throw CommandFailure(
                         .timedOut,
-                        "VMs still run on \(host): \(here.map(\.name)); nothing was left"
+                        "VMs still run on \(host): \(here.map(\.name)); the host has not left"
                     )
                 }
             } catch {
                 guard orFence, now < deadline else { throw error }
-                // The manager may be on its way up again; where nothing runs it is not needed.
+                // The manager may be restarting. It is not needed if no guest runs here.
                 if !mayRun { return }
             }
             usleep(500_000)
@@ -116,7 +116,7 @@ struct HostLeave: DaemonOrder {
                 asked.insert(vm.name)
                 print("\(vm.name) is being stopped")
             } catch {
-                // The others are stopped all the same.
+                // Keep stopping the other VMs.
                 failure = failure ?? error
             }
         }
@@ -147,6 +147,6 @@ struct HostLeave: DaemonOrder {
         }
     }
 
-    /// Seconds of a clock that nobody sets.
+    /// Monotonic time in seconds.
     private var now: Double { Double(BootClock().now().nanoseconds) / 1e9 }
 }

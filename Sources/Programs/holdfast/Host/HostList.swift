@@ -6,10 +6,10 @@ struct HostList: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "list",
         abstract:
-            "List every host of the pool: what it does, what it has for VMs, and what is wrong there.",
+            "List every host of the pool with its state, its capacity and its problems.",
         discussion: """
-            Each host's manager describes its own host on the statefile, so the list is the same on all of them. \
-            How this host sees the others just now: 'holdfast status'.
+            Each host's manager describes its own host on the statefile, so the list is the same on all of \
+            them. 'holdfast status' shows how this host sees the others right now.
 
             EXAMPLE: holdfast host list --json | jq -r '.hosts[] | select(.state != "member") | .name'
             """
@@ -53,7 +53,7 @@ enum HostListText {
         }
     }
 
-    /// What is wrong there; else why it takes no VMs.
+    /// The host's problems or, if it has none, why it accepts no VMs.
     private static func note(of host: HostSummary, among hosts: [HostSummary]) -> String {
         if host.isInMaintenance { return "is in maintenance" }
         let check = EnableCheck.Host(host, among: hosts)

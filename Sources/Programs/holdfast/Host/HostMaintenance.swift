@@ -8,10 +8,11 @@ struct HostMaintenance: VMRequest {
         commandName: "maintenance",
         abstract: "Empty a host and take it out of the liveset, or bring it back.",
         discussion: """
-            on: the VMs of the host move to the others, unprotected ones as well; then it leaves, its watchdog \
-            is disarmed, and it may reboot as often as it likes: nothing is restarted and nothing alarmed. It is \
-            refused, and every VM named, when one cannot leave or the pool could not take its failures; a host \
-            that is away so is one of them. --dry-run says the same, and changes nothing.
+            on: all VMs of the host migrate to other hosts, including unprotected VMs. Then the host leaves \
+            the liveset and disarms its watchdog. It can now reboot without causing restarts or alerts. The \
+            request is refused if a VM cannot migrate, or if the pool could no longer tolerate the configured \
+            failures. The refusal names each affected VM. A host in maintenance counts as one failure. \
+            --dry-run makes the same checks and changes nothing.
             off: the host joins again; with --move-back its VMs return.
 
             EXAMPLE: holdfast host maintenance on lab2 --dry-run
@@ -34,12 +35,12 @@ struct HostMaintenance: VMRequest {
     @Flag(help: "Show where each VM would go, and change nothing.")
     var dryRun = false
 
-    @Flag(help: "off: the VMs that were moved away come back.")
+    @Flag(help: "With 'off': migrate the evacuated VMs back.")
     var moveBack = false
 
     @Option(
         help: ArgumentHelp(
-            "on: show the progress until the host has left, at most so long.",
+            "With 'on': show progress until the host has left, for at most this long.",
             valueName: "seconds"
         )
     )
@@ -52,7 +53,7 @@ struct HostMaintenance: VMRequest {
 
     func validate() throws {
         guard !dryRun || state == .on else {
-            throw ValidationError("--dry-run shows what 'on' would do; it says nothing of 'off'")
+            throw ValidationError("--dry-run works only with 'on'")
         }
     }
 
@@ -90,7 +91,7 @@ struct HostMaintenance: VMRequest {
             guard waited < untilLeft else {
                 throw CommandFailure(
                     .timedOut,
-                    "\(name) has not left after \(untilLeft) s: \(line); it goes on; 'holdfast why \(name)' says more"
+                    "\(name) has not left after \(untilLeft) s: \(line); it keeps trying; see 'holdfast why \(name)'"
                 )
             }
             usleep(500_000)
@@ -104,7 +105,7 @@ enum EvacuationText {
     static func of(_ report: EvacuationReport, _ ink: Ink) -> String {
         var lines = report.steps.map { step in
             if let target = step.target { return "\(ink.strong(step.vm)) goes to \(target)" }
-            return ink.bad("! ") + "\(step.vm) cannot leave: \(step.reason ?? "no host takes it")"
+            return ink.bad("! ") + "\(step.vm) cannot leave: \(step.reason ?? "no host can run it")"
         }
         if lines.isEmpty { lines.append("no VM runs on \(report.host)") }
         if let refusal = report.refusal { lines.append(ink.bad("! ") + "it would be refused: \(refusal)") }

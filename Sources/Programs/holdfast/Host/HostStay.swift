@@ -1,13 +1,13 @@
 import AdminProtocol
 import ArgumentParser
 
-/// `holdfast host stay`: takes a `leave` back.
+/// `holdfast host stay`: cancels a `leave`.
 struct HostStay: DaemonOrder {
     static let configuration = CommandConfiguration(
         commandName: "stay",
-        abstract: "Take a 'host leave' back that is not carried out yet.",
+        abstract: "Cancel a 'host leave' that has not finished yet.",
         discussion: """
-            A host that has left already comes back when its daemon is started anew: 'systemctl restart holdfastd'.
+            If the host has already left, run 'systemctl restart holdfastd' to make it join again.
 
             EXAMPLE: holdfast host stay
             """

@@ -2,38 +2,42 @@ import AdminProtocol
 import LinuxPlatform
 import PoolModel
 
-/// Follows a pool that is being armed, and disarms it again when that does not come about.
+/// Monitors a pool while it arms, and disarms it again if arming fails.
 struct Arming {
     let pool: Connection
-    /// Whether each step is told.
+    /// Whether each step is printed.
     let says: Bool
-    /// What the hosts said of themselves before anybody was armed.
+    /// The hosts' reports from before arming began.
     let before: HostListReport
-    /// What it waited for last, in words.
+    /// Describes what arming last waited for.
     private(set) var obstacle = "the pool did not begin to arm"
-    /// The hosts that were not armed when it was looked at last.
+    /// The hosts that were not armed at the last poll.
     private(set) var missing: [String] = []
-    /// The members, once it is armed.
+    /// The members, once the pool is armed.
     private(set) var members = ""
-    /// A host has said why it cannot be armed: `obstacle` tells it, and waiting would not help.
+    /// Whether a host reported that it cannot be armed.
+    ///
+    /// Waiting will not help; `obstacle` has the reason.
     private(set) var isRefused = false
     private let clock = BootClock()
     private var told = ""
     private var hindered: [String: MonotonicInstant] = [:]
 
     private static let interval = TimeSpan.milliseconds(500)
-    /// For how long a pool is watched that was told to stay disabled: a view may have been under way.
+    /// How long to watch the pool after disabling it, because a view may still be in flight.
     private static let aftermath = TimeSpan.seconds(5)
-    /// What speaks against a host for so long does not go away while others wait for it: a watchdog that was
-    /// refused is tried again within this time.
+    /// An obstacle that lasts this long counts as permanent.
+    ///
+    /// A daemon retries a refused watchdog within this time.
     private static let settling = TimeSpan.seconds(30)
 
     init(pool: Connection, says: Bool, before: HostListReport) {
         (self.pool, self.says, self.before) = (pool, says, before)
     }
 
-    /// Waits until the pool is active; false when a host refused, or when it fell back or took longer than
-    /// `limit`.
+    /// Waits until the pool is active.
+    ///
+    /// Returns false if a host refuses, the pool disables itself, or `limit` passes.
     mutating func succeeds(within limit: TimeSpan) throws(CommandFailure) -> Bool {
         let deadline = clock.now() + limit
         var hasBegun = false
@@ -52,7 +56,7 @@ struct Arming {
             case .disabled where hasBegun: return false
             case .active, .enabling, .disabled:
                 if let found = status.joinObstacle { obstacle = found.sentence }
-                tell("the hosts come together")
+                tell("waiting for the hosts to join")
             }
             if let refusal = refusal() {
                 (obstacle, isRefused) = (refusal, true)
@@ -63,7 +67,7 @@ struct Arming {
         return false
     }
 
-    /// What a host says that will not be armed; nil while none does, or while the manager does not answer.
+    /// Why a host cannot be armed; nil if no host reports a reason or the manager does not answer.
     private mutating func refusal() -> String? {
         guard let report = try? pool.ask(.manager, HostListCommand()) else { return nil }
         let refusals = EnableCheck.refusals(in: report, since: before)
@@ -80,7 +84,7 @@ struct Arming {
             .joined(separator: "; ")
     }
 
-    /// Has every host disarmed again, and the wish to be armed forgotten.
+    /// Disarms every host and cancels the request to enable the pool.
     func takeBack(by name: String?) throws(CommandFailure) {
         let deadline = clock.now() + Arming.aftermath
         var refusal: CommandFailure?
@@ -92,7 +96,7 @@ struct Arming {
                     _ = try pool.ask(.daemon, DisableCommand(by: name))
                     isTaken = true
                 } catch {
-                    // Between two phases it cannot take the order: it is asked again.
+                    // The daemon refuses the command between two phases. Retry.
                     refusal = error
                 }
             }

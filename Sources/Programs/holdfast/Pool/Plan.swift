@@ -3,19 +3,19 @@ import ArgumentParser
 import FailoverPlanner
 import FoundationEssentials
 
-/// `holdfast plan`: how many host failures the pool can take, and why no more.
+/// `holdfast plan`: how many host failures the pool can tolerate, and what limits that number.
 struct Plan: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "plan",
-        abstract: "Say how many host failures a pool can take, what breaks it beyond, and what would help.",
+        abstract: "Show how many host failures a pool can tolerate, what limits that, and what would help.",
         discussion: """
-            Needs no root and no daemon: it asks the planner about a saved pool. n failures hold when n hosts \
-            can fail one after the other, whichever they are and in whatever order, restarted VMs stay \
-            where they were put, and every protected VM finds a place each time.
+            This command analyses a saved pool and needs neither root nor a daemon. A pool tolerates n \
+            failures if any n hosts can fail one after the other, in any order, and every protected VM can be \
+            placed each time. Restarted VMs are not moved again to make room.
 
-            VMs that are bound to one host are named and do not spoil the plan of the others.
+            VMs that are bound to one host are listed separately and do not affect the result for the others.
 
-            --save writes the pool that runs as such a file; it asks the manager of this host.
+            --save asks this host's manager for the running pool and writes it to a file.
 
             EXAMPLE: holdfast plan --save pool.json
             EXAMPLE: holdfast plan --from pool.json --failures 1 --explain
@@ -29,16 +29,16 @@ struct Plan: ParsableCommand {
     )
     var from: String?
 
-    @Option(help: ArgumentHelp("Save the pool that runs, and end.", valueName: "file"), completion: .file())
+    @Option(help: ArgumentHelp("Save the running pool and exit.", valueName: "file"), completion: .file())
     var save: String?
 
-    @Option(help: ArgumentHelp("How many failures it is to take.", valueName: "n"))
+    @Option(help: ArgumentHelp("How many failures the pool must tolerate.", valueName: "n"))
     var failures = 0
 
-    @Option(help: ArgumentHelp("These hosts have failed already; commas between them.", valueName: "hosts"))
+    @Option(help: ArgumentHelp("Comma-separated hosts that count as already failed.", valueName: "hosts"))
     var fail: String?
 
-    @Flag(help: "Say what breaks the pool with one failure more, and what would help.")
+    @Flag(help: "Show why the pool cannot tolerate one more failure, and what would help.")
     var explain = false
 
     @Flag(help: "Exit with 3 when there is no plan for the failures asked about.")
@@ -88,9 +88,9 @@ enum SavedPoolFile {
         do {
             return try JSONDecoder().decode(SavedPool.self, from: text)
         } catch let error as DecodingError {
-            throw CommandFailure(.badData, "\(path) is no saved pool: \(words(error))")
+            throw CommandFailure(.badData, "\(path) is not a saved pool: \(words(error))")
         } catch {
-            throw CommandFailure(.badData, "\(path) is no saved pool: \(error)")
+            throw CommandFailure(.badData, "\(path) is not a saved pool: \(error)")
         }
     }
 
@@ -108,8 +108,8 @@ enum SavedPoolFile {
         }
         return switch error {
         case .keyNotFound(let key, let context): "'\(key.stringValue)' is missing \(place(context))"
-        case .typeMismatch(let type, let context): "\(type) is wanted \(place(context))"
-        case .valueNotFound(let type, let context): "\(type) is wanted \(place(context)), there is null"
+        case .typeMismatch(let type, let context): "\(type) is expected \(place(context))"
+        case .valueNotFound(let type, let context): "\(type) is expected \(place(context)), found null"
         case .dataCorrupted(let context): "\(context.debugDescription) \(place(context))"
         @unknown default: "\(error)"
         }

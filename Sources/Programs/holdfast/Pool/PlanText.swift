@@ -16,22 +16,22 @@ struct PlanText {
         let words =
             switch answer.failures {
             case 0: "every protected VM has a place\(gone)"
-            case 1: "the pool takes 1 more host failure\(gone)"
-            default: "the pool takes \(answer.failures) more host failures\(gone)"
+            case 1: "the pool tolerates 1 more host failure\(gone)"
+            default: "the pool tolerates \(answer.failures) more host failures\(gone)"
             }
-        guard answer.planExists else { return ink.verdict(false, "no, not so: " + words) }
+        guard answer.planExists else { return ink.verdict(false, "no, it is not true that " + words) }
         let lost = answer.notRestartable.joined(separator: ", ")
         return ink.verdict(
             true,
-            "yes: " + words + (lost.isEmpty ? "" : ", but for those bound to one host: \(lost)")
+            "yes: " + words + (lost.isEmpty ? "" : ", except for VMs bound to one host: \(lost)")
         )
     }
 
     private var tolerance: String {
         let most =
             answer.holdsNow
-            ? "the most failures that the pool takes: \(answer.maxFailures)"
-            : "the most failures that the pool takes: 0, and not even now"
+            ? "the most failures that the pool tolerates: \(answer.maxFailures)"
+            : "the most failures that the pool tolerates: 0; a protected VM already has no place"
         guard let after = answer.maxFailuresAfter else { return most }
         return most + "; after \(failed.joined(separator: ", ")): \(after) more"
     }
@@ -55,7 +55,7 @@ struct PlanText {
         guard let breach = answer.breach else { return [unbreakable] }
         guard breach.isProven else {
             return [
-                "\(breach.occasion): not proved either way within the bound of the search, so it counts as not possible"
+                "\(breach.occasion): the search reached its limit without an answer, so this counts as not possible"
             ]
         }
         var lines = ["what breaks it \(breach.occasion): " + breach.sentence]
@@ -69,6 +69,6 @@ struct PlanText {
         }
         return answer.notAgile.isEmpty
             ? "nothing breaks it: no VM is protected"
-            : "nothing breaks it: every protected VM is bound to one host, and down as long as that is"
+            : "nothing breaks it: every protected VM is bound to one host, and goes down with that host"
     }
 }

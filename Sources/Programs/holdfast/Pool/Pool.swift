@@ -1,9 +1,9 @@
 import ArgumentParser
 
-/// `holdfast pool`: what an operator does about the pool as a whole.
+/// `holdfast pool`: commands that act on the whole pool.
 struct Pool: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "What the pool can take and promises; high availability on and off; master, key, backup.",
+        abstract: "Manage the pool: high availability, failures to tolerate, master, key and backup.",
         subcommands: [
             PoolStatus.self, PoolSet.self, PoolComputeMax.self, PoolExport.self, PoolImport.self,
             PoolDisable.self, PoolEnable.self, PoolSetMaster.self, PoolForceForm.self, PoolKey.self,

@@ -8,8 +8,8 @@ struct PoolExport: ParsableCommand {
         commandName: "export",
         abstract: "Write the pool's VMs, their definitions and all settings to a text file.",
         discussion: """
-            The pool keeps its record on the statefile, in a copy for each host. This is for the day on which the \
-            statefile is lost or formatted anew. Where VMs run is not in it: that is asked of the hosts.
+            The pool record is stored on the statefile, with one copy per host. You need this backup if the \
+            statefile is lost or reformatted. The backup does not say where VMs run; the hosts report that.
 
             EXAMPLE: holdfast pool export /root/pool.json
             """
@@ -30,11 +30,11 @@ struct PoolExport: ParsableCommand {
 struct PoolImport: VMRequest {
     static let configuration = CommandConfiguration(
         commandName: "import",
-        abstract: "Bring in VMs and settings that 'pool export' has written.",
+        abstract: "Import the VMs and settings that 'pool export' wrote.",
         discussion: """
-            VMs that the pool has already stay as they are, so it may be run again. The others are started, where \
-            they ought to run, once every host has said that it does not run them. A wish for a host that the pool no \
-            longer has is dropped.
+            VMs that the pool already has are not changed, so it is safe to repeat this command. An imported \
+            VM that should run is started once every host has reported that it does not run it. An affinity \
+            for a host that is no longer in the pool is dropped.
 
             EXAMPLE: holdfast pool import /root/pool.json
             """
@@ -50,7 +50,7 @@ struct PoolImport: VMRequest {
 
     func run() throws {
         let backup = try read()
-        // One after the other: all of a large pool would not fit into this host's part of the record.
+        // Import in portions: a large pool does not fit into this host's part of the pool record.
         let portions = backup.portions()
         var count = 0
         for (index, portion) in portions.enumerated() {
@@ -79,10 +79,10 @@ struct PoolImport: VMRequest {
         }
     }
 
-    /// The failure of one part, with what became of those before it.
+    /// The failure of one portion, with the number of VMs already imported.
     private func failure(_ status: ExitStatus, _ message: String, after count: Int) -> CommandFailure {
         guard count > 0 else { return CommandFailure(status, message) }
-        let standing = "the first \(count) VMs of the file are in; the same command goes on from there"
+        let standing = "the first \(count) VMs of the file are imported; repeat the command to continue"
         return CommandFailure(status, "\(message) (\(standing))")
     }
 
@@ -90,14 +90,14 @@ struct PoolImport: VMRequest {
         do {
             return try JSONDecoder().decode(PoolBackup.self, from: Data(contentsOf: URL(filePath: file)))
         } catch let error as DecodingError {
-            throw CommandFailure(.badData, "\(file) is no backup of a pool: \(error)")
+            throw CommandFailure(.badData, "\(file) is not a backup of a pool: \(error)")
         } catch {
             throw CommandFailure(.missing, "\(file) cannot be read: \(FileWords.of(error))")
         }
     }
 }
 
-/// A text that goes to a file or to standard output.
+/// Writes text to a file or to standard output.
 enum TextFile {
     static func write(_ text: String, to file: String) throws(CommandFailure) {
         guard file != "-" else { return print(text) }

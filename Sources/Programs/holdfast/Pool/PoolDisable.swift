@@ -8,10 +8,10 @@ struct PoolDisable: DaemonOrder {
         abstract: "Turn high availability off for the whole pool.",
         discussion: """
             The pool decides a view that says *disabled*; each host disarms its watchdog when it adopts it. \
-            Guests run on, and nothing is restarted until 'holdfast pool ha-enable'.
+            Guests keep running, and nothing is restarted until 'holdfast pool ha-enable'.
 
-            With --for this host switches it on again after that time, also when it was rebooted meanwhile. Whoever \
-            switches it on before, on any host, ends that.
+            With --for, this host turns high availability on again after that time, even if it reboots in \
+            between. Turning it on earlier, from any host, cancels the timer.
 
             EXAMPLE: holdfast pool ha-disable --for 2h
             """
@@ -19,7 +19,7 @@ struct PoolDisable: DaemonOrder {
 
     @Option(
         name: .customLong("for"),
-        help: ArgumentHelp("Switch it on again after 30min, 2h.", valueName: "time")
+        help: ArgumentHelp("Turn it on again after this time, for example 30min or 2h.", valueName: "time")
     )
     var duration: Duration?
 
@@ -30,15 +30,15 @@ struct PoolDisable: DaemonOrder {
 
     func run() throws {
         try confirmation.ask("No VM of this pool will be restarted until high availability is on again.")
-        // Written down first, so that the pool is never left off by a command that was cut short.
+        // Save the timer first, so that an interrupted command never leaves the pool disabled.
         let rearming = try planRearming()
         try order(DisableCommand(by: asker.name))
         if let rearming, !output.json { print(rearming) }
     }
 
-    /// Says what follows for switching on again; nil when there is nothing to say.
+    /// Sets or clears the timer that enables the pool again, and returns any message for the operator.
     ///
-    /// Without a time nothing depends on the manager, so the pool can be switched off while it is down.
+    /// Without `--for` the manager is optional, so the pool can be disabled while the manager is down.
     private func planRearming() throws(CommandFailure) -> String? {
         let command = RearmCommand(afterSeconds: duration?.seconds, by: asker.name)
         do throws(CommandFailure) {

@@ -9,10 +9,10 @@ struct PoolEnable: ParsableCommand {
         commandName: "ha-enable",
         abstract: "Turn high availability on: check every host, arm them all, or change nothing.",
         discussion: """
-            First every host is looked at: whether it reaches the statefile, hears the others, could arm its \
-            watchdog, and whether its times fit. What speaks against it is told for all hosts at once, and nothing \
-            is changed. Then all hosts are armed, while their VMs run on; as soon as one says that it cannot, \
-            all are disarmed again and its reason is told. A pool that is on already stays as it is.
+            The command first checks that every host reaches the statefile, hears the others, can arm its \
+            watchdog and has matching timing. If a check fails, it reports the problems of all hosts and \
+            changes nothing. Otherwise it arms all hosts while their VMs keep running. If one host cannot arm, \
+            it disarms all hosts again and prints the reason. A pool that is already enabled is not changed.
 
             EXAMPLE: holdfast pool ha-enable
             EXAMPLE: holdfast pool ha-enable --statefile iscsi://10.0.0.9/iqn.2026-01.org.example:ha/1 --check
@@ -21,17 +21,17 @@ struct PoolEnable: ParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Where the statefile has to be; refused when a host is configured otherwise.",
+            "Refuse unless every host is configured with this statefile.",
             valueName: "url"
         )
     )
     var statefile: String?
 
-    @Flag(help: "Look at every host, and change nothing.")
+    @Flag(help: "Check every host, and change nothing.")
     var check = false
 
     @Option(
-        help: ArgumentHelp("Seconds within which every host has to be armed, else all are disarmed again.")
+        help: ArgumentHelp("Seconds to wait for every host to arm. After that, all are disarmed again.")
     )
     var within = 180.0
 
@@ -55,7 +55,7 @@ struct PoolEnable: ParsableCommand {
         }
     }
 
-    /// What came of it, for programs.
+    /// The result for `--json`.
     struct Outcome: Encodable {
         /// `active` when high availability is on.
         var state: PoolStateWord
@@ -75,13 +75,14 @@ struct PoolEnable: ParsableCommand {
             }
             return try tell(.active, "high availability is on", found)
         }
-        // Asked to enable now, it would be watched and, if this host took long, be disabled again.
+        // The pool is already enabled. Enabling it from here would disable it again if this host joined
+        // slowly.
         if !check, !status.membersElsewhere.isEmpty {
             let names = status.membersElsewhere.joined(separator: ", ")
-            let reason = status.joinObstacle?.sentence ?? "'holdfast status' shows when it is"
+            let reason = status.joinObstacle?.sentence ?? "'holdfast status' shows the progress"
             return try tell(
                 .active,
-                "high availability is on (\(names)); this host is not in yet: \(reason)",
+                "high availability is on (\(names)); this host has not joined yet: \(reason)",
                 found
             )
         }
@@ -100,8 +101,8 @@ struct PoolEnable: ParsableCommand {
         let after = EnableCheck(try connection.ask(.manager, HostListCommand()), statefile: address)
         let reasons = arming.isRefused ? nil : after.reasons(of: arming.missing).map { ": \($0)" }
         let message =
-            "\(arming.obstacle)\(reasons ?? ""). All hosts are disarmed again, and their VMs run on; once that "
-            + "is mended, run 'holdfast pool ha-enable' again"
+            "\(arming.obstacle)\(reasons ?? ""). All hosts are disarmed again, and their VMs keep running;"
+            + " once that is fixed, run 'holdfast pool ha-enable' again"
         try fail(.disabled, message, after)
     }
 
@@ -117,7 +118,7 @@ struct PoolEnable: ParsableCommand {
     }
 }
 
-/// The findings, a host a line.
+/// The findings as text, grouped by host.
 enum EnableCheckText {
     static func of(_ check: EnableCheck, _ ink: Ink) -> String {
         var lines: [String] = []

@@ -5,12 +5,12 @@ import ArgumentParser
 struct PoolForceForm: DaemonOrder {
     static let configuration = CommandConfiguration(
         commandName: "force-form",
-        abstract: "Form the liveset anew although members of the last one are not certified dead.",
+        abstract: "Form a new liveset although members of the last one are not certified dead.",
         discussion: """
             After a full outage the pool forms by itself once every member of the last view has come back or \
-            is certified dead. Where one never will, and nothing can prove it, you may answer for it. If one \
-            of them still runs guests they will run twice: prefer 'holdfast host confirm-dead HOST' for each \
-            of them.
+            is certified dead. Use this command if a member will never return and nothing can prove that it is \
+            dead. If a missing member still runs guests, they will run twice. Prefer 'holdfast host \
+            confirm-dead HOST' for each missing member.
 
             EXAMPLE: holdfast pool force-form --by "Ada Lovelace"
             """
@@ -25,8 +25,8 @@ struct PoolForceForm: DaemonOrder {
         let name = try asker.answerable()
         try confirmation.ask(
             """
-            You say that no other member of the last liveset has power or runs anything.
-            If that is wrong VMs run twice and their disks are destroyed. On record: \(name).
+            You confirm that no other member of the last liveset has power or runs anything.
+            If that is wrong, VMs run twice and their disks are destroyed. On record: \(name).
             """
         )
         try order(ForceFormCommand(isConfirmed: true, by: name))

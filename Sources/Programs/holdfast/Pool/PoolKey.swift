@@ -4,7 +4,7 @@ import ArgumentParser
 struct PoolKey: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "key",
-        abstract: "Make the secret that authenticates heartbeats and the statefile's records.",
+        abstract: "Create the secret that authenticates heartbeats and the statefile's records.",
         subcommands: [PoolKeyNew.self]
     )
 }

@@ -8,19 +8,19 @@ struct PoolKeyNew: ParsableCommand {
         commandName: "new",
         abstract: "Write a new key to a file that only its owner can read.",
         discussion: """
-            Never overwrites a file. Copy the file to the same place on every host of the pool, over a way \
-            that nobody else can read, before the statefile is formatted.
+            This command never overwrites a file. Before you format the statefile, copy the key to the same \
+            path on every host of the pool. Use a secure channel.
 
             EXAMPLE: holdfast pool key new /etc/holdfast/pool.key
             """
     )
 
-    @Argument(help: "The file to make.", completion: .file())
+    @Argument(help: "The file to create.", completion: .file())
     var file: String
 
     @OptionGroup var output: Output
 
-    /// What was made; the key itself is never shown.
+    /// The result for `--json`; the key itself is never shown.
     struct Made: Encodable {
         let file: String
         let bytes: Int

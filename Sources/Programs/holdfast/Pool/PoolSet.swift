@@ -5,12 +5,12 @@ import AdminProtocol
 struct PoolSet: VMRequest {
     static let configuration = CommandConfiguration(
         commandName: "set",
-        abstract: "Change what the pool promises, and how it restarts.",
+        abstract: "Change the failures to tolerate and other pool settings.",
         discussion: """
-            Settings: ha-host-failures-to-tolerate (a number, or none: while it is set, what would break the \
-            promise is refused), ha-allow-overcommit (true or false), parallel-moves (how many VMs move \
-            at once), stop-grace (how long 'vm stop' gives a guest to shut down before it is stopped; 60s unless set). \
-            What is not named stays as it is.
+            Settings: ha-host-failures-to-tolerate (a number, or none: requests that would leave too little \
+            spare capacity are refused), ha-allow-overcommit (true or false), parallel-moves (how many VMs \
+            migrate at once), stop-grace (how long 'vm stop' gives a guest to shut down before it is stopped; \
+            default 60s). Other settings keep their values.
 
             EXAMPLE: holdfast pool set ha-host-failures-to-tolerate=1
             EXAMPLE: holdfast pool set ha-allow-overcommit=true

@@ -5,9 +5,9 @@ import ArgumentParser
 struct PoolSetMaster: DaemonOrder {
     static let configuration = CommandConfiguration(
         commandName: "set-master",
-        abstract: "Let another host be the one that restarts VMs.",
+        abstract: "Make another host the master, which restarts VMs.",
         discussion: """
-            The host has to be a member whose statefile is live. Nothing stops while the master moves.
+            The host must be a member that can access the statefile. VMs keep running while the master changes.
 
             EXAMPLE: holdfast pool set-master lab2
             """

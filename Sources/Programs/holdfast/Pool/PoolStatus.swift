@@ -5,9 +5,9 @@ import AdminProtocol
 struct PoolStatus: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "status",
-        abstract: "Say how many host failures the pool can take, what breaks it beyond, and what would help.",
+        abstract: "Show how many host failures the pool can tolerate, what limits that, and what would help.",
         discussion: """
-            Ends with 3 when the pool cannot take the failures that it is to take.
+            The exit status is 3 if the pool cannot tolerate the configured number of failures.
 
             EXAMPLE: holdfast pool status
             """
@@ -54,18 +54,18 @@ struct PoolStatusText {
                 "no host failures are promised; 'holdfast pool set ha-host-failures-to-tolerate=1' promises one"
         }
         let now = report.failuresToTolerateNow ?? failures
-        let less = now < failures ? " (\(failures) promised, less the hosts in maintenance)" : ""
+        let less = now < failures ? " (\(failures) promised, minus the hosts in maintenance)" : ""
         let words = PoolAnswer.Explanation.words(now) + less
         let may = report.allowsOvercommit ? "; operations that break the plan are allowed" : ""
         return report.isOvercommitted
-            ? ink.bad("over-committed: the pool is to take \(words), and cannot") + may
-            : ink.good("the pool can take \(words), as it is to") + may
+            ? ink.bad("over-committed: the pool must tolerate \(words), but cannot") + may
+            : ink.good("the pool can tolerate \(words), as configured") + may
     }
 
     private var possible: String {
         report.answer.holdsNow
-            ? "the most that it can take: \(report.answer.maxFailures)"
-            : ink.bad("the most that it can take: 0, and not even now")
+            ? "the most that it can tolerate: \(report.answer.maxFailures)"
+            : ink.bad("the most that it can tolerate: 0; a protected VM already has no place")
     }
 }
 
@@ -73,10 +73,10 @@ struct PoolStatusText {
 struct PoolComputeMax: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "ha-compute-max-host-failures-to-tolerate",
-        abstract: "Print the most host failures that the pool can take as it is.",
+        abstract: "Print how many host failures the pool can tolerate now.",
         discussion: """
-            Prints a number. 0 may mean that a protected VM has no place even now: the command then ends with 3 \
-            and says so.
+            The output is a number. 0 can also mean that a protected VM already has no place. The command then \
+            reports that and exits with status 3.
 
             EXAMPLE: holdfast pool ha-compute-max-host-failures-to-tolerate
             """
@@ -93,7 +93,7 @@ struct PoolComputeMax: ParsableCommand {
         let vms = answer.notRestartable.filter { !answer.notAgile.contains($0) }.joined(separator: ", ")
         throw CommandFailure(
             .reduced,
-            "not even now: there is no place for \(vms); see 'holdfast pool status'"
+            "even without a failure there is no place for \(vms); see 'holdfast pool status'"
         )
     }
 }

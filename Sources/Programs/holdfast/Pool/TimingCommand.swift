@@ -1,17 +1,18 @@
 import ArgumentParser
 import PoolModel
 
-/// `holdfast timing`: what a choice of timing means, before anybody makes it.
+/// `holdfast timing`: previews the effect of a timing choice.
 struct TimingCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "timing",
-        abstract: "Show the times that follow from a choice, and what a failure costs with it.",
+        abstract: "Show the timeouts of a timing choice, and how long recovery from a failure takes.",
         discussion: """
-            Needs no pool and no root: it only computes. All times follow from one choice, a profile or the \
-            longest stall of the storage to survive; what would be unsafe is refused, with both sides. How \
-            the times are derived is told in docs/TIMING.md.
+            This command only computes; it needs neither a pool nor root. All times derive from one choice: a \
+            profile, or the longest storage stall to survive. An unsafe choice is refused, and the conflicting \
+            values are shown. docs/TIMING.md explains the derivation.
 
-            Which array is fast enough: 'holdfast statefile check' measures it; give its longest round here.
+            To see whether your storage is fast enough, run 'holdfast statefile check' and pass its longest round as \
+            --round-time.
 
             EXAMPLE: holdfast timing --profile fast
             EXAMPLE: holdfast timing --storage-stall-tolerance 20 --round-time 150
@@ -58,9 +59,9 @@ struct TimingCommand: ParsableCommand {
             guard round <= timing.ioDeadline else {
                 throw CommandFailure(
                     .usage,
-                    "a round of \(round) is no good round with \(name): its I/O deadline is \(timing.ioDeadline), so a "
-                        + "host on such a path would lose its storage at once. Choose a slower profile, or a larger "
-                        + "storage-stall-tolerance"
+                    "a round of \(round) is too slow for \(name): its I/O deadline is \(timing.ioDeadline),"
+                        + " so a host on such a path would lose its storage at once. Choose a slower profile,"
+                        + " or a larger storage-stall-tolerance"
                 )
             }
             return TimingReport(name: name, timing: timing, roundTime: round)
@@ -138,12 +139,12 @@ struct TimingReport: Encodable {
         let rows: [(String, Double, String)] = [
             ("h", heartbeatIntervalSeconds, "a heartbeat is sent every"),
             ("r", roundIntervalSeconds, "a round of the statefile starts every"),
-            ("Tn", networkTimeoutSeconds, "without a heartbeat for so long a host is unheard"),
-            ("Ts", storageTimeoutSeconds, "without a good round for so long a host's storage is lost"),
-            ("", ioDeadlineSeconds, "a request to the statefile has failed after"),
+            ("Tn", networkTimeoutSeconds, "a host counts as unheard after this long without a heartbeat"),
+            ("Ts", storageTimeoutSeconds, "a host's storage is lost after this long without a good round"),
+            ("", ioDeadlineSeconds, "a request to the statefile times out after"),
             ("G", graceSeconds, "a host whose newest proof is this old fences itself"),
             ("W", watchdogSeconds, "the watchdog resets a host that did not feed it for"),
-            ("D", certainlyDeadSeconds, "after so long without a sign a host is certainly dead"),
+            ("D", certainlyDeadSeconds, "a host is certainly dead after this long without a sign of life"),
         ]
         var table = TextTable(["", "SECONDS", "MEANING"])
         for (symbol, seconds, meaning) in rows {
@@ -164,7 +165,7 @@ struct TimingReport: Encodable {
             switch kind {
             case .power: "The power plug of host B is pulled:"
             case .storage: "B alone loses its storage (two hosts, or on-storage-loss = \"fence\"):"
-            case .vouched: "B alone loses its storage (three hosts or more): it lives on"
+            case .vouched: "B alone loses its storage (three hosts or more): it keeps running"
             case .network: "The network cable of B is pulled:"
             }
         return title + "\n" + table.text(ink)

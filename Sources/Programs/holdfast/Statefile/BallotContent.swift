@@ -29,9 +29,9 @@ struct BallotContent: Encodable {
     }
 }
 
-/// A view with names.
+/// A view with host names instead of indices.
 struct ViewContent: Encodable, Equatable {
-    /// A host that the view speaks of.
+    /// A host that the view lists.
     struct Entry: Encodable, Equatable {
         let host: String
         let incarnation: UInt32

@@ -9,13 +9,13 @@ import StatefileMedium
 struct CheckStatefile: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "check",
-        abstract: "Say whether a statefile can be used, and what is off about it.",
+        abstract: "Check whether a statefile can be used, and list its problems.",
         discussion: """
-            Changes nothing, and may be used while the pool runs. It carries out some rounds, each a write of \
-            this host's slot with the very bytes that stand in it and a read of all slots, and says which \
-            timing profile the slowest of them allows. While holdfastd runs on this host, or where the \
-            statefile is not the configured one, it only reads. The exit status is 0 when nothing is off, 3 \
-            when the statefile can be used but something is, 65 when it cannot be used.
+            This command changes nothing and is safe while the pool runs. It measures rounds: each rewrites \
+            this host's slot with the same bytes and reads all slots. It then shows which timing profile the \
+            slowest round allows. It only reads if holdfastd runs on this host, or if the statefile is not the \
+            configured one. The exit status is 0 if there are no problems, 3 if the statefile is usable but \
+            has problems, and 65 if it is unusable.
 
             EXAMPLE: holdfast statefile check && systemctl start holdfastd
             """
@@ -27,18 +27,18 @@ struct CheckStatefile: ParsableCommand {
     @Option(help: ArgumentHelp("How many rounds to measure.", valueName: "count"))
     var rounds = 200
 
-    /// The result for programs.
+    /// The result for `--json`.
     struct Result: Encodable {
         let path: String
         let isUsable: Bool
         let findings: [Finding]
         let rounds: Int
         let reads: Latency
-        /// Missing where nothing was written.
+        /// Nil if nothing was written.
         let writes: Latency?
         /// Why nothing was written.
         let readOnlyBecause: String?
-        /// The fastest profile that the slowest request allows; missing where none does.
+        /// The fastest profile that the slowest request allows; nil if none does.
         let safeProfile: String?
     }
 
@@ -63,7 +63,7 @@ struct CheckStatefile: ParsableCommand {
         }
     }
 
-    /// Something that is not as it should be.
+    /// A problem of the statefile.
     struct Finding: Encodable {
         let isFatal: Bool
         let sentence: String
@@ -80,7 +80,7 @@ struct CheckStatefile: ParsableCommand {
         let permit = WritePermit(to: source, settings: try? access.key.presentSettings())
         var report = try check(source, permit)
         if !report.problems.isEmpty {
-            // A record that is being written this moment reads as torn: look again before saying so.
+            // A record reads as torn while it is being written. Check again before reporting it.
             usleep(700_000)
             report = try check(source, permit)
         }
@@ -117,16 +117,18 @@ struct CheckStatefile: ParsableCommand {
     }
 }
 
-/// Whether this command may write this host's slot: nobody else does while it holds the daemon's lock.
+/// Permission to write this host's slot.
+///
+/// The permit holds the daemon's lock, so there is no other writer.
 struct WritePermit: ~Copyable {
-    /// As whom; nil where it may not.
+    /// The host whose slot may be written; nil if writing is not allowed.
     let hostName: String?
-    /// Why not.
+    /// Why writing is not allowed.
     let refusal: String?
     /// Kept for its lock.
     private let lock: StaleWriteGuard?
 
-    /// Tries to take the lock of the daemon whose statefile `source` is.
+    /// Tries to take the lock of the daemon that uses `source`.
     init(to source: StatefileSource, settings: DaemonSettings?) {
         guard let settings, settings.statefile.source.address == source.address else {
             hostName = nil

@@ -4,9 +4,9 @@ import ArgumentParser
 struct DumpStatefile: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "dump",
-        abstract: "Show header, slots, ballot records and views as they stand on the disk.",
+        abstract: "Show header, slots, ballot records and views as stored on disk.",
         discussion: """
-            Reads only, and may be used while the pool runs. A record that cannot be used is shown as that.
+            This command only reads and is safe while the pool runs. Unusable records are marked.
 
             EXAMPLE: holdfast statefile dump /srv/statefile --key-file /etc/holdfast/pool.key
             EXAMPLE: holdfast statefile dump --json | jq .view

@@ -10,10 +10,10 @@ struct FormatStatefile: ParsableCommand {
         commandName: "format",
         abstract: "Make a file or device the statefile of a new pool generation.",
         discussion: """
-            Looks first. What is empty is formatted without asking. A statefile is replaced only after a \
-            question or with --yes, and never while a host writes to it. A file system, a partition table or \
-            anything else that is not known to be free is refused unless --force is said as well. A file \
-            that does not exist is made.
+            The command inspects the target first. It creates a missing file and formats an empty target \
+            without asking. It replaces a statefile only after a confirmation or with --yes, and refuses while \
+            a host writes to it. It refuses a file system, a partition table or any other unknown data unless \
+            you also pass --force.
 
             The order of --host is the order of the host table; it stays for the life of the pool.
 
@@ -41,10 +41,10 @@ struct FormatStatefile: ParsableCommand {
     )
     var storageStallTolerance: Double?
 
-    @Option(help: ArgumentHelp("The size of a file that is made; a device has its own.", valueName: "size"))
+    @Option(help: ArgumentHelp("The size of a new file. Ignored for a device.", valueName: "size"))
     var size: MemorySize?
 
-    @Flag(help: "Overwrite even what is not known to be free. Needs an answer or --yes as well.")
+    @Flag(help: "Overwrite unknown data too. Still needs a confirmation or --yes.")
     var force = false
 
     @OptionGroup var transport: TransportAccess

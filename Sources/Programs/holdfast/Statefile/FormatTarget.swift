@@ -7,14 +7,14 @@ import StatefileLayout
 import StatefileMedium
 import StatefileTransports
 
-/// The place where a statefile is to be made: looked at before anything is written there.
+/// The location of a new statefile, which is inspected before anything is written.
 struct FormatTarget {
     let path: String
-    /// Overwrite even what is not known to be free.
+    /// Whether unknown data may be overwritten.
     let isForced: Bool
     let confirmation: Confirmation
 
-    /// Nil where nothing is to be made: it is there, or can only be a device.
+    /// The size of the file to create; nil if the target exists or can only be a device.
     func sizeOfNewFile(
         _ source: StatefileSource,
         _ plan: StatefilePlan,
@@ -30,7 +30,7 @@ struct FormatTarget {
         return try StatefileFormatter.recommendedBytes(for: plan)
     }
 
-    /// Whether there is nothing yet, or an empty file, at a place where a file can be made.
+    /// Whether the target is a path to a missing or empty file.
     private func isToBeMade(_ source: StatefileSource) -> Bool {
         guard let path = source.address.path else { return false }
         do throws(SystemError) {
@@ -41,7 +41,7 @@ struct FormatTarget {
         }
     }
 
-    /// Looks at what is there, asks where it has to be asked, and refuses what must not be lost.
+    /// Inspects the existing content, asks for confirmation if needed, and refuses to destroy unknown data.
     func mayDestroyContent(
         _ source: StatefileSource,
         besides generation: PoolGeneration? = nil,
@@ -57,7 +57,7 @@ struct FormatTarget {
             guard header.generation != generation else {
                 throw CommandFailure(
                     .usage,
-                    "\(path) is where the pool's statefile is already; name another place"
+                    "\(path) is already the pool's statefile; name another location"
                 )
             }
             if let moved = try? device.readMoveNote(
@@ -91,7 +91,7 @@ struct FormatTarget {
         case .newerFormat:
             try refuse("a statefile of a newer Holdfast")
         case .foreign:
-            try refuse("something that is no statefile: a file system, a partition table, somebody's data")
+            try refuse("data that is not a statefile, such as a file system or a partition table")
         }
         return true
     }
@@ -100,14 +100,14 @@ struct FormatTarget {
         guard isForced else {
             throw CommandFailure(
                 .notWritten,
-                "\(path) holds \(content); nothing was written. Look at it with 'blkid \(path)' and 'wipefs \(path)'; "
-                    + "if it may really go, say --force"
+                "\(path) holds \(content); nothing was written. Inspect it with 'blkid \(path)' and 'wipefs"
+                    + " \(path)'; to overwrite it, pass --force"
             )
         }
         try confirmation.ask("\(path) holds \(content). It will be destroyed.")
     }
 
-    /// Opens the device; false where its transport says that nothing is there yet.
+    /// Opens the device; false if the transport reports that it does not exist.
     private func isThere(_ device: inout TransportDevice) throws(StatefileError) -> Bool {
         do throws(StatefileError) {
             _ = try device.open(until: ToolPatience.deadline)

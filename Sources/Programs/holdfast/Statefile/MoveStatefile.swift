@@ -13,34 +13,34 @@ struct MoveStatefile: ParsableCommand {
         commandName: "move",
         abstract: "Move the pool to another statefile while its VMs run.",
         discussion: """
-            Only the statefile moves: the VMs' disks stay where they are, and the VMs run on.
+            Only the statefile moves: the VMs' disks stay where they are, and the VMs keep running.
 
-            First the new place is made a statefile, and every host tries it; what speaks against it is told for \
-            all hosts at once, and nothing is changed. Then high availability is off for some seconds: every \
-            host stops using the former statefile, everything in it is copied and read back, all hosts follow, \
-            and high availability is on again. A host that fails in these seconds is not replaced before it is \
-            back.
+            The command first formats the new location, and every host tests it. If a host cannot use it, the \
+            command reports the problems of all hosts and changes nothing. Otherwise it turns high \
+            availability off for a few seconds. Every host stops using the old statefile, the content is \
+            copied and verified, and all hosts switch over. Then high availability is turned on again. If a \
+            host fails during these seconds, its VMs are not restarted until it is back.
 
-            The command may be cut off at any moment: the pool goes on with one statefile, the former or the new \
-            one, and the same command finishes the move. Afterwards write the new place into the configuration of \
-            each host; until then the hosts remember it.
+            You can interrupt the command at any time. The pool continues with either the old or the new \
+            statefile. Repeat the command to finish the move. Afterwards, write the new location into each \
+            host's configuration. Until then the hosts remember it.
 
             EXAMPLE: holdfast statefile move nfs://10.88.0.10/export/pool1
             EXAMPLE: holdfast statefile move iscsi://10.0.0.9/iqn.2026-01.org.example:ha/1 --dry-run
             """
     )
 
-    @Argument(help: "Where to: \(StatefileAddress.forms).", completion: .file())
+    @Argument(help: "The new location: \(StatefileAddress.forms).", completion: .file())
     var place: String
 
-    @Flag(help: "Look whether every host reaches the new place, and change nothing.")
+    @Flag(help: "Check that every host reaches the new location, and change nothing.")
     var dryRun = false
 
-    @Option(help: ArgumentHelp("The size of a file that is made; a device has its own.", valueName: "size"))
+    @Option(help: ArgumentHelp("The size of a new file. Ignored for a device.", valueName: "size"))
     var size: MemorySize?
 
     @Option(
-        help: "Seconds within which every host has to stop using the former statefile; else it is taken back."
+        help: "Seconds to wait for every host to release the old statefile before the move is cancelled."
     )
     var within = 30.0
 
@@ -57,15 +57,15 @@ struct MoveStatefile: ParsableCommand {
         }
     }
 
-    /// What came of it, for programs.
+    /// The result for `--json`.
     struct Outcome: Encodable {
         let from: String
         let to: String
         /// `active` when high availability is on.
         let state: PoolStateWord
-        /// How long high availability was off; missing where it was off before, or nothing was moved.
+        /// How long high availability was off; nil if it was already off or nothing was moved.
         let secondsOff: Double?
-        /// The line for `[statefile]` of each host's configuration; missing where nothing was moved.
+        /// The line for `[statefile]` of each host's configuration; nil if nothing was moved.
         let configurationLine: String?
         let message: String
     }
@@ -106,7 +106,7 @@ struct MoveStatefile: ParsableCommand {
         try finish(pool, settings, target, isWantedOn: wasOn, since: cutOff == nil ? began : nil)
     }
 
-    /// The pool is on the new statefile: high availability on again, where it was.
+    /// Reports the move, after waiting for high availability if it was on before.
     private func finish(
         _ pool: MovingPool,
         _ settings: DaemonSettings,
@@ -153,14 +153,14 @@ struct MoveStatefile: ParsableCommand {
     }
 }
 
-/// Tells each step of a command as it begins, unless the command speaks to a program.
+/// Prints each step of a command as it begins, unless the output is JSON.
 struct StepTeller {
     let isSilent: Bool
 
     func tell(_ step: String) {
         guard !isSilent else { return }
         print(step)
-        // At once, also into a pipe.
+        // Flush so that a pipe also gets the line at once.
         fflush(nil)
     }
 }

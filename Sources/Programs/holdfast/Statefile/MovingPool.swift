@@ -4,7 +4,7 @@ import LinuxPlatform
 import PoolModel
 import StatefileMedium
 
-/// The pool of which the statefile moves, as its hosts' daemons and managers see it.
+/// Talks to the daemon and the manager during a statefile move.
 struct MovingPool {
     let connection: Connection
     let asker: Operator
@@ -18,15 +18,14 @@ struct MovingPool {
     private static let pause = TimeSpan.milliseconds(100)
     /// How long a host may take for its answer, or to come back on the new statefile.
     private static let patience = TimeSpan.seconds(40)
-    /// After so long this host switches high availability on again by itself, should this command be cut off.
+    /// If the command is interrupted, this host enables high availability again after this time.
     private static let rearmSeconds = 90
 
-    /// What the pool does now.
     func state() throws(CommandFailure) -> PoolStateWord {
         try connection.ask(.daemon, StatusCommand()).poolState
     }
 
-    /// Refuses a pool with a host missing: nobody may be left behind; whether high availability is on.
+    /// Throws if a host is missing, and returns whether high availability is on.
     func mustBeWhole() throws(CommandFailure) -> Bool {
         let status = try connection.ask(.daemon, StatusCommand())
         guard !status.generation.isEmpty else {
@@ -40,7 +39,7 @@ struct MovingPool {
         guard missing.isEmpty else {
             throw CommandFailure(
                 .refused,
-                "nothing was changed: every host has to be there for a move, and"
+                "nothing was changed: every host must be available for a move, and"
                     + " \(missing.map(\.name).joined(separator: ", ")) is not ('holdfast host list')"
             )
         }
@@ -52,7 +51,7 @@ struct MovingPool {
         return isOn
     }
 
-    /// Has every host try the new place; refuses with the reasons of all that cannot use it.
+    /// Asks every host to test the new location, and throws with the reasons of all that cannot use it.
     func mustAllReach(_ trial: StatefileTrial) throws(CommandFailure) {
         teller.tell("every host tries \(trial.address)")
         _ = try connection.ask(.manager, StatefileTrialCommand(trial))
@@ -66,7 +65,7 @@ struct MovingPool {
             let silent = zip(hosts, answers).filter { $0.1 == nil }.map(\.0.name)
             guard !silent.isEmpty, clock.now() < deadline else {
                 let unanswered = silent.map {
-                    "\($0): no answer; is holdfast-manager there, and of this version?"
+                    "\($0): no answer; does holdfast-manager run there, in this version?"
                 }
                 let all = troubles + unanswered
                 if all.isEmpty { return }
@@ -76,9 +75,9 @@ struct MovingPool {
         }
     }
 
-    /// High availability off, and on again by itself should this command not come to its end.
+    /// Turns high availability off, with a timer that turns it on again if this command does not finish.
     func switchOff() throws(CommandFailure) {
-        teller.tell("high availability is switched off; the VMs run on")
+        teller.tell("high availability is switched off; the VMs keep running")
         _ = try connection.ask(
             .manager,
             RearmCommand(afterSeconds: MovingPool.rearmSeconds, by: asker.name)
@@ -86,7 +85,7 @@ struct MovingPool {
         _ = try connection.ask(.daemon, DisableCommand(by: asker.name))
     }
 
-    /// The move was taken back: this host's manager switches high availability on once all are there again.
+    /// After a cancelled move, asks the manager to enable high availability once all hosts are back.
     func switchOnLater() {
         _ = try? connection.ask(.manager, RearmCommand(afterSeconds: 0, by: asker.name))
     }
@@ -96,27 +95,27 @@ struct MovingPool {
         teller.tell("the hosts follow")
         let deadline = clock.now() + MovingPool.patience
         while clock.now() < deadline {
-            // It is being started anew meanwhile.
+            // The daemon restarts during this wait.
             let status = try? connection.ask(.daemon, StatusCommand())
             if let status, status.statefile.path == "\(target)", !status.generation.isEmpty { return }
             clock.sleep(until: clock.now() + MovingPool.pause)
         }
         throw CommandFailure(
             .timedOut,
-            "the pool has moved to \(target), and the daemon of this host is not there yet: 'holdfast status' says why."
-                + " High availability is off until 'holdfast pool ha-enable'"
+            "the pool has moved to \(target), but this host's daemon has not switched yet: 'holdfast status'"
+                + " says why. High availability is off until 'holdfast pool ha-enable'"
         )
     }
 
-    /// Waits until high availability is on again, which the hosts see to by themselves.
+    /// Waits until the hosts have turned high availability on again.
     func waitUntilOn() throws(CommandFailure) {
         let before = try connection.ask(.manager, HostListCommand())
         var arming = Arming(pool: connection, says: !teller.isSilent, before: before)
         guard try arming.succeeds(within: .seconds(120)) else {
             throw CommandFailure(
                 .timedOut,
-                "the pool has moved, and high availability is still off: \(arming.obstacle). It comes on by itself once"
-                    + " every host is there"
+                "the pool has moved, but high availability is still off: \(arming.obstacle). It comes on by"
+                    + " itself once every host has joined"
             )
         }
         _ = try? connection.ask(.manager, RearmCommand(afterSeconds: nil, by: asker.name))

@@ -3,7 +3,7 @@ import ArgumentParser
 /// `holdfast statefile`: the shared sectors.
 struct Statefile: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Make, show, check and move the shared sectors of a pool.",
+        abstract: "Format, show, check and move the statefile of a pool.",
         subcommands: [FormatStatefile.self, DumpStatefile.self, CheckStatefile.self, MoveStatefile.self]
     )
 }

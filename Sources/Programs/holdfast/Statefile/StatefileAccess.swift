@@ -4,7 +4,7 @@ import LinuxPlatform
 import MessageAuthentication
 import StatefileMedium
 
-/// Which key opens the records, and where that is written.
+/// The options that locate the pool key.
 struct KeyAccess: ParsableArguments {
     @Option(
         help: ArgumentHelp(
@@ -24,7 +24,7 @@ struct KeyAccess: ParsableArguments {
     )
     var config: String?
 
-    /// The configuration; read only where something of it is needed.
+    /// Reads the configuration on demand.
     func settings() throws(CommandFailure) -> DaemonSettings {
         do {
             return try DaemonSettings(contentsOf: config ?? DaemonSettings.defaultFile)
@@ -33,7 +33,7 @@ struct KeyAccess: ParsableArguments {
         }
     }
 
-    /// The configuration with the statefile to which this host followed its pool, if it did.
+    /// The configuration, with the new statefile location if this host followed a move.
     func presentSettings() throws(CommandFailure) -> DaemonSettings {
         let settings = try settings()
         do throws(OwnFileError) { return try settings.followingMoves() } catch {
@@ -62,7 +62,7 @@ struct KeyAccess: ParsableArguments {
     }
 }
 
-/// With what a statefile that is not a path is reached.
+/// The options for a statefile that is reached by URL.
 struct TransportAccess: ParsableArguments {
     @Option(
         help: ArgumentHelp(
@@ -81,20 +81,20 @@ struct TransportAccess: ParsableArguments {
     )
     var initiatorName: String?
 
-    /// The statefile at `text`; what else is needed comes from the options.
+    /// The statefile at `text`, with the transport options applied.
     func source(at text: String) throws(CommandFailure) -> StatefileSource {
         do throws(StatefileAddressError) {
             var source = StatefileSource(try StatefileAddress(text))
             take(into: &source)
             return source
         } catch {
-            // A secret that was given by mistake is not said again.
+            // Do not print a secret that was passed by mistake.
             let shown = error == .holdsSecret ? "the address" : "the address '\(text)'"
             throw CommandFailure(.usage, "\(shown) \(error)")
         }
     }
 
-    /// What the options say goes before what the configuration says.
+    /// Applies the options, which override the configuration.
     func take(into source: inout StatefileSource) {
         source.chapFile = chapFile ?? source.chapFile
         source.initiatorName = initiatorName ?? source.initiatorName
@@ -115,7 +115,7 @@ struct StatefileAccess: ParsableArguments {
     @OptionGroup var key: KeyAccess
     @OptionGroup var transport: TransportAccess
 
-    /// The statefile given, else the one of the configuration.
+    /// The statefile from the argument, or else from the configuration.
     func place() throws(CommandFailure) -> StatefileSource {
         if let path { return try transport.source(at: path) }
         var source = try key.presentSettings().statefile.source

@@ -2,7 +2,7 @@ import PoolModel
 import StatefileLayout
 import StatefileMedium
 
-/// Everything that a statefile says, with names, for people and programs.
+/// The contents of a statefile with host names, for text and JSON output.
 struct StatefileContents: Encodable {
     let path: String
     let byteCount: Int
@@ -20,7 +20,6 @@ struct StatefileContents: Encodable {
     /// The newest decided view of any ballot block.
     let view: ViewContent?
 
-    /// The contents that were read from `path`.
     init(path: String, dump: StatefileDump) {
         let header = dump.header
         self.path = path
@@ -69,7 +68,7 @@ struct PoolRecordContent: Encodable {
     }
 }
 
-/// What became of a record, as a word.
+/// Names the result of validating a record.
 enum RejectionWords {
     static func of(_ cause: RecordRejection?) -> String {
         switch cause {

@@ -7,14 +7,14 @@ import StatefileLayout
 import StatefileMedium
 import StatefileTransports
 
-/// The statefiles of a move, the former and the new one, and what is written to them, in this order.
+/// Performs the reads and writes of a move on the old and the new statefile.
 struct StatefileMoving: ~Copyable {
     private let former: StatefileSource
     private let target: StatefileSource
     private let pool: MovingPool
     private var authenticator: HMACAuthenticator
     private let clock = BootClock()
-    /// Of the new statefile, once it is made.
+    /// The header of the new statefile, once it is formatted.
     private var header: StatefileHeader?
     /// Names this move.
     private let id = RunNonce(KernelRandom.bits64() | 1)
@@ -31,8 +31,9 @@ struct StatefileMoving: ~Copyable {
         self.authenticator = authenticator
     }
 
-    /// The note of a move that was cut off, for which the pool stands still; refuses where it has gone on
-    /// already.
+    /// The note of an interrupted move that the pool still waits for.
+    ///
+    /// Throws if the pool is already switching to the new statefile.
     mutating func cutOff() throws(CommandFailure) -> MoveNote? {
         let look = try look()
         switch look.standing {
@@ -41,13 +42,15 @@ struct StatefileMoving: ~Copyable {
         case .stop, .follow:
             throw CommandFailure(
                 .refused,
-                "the pool is just moving to \(look.note?.address ?? "another place"); move it on from there, with this"
-                    + " command, when 'holdfast status' shows it there"
+                "the pool is already moving to \(look.note?.address ?? "another place"); repeat this command"
+                    + " when 'holdfast status' shows that location"
             )
         }
     }
 
-    /// Makes the new place a statefile, and has every host try it; without a `confirmation` nothing is made.
+    /// Formats the new location and has every host test it.
+    ///
+    /// Without a `confirmation`, nothing is formatted.
     mutating func prepare(
         at place: String,
         size: MemorySize?,
@@ -75,8 +78,8 @@ struct StatefileMoving: ~Copyable {
                 authenticator: &authenticator
             )
             try confirmation.ask(
-                "The pool's statefile moves to \(target). High availability is off for some seconds; the VMs"
-                    + " run on."
+                "The pool's statefile moves to \(target). High availability is off for a few seconds; the VMs"
+                    + " keep running."
             )
             let bytes = try formatting.sizeOfNewFile(target, plan, wanted: size)
             var device = try target.device(for: StatefileUse(.exclusive, .tool, createByteCount: bytes))
@@ -102,8 +105,7 @@ struct StatefileMoving: ~Copyable {
         }
     }
 
-    /// Has every host stop, copies everything, and declares the new statefile: from then on the pool is
-    /// there.
+    /// Stops every host's use of the old statefile, copies the content, and commits the move.
     mutating func carryOver(within limit: TimeSpan, switchesOn: Bool) throws(CommandFailure) {
         guard let header else { preconditionFailure("the new statefile is made before the pool moves there") }
         let newest = try waitUntilDisabled()
@@ -130,22 +132,22 @@ struct StatefileMoving: ~Copyable {
         guard try look().note == note, clock.now() - announcedAt < MovePatience.declaring else {
             throw CommandFailure(
                 .timedOut,
-                "the move took too long and was taken back; the pool stays on \(former)"
+                "the move took too long and was cancelled; the pool stays on \(former)"
             )
         }
         note.step = .moved
         try write(note)
     }
 
-    /// The pool stays where it is, unless the new statefile was declared already.
+    /// Cancels the move, unless it is already committed.
     mutating func takeBack() {
         guard let look = try? look(), look.note?.id == id, look.note?.step == .announced else { return }
         do throws(CommandFailure) {
             try write(nil)
-            pool.teller.tell("the move is taken back: the pool stays on \(former)")
+            pool.teller.tell("the move is cancelled: the pool stays on \(former)")
         } catch {
             pool.teller.tell(
-                "the move could not be taken back (\(error.message)); the hosts do that by themselves"
+                "the move could not be cancelled (\(error.message)); the hosts do that by themselves"
             )
         }
     }
@@ -158,7 +160,7 @@ struct StatefileMoving: ~Copyable {
         while clock.now() < deadline {
             let look = try look()
             let newest = look.newest
-            // Hosts that stand still for a move that was cut off are disarmed as well.
+            // Hosts that wait for an interrupted move are also disarmed.
             let areDisarmed = look.slots.allSatisfy { slot in
                 guard let slot else { return false }
                 return slot.epoch == newest.epoch && slot.phase != .member && slot.phase != .leaving
@@ -215,7 +217,7 @@ struct StatefileMoving: ~Copyable {
         }
     }
 
-    /// A record that is being written this moment reads as torn: it is read again.
+    /// Reads the state to copy, with retries because a record reads as torn while it is being written.
     private mutating func carriedState() throws(CommandFailure) -> CarriedState {
         var attempts = 5
         while true {

@@ -3,9 +3,8 @@ import StatefileLayout
 import StatefileMedium
 import StatefileTransports
 
-/// Reads statefiles, and tells a failure the way the command line does.
+/// Reads statefiles and converts errors into `CommandFailure`.
 enum StatefileReading {
-    /// Everything that it holds now.
     static func dump(
         _ source: StatefileSource,
         authenticator: inout some MessageAuthenticator & ~Copyable
@@ -18,7 +17,9 @@ enum StatefileReading {
         }
     }
 
-    /// What is off about it, and how fast it is; with `writingAs` that host's slot is written as it stands.
+    /// Finds problems and measures latency.
+    ///
+    /// With `writingAs`, that host's slot is rewritten unchanged.
     static func check(
         _ source: StatefileSource,
         roundCount: Int,
@@ -26,13 +27,13 @@ enum StatefileReading {
         authenticator: inout some MessageAuthenticator & ~Copyable
     ) throws(CommandFailure) -> StatefileCheckReport {
         do throws(StatefileError) {
-            // What only reads would call a statefile good that no daemon can write.
+            // A read-only check would pass a statefile that no daemon can write.
             var writer = try source.device(for: StatefileUse(.readWrite, .tool))
             _ = try writer.open(until: ToolPatience.deadline)
             try writer.proveWriting(until: ToolPatience.deadline)
             writer.close()
-            // Whoever writes holds the daemon's lock, and logs in as it does, so that its next login settles
-            // this.
+            // A writer holds the daemon's lock and logs in as the daemon does. The daemon's next login then
+            // settles any write in flight.
             let use = hostName == nil ? StatefileUse(.read, .tool) : StatefileUse(.readWrite, .rounds)
             var device = try source.device(for: use)
             _ = try device.open(until: ToolPatience.deadline)
@@ -68,7 +69,7 @@ extension CommandFailure {
 }
 
 extension ExitStatus {
-    /// What a trouble of a transport ends with.
+    /// The exit status for a transport error.
     fileprivate init(_ sort: TransportTroubleSort) {
         switch sort {
         case .unreachable, .refused: self = .missing

@@ -5,7 +5,7 @@ struct StatefileText {
     let contents: StatefileContents
     let ink: Ink
 
-    /// After a format.
+    /// The text shown after a format.
     var made: String {
         """
         \(contents.path) is the statefile of pool \(ink.strong(contents.generation)) now.
@@ -20,17 +20,17 @@ struct StatefileText {
             + "it is too small for pool records: VMs cannot be protected with it"
     }
 
-    /// Everything.
+    /// The full dump.
     var all: String { [head, slots, ballots, view, poolRecords].joined(separator: "\n\n") }
 
     /// What a check found.
     func verdict(_ result: CheckStatefile.Result) -> String {
         let lines = result.findings.map { ($0.isFatal ? ink.bad("! ") : ink.warning("~ ")) + $0.sentence }
-        let head = lines.isEmpty ? ink.good("\(contents.path): nothing is off") : contents.path + ":"
+        let head = lines.isEmpty ? ink.good("\(contents.path): no problems found") : contents.path + ":"
         return ([head] + lines + [summary] + speed(result)).joined(separator: "\n")
     }
 
-    /// How long the rounds took, as figures, as a histogram, and what follows.
+    /// The round latencies as figures and as a histogram, and the profile that they allow.
     private func speed(_ result: CheckStatefile.Result) -> [String] {
         var lines: [String] = []
         if let writes = result.writes { lines += latency("writing the own slot", writes, result.rounds) }

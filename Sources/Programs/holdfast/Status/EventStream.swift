@@ -1,7 +1,7 @@
 import AdminProtocol
 import AdminSocket
 
-/// The events of one program of this host, taken piece by piece.
+/// Fetches the events of the daemon or the manager incrementally.
 struct EventStream {
     private let server: Server
     private let client: AdminClient
@@ -9,7 +9,7 @@ struct EventStream {
     private var remarks: [String] = []
     private var isThere = true
 
-    /// The events of `server` from a sequence number on; nil for those that are still to come.
+    /// Starts at sequence number `first`, or with future events if it is nil.
     init(of server: Server, _ connection: Connection, from first: UInt64?) {
         (self.server, next) = (server, first)
         client = connection.client(of: server)
@@ -23,7 +23,7 @@ struct EventStream {
         }
         var report = try client.ask(server, EventsCommand(since: next))
         if report.next < next {
-            remarks.append("\(server.rawValue) was started anew")
+            remarks.append("\(server.rawValue) was restarted")
             report = try client.ask(server, EventsCommand(since: 0))
         } else if next > 0, report.oldestKept > next {
             remarks.append("\(report.oldestKept - next) events were dropped before they were shown")
@@ -32,7 +32,9 @@ struct EventStream {
         return report.events
     }
 
-    /// The same of a program without which the others are worth seeing; its absence is told once.
+    /// Like `take`, for an optional server.
+    ///
+    /// An outage adds one remark instead of throwing.
     mutating func takeIfThere() -> [EventReport] {
         do throws(CommandFailure) {
             let events = try take()
@@ -45,7 +47,7 @@ struct EventStream {
         }
     }
 
-    /// What to say about the stream itself since the last call.
+    /// The remarks about the stream itself since the last call.
     mutating func takeRemarks() -> [String] {
         defer { remarks = [] }
         return remarks

@@ -7,26 +7,26 @@ struct Events: ParsableCommand {
     static let configuration = CommandConfiguration(
         abstract: "Show what this host noticed and decided, and the alerts of its pool.",
         discussion: """
-            The daemon tells what happens to this host and its liveset; the manager adds what the pool's operators \
-            have to know: hosts lost or fenced, VMs that cannot be started and why, a plan that does not hold. \
-            Both keep a bounded history of their present run; the journal has the rest ('journalctl -u holdfastd \
-            -u holdfast-manager'; alerts are in the master's).
+            The daemon reports events of this host and its liveset. The manager adds the pool's alerts: lost \
+            or fenced hosts, VMs that cannot start, and too little capacity for the configured failures. Both \
+            keep a limited history since their last start. For older events, run 'journalctl -u holdfastd -u \
+            holdfast-manager'. Alerts are in the master's journal.
 
             EXAMPLE: holdfast events --follow
             EXAMPLE: holdfast events --last 200 --level warning
             """
     )
 
-    @Flag(name: .shortAndLong, help: "Go on with what happens from now on, until interrupted.")
+    @Flag(name: .shortAndLong, help: "Keep printing new events until interrupted.")
     var follow = false
 
-    @Option(name: .shortAndLong, help: ArgumentHelp("Show at most the last events.", valueName: "count"))
+    @Option(name: .shortAndLong, help: ArgumentHelp("Show this many recent events.", valueName: "count"))
     var last = 50
 
     @Option(help: ArgumentHelp("Show events from this sequence number on.", valueName: "number"))
     var since: UInt64?
 
-    @Option(help: "The least level: debug, info, notice, warning, error or critical.")
+    @Option(help: "The lowest level to show: debug, info, notice, warning, error or critical.")
     var level = EventLevel.debug
 
     @OptionGroup var connection: Connection
@@ -38,7 +38,7 @@ struct Events: ParsableCommand {
 
     func run() throws {
         var daemon = EventStream(of: .daemon, connection, from: since ?? 0)
-        // Sequence numbers are the daemon's: who goes on from one has seen what the manager told before.
+        // Sequence numbers belong to the daemon. With --since, skip the manager's earlier events.
         var manager = EventStream(of: .manager, connection, from: since == nil ? 0 : nil)
         var events = try daemon.take() + manager.takeIfThere()
         events.sort { $0.atNanoseconds < $1.atNanoseconds }
@@ -55,7 +55,7 @@ struct Events: ParsableCommand {
         events.filter { (EventLevel(rawValue: $0.level) ?? .critical) >= level }
     }
 
-    /// JSON is one event a line, so that it can be followed.
+    /// Prints the events; JSON has one event per line so that it can be streamed.
     private func show(_ events: [EventReport], _ remarks: [String]) throws(CommandFailure) {
         let ink = output.ink
         if !output.json { for remark in remarks { print(ink.warning("-- " + remark)) } }
@@ -66,7 +66,7 @@ struct Events: ParsableCommand {
     }
 }
 
-/// How grave an event is.
+/// The severity of an event.
 enum EventLevel: String, CaseIterable, Comparable, ExpressibleByArgument {
     case debug
     case info
@@ -77,7 +77,7 @@ enum EventLevel: String, CaseIterable, Comparable, ExpressibleByArgument {
 
     private var rank: Int { EventLevel.allCases.firstIndex(of: self) ?? 0 }
 
-    /// Less grave first.
+    /// Lower severity sorts first.
     static func < (left: EventLevel, right: EventLevel) -> Bool { left.rank < right.rank }
 }
 

@@ -1,9 +1,9 @@
 import ArgumentParser
 
-/// `holdfast flight`: what this host's daemon was told, kept for a look afterwards.
+/// `holdfast flight`: the recording of the daemon's inputs, for later analysis.
 struct Flight: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Save what the daemon of this host was told and decided, step by step.",
+        abstract: "Save a step-by-step recording of the daemon's inputs and decisions.",
         subcommands: [FlightSave.self]
     )
 }

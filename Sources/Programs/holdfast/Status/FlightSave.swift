@@ -8,8 +8,9 @@ struct FlightSave: ParsableCommand {
         commandName: "save",
         abstract: "Save the flight recording of this host's daemon.",
         discussion: """
-            The daemon keeps what its engine was told in memory, and writes it to /var/lib/holdfast/flight: by itself \
-            when the host stops itself, and with this command. 'holdfast-sim replay FILE' plays it.
+            The daemon records its engine's inputs in memory. It writes them to /var/lib/holdfast/flight when \
+            the host fences itself or when you run this command. 'holdfast-sim replay FILE' replays a \
+            recording.
 
             EXAMPLE: holdfast flight save --output /tmp/lab1.flight
             """

@@ -1,6 +1,6 @@
 import AdminProtocol
 
-/// Who hears whom: a row for each host that speaks, a column for each host it may hear.
+/// A table of who hears whom, with one row per listener and one column per sender.
 struct LivesetMatrix {
     let hosts: [HostReport]
     let ink: Ink

@@ -1,14 +1,11 @@
 import AdminProtocol
 
-/// What is missing for the guests of one host to be protected, as sentences.
+/// Lists the reasons why one host's guests are not fully protected.
 struct Protection {
-    /// What is missing; empty when nothing is.
     let shortcomings: [String]
 
-    /// Whether nothing is missing.
     var isFull: Bool { shortcomings.isEmpty }
 
-    /// Looks through a report.
     init(of report: StatusReport) {
         var found: [String] = []
         switch report.poolState {
@@ -35,21 +32,21 @@ struct Protection {
         if !report.statefile.isLive, report.phase != .left {
             let place = "statefile \(report.statefile.path)"
             var trouble = report.statefile.trouble ?? "no round succeeded lately"
-            // An address is long enough to be said once.
+            // Do not repeat the long address.
             if trouble.hasPrefix(place + ": ") { trouble.removeFirst(place.count + 2) }
             found.append("the \(place) cannot be used: \(trouble)")
         }
         for path in report.statefile.paths where report.statefile.isLive && path.state == "failed" {
-            found.append("the way to the statefile over \(path.name) has failed; the others carry it")
+            found.append("the path to the statefile over \(path.name) has failed; other paths work")
         }
         if report.statefile.isLive, report.statefile.isHanging, let trouble = report.statefile.trouble {
             found.append(trouble)
         }
         if report.hold {
-            found.append("a hold is in force: no host hears another, the statefile alone carries liveness")
+            found.append("a hold is in force: no host hears another, only the statefile shows who is alive")
         }
         if !report.netOK {
-            found.append("a heartbeat link of this host is down or its witness does not answer")
+            found.append("a heartbeat link of this host is down or its ping target does not answer")
         }
         for network in report.networks where !network.isOpen || network.trouble != nil {
             found.append("heartbeat network \(network.name): \(network.trouble ?? "its socket is not open")")
@@ -68,7 +65,7 @@ struct Protection {
         if !member.isHeard { return "\(member.name) is not heard over the network" }
         if !member.isStorageLive { return "\(member.name) has lost its storage" }
         if !member.netOK {
-            return "a heartbeat link of \(member.name) is down or its witness does not answer"
+            return "a heartbeat link of \(member.name) is down or its ping target does not answer"
         }
         return nil
     }
@@ -101,7 +98,7 @@ extension StatusReport {
     /// The hosts that are armed and alive in a pool that this host has not joined, or has left.
     var membersElsewhere: [String] {
         guard phase != .member, phase != .leaving, joinObstacle?.obstacle != .poolDisabled else { return [] }
-        // The slot of a host without power says what it said last.
+        // The slot of a powered-off host still shows its last state.
         return hosts.filter { !$0.isOwn && $0.isHeard && $0.phase == .member }.map(\.name)
     }
 }

@@ -8,17 +8,18 @@ struct Status: ParsableCommand {
         abstract: "Show the liveset, who hears whom, the statefile, the lease and the fencing of this host.",
         discussion: """
             The exit status is 0 when this host is a member of an active pool with its fencing armed, its \
-            statefile live and no hold in force; 3 when it answers but something of that is missing.
+            statefile live and no hold in force. It is 3 when the daemon answers but one of these conditions \
+            is not met.
 
             EXAMPLE: holdfast status --watch
             EXAMPLE: holdfast status --json | jq -r .master
             """
     )
 
-    @Flag(name: .shortAndLong, help: "Show it again and again until interrupted.")
+    @Flag(name: .shortAndLong, help: "Refresh the status until interrupted.")
     var watch = false
 
-    @Option(help: ArgumentHelp("Seconds between two looks of --watch.", valueName: "seconds"))
+    @Option(help: ArgumentHelp("Seconds between refreshes with --watch.", valueName: "seconds"))
     var interval = 1.0
 
     @OptionGroup var connection: Connection
@@ -37,7 +38,9 @@ struct Status: ParsableCommand {
         guard Protection(of: report).isFull else { throw ExitCode(ExitStatus.reduced.rawValue) }
     }
 
-    /// Runs until it is interrupted; a daemon that does not answer is shown as that and asked again.
+    /// Refreshes until interrupted.
+    ///
+    /// If the daemon does not answer, it shows the error and retries.
     private func lookAgainAndAgain() throws {
         let client = connection.client(of: .daemon)
         let clear = isatty(STDOUT_FILENO) == 1 && !output.json ? "\u{1B}[H\u{1B}[2J" : ""

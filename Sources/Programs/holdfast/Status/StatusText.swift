@@ -5,7 +5,6 @@ struct StatusText {
     let report: StatusReport
     let ink: Ink
 
-    /// The page.
     var text: String {
         let parts = [
             title, ownHost, hosts, LivesetMatrix(hosts: report.hosts, ink: ink).text, rejections, findings,
@@ -31,7 +30,7 @@ struct StatusText {
             line("host", "\(report.phase.rawValue), incarnation \(report.incarnation.number)" + guests),
             line("lease", lease), line("fencing", fencing), line("statefile", statefile),
         ]
-        lines += paths.map { line("way", $0) }
+        lines += paths.map { line("path", $0) }
         lines += report.networks.map { line("network", network($0)) }
         lines.append(line("timing", timing))
         return lines.joined(separator: "\n")
@@ -71,7 +70,7 @@ struct StatusText {
         return ink.good("armed: \(device), resets after \(timeout)") + soft
     }
 
-    /// What is wrong with it stands among what is missing.
+    /// The statefile line; its problems are listed under `findings`.
     private var statefile: String {
         let statefile = report.statefile
         let age = TimeText.span(statefile.lastGoodRoundAgeMilliseconds)
@@ -79,7 +78,7 @@ struct StatusText {
         return ink.verdict(statefile.isLive, text)
     }
 
-    /// The ways to the statefile, where there are several or one has failed.
+    /// The paths to the statefile, if there are several or one has failed.
     private var paths: [String] {
         let paths = report.statefile.paths
         guard paths.count > 1 || paths.contains(where: { $0.failureCount > 0 }) else { return [] }
@@ -105,7 +104,7 @@ struct StatusText {
         if let pingTarget = network.pingTarget {
             let answers = network.pingTargetAnswers ?? false
             parts.append(
-                "witness \(pingTarget) " + ink.verdict(answers, answers ? "answers" : "does not answer")
+                "ping target \(pingTarget) " + ink.verdict(answers, answers ? "answers" : "does not answer")
             )
         }
         if let trouble = network.trouble { parts.append(ink.bad(trouble)) }

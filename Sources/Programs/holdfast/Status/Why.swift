@@ -1,11 +1,11 @@
 import AdminProtocol
 import ArgumentParser
 
-/// `holdfast why`: the story behind a host or a VM.
+/// `holdfast why`: explains the state of a host or a VM.
 struct Why: ParsableCommand {
     static let configuration = CommandConfiguration(
         abstract:
-            "Say why a host is in or out of the liveset, or why a VM runs where it does or not at all.",
+            "Explain why a host is in or out of the liveset, or why a VM is in its current state.",
         discussion: """
             EXAMPLE: holdfast why lab1
             EXAMPLE: holdfast why database
@@ -15,10 +15,10 @@ struct Why: ParsableCommand {
     @Argument(help: "A host of the pool or a VM.")
     var name: String
 
-    @Flag(help: "The name is a host, even if a VM has it as well.")
+    @Flag(help: "Treat the name as a host, even if a VM has the same name.")
     var host = false
 
-    @Flag(help: "The name is a VM, even if a host has it as well.")
+    @Flag(help: "Treat the name as a VM, even if a host has the same name.")
     var vm = false
 
     @OptionGroup var connection: Connection

@@ -1,12 +1,11 @@
 import AdminProtocol
 
-/// The story of one host, from what the daemon here knows and noticed, and what its manager knows of its
-/// VMs.
+/// Explains one host's state from the reports of the local daemon and manager.
 struct WhyHost {
     let report: StatusReport
     let host: HostReport
 
-    /// The story for programs.
+    /// The result for `--json`.
     struct Explanation: Encodable {
         let host: HostReport
         let joinObstacle: JoinObstacleReport?
@@ -16,7 +15,7 @@ struct WhyHost {
         let managerTrouble: String?
     }
 
-    /// Asks for the events and prints the story.
+    /// Fetches the events and prints the explanation.
     func show(_ connection: Connection, _ output: Output) throws(CommandFailure) {
         let all = try connection.ask(.daemon, EventsCommand(since: 0)).events
         let events = Array(all.filter(isAboutHost).suffix(20))
@@ -25,7 +24,7 @@ struct WhyHost {
         do throws(CommandFailure) {
             vms = try connection.ask(.manager, HostWhyCommand(host: host.name))
         } catch {
-            // The daemon's part of the story is worth telling without the manager's.
+            // The daemon's report is useful even without the manager's.
             trouble = error.message
         }
         let explanation = Explanation(
@@ -39,7 +38,9 @@ struct WhyHost {
         try output.show(explanation) { ink in text(explanation, ink) }
     }
 
-    /// Of the own host all that is not about a peer; of another one what is about it or names it.
+    /// Whether the event concerns the host.
+    ///
+    /// For the local host, that is every event that is not about a peer. For a peer, the event must name it.
     private func isAboutHost(_ event: EventReport) -> Bool {
         if let peer = event.fields["PEER"] { return peer == host.name }
         if host.isOwn { return true }
@@ -48,7 +49,6 @@ struct WhyHost {
             && words.contains { $0 == host.name }
     }
 
-    /// The story as text.
     func text(_ explanation: Explanation, _ ink: Ink) -> String {
         let events = explanation.events
         var lines = [ink.strong(standing)] + certificate + present + history
@@ -97,13 +97,13 @@ struct WhyHost {
 
     private static func sentence(_ reason: RemovalWord) -> String {
         switch reason {
-        case .silent: "because nobody heard it, its slot stood still and nobody vouched for it [FAULT-1]"
+        case .silent: "because nobody heard it, its slot stopped changing and nobody vouched for it [FAULT-1]"
         case .partitioned: "because it was on the wrong side of a network partition [FAULT-2]"
         case .storageLost: "because it was without its storage for longer than storage-loss-limit [FAULT-4]"
         case .askedOut: "because an operator asked for it [FAULT-6]"
         case .left: "because it left cleanly [LEAVE-1]"
         case .knownDead: "because it was known to be dead [FAULT-9]"
-        case .formedWithout: "because the pool formed anew without it after a full outage [JOIN-4]"
+        case .formedWithout: "because the pool formed again without it after a full outage [JOIN-4]"
         }
     }
 
@@ -111,8 +111,9 @@ struct WhyHost {
         guard let certificate = host.certificate else {
             guard host.standing == .removed, host.isInLiveset else { return [] }
             return [
-                "  It is not certified dead yet: its VMs are not restarted before it is, at the latest"
-                    + " \(TimeText.span(report.timing.largestCertainlyDeadMilliseconds)) after its last sign of life."
+                "  It is not certified dead yet: its VMs are restarted once it is, at the latest"
+                    + " \(TimeText.span(report.timing.largestCertainlyDeadMilliseconds)) after its last sign"
+                    + " of life."
             ]
         }
         var text =
@@ -132,7 +133,7 @@ struct WhyHost {
             )
         }
         if host.phase != .empty {
-            lines.append("  It says of itself: \(host.phase.rawValue), \(saying.joined(separator: ", ")).")
+            lines.append("  It reports: \(host.phase.rawValue), \(saying.joined(separator: ", ")).")
         }
         if host.isOwn, let obstacle = report.joinObstacle { lines.append("  It waits: \(obstacle.sentence)") }
         return lines
@@ -145,7 +146,7 @@ struct WhyHost {
     private var saying: [String] {
         [
             host.isStorageLive ? "storage live" : "storage lost",
-            host.netOK ? "links well" : "a link or witness lost",
+            host.netOK ? "links ok" : "a link or ping target lost",
             host.hears.isEmpty ? "hears nobody" : "hears " + host.hears.joined(separator: " "),
             host.hasGuests ? "guests run there" : "no guest runs there",
         ]
@@ -168,7 +169,7 @@ struct WhyHost {
         switch fence {
         case .leaseExpired: "it had no lease left, neither by storage nor by vouches"
         case .removedFromView: "it read a view that leaves it out [VIEW-5]"
-        case .stalledFeed: "its fence loop stood still for too long between check and feed [TIME-1]"
+        case .stalledFeed: "its fence loop stalled for too long between check and feed [TIME-1]"
         case .watchdogUnavailable: "its watchdog could not be opened or fed"
         case .operatorRequest: "an operator asked for it"
         case .crashLoop: "its daemon crashed too often in a row"

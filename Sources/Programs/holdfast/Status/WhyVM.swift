@@ -1,16 +1,14 @@
 import AdminProtocol
 
-/// The story of one VM, as the manager of this host tells it.
+/// Explains one VM's state from the local manager's report.
 struct WhyVM {
     let name: String
 
-    /// Asks and prints.
     func show(_ connection: Connection, _ output: Output) throws(CommandFailure) {
         let report = try connection.ask(.manager, VMWhyCommand(vm: name))
         try output.show(report) { WhyVM.text(report, $0) }
     }
 
-    /// The story as text.
     static func text(_ report: VMWhyReport, _ ink: Ink) -> String {
         let vm = report.vm
         let place = vm.host.map { " on \($0)" } ?? ""

@@ -2,7 +2,7 @@ import AdminProtocol
 import AdminSocket
 import Glibc
 
-/// Why a command ended without doing what it was asked: an exit status and a sentence for the operator.
+/// A failed command's exit status and its message for the operator.
 struct CommandFailure: Error {
     let status: ExitStatus
     let message: String
@@ -12,7 +12,7 @@ struct CommandFailure: Error {
         self.message = message
     }
 
-    /// Says the sentence on standard error and ends the program.
+    /// Prints the message to standard error and exits.
     func exit() -> Never {
         fflush(nil)
         // From here on standard output is standard error, and `print` needs no unsafe handle to reach it.
@@ -24,13 +24,13 @@ struct CommandFailure: Error {
 }
 
 extension CommandFailure {
-    /// A failed call over the control socket of `server`, told for a person.
+    /// Describes a failed call to the control socket of `server`.
     init(_ error: AdminClientError, server: Server) {
         switch error {
         case .cannotConnect(let path, let reason) where reason.contains("ermission denied"):
             self.init(
                 .forbidden,
-                "\(path) is for root and, to look only, for the group holdfast (\(reason)); run it again with sudo"
+                "\(path) is for root and, read-only, for the group holdfast (\(reason)); run it again with sudo"
             )
         case .cannotConnect(let path, let reason):
             self.init(.unreachable, server.unreachable(path: path, reason: reason))

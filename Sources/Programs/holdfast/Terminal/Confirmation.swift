@@ -2,21 +2,21 @@ import ArgumentParser
 import FoundationEssentials
 import Glibc
 
-/// Asks before something that cannot be taken back.
+/// Asks for confirmation before an irreversible action.
 struct Confirmation: ParsableArguments {
     @Flag(name: .shortAndLong, help: "Do it without asking.")
     var yes = false
 
-    /// Returns when the operator agrees; throws when he does not, or when there is nobody to ask.
+    /// Returns if the operator agrees; throws if the operator declines or there is no terminal.
     func ask(_ consequence: String) throws(CommandFailure) {
         if yes { return }
         guard isatty(STDIN_FILENO) == 1 else {
             throw CommandFailure(
                 .usage,
-                "\(consequence)\nNobody can be asked here; say --yes if that is wanted"
+                "\(consequence)\nThere is no terminal to ask for confirmation; pass --yes to proceed"
             )
         }
-        print(consequence + "\nGo on? [y/N] ", terminator: "")
+        print(consequence + "\nContinue? [y/N] ", terminator: "")
         fflush(nil)
         guard ["y", "yes"].contains((readLine() ?? "").lowercased()) else {
             throw CommandFailure(.usage, "nothing was done")
@@ -31,17 +31,17 @@ struct Operator: ParsableArguments {
     )
     var by: String?
 
-    /// The name given, else the one of the login; nil when there is none.
+    /// The name from `--by`, or else the login name; nil if there is neither.
     var name: String? {
         let environment = ProcessInfo.processInfo.environment
         return [by, environment["SUDO_USER"], environment["LOGNAME"], environment["USER"]]
             .compactMap { $0 }.first { !$0.isEmpty }
     }
 
-    /// The name, for acts that somebody has to answer for: the login `root` alone is nobody.
+    /// The name for actions that need an accountable person; the login `root` is not enough.
     func answerable() throws(CommandFailure) -> String {
         guard let name, by != nil || name != "root" else {
-            throw CommandFailure(.usage, "this goes on record with the name of a person: add --by NAME")
+            throw CommandFailure(.usage, "this action is recorded with the name of a person: add --by NAME")
         }
         return name
     }

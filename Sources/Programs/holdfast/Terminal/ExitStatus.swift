@@ -1,4 +1,4 @@
-/// What a command's end says to a script.
+/// The exit statuses of the command line.
 enum ExitStatus: Int32, CaseIterable {
     /// Done; for `status`: this host is protected.
     case done = 0
@@ -8,7 +8,7 @@ enum ExitStatus: Int32, CaseIterable {
     case reduced = 3
     /// Wrong arguments, or a confirmation that was not given.
     case usage = 64
-    /// The statefile, a key or a configuration holds something that it must not.
+    /// The statefile, a key or a configuration is invalid.
     case badData = 65
     /// No such file, host or VM.
     case missing = 66

@@ -1,4 +1,4 @@
-/// The pen for text that a person reads: colours on a terminal, plain text elsewhere.
+/// Colours text on a terminal and leaves it plain elsewhere.
 struct Ink {
     /// Whether escape sequences are written.
     let isColoured: Bool
@@ -13,10 +13,9 @@ struct Ink {
     func warning(_ text: String) -> String { paint("33", text) }
     /// Protection is reduced.
     func bad(_ text: String) -> String { paint("31", text) }
-    /// What to look at first.
+    /// Emphasised text.
     func strong(_ text: String) -> String { paint("1", text) }
-    /// What to look at last.
+    /// Secondary text.
     func faint(_ text: String) -> String { paint("2", text) }
-    /// Good or bad.
     func verdict(_ isGood: Bool, _ text: String) -> String { isGood ? good(text) : bad(text) }
 }

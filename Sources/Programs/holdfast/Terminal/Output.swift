@@ -22,7 +22,6 @@ struct Output: ParsableArguments {
     )
     var color = Colour.auto
 
-    /// The pen for text.
     var ink: Ink {
         switch color {
         case .always: return Ink(isColoured: true)

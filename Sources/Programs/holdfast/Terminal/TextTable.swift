@@ -1,6 +1,6 @@
 /// Columns of text, as wide as they need to be.
 struct TextTable {
-    /// One piece of a row: the text, and the pen that it is written with.
+    /// A cell's text and its colour.
     struct Cell {
         let text: String
         let paint: (Ink) -> (String) -> String
@@ -14,7 +14,6 @@ struct TextTable {
     private let head: [String]
     private var rows: [[Cell]] = []
 
-    /// A table with these column titles and no row.
     init(_ head: [String]) { self.head = head }
 
     /// Adds a row; it has as many cells as there are titles.

@@ -14,7 +14,6 @@ enum TimeText {
         return "\(sign)\(seconds / 86_400) d \(seconds % 86_400 / 3600) h"
     }
 
-    /// The same of nanoseconds.
     static func span(nanoseconds: Int64) -> String { span(Int(nanoseconds / 1_000_000)) }
 
     /// A point in time in UTC: `2026-03-01 12:00:01.250Z`.

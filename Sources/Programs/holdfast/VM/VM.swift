@@ -1,10 +1,10 @@
 import ArgumentParser
 
-/// `holdfast vm`: the VMs that the pool cares for.
+/// `holdfast vm`: the VMs that the pool manages.
 struct VM: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "vm",
-        abstract: "List the VMs of the pool, and say which are protected and how.",
+        abstract: "List, register, start, stop and migrate VMs, and set how they are protected.",
         subcommands: [
             VMList.self, VMSet.self, VMRegister.self, VMStart.self, VMStop.self, VMMove.self, VMRemove.self,
             VMLedger.self,

@@ -9,7 +9,7 @@ struct VMLedger: ParsableCommand {
         discussion: "EXAMPLE: holdfast vm ledger database"
     )
 
-    @Argument(help: "Only what is about this machine.")
+    @Argument(help: "Show only the entries of this VM.")
     var name: String?
 
     @OptionGroup var connection: Connection
@@ -33,7 +33,7 @@ enum LedgerText {
         let time = ink.faint(TimeText.instant(wallMilliseconds: entry.wallSeconds * 1000))
         let place = host.map { " on \($0)" } ?? ""
         let head = "\(time)  \(ink.strong(entry.vm)) \(entry.kind.rawValue)\(place): \(entry.text)"
-        // The text of a restart tells its proof already; what it does not tell stands below it.
+        // A restart's text already includes its proof. List only the other proofs.
         let proofs = entry.proofs.map(\.sentence).filter { !entry.text.contains($0) }
         return [head] + proofs.map { "    proof: \($0)" }
     }

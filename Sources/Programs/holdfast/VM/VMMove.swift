@@ -5,10 +5,10 @@ import AdminProtocol
 struct VMMove: VMRequest {
     static let configuration = CommandConfiguration(
         commandName: "migrate",
-        abstract: "Move a running VM to another host.",
+        abstract: "Migrate a running VM to another host.",
         discussion: """
-            The master picks the host unless one is named. The VM runs on until its new host has everything; \
-            a move that is cut off leaves it where it is.
+            The master picks the host unless you name one. The VM keeps running during the migration. If the \
+            migration is interrupted, the VM stays on its current host.
 
             EXAMPLE: holdfast vm migrate database --host lab2
             """
@@ -17,7 +17,7 @@ struct VMMove: VMRequest {
     @Argument(help: "The VM.")
     var name: String
 
-    @Option(help: "The host to move it to.")
+    @Option(help: "The destination host.")
     var host: String?
 
     @OptionGroup var asker: Operator

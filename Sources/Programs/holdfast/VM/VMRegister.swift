@@ -7,13 +7,13 @@ import FoundationEssentials
 struct VMRegister: VMRequest {
     static let configuration = CommandConfiguration(
         commandName: "register",
-        abstract: "Put a VM under the pool's care, and start it.",
+        abstract: "Add a VM to the pool and start it.",
         discussion: """
-            With the process driver a VM is a program of the host; what it needs stands after '--'. The \
-            program has to be there on every host under the same path, and its disk has to be shared.
+            With the process driver, a VM is a program on the host. Give the program and its arguments after \
+            '--'. The program must exist at the same path on every host, and its disk must be shared.
 
-            With the libvirt driver a VM is a domain, and its XML the definition; a domain that runs already \
-            runs on, and libvirt no longer starts it by itself.
+            With the libvirt driver, a VM is a domain, and the domain XML is its definition. A domain that is \
+            already running keeps running. Its libvirt autostart is disabled.
 
             EXAMPLES:
               holdfast vm register database --memory 4GiB --ha-restart-priority restart -- /usr/bin/db /srv/db
@@ -26,7 +26,7 @@ struct VMRegister: VMRequest {
 
     @Option(
         help: ArgumentHelp(
-            "The memory that it takes: 512MiB, 4GiB; a domain's XML tells it.",
+            "The VM's memory, such as 512MiB or 4GiB. (default: from the domain XML)",
             valueName: "size"
         )
     )
@@ -38,10 +38,10 @@ struct VMRegister: VMRequest {
     @Option(help: "Its group in a restart: 0 first, -1 last.")
     var order = 0
 
-    @Option(help: ArgumentHelp("How long the next order waits after it runs: 30s, 2min.", valueName: "delay"))
+    @Option(help: ArgumentHelp("Delay before the next restart group starts: 30s, 2min.", valueName: "delay"))
     var startDelay: StartDelay?
 
-    @Option(help: "The host that it should run on first; without it the one with the most free memory.")
+    @Option(help: "The host to start it on. (default: the host with the most free memory)")
     var host: String?
 
     @Option(
@@ -72,7 +72,7 @@ struct VMRegister: VMRequest {
             throw ValidationError("give either a program after '--' or --definition FILE")
         }
         guard program.isEmpty || memory != nil else {
-            throw ValidationError("--memory is missing: nothing else tells what a program takes")
+            throw ValidationError("--memory is missing: it is required when the VM is a program")
         }
     }
 
@@ -92,18 +92,18 @@ struct VMRegister: VMRequest {
         try request(command)
     }
 
-    /// Tells at once what every host would say later.
+    /// Reads the memory size from the domain XML, and rejects early what every host would reject later.
     private func memoryMiB(of definition: String) throws(CommandFailure) -> Int {
         do throws(DomainXMLError) {
             let domain = try DomainXML(definition)
             guard domain.name == name else {
-                throw DomainXMLError.badValue("name", "\(domain.name), and the VM is to be '\(name)'")
+                throw DomainXMLError.badValue("name", "\(domain.name), but the VM is named '\(name)'")
             }
             return domain.memoryMiB
         } catch {
             throw CommandFailure(
                 .usage,
-                "the definition does not tell the VM's memory (\(error)); nothing was registered. Give --memory"
+                "the definition does not state the VM's memory (\(error)); nothing was registered. Give --memory"
             )
         }
     }

@@ -5,9 +5,9 @@ import AdminProtocol
 struct VMRemove: VMRequest {
     static let configuration = CommandConfiguration(
         commandName: "remove",
-        abstract: "Let the pool forget a VM that is off.",
+        abstract: "Remove a stopped VM from the pool.",
         discussion: """
-            Its disks are not touched; its definition is forgotten.
+            The pool deletes the VM's definition. Its disks are not touched.
 
             EXAMPLE: holdfast vm remove scratch
             """

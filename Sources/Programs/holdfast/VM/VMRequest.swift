@@ -2,7 +2,7 @@ import AdminProtocol
 import ArgumentParser
 import Glibc
 
-/// A command that the pool's master carries out, whichever host's manager takes it.
+/// A command that any host's manager accepts and the master carries out.
 protocol VMRequest: ParsableCommand {
     var waiting: Waiting { get }
     var connection: Connection { get }
@@ -13,7 +13,7 @@ protocol VMRequest: ParsableCommand {
 struct Waiting: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "Seconds to wait for the master; 0 hands the request in and returns.",
+            "Seconds to wait for the master; 0 submits the request and returns.",
             valueName: "seconds"
         )
     )
@@ -27,12 +27,12 @@ struct Waiting: ParsableArguments {
 }
 
 extension VMRequest {
-    /// Hands the request in and waits until the master has taken it.
+    /// Submits the request and waits until the master has handled it.
     func request<Command: AdminCommand>(_ command: Command) throws where Command.Reply == RequestStatus {
         try conclude(try handIn(command, wait: waiting.wait))
     }
 
-    /// Hands the request in; gives how far it is once the master has taken it, or after so many seconds.
+    /// Submits the request and returns its status once the master has handled it, or after `limit` seconds.
     func handIn<Command: AdminCommand>(_ command: Command, wait limit: Double) throws(CommandFailure)
         -> RequestStatus
     where Command.Reply == RequestStatus {
@@ -47,14 +47,14 @@ extension VMRequest {
         return status
     }
 
-    /// Shows how far a request is, and fails when it still waits although it was waited for.
+    /// Prints the request's status, and fails if it is still pending after the wait.
     func conclude(_ status: RequestStatus) throws(CommandFailure) {
         try output.show(status) { _ in status.message }
         guard status.state == .pending, waiting.wait > 0 else { return }
         throw CommandFailure(
             .timedOut,
-            "the request still waits for the master after \(waiting.wait) s and is carried out when there is one. "
-                + "'holdfast status' says who is master, 'holdfast vm list' what became of it"
+            "the request still waits for the master after \(waiting.wait) s. It will run once a master is"
+                + " available. 'holdfast status' shows the master, and 'holdfast vm list' shows the result"
         )
     }
 }

@@ -7,13 +7,13 @@ struct VMSet: VMRequest {
         commandName: "set",
         abstract: "Change how a VM is protected.",
         discussion: """
-            Settings: ha-restart-priority (restart, best-effort, or nothing for not protected), order \
-            (groups of the restart, 0 first, -1 last), start-delay (how long the next order waits after this \
-            VM runs), on-guest-shutdown (restart or stay-off: what follows when the guest shuts itself down), \
-            anti-affinity-group (VMs of one group are kept on different hosts where that is possible), affinity \
-            (the host that it is put on wherever there is a choice and nothing is lost by it, or nothing for none), \
-            agile (false for one that is bound to its host), memory (from its next start on). What is not named stays \
-            as it is.
+            Settings: ha-restart-priority (restart, best-effort, or empty for not protected), order (the \
+            restart group: 0 first, -1 last), start-delay (how long the next group waits after this VM runs), \
+            on-guest-shutdown (restart or stay-off: what happens when the guest shuts itself down), \
+            anti-affinity-group (VMs of one group are kept on different hosts where that is possible), \
+            affinity (the preferred host, used when that does not reduce protection; empty for none), agile \
+            (false for a VM that is bound to its host), memory (applies from the next start). Other settings \
+            keep their values.
 
             EXAMPLE: holdfast vm set database ha-restart-priority=restart order=0 start-delay=30s
             EXAMPLE: holdfast vm set scratch ha-restart-priority=

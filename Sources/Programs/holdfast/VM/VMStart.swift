@@ -5,7 +5,7 @@ import AdminProtocol
 struct VMStart: VMRequest {
     static let configuration = CommandConfiguration(
         commandName: "start",
-        abstract: "Let a VM run; the master picks the host unless one is named.",
+        abstract: "Start a VM. The master picks the host unless you name one.",
         discussion: "EXAMPLE: holdfast vm start database --host lab2"
     )
 

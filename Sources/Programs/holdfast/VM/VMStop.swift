@@ -7,8 +7,8 @@ struct VMStop: VMRequest {
         commandName: "stop",
         abstract: "Stop a VM ('vm shutdown' is the same); it stays off until it is started again.",
         discussion: """
-            Its guest is asked to shut down, and stopped when it has not done so within the pool's stop-grace: a \
-            minute, unless 'holdfast pool set stop-grace=10min' says otherwise.
+            The guest is asked to shut down. It is killed if it still runs after the pool's stop-grace. The \
+            default is one minute; to change it, run for example 'holdfast pool set stop-grace=10min'.
 
             EXAMPLE: holdfast vm stop database
             """,
@@ -18,7 +18,7 @@ struct VMStop: VMRequest {
     @Argument(help: "The VM.")
     var name: String
 
-    @Flag(help: "Without asking the guest to shut down.")
+    @Flag(help: "Kill the guest without asking it to shut down.")
     var force = false
 
     @OptionGroup var asker: Operator

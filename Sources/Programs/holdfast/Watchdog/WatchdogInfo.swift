@@ -9,10 +9,10 @@ import PoolModel
 struct WatchdogInfo: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "info",
-        abstract: "Tell which watchdog this host has, who holds it, and whether it fits the timing.",
+        abstract: "Show which watchdog this host has, who holds it, and whether it fits the timing.",
         discussion: """
-            Opens nothing, for opening a watchdog arms it: what is told comes from the kernel's sysfs and from \
-            what is known of the driver (docs/WATCHDOGS.md).
+            This command does not open the device, because opening a watchdog arms it. The information comes \
+            from sysfs and from the list of known drivers (docs/WATCHDOGS.md).
 
             EXAMPLE: holdfast watchdog info
             """
@@ -73,7 +73,7 @@ struct WatchdogInfoReport: Encodable {
     var holders: [String]
     var wantedSeconds: Double
     var remark: String?
-    /// Why this host cannot be armed with it; empty when nothing speaks against it.
+    /// Why this host cannot be armed with it; empty when it can.
     var obstacles: [String]
     var lastTest: String?
 
@@ -102,17 +102,17 @@ struct WatchdogInfoReport: Encodable {
         )
     }
 
-    /// For people.
     func text(_ ink: Ink) -> String {
-        func seconds(_ value: Int32?) -> String { value.map { $0 == 0 ? "none" : "\($0) s" } ?? "not told" }
+        func seconds(_ value: Int32?) -> String { value.map { $0 == 0 ? "none" : "\($0) s" } ?? "unknown" }
         var lines = [
-            "\(path): \(identity.map { ink.strong($0) } ?? "a driver that does not say what it is")"
+            "\(path): \(identity.map { ink.strong($0) } ?? "an unidentified driver")"
                 + (module.map { " (\($0))" } ?? "") + (state.map { ", \($0)" } ?? ""),
-            "timeout \(seconds(timeoutSeconds)), this profile asks for \(wantedSeconds) s; least"
-                + " \(seconds(leastSeconds)), most \(seconds(mostSeconds)), pretimeout \(seconds(pretimeoutSeconds))",
+            "timeout \(seconds(timeoutSeconds)), this profile asks for \(wantedSeconds) s; minimum"
+                + " \(seconds(leastSeconds)), maximum \(seconds(mostSeconds)), pretimeout"
+                + " \(seconds(pretimeoutSeconds))",
         ]
         if hasNoWayOut == true {
-            lines.append("nowayout: once armed it is never disarmed; a leave keeps feeding it")
+            lines.append("nowayout: it cannot be disarmed once armed; it is still fed after the host leaves")
         }
         if causedLastReset == true { lines.append("it caused the last reset of this host") }
         lines.append("held by: " + (holders.isEmpty ? "nobody" : holders.joined(separator: ", ")))

@@ -1,16 +1,17 @@
 import FoundationEssentials
 import LinuxPlatform
 
-/// What `watchdog test` leaves behind: how long the host lived unfed, synced again and again until it was
-/// reset.
+/// Records how long the host survived without feeding its watchdog.
+///
+/// `watchdog test` syncs the record repeatedly until the reset.
 struct WatchdogRecord: Encodable {
     /// The boot in which it was tested.
     var boot: String
     /// The driver.
     var identity: String
-    /// The timeout that the device took.
+    /// The timeout that the device accepted.
     var timeoutSeconds: Int
-    /// How long the host lived unfed, at least.
+    /// A lower bound on how long the host ran without feeding.
     var livedMilliseconds: Int
 
     private static func file(_ directory: String) -> OwnFile {
@@ -41,7 +42,6 @@ struct WatchdogRecord: Encodable {
         self.init(boot: boot, identity: identity, timeoutSeconds: timeout, livedMilliseconds: lived)
     }
 
-    /// A record with these figures.
     init(boot: String, identity: String, timeoutSeconds: Int, livedMilliseconds: Int) {
         self.boot = boot
         self.identity = identity
@@ -49,7 +49,7 @@ struct WatchdogRecord: Encodable {
         self.livedMilliseconds = livedMilliseconds
     }
 
-    /// What came of the test, as a sentence.
+    /// Describes the result of the test.
     func sentence(presentBoot: String) -> String {
         let lived = "\(Double(livedMilliseconds / 100) / 10) s"
         guard boot != presentBoot else {

@@ -12,9 +12,9 @@ struct WatchdogTest: ParsableCommand {
         commandName: "test",
         abstract: "Let the watchdog reset this host, to see that it does and after how long.",
         discussion: """
-            Only on a host that has left the pool ('holdfast host leave') and runs no guest. Opens the device, does \
-            not feed it, and counts. When the host is up again, 'holdfast watchdog info' tells after how long it was \
-            reset.
+            This works only on a host that has left the pool ('holdfast host leave') and runs no guest. The \
+            command opens the device, does not feed it, and measures the time. After the reboot, 'holdfast \
+            watchdog info' shows how long the reset took.
 
             EXAMPLE: holdfast host leave && holdfast watchdog test
             """
@@ -61,20 +61,20 @@ struct WatchdogTest: ParsableCommand {
         try waitForReset(device, settings.paths.stateDirectory)
     }
 
-    /// Why a host with this status is not to be reset for a test; nil when nothing speaks against it.
+    /// Why this host must not be reset for a test; nil if it may be.
     static func objection(to status: StatusReport) -> String? {
         let host = status.host
         if status.hasGuests {
-            return "guests run on \(host), or may: move or stop them, then 'holdfast host leave'"
+            return "guests run on \(host), or may run: migrate or stop them, then run 'holdfast host leave'"
         }
         if status.phase != .left {
             return
-                "\(host) is \(status.phase.rawValue), not left: the pool has to know; run 'holdfast host leave' first"
+                "\(host) is \(status.phase.rawValue) and has not left the pool; run 'holdfast host leave' first"
         }
         if status.fencing.isUnstoppable == true {
             return
-                "the watchdog of \(host) cannot be stopped (nowayout), so the daemon feeds it on: load its driver"
-                + " without nowayout for the test"
+                "the watchdog of \(host) cannot be stopped (nowayout), so the daemon keeps feeding it: load"
+                + " its driver without nowayout for the test"
         }
         if status.fencing.isArmed {
             return "the daemon of \(host) still holds the watchdog: wait until it is disarmed"
@@ -82,7 +82,7 @@ struct WatchdogTest: ParsableCommand {
         return nil
     }
 
-    /// Counts, and keeps on the disk how far it came; returns only when the device does nothing.
+    /// Keeps writing the elapsed time to disk, and throws if the device does not reset the host.
     private func waitForReset(_ device: consuming WatchdogDevice, _ directory: String) throws {
         let clock = BootClock()
         let start = clock.now()

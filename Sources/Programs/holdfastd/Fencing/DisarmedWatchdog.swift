@@ -4,19 +4,18 @@ import LinuxPlatform
 import NodeRuntime
 import PoolModel
 
-/// A watchdog that was disarmed by permit and counts on, for its driver cannot be stopped (*nowayout*).
+/// A watchdog that was disarmed by permit but keeps counting, because its driver has *nowayout*.
 ///
-/// Somebody feeds it for as long as this host runs (docs/decisions/0061): the daemon's fence loop; before
-/// that the main thread, by `feed`; while no daemon runs, a `WatchdogFeeder`. Main thread only.
+/// It must be fed as long as this host runs (docs/decisions/0061). The main thread calls `feed` until the
+/// fence loop takes over. A `WatchdogFeeder` feeds it while no daemon runs. Main thread only.
 final class DisarmedWatchdog {
     private let settings: DaemonSettings
     private let log: DaemonLog
     private var device: WatchdogDevice?
 
-    /// The name in systemd's store of descriptors of one that is to be fed at once, without a lease.
+    /// The name in systemd's descriptor store for a watchdog that must be fed at once, without a lease.
     static let storedName = "watchdog-unstoppable"
 
-    /// Nothing is known of one yet.
     init(settings: DaemonSettings, log: DaemonLog) {
         self.settings = settings
         self.log = log
@@ -24,11 +23,10 @@ final class DisarmedWatchdog {
 
     private var feeder: WatchdogFeeder { WatchdogFeeder(directory: settings.paths.runDirectory) }
 
-    /// Looks for one at the start of a run, takes it over and feeds it.
+    /// Takes over and feeds such a watchdog at startup, if there is one.
     ///
-    /// `stored` is the descriptor that systemd kept of it. `isResuming`: this host may be a member still, and
-    /// a device that counts without anybody's hand on it is then the one that its lease was fed to: left
-    /// alone ([LEASE-2]).
+    /// `stored` is the descriptor that systemd kept. If `isResuming`, this host may still be a member. An
+    /// active device without a holder then enforces the host's lease, so it is left alone ([LEASE-2]).
     func takeOver(stored: Int32?, isResuming: Bool) throws(StartFailure) {
         let hadFeeder: Bool
         do throws(SystemError) {
@@ -36,8 +34,8 @@ final class DisarmedWatchdog {
         } catch {
             throw StartFailure(
                 .system,
-                "\(error): the process that feeds the watchdog for a former daemon does not end, so this host could"
-                    + " not be fenced; end the process that \(feeder.path) names, then start the daemon anew"
+                "\(error): the process that feeds the watchdog for a former daemon does not end, so this host"
+                    + " could not be fenced; end the process that \(feeder.path) names, then start the daemon again"
             )
         }
         let path = settings.fencing.watchdog
@@ -49,7 +47,7 @@ final class DisarmedWatchdog {
             log.note(
                 .watchdogArmed,
                 .notice,
-                "the watchdog \(path) cannot be stopped (nowayout) and counts from before this start: it is fed"
+                "the watchdog \(path) cannot be stopped (nowayout) and was already running: the daemon feeds it"
             )
         } catch {
             log.note(.watchdogFailed, .error, "\(error)", ["REASON": "watchdog"])
@@ -76,7 +74,7 @@ final class DisarmedWatchdog {
         return kept
     }
 
-    /// Feeds it, if it is here; when to come again.
+    /// Feeds the device, if there is one, and returns when to feed it next.
     func feed(now: MonotonicInstant) -> MonotonicInstant {
         guard let timeout = device?.timeout else { return .distantFuture }
         _ = device?.feed()
@@ -89,8 +87,7 @@ final class DisarmedWatchdog {
         return held.release()
     }
 
-    /// The daemon ends: where the device counts on, here or in the fence loop, leaves a process behind that
-    /// feeds it.
+    /// At exit, starts a feeder process if this object or the fence loop holds an unstoppable device.
     func leaveFeeder(ifHeldBy fence: FenceLink?) {
         guard device != nil || fence?.phase == .unstoppable else { return }
         let path = settings.fencing.watchdog
@@ -104,15 +101,16 @@ final class DisarmedWatchdog {
             log.note(
                 .daemonStopping,
                 .warning,
-                "the watchdog \(path) cannot be stopped (nowayout): process \(process) feeds it until the daemon is"
-                    + " started anew or this host shuts down; ending it resets this host within ten minutes"
+                "the watchdog \(path) cannot be stopped (nowayout): process \(process) feeds it until the"
+                    + " daemon is started again or this host shuts down; killing that process resets this"
+                    + " host within ten minutes"
             )
         } catch {
             log.note(
                 .daemonStopping,
                 .critical,
-                "\(error): the watchdog \(path) cannot be stopped (nowayout), and nobody feeds it once this daemon"
-                    + " has ended: this host is reset; start the daemon anew at once"
+                "\(error): the watchdog \(path) cannot be stopped (nowayout), and nobody feeds it once this"
+                    + " daemon has ended: this host will be reset; start the daemon again at once"
             )
         }
     }

@@ -3,17 +3,17 @@ import LinuxPlatform
 import NodeRuntime
 import PoolModel
 
-/// Has systemd refuse to suspend or hibernate this host while its watchdog is armed.
+/// Makes systemd refuse to suspend or hibernate this host while its watchdog is armed.
 ///
-/// A host that sleeps renews no lease, and its watchdog stands still. The others start its VMs, and it
-/// wakes up with the same VMs running. The ban is a settings file for systemd-logind and systemd-sleep,
-/// in a folder that a boot empties. It outlives a crash of the daemon, as the armed watchdog does. Main
-/// thread only.
+/// A host that sleeps renews no lease, and its watchdog stops counting. The others start its VMs, and it
+/// wakes up with the same VMs running. The ban is a settings file for systemd-logind and systemd-sleep, in a
+/// folder that a boot empties. It outlives a crash of the daemon, as the armed watchdog does. Main thread
+/// only.
 struct SleepBan {
     private let folder: String
     private var stands: Bool
 
-    /// The name of the file: of several that say the same setting the last one by name counts.
+    /// The file name, which sorts late because the last file with a setting wins.
     static let name = "99-holdfast.conf"
 
     /// The settings, as in systemd-sleep.conf(5).
@@ -27,23 +27,22 @@ struct SleepBan {
 
         """
 
-    /// The ban of a daemon that systemd started; nil for one that somebody else started, as the lab does.
+    /// Returns nil unless systemd started the daemon; the lab, for example, does not use systemd.
     init?(_ environment: [String: String]) {
         guard environment["NOTIFY_SOCKET"] != nil, environment["INVOCATION_ID"] != nil else { return nil }
         self.init(folder: "/run/systemd/sleep.conf.d")
     }
 
-    /// A ban in `folder`; one that a former run left there stands.
+    /// A ban in `folder`; a ban left by an earlier run stays in force.
     init(folder: String) {
         self.folder = folder
         stands = FileManager.default.fileExists(atPath: folder + "/" + SleepBan.name)
     }
 
-    /// Brings the ban in line with what the daemon does; an error means that this host may sleep while it is
-    /// armed.
+    /// Sets or lifts the ban to match the fencing state.
     ///
-    /// `phase`: what the engine says, nil before it has said anything. A member that was just restarted may
-    /// not hold its watchdog yet.
+    /// After an error, this host may sleep while it is armed. `phase` is nil until the engine publishes a
+    /// status. A member that just restarted may not hold its watchdog yet.
     mutating func follow(_ fence: FencePhase, phase: HostPhase?) throws(SystemError) {
         if !fence.isDisarmed {
             guard !stands else { return }

@@ -1,16 +1,16 @@
 import LinuxPlatform
 import PoolModel
 
-/// What `holdfastd --feed-watchdog` does: feeds a watchdog that cannot be stopped until it is told to end.
+/// Implements `holdfastd --feed-watchdog`, which feeds an unstoppable watchdog until it gets a signal.
 ///
-/// The open device is its standard input (docs/decisions/0061).
+/// Standard input is the open device (docs/decisions/0061).
 ///
-/// Nobody counts on this host's death any more, so the timeout may be long: a busy host is not reset for
-/// a late feed.
+/// No peer relies on this host's reset any more. So the timeout can be long, and a late feed does not reset a
+/// busy host.
 enum WatchdogFeeding {
-    /// The timeout while it feeds, and the one that it leaves behind: the first that the driver takes.
+    /// The timeouts to try while feeding and at exit; the first that the driver accepts is used.
     ///
-    /// A newer daemon opens the device at once; a shutdown may take its time.
+    /// A new daemon opens the device at once, but a shutdown can be slow.
     private static let feeding = [60, 30, 15]
     private static let leaving = [600, 300, 60]
 
@@ -29,7 +29,7 @@ enum WatchdogFeeding {
         stretch(&device, to: leaving)
     }
 
-    /// Setting a timeout feeds as well; one that is refused changes nothing.
+    /// Extends the timeout, which also feeds the device; a refused timeout changes nothing.
     private static func stretch(_ device: inout WatchdogDevice, to choices: [Int]) {
         for seconds in choices where TimeSpan.seconds(Double(seconds)) > device.timeout {
             if (try? device.setTimeout(.seconds(Double(seconds)))) != nil { return }

@@ -15,7 +15,6 @@ struct DaemonLog: Sendable {
     /// This host's name, for the HOST field.
     let host: String
 
-    /// Records one event.
     func record(_ record: EventRecord) {
         var record = record
         if record.fields["HOST"] == nil { record.fields["HOST"] = host }
@@ -35,7 +34,6 @@ struct DaemonLog: Sendable {
         )
     }
 
-    /// Records an event of this kind and level.
     func note(_ kind: EventKind, _ level: EventLevel, _ sentence: String, _ fields: [String: String] = [:]) {
         record(EventRecord(kind, level, sentence, fields: fields))
     }

@@ -4,14 +4,13 @@ import LinuxPlatform
 import NodeRuntime
 import PoolModel
 
-/// Where flight recordings lie on the disk: a bounded number of files, each there whole or not at all.
+/// The directory of flight recordings, which holds a bounded number of atomically written files.
 struct FlightFolder: Sendable {
-    /// How a file is written; `WholeFile.write` but for tests.
+    /// Writes a file; only tests use something other than `WholeFile.write`.
     typealias Writing = @Sendable ([[UInt8]], _ name: String, _ directory: String) throws(SystemError) -> Void
 
-    /// The directory.
     let directory: String
-    /// How many recordings of each reason are kept; the oldest go.
+    /// How many recordings of each reason are kept; the oldest are deleted.
     let limit: Int
     private let write: Writing
 
@@ -51,7 +50,7 @@ struct FlightFolder: Sendable {
 
     /// Writes a recording; returns its path and size.
     ///
-    /// A former one of the same name is replaced.
+    /// It replaces a recording with the same name.
     func save(_ head: FlightHead, _ stretches: [FlightStretch], as name: String) throws(SystemError)
         -> (path: String, byteCount: Int)
     {
@@ -71,7 +70,7 @@ struct FlightFolder: Sendable {
         return (directory + "/" + name, pieces.reduce(0) { $0 + $1.count })
     }
 
-    /// The path of the newest recording of a fence that was saved since then, if there is one.
+    /// The path of the newest self-fence recording saved since `seconds`, if any.
     func newestFence(sinceWallSeconds seconds: Int64) -> String? {
         let names = (try? FileManager.default.contentsOfDirectory(atPath: directory)) ?? []
         let least = FlightFolder.name(.selfFence, wallNanoseconds: seconds * 1_000_000_000)
@@ -80,10 +79,10 @@ struct FlightFolder: Sendable {
             .map { directory + "/" + $0 }
     }
 
-    /// Removes the oldest recordings of this reason beyond the limit, so that asking for some never costs one
-    /// of a fence; names sort by time.
+    /// Removes the oldest recordings with this reason that exceed the limit.
     ///
-    /// What cannot be removed stays.
+    /// The limit is per reason, so requested recordings never displace those of a fence. Names sort by time.
+    /// Errors are ignored.
     func prune(_ reason: FlightReason) {
         let names = (try? FileManager.default.contentsOfDirectory(atPath: directory)) ?? []
         let end = "-" + FlightFolder.word(reason) + FlightFolder.suffix

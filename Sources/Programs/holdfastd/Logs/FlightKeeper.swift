@@ -6,23 +6,23 @@ import NodeRuntime
 import PoolModel
 import Synchronization
 
-/// Saves the flight recording when this host stops itself, and when an operator asks.
+/// Saves the flight recording when this host fences itself, and when an operator asks.
 ///
-/// One ordinary thread, which alone touches the disk; whoever asks it waits no longer than `patience`. A
-/// fence does not wait for it at all: the thread looks by itself, and how far it comes before the reset is
-/// chance. So it writes the newest segment first, which takes milliseconds, and everything after that, under
-/// the same name. A file system that hangs hangs this thread and nothing else.
+/// One ordinary thread does all disk access, so a hung file system blocks only that thread. A request waits
+/// at most `patience`. A fence does not wait at all, so the reset can interrupt the save. The thread
+/// therefore writes the newest segment first, which takes milliseconds. Then it writes the whole recording
+/// under the same name.
 final class FlightKeeper: Sendable {
     private struct State {
         var lastTicket: UInt64 = 0
-        /// The ticket that the thread works on or will; nil when it has nothing to do.
+        /// The pending or current request; nil when the thread is idle.
         var wanted: UInt64?
         var answer: (ticket: UInt64, result: Result<FlightSaved, AdminFailure>)?
     }
 
     /// How long an operator's request waits for the disk.
     static let patience = TimeSpan.seconds(3)
-    /// How often the thread looks for a fence that nobody told it of: of an engine that hangs.
+    /// How often the thread polls for a fence, because a hung engine cannot wake it.
     private static let lookInterval = TimeSpan.milliseconds(100)
 
     private let ring: FlightRing
@@ -52,7 +52,7 @@ final class FlightKeeper: Sendable {
         answered = try Waker()
     }
 
-    /// Starts the thread; `isFencing` says whether this host stops itself.
+    /// Starts the thread; `isFencing` says whether this host is fencing itself.
     func start(isFencing: @escaping @Sendable () -> Bool) throws(SystemError) {
         _ = try PlatformThread.start(name: "hf-flight") {
             var isSaved = false
@@ -68,7 +68,7 @@ final class FlightKeeper: Sendable {
 
     // MARK: requests
 
-    /// Has the recording saved, and waits for that.
+    /// Asks the thread to save the recording, and waits for the result.
     func save() throws(AdminFailure) -> FlightSaved {
         let ticket = state.withLock { state -> UInt64? in
             guard state.wanted == nil else { return nil }
@@ -79,7 +79,7 @@ final class FlightKeeper: Sendable {
         guard let ticket else {
             throw AdminFailure(
                 .timedOut,
-                "an earlier saving is not done yet: \(folder.directory) does not answer, or is slow"
+                "an earlier save is not done yet: \(folder.directory) does not answer, or is slow"
             )
         }
         waker.wake()
@@ -92,8 +92,8 @@ final class FlightKeeper: Sendable {
         }
         throw AdminFailure(
             .timedOut,
-            "the recording was not on the disk within \(FlightKeeper.patience); it is written to"
-                + " \(folder.directory) when that answers"
+            "the recording was not on the disk within \(FlightKeeper.patience); it will be written to"
+                + " \(folder.directory) when the disk responds"
         )
     }
 
@@ -119,7 +119,7 @@ final class FlightKeeper: Sendable {
         let name = FlightFolder.name(.selfFence, wallNanoseconds: wall)
         let head = head(.selfFence, wall)
         do throws(SystemError) {
-            // Oldest first in the list: the last is the one that holds the fence.
+            // The list is oldest first, so the last segment contains the fence.
             if let newest = ring.contents().last { _ = try folder.save(head, copies(of: [newest]), as: name) }
             let saved = try folder.save(head, copies(of: ring.contents()), as: name)
             log.note(.flightRecording, .notice, "the flight recording is saved: \(saved.path)")
@@ -158,7 +158,7 @@ final class FlightKeeper: Sendable {
         )
     }
 
-    /// Copies; a segment whose place was given to a newer one meanwhile is left out.
+    /// Copies the segments, and skips any that were overwritten in the meantime.
     private func copies(of contents: [FlightStretch]) -> [FlightStretch] {
         contents.compactMap { content in
             var stretch = content
@@ -167,7 +167,7 @@ final class FlightKeeper: Sendable {
     }
 }
 
-/// The flight recorder's memory and who saves it.
+/// The flight recorder's ring buffer and its keeper.
 struct FlightParts: Sendable {
     let ring: FlightRing
     let keeper: FlightKeeper
@@ -178,13 +178,11 @@ final class WakerPair: LoopWaker {
     private let first: any LoopWaker
     private let second: any LoopWaker
 
-    /// A waker of both.
     init(_ first: any LoopWaker, _ second: any LoopWaker) {
         self.first = first
         self.second = second
     }
 
-    /// Ends both waits.
     func wake() {
         first.wake()
         second.wake()

@@ -4,32 +4,30 @@ import LinuxPlatform
 import LivesetEngine
 import PoolModel
 
-/// Whether this run may make way for a newer one (SIGHUP, which `systemctl restart` sends).
+/// Decides whether the daemon may exit for a graceful restart (SIGHUP, which `systemctl restart` sends).
 ///
-/// Nobody feeds the watchdog in between, so the newer run has to come up and to take over the membership. It
-/// proves first that it could (`RestartCheck`); while something speaks against it, this run goes on, and the
-/// restart waits. Main thread only.
+/// The watchdog is not fed during the restart, so the new daemon must start and take over the membership.
+/// `RestartCheck` tests that first. While there is an obstacle, this daemon keeps running and the restart
+/// waits. Main thread only.
 struct GracefulRestart {
     private let settings: DaemonSettings
     private var check: RestartCheck?
     private var nextLook = MonotonicInstant.distantPast
-    /// What the newer run would fail on, for people; nil when nothing was found, or before the first look.
+    /// Why the new daemon would fail; nil if no obstacle has been found.
     private(set) var obstacle: String?
 
-    /// A newer run is asked for, of the daemon with these settings.
     init(settings: DaemonSettings) { self.settings = settings }
 
-    /// What a look came to.
     enum Verdict {
         /// Not yet.
         case wait
-        /// The newer run may begin.
+        /// The restart may begin.
         case begin
-        /// Nobody waits for a newer run any more.
+        /// The restart was cancelled.
         case takenBack
     }
 
-    /// Looks, every two seconds at most; does not wait for the newer run's own look.
+    /// Starts a check at most every two seconds, and polls it without blocking.
     mutating func look(isArmed: Bool, now: MonotonicInstant, status: () -> EngineStatus?) -> Verdict {
         if let check {
             guard let outcome = check.outcome(now: now) else { return .wait }
@@ -39,7 +37,7 @@ struct GracefulRestart {
                 GracefulRestart.obstacle(outcome, isArmed: isArmed)
                 ?? GracefulRestart.storageObstacle(status(), isArmed: isArmed)
             guard obstacle == nil else { return .wait }
-            // Some seconds have passed: an operator may have changed his mind, or the system shuts down.
+            // The check took seconds. The restart may have been cancelled or replaced by a shutdown.
             return GracefulRestart.isStillWanted() ? .begin : .takenBack
         }
         guard now >= nextLook else { return .wait }
@@ -55,7 +53,7 @@ struct GracefulRestart {
         return .wait
     }
 
-    /// A host that is not armed loses nothing by a newer run that waits for its statefile or its peers.
+    /// The obstacle in `outcome`; a disarmed host can safely restart and wait for its statefile or peers.
     static func obstacle(_ outcome: RestartCheck.Outcome, isArmed: Bool) -> String? {
         switch outcome {
         case .fit: nil
@@ -64,9 +62,9 @@ struct GracefulRestart {
         }
     }
 
-    /// Whether systemd will start a newer run once this one has ended; true where it cannot be asked.
+    /// Whether systemd will start a new daemon after this one exits; true if systemd cannot be asked.
     ///
-    /// A unit that is stopping sends no second signal for another job: it has to be asked.
+    /// A stopping unit gets no second signal when its job changes, so the daemon must ask.
     private static func isStillWanted() -> Bool {
         guard ProcessInfo.processInfo.environment["NOTIFY_SOCKET"] != nil else { return true }
         let question = """
@@ -84,10 +82,9 @@ struct GracefulRestart {
         }
     }
 
-    /// A lease that stands on vouches, or on the loss of every statefile, is bound to the run that has it.
+    /// Blocks a restart without storage, because a vouched or all-lost lease does not pass to a new daemon.
     static func storageObstacle(_ status: EngineStatus?, isArmed: Bool) -> String? {
         guard isArmed, let status, !status.isStorageLive else { return nil }
-        return "the statefile does not answer, and without it the newer run could not take over the"
-            + " membership"
+        return "the statefile does not answer, and without it the new daemon could not take over the membership"
     }
 }

@@ -4,7 +4,6 @@ import Synchronization
 final class Handover<Value: ~Copyable>: Sendable {
     private let value: Mutex<Value?>
 
-    /// A handover of `value`.
     init(_ value: consuming sending Value) { self.value = Mutex(consume value) }
 
     /// The value; taken once, by its new owner.

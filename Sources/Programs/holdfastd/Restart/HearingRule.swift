@@ -2,27 +2,27 @@ import AdminProtocol
 import DaemonConfig
 import LinuxPlatform
 
-/// What is wrong with the heartbeat networks of a configuration, by what is heard with it and what the
-/// running daemon hears.
+/// Finds errors in the configured heartbeat networks.
+///
+/// It compares the heartbeats received with the configuration to those that the running daemon receives.
 struct HearingRule {
     /// The networks of the configuration.
     let networks: [HeartbeatNetwork]
-    /// For each of them, by the hosts' names: where their heartbeats came from.
+    /// The source address of each host's heartbeats, per network.
     let sources: [[String: SocketAddress]]
     /// The networks that could not be listened to.
     var deaf: Set<Int> = []
-    /// What the daemon that runs here says; nil where none does.
+    /// The status of the running daemon; nil if none runs.
     let running: StatusReport?
-    /// For how long was listened: whom the running daemon heard within that time it hears.
+    /// How long the check listened; the running daemon hears a peer whose last heartbeat is no older.
     let patienceMilliseconds: Int
 
-    /// Every mistake.
     var mistakes: [ConfigMistake] {
         let found = networks.indices.flatMap { unheard($0) + misaddressed($0) }
         return found.isEmpty ? lostAltogether : found
     }
 
-    /// The network of the running daemon that this one takes the place of: by its name, else by its address.
+    /// The running daemon's network that this one replaces, matched by name or else by address.
     private func former(_ index: Int) -> NetworkReport? {
         let all = running?.networks ?? []
         return all.first { $0.name == networks[index].name }
@@ -37,8 +37,9 @@ struct HearingRule {
         former(index)?.bind == networks[index].bind.description
     }
 
-    /// Who is heard over this network; where nobody could listen, the running daemon's word counts for the
-    /// same address.
+    /// The hosts heard on this network.
+    ///
+    /// If listening failed, the running daemon's report for the same address is used.
     private func heard(over index: Int) -> Set<String> {
         guard deaf.contains(index), isBoundAlike(index), let former = former(index) else {
             return Set(sources[index].keys)
@@ -46,7 +47,7 @@ struct HearingRule {
         return heard(by: former)
     }
 
-    /// The running daemon hears somebody over this network, and with the configuration he would not be heard.
+    /// Finds peers that the running daemon hears on this network, but the new configuration would not.
     private func unheard(_ index: Int) -> [ConfigMistake] {
         guard let former = former(index) else { return [] }
         let lost = heard(by: former).subtracting(heard(over: index)).sorted()
@@ -62,9 +63,9 @@ struct HearingRule {
         ]
     }
 
-    /// A peer's heartbeats come from another address than the one to which this host would send.
+    /// Finds peers whose heartbeats do not come from their configured address.
     ///
-    /// Settings that the running daemon has as well are not doubted: addresses may be translated on the way.
+    /// Unchanged settings are trusted, because the network may translate addresses.
     private func misaddressed(_ index: Int) -> [ConfigMistake] {
         let former = former(index)
         let isBoundAlike = isBoundAlike(index)
@@ -76,12 +77,12 @@ struct HearingRule {
                 key: "heartbeat.network[\(index + 1)].peers.\(name)",
                 value: "\"\(endpoint)\"",
                 problem:
-                    "its heartbeats come from \(source), where it listens; it would hear nothing of this host"
+                    "its heartbeats come from \(source), where it listens; it would not hear this host"
             )
         }
     }
 
-    /// Networks were renamed and have other addresses: somebody is heard over none of them.
+    /// Finds peers that would be heard on no network, after networks changed both name and address.
     private var lostAltogether: [ConfigMistake] {
         let before = Set((running?.networks ?? []).flatMap { heard(by: $0) })
         let lost = before.subtracting(networks.indices.flatMap { heard(over: $0) }).sorted()

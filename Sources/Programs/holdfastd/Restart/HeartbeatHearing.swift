@@ -5,17 +5,17 @@ import MessageAuthentication
 import PoolModel
 import StatefileLayout
 
-/// Whose heartbeats arrive where the configuration would bind, under its keys.
+/// Listens for heartbeats with the configuration's addresses and keys.
 ///
-/// The running daemon gets all of them as before (`DatagramTap`). Where a peer's heartbeats come from it also
-/// listens: a daemon sends from the socket that it is bound to.
+/// The running daemon still receives all of them (`DatagramTap`). A peer's source address is also its
+/// listening address, because a daemon sends from its bound socket.
 struct HeartbeatHearing {
-    /// For each network, by the hosts' names: where their heartbeats came from.
+    /// The source address of each host's heartbeats, per network.
     private(set) var sources: [[String: SocketAddress]]
-    /// For each network that could not be listened to: why.
+    /// The error of each network on which listening failed.
     private(set) var troubles: [Int: SystemError] = [:]
 
-    /// A tap that a list can hold.
+    /// Wraps a tap so that an array can hold it.
     private final class Ear {
         let tap: DatagramTap
         init(_ address: SocketAddress) throws(SystemError) { tap = try DatagramTap(address) }

@@ -9,11 +9,12 @@ enum OwnProgram {
         (try? FileManager.default.destinationOfSymbolicLink(atPath: link)) ?? link
     }
 
-    /// The program that runs: by its path while the file is there.
+    /// The running program: its path if the file still exists, or else the kernel's link.
     static var running: String { FileManager.default.isExecutableFile(atPath: path) ? path : link }
 
-    /// What lies where it was started from, perhaps a newer one: the kernel marks the path of a replaced
-    /// file.
+    /// The path of the installed program, which may be newer than the running one.
+    ///
+    /// The kernel appends a mark to the path of a replaced file.
     static var installed: String {
         let mark = " (deleted)"
         return path.hasSuffix(mark) ? String(path.dropLast(mark.count)) : path

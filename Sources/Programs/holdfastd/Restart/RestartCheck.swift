@@ -3,18 +3,17 @@ import FoundationEssentials
 import LinuxPlatform
 import PoolModel
 
-/// One look of the installed program at whether it could take over: `--check-config` in a process of its own.
+/// Runs the installed program with `--check-config` to test whether it could take over.
 ///
-/// The program on the disk may be another one by now, may lack a library, and may know settings that this one
-/// does not. Main thread only; nothing here waits for it.
+/// The program on disk may have been replaced. It may lack a library or know new settings. Main thread only;
+/// no call waits for the check.
 final class RestartCheck {
-    /// What it came to.
     enum Outcome: Equatable {
-        /// Nothing speaks against it.
+        /// The program can take over.
         case fit
         /// It would not start, for this reason.
         case refuses(String)
-        /// It would start, and could not do its work.
+        /// It would start but could not do its work.
         case unfit(String)
     }
 
@@ -27,7 +26,7 @@ final class RestartCheck {
     private static let patience = TimeSpan.seconds(60)
     private static let toldMistakes = 4
 
-    /// Starts it; what it finds goes to a file in the run directory.
+    /// Starts the check, which writes its findings to a file in the run directory.
     init(_ settings: DaemonSettings) throws(SystemError) {
         program = OwnProgram.installed
         report = settings.paths.runDirectory + "/restart-check"
@@ -48,22 +47,22 @@ final class RestartCheck {
         _ = process.ending(deadline: BootClock().now() + .milliseconds(100))
     }
 
-    /// What it came to; nil while it runs.
+    /// The result; nil while the check runs.
     func outcome(now: MonotonicInstant) -> Outcome? {
         switch process.ending(deadline: now) {
         case .exited(status: 0): return .fit
         case .exited(let status):
-            let text = told ?? "'\(program) --check-config' ends with \(status) and says nothing"
+            let text = told ?? "'\(program) --check-config' exited with \(status) and printed nothing"
             return status == ExitStatus.unfit.rawValue ? .unfit(text) : .refuses(text)
         case .signalled(let signal):
-            return .refuses("'\(program) --check-config' is ended by signal \(signal)")
+            return .refuses("'\(program) --check-config' was killed by signal \(signal)")
         case nil:
             guard now >= deadline else { return nil }
-            return .unfit("'\(program) --check-config' does not end within \(RestartCheck.patience)")
+            return .unfit("'\(program) --check-config' did not finish within \(RestartCheck.patience)")
         }
     }
 
-    /// The first mistakes that it told.
+    /// The first errors that the check printed.
     private var told: String? {
         guard let bytes = try? SmallFile.read(report) else { return nil }
         let lines = String(decoding: bytes, as: UTF8.self).split(separator: "\n").map { line in

@@ -8,7 +8,6 @@ import StatefileTransports
 
 /// The pool's statefile, read as a daemon with this configuration would read it; nothing is written.
 struct StatefileProof {
-    /// Its header.
     let header: StatefileHeader
     /// Where it was found: the pool may have moved.
     let statefile: StatefileSettings
@@ -18,9 +17,9 @@ struct StatefileProof {
     /// How often a pool may have moved since the configuration was written.
     private static let moveLimit = 8
 
-    /// Reads header and slots, and follows the pool where it has moved on.
+    /// Reads the header and the slots, following any statefile moves.
     init(_ settings: DaemonSettings, keys: PoolKeyPair) throws(StatefileError) {
-        // A record of a move that cannot be read is passed over here as it is by the daemon.
+        // Ignore an unreadable move record, as the daemon does.
         var statefile = (try? settings.followingMoves())?.statefile ?? settings.statefile
         var authenticator = HMACAuthenticator(current: keys.current, previous: keys.previous)
         for _ in 0..<StatefileProof.moveLimit {

@@ -9,9 +9,9 @@ import LivesetEngine
 import NodeRuntime
 import PoolModel
 
-/// The answers of the daemon's control socket.
+/// Handles the commands of the daemon's control socket.
 enum DaemonRouter {
-    /// A router over the board; `clearReturns` forgets the host's past for `clear-hold-out`.
+    /// Builds the router; `clearReturns` clears the host's failure history for `clear-hold-out`.
     static func make(
         requests: OperatorRequests,
         clearReturns: @escaping @Sendable () -> Void
@@ -77,11 +77,13 @@ enum DaemonRouter {
         }
     }
 
-    /// The permit is in the ledger before it is decided, so that a fence that begins in between finds it
-    /// there.
+    /// Decides a start permit.
     ///
-    /// It is decided twice: at first, so that a leaving host is not told of a guest that never comes; then on
-    /// a status taken after the engine knows of the guest: from there on it neither leaves nor disarms.
+    /// The permit enters the ledger first, so that a concurrent fence finds it.
+    ///
+    /// It is decided twice. The first decision keeps a leaving host from recording a guest that never starts.
+    /// The second uses a status taken after the engine knows of the guest. From then on the engine neither
+    /// leaves nor disarms.
     private static func permit(
         _ command: PermitStartCommand,
         _ requests: OperatorRequests
@@ -137,7 +139,7 @@ enum DaemonRouter {
                 by: command.by,
                 peer: peer,
                 message:
-                    "the pool removes \(command.host); it stops itself, or is certified dead by its lease"
+                    "the pool removes \(command.host); it fences itself, or is certified dead when its lease expires"
             )
         }
         router.on(ConfirmOffCommand.self) { command, peer throws(AdminFailure) in
@@ -160,9 +162,9 @@ enum DaemonRouter {
                 by: command.by,
                 peer: peer,
                 message: isOwn
-                    ? "on the word of \(command.by) no other host is called \(command.host), and no earlier life of it"
-                        + " runs [INC-2]; this host joins"
-                    : "\(command.host) counts as dead on the word of \(command.by) [DEAD-5]; its VMs are"
+                    ? "\(command.by) confirmed that no other host is called \(command.host), and no earlier"
+                        + " life of it runs [INC-2]; this host joins"
+                    : "\(command.host) counts as dead, as confirmed by \(command.by) [DEAD-5]; its VMs are"
                         + " restarted"
             )
         }
@@ -206,7 +208,7 @@ enum DaemonRouter {
                 )
             }
             // A new run takes a new incarnation; the unit, or the lab, starts it at once.
-            requests.log.note(.operatorRequest, .notice, "this host joins again: its daemon is started anew")
+            requests.log.note(.operatorRequest, .notice, "this host joins again: its daemon restarts")
             kill(getpid(), SIGTERM)
             return Accepted(message: "this host joins the liveset again; 'holdfast status' shows when it has")
         }
@@ -223,8 +225,8 @@ enum DaemonRouter {
                 by: command.by,
                 peer: peer,
                 message:
-                    "this host says that it is unguarded, and disarms once that stands on the statefile or every"
-                    + " other host has heard it; until then its lease binds it"
+                    "this host announces that it is unguarded. It disarms once that is on the statefile or"
+                    + " every other host has heard it. Until then it still resets if its lease expires"
             )
         }
     }
@@ -248,16 +250,15 @@ enum DaemonRouter {
             try requests.mustConfirm(
                 command.isConfirmed,
                 by: command.by,
-                "you answer for it that no other member of the last view runs anything: a member that does"
-                    + " would run"
-                    + " VMs that are started here as well"
+                "you confirm that no other member of the last view runs anything; if one does, its VMs will"
+                    + " run twice"
             )
             return try requests.ask(
                 .forceForm,
                 "form the liveset by force",
                 by: command.by,
                 peer: peer,
-                message: "this host forms the liveset on the word of \(command.by)"
+                message: "this host forms the liveset, as confirmed by \(command.by)"
             )
         }
     }

@@ -5,10 +5,10 @@ import NodeRuntime
 import PoolModel
 import Synchronization
 
-/// The one way of ordinary threads to the engine: posts inputs, and waits for answers to requests.
+/// Lets ordinary threads post inputs to the engine and wait for its answers.
 ///
-/// A ring has one producer; the mutex makes all callers one. The engine's answers come back through the
-/// bridge, which puts them here and wakes whoever waits.
+/// The ring allows only one producer, so a mutex serialises the callers. The bridge delivers the engine's
+/// answers here and wakes the waiting thread.
 final class EngineClient: Sendable {
     private struct State {
         var lastTicket: UInt64 = 0
@@ -23,7 +23,6 @@ final class EngineClient: Sendable {
     /// How long a request waits for the engine's next step.
     static let patience = TimeSpan.milliseconds(1000)
 
-    /// The door to the engine behind `link`.
     init(link: EngineLink) throws(SystemError) {
         self.link = link
         answered = try Waker()
@@ -39,7 +38,7 @@ final class EngineClient: Sendable {
     /// One caller at a time; never the bridge.
     func ask(_ request: OperatorRequest) -> RequestAnswer? { ask { .requested(request, ticket: $0) } }
 
-    /// Has a status published that was taken after everything posted so far; false when none came in time.
+    /// Makes the engine publish a status that reflects all inputs so far; false on timeout.
     func refreshStatus() -> Bool { ask { .statusWanted(ticket: $0) } != nil }
 
     private func ask(_ input: (UInt64) -> EngineInput) -> RequestAnswer? {
@@ -63,17 +62,17 @@ final class EngineClient: Sendable {
         }
     }
 
-    /// The bridge: posts a request whose answer nobody waits for.
+    /// Posts a request without waiting for the answer; for the bridge.
     func request(_ request: OperatorRequest) -> Bool {
         state.withLock { _ in link.post(.requested(request, ticket: 0), by: .bridge) }
     }
 
-    /// The bridge: brings the engine's answers in.
+    /// Delivers the engine's answers; for the bridge.
     func deliver() {
         while let answer = link.answers.pop() {
             guard answer.ticket != 0 else { continue }
             state.withLock { state in
-                // An answer that came after its asker gave up is not kept for ever.
+                // Drop answers whose callers timed out.
                 if state.answers.count > 16 { state.answers.removeAll() }
                 state.answers[answer.ticket] = answer.answer
             }

@@ -5,7 +5,7 @@ import NodeRuntime
 import PoolModel
 import StatefileLayout
 
-/// Carries operators' requests to the engine and says what becomes of them.
+/// Passes operator requests to the engine and reports the results.
 struct OperatorRequests: Sendable {
     let shared: DaemonSharedState
     let log: DaemonLog
@@ -27,7 +27,7 @@ struct OperatorRequests: Sendable {
         )
     }
 
-    /// Asks the engine, logs who asked and what was answered, and gives `message` back when it was taken.
+    /// Sends the request to the engine, logs it with the answer, and returns `message` if it is accepted.
     func ask(
         _ request: OperatorRequest,
         _ what: String,
@@ -41,8 +41,8 @@ struct OperatorRequests: Sendable {
             log.note(.operatorRequest, .error, "\(who) asks: \(what): the engine gave no answer")
             throw AdminFailure(
                 .timedOut,
-                "the engine gave no answer within \(EngineClient.patience); look at 'status' before asking"
-                    + " again"
+                "the engine gave no answer within \(EngineClient.patience); check 'holdfast status' before"
+                    + " trying again"
             )
         }
         let level: EventLevel = answer == .accepted ? .notice : .info
@@ -62,13 +62,13 @@ struct OperatorRequests: Sendable {
         }
     }
 
-    /// Refuses what was not confirmed, or not signed.
+    /// Refuses a request that lacks a confirmation or the operator's name.
     func mustConfirm(_ isConfirmed: Bool, by: String, _ consequence: String) throws(AdminFailure) {
         guard isConfirmed else { throw AdminFailure(.notConfirmed, "not confirmed: \(consequence)") }
         guard !by.isEmpty else {
             throw AdminFailure(
                 .notConfirmed,
-                "the operator's name is needed: it goes on record with the time"
+                "the operator's name is needed: it is recorded with the time"
             )
         }
     }

@@ -11,19 +11,18 @@ import StatefileLayout
 import StatefileMedium
 import StatefileTransports
 
-/// What a daemon run brings along into its engine.
+/// The state with which a daemon run starts its engine.
 struct RunStart: Sendable {
     var engine: EngineStart
-    /// For whom this run's records count.
+    /// The host, pool and hardware to which this run's records belong.
     var binding: IncarnationBinding
     /// A watchdog descriptor that outlived the former daemon.
     var inheritedWatchdog: Int32?
-    /// One that was disarmed and cannot be stopped: fed from the start (`DisarmedWatchdog`).
+    /// A disarmed watchdog that cannot be stopped and is fed from the start (`DisarmedWatchdog`).
     var disarmedWatchdog: Int32?
 }
 
-/// Puts the running parts together once the header is there: links first, then loops, then the threads beside
-/// them.
+/// Builds the running parts after the header is read: links, then loops, then service threads.
 struct Assembly {
     let shared: DaemonSharedState
     let log: DaemonLog
@@ -57,7 +56,7 @@ struct Assembly {
         }
     }
 
-    /// What ends each thread's sleep.
+    /// One waker per thread.
     private struct Wakers {
         let engine: Waker
         let fence: Waker
@@ -322,9 +321,8 @@ struct Assembly {
                 code: "no-direct-io",
                 message:
                     "statefile \(shared.settings.statefile.path): its filesystem refuses O_DIRECT, so reads"
-                    + " go through"
-                    + " the page cache, which is dropped before each; use a block device or another"
-                    + " filesystem"
+                    + " go through the page cache, which is dropped before each read; use a block device or"
+                    + " another filesystem"
             )
         )
     }

@@ -4,17 +4,18 @@ import FoundationEssentials
 import LinuxPlatform
 import PoolModel
 
-/// What `--check-config` looks at and says.
+/// Implements `--check-config`.
 enum ConfigCheck {
-    /// Names the daemon's run directory to a check that it starts itself: the configuration may name another.
+    /// Passes the running daemon's run directory to its check, because the configuration may have changed.
     static let runDirectoryVariable = "HOLDFAST_RUN_DIRECTORY"
 
-    /// Looks, and prints: mistakes to the standard error, one a line; else what follows from the
-    /// configuration.
+    /// Runs the check.
+    ///
+    /// It prints one error per line to standard error, or a summary if there are no errors.
     static func run(_ settings: DaemonSettings, keys: PoolKeys, _ pair: PoolKeyPair) -> ExitStatus {
         let runDirectory = ProcessInfo.processInfo.environment[runDirectoryVariable]
         let check = HostCheck(settings, keys: pair, runDirectory: runDirectory)
-        let unseen = check.unseen.map { "not looked at: \($0)" }
+        let unseen = check.unseen.map { "not checked: \($0)" }
         let mistakes = check.refusals + check.mistakes
         guard mistakes.isEmpty else {
             for mistake in mistakes { StandardError.write("holdfastd: \(settings.file): \(mistake)\n") }

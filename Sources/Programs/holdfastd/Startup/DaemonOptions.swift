@@ -3,23 +3,22 @@ import DaemonConfig
 
 /// The command line of `holdfastd`.
 struct DaemonOptions: ParsableArguments {
-    /// Where the configuration is.
     @Option(help: "The configuration file.", completion: .file(extensions: ["toml"]))
     var config = DaemonSettings.defaultFile
 
-    /// Only look.
     @Flag(
         help: ArgumentHelp(
-            "Check the configuration, and what it names on this host and in the pool, and exit.",
+            "Check the configuration against this host and the pool, and exit.",
             discussion: """
-                Looks for ports, addresses and watchdog, reads the statefile, and listens for the other hosts. Where \
-                a daemon runs here, tells whether a restart could take over from it. Changes nothing.
+                The check inspects ports, addresses and the watchdog, reads the statefile, and listens for the \
+                other hosts. If a daemon runs here, it also reports whether a restart is safe. It changes \
+                nothing.
                 """
         )
     )
     var checkConfig = false
 
-    /// Only what `WatchdogFeeding` says; started by the daemon itself.
+    /// Runs only `WatchdogFeeding`; the daemon itself passes this flag.
     @Flag(help: .hidden)
     var feedWatchdog = false
 }

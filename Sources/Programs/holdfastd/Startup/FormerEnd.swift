@@ -2,14 +2,14 @@ import JournalLog
 import LivesetEngine
 import PoolModel
 
-/// How this host's life before the present boot ended, when it did not end cleanly; told once after the boot.
+/// The unclean end of this host's previous life, which is logged once after the boot.
 struct FormerEnd: Equatable, Sendable {
-    /// What the host's own file keeps of it.
+    /// The entry in the return record.
     let end: UncleanEnd
     /// The flight recording that was saved in its last second, if one was.
     let recording: String?
 
-    /// nil where there is nothing to tell: no former life, one of this boot, or one that ended cleanly.
+    /// Returns nil unless a life of an earlier boot ended uncleanly.
     init?(
         _ former: PersistedIncarnation?,
         presentBoot: BootID,
@@ -23,7 +23,7 @@ struct FormerEnd: Equatable, Sendable {
         recording = end.didFenceItself ? recordings.newestFence(sinceWallSeconds: end.wallSeconds - 10) : nil
     }
 
-    /// What is told once the own slot was read, which holds `lastWords`.
+    /// The event to log, with the `lastWords` from this host's slot.
     func record(lastWords: String) -> EventRecord {
         let words = lastWords.isEmpty ? "it left no last words" : "its last words: \(lastWords)"
         let life = "before this boot, as incarnation \(end.number),"
@@ -31,8 +31,8 @@ struct FormerEnd: Equatable, Sendable {
             return EventRecord(
                 .formerLife,
                 .warning,
-                "\(life) this host ended without leaving the pool: its watchdog, a panic, a loss of power or a"
-                    + " reset from outside"
+                "\(life) this host ended without leaving the pool; the cause was its watchdog, a panic, a"
+                    + " loss of power or a reset from outside"
                     + (lastWords.isEmpty ? "" : "; the newest last words in its slot: \(lastWords)"),
                 fields: ["REASON": "unclean"]
             )

@@ -7,12 +7,12 @@ import PoolModel
 
 /// What the host's own file says of its former life, as it was read.
 struct FormerLife {
-    /// Nil where there is no file: then nothing tells whether a member armed the watchdog in this boot
+    /// Nil if there is no file; it is then unknown whether a member armed the watchdog in this boot
     /// ([INC-2]).
     let found: (record: PersistedIncarnation, binding: IncarnationBinding?)?
     let isReadable: Bool
 
-    /// Reads the file in the state directory; one that cannot be read is told to the log.
+    /// Reads the file in the state directory, and logs any error.
     init(reading directory: String, _ log: DaemonLog) {
         var found: (record: PersistedIncarnation, binding: IncarnationBinding?)?
         var isReadable = true
@@ -25,7 +25,7 @@ struct FormerLife {
         (self.found, self.isReadable) = (found, isReadable)
     }
 
-    /// Whether this boot may hold a number that this run takes up.
+    /// Whether this boot may hold an incarnation number that this run resumes.
     func resumes(in boot: BootID) -> Bool {
         found.map { $0.record.boot == boot && $0.record.mark == .held } ?? !isReadable
     }
@@ -33,12 +33,12 @@ struct FormerLife {
 
 /// What this host's own file proves, once it is compared with the host, the machine and the pool ([INC-2]).
 ///
-/// A state directory can be lost, restored from a backup, or copied with a disk. A record that is not of this
-/// host proves nothing.
+/// A state directory can be lost, restored from a backup, or copied with a disk. Another host's record proves
+/// nothing.
 struct FormerLifeProof: Equatable, Sendable {
-    /// The record, where it is of this host.
+    /// The record, if it belongs to this host.
     var record: PersistedIncarnation?
-    /// False where the record cannot be read or is of another host: then nothing is known.
+    /// False if the record is unreadable or belongs to another host; nothing is known then.
     var isReadable = true
     /// The record was written on this very machine for this pool.
     var isOfThisMachine = false
@@ -70,9 +70,9 @@ struct FormerLifeProof: Equatable, Sendable {
     }
 }
 
-/// What tells this machine from others.
+/// Distinguishes this machine from others.
 enum MachineIdentity {
-    /// The hardware's own UUID; nil where there is none, or one that a manufacturer gave to many boards.
+    /// The hardware UUID; nil if there is none or many boards share it.
     static func hardware(_ file: String) -> String? {
         guard let line = SmallFile.firstLine(of: file) else { return nil }
         let digits = line.lowercased().filter(\.isHexDigit)
@@ -80,7 +80,7 @@ enum MachineIdentity {
         return commonToManyBoards.contains(digits) ? nil : digits
     }
 
-    /// UUIDs that stand in the firmware of many boards.
+    /// Placeholder UUIDs in the firmware of many boards.
     private static let commonToManyBoards: Set<String> = ["03000200040005000006000700080009"]
 
     /// A hash of the machine-id; 0 where there is none.
@@ -91,7 +91,7 @@ enum MachineIdentity {
         return 1 << 32 | UInt64(CRC32C.checksum(of: id.span))
     }
 
-    /// What this host's slot says of where it is.
+    /// The address and machine-id hash that this host writes to its slot.
     static func origin(_ settings: DaemonSettings) -> SlotOrigin {
         let address = settings.heartbeat.networks.first.flatMap { SocketAddress($0.bind) }
         return SlotOrigin(address: address?.mapped ?? 0, machine: machine(settings.host.machineIDFile))

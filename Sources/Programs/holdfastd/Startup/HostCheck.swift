@@ -8,29 +8,28 @@ import PoolModel
 import StatefileLayout
 import StatefileMedium
 
-/// Holds a configuration against the real things that it names: ports, addresses, watchdog, statefile, peers,
-/// and the daemon that runs here.
+/// Checks a configuration against the real ports, addresses, watchdog, statefile, peers and running daemon.
 ///
-/// Changes nothing, and disturbs no running daemon. An operator asks by `--check-config`, and so does a
-/// daemon before it makes way for a newer run (`GracefulRestart`): nobody feeds the watchdog in between.
+/// The check changes nothing and does not disturb a running daemon. Operators run it with `--check-config`.
+/// `GracefulRestart` runs it too, because the watchdog is not fed during a restart.
 struct HostCheck {
     private let settings: DaemonSettings
     private let keys: PoolKeyPair
     private let socket: String
     private var running: StatusReport?
 
-    /// With these the daemon would not start.
+    /// Errors that prevent the daemon from starting.
     private(set) var refusals: [ConfigMistake] = []
-    /// With these it would start, and could not do its work.
+    /// Errors with which the daemon would start but could not do its work.
     private(set) var mistakes: [ConfigMistake] = []
-    /// What was looked at and is well, for people.
+    /// Descriptions of the checks that passed.
     private(set) var seen: [String] = []
-    /// What could not be looked at, and why.
+    /// What could not be checked, and why.
     private(set) var unseen: [String] = []
 
-    /// Looks at everything; takes some seconds where peers are silent or the storage is slow.
+    /// Runs all checks, which takes a few seconds if peers are silent or the storage is slow.
     ///
-    /// The daemon that runs here is looked for in `runDirectory`, else in that of the settings.
+    /// `runDirectory` locates the running daemon; it defaults to the directory in the settings.
     init(_ settings: DaemonSettings, keys: PoolKeyPair, runDirectory: String?) {
         self.settings = settings
         self.keys = keys
@@ -43,7 +42,7 @@ struct HostCheck {
         lookAtPool()
     }
 
-    /// The daemon that runs here has an armed watchdog, which nobody feeds while a newer run starts.
+    /// Whether the running daemon has an armed watchdog, which is not fed during a restart.
     private var isArmed: Bool { running?.fencing.isArmed == true && running?.fencing.isUnstoppable != true }
 
     private func askDaemon() -> StatusReport? {
@@ -60,17 +59,17 @@ struct HostCheck {
         }
         mistakes += settings.foreignAddresses(among: ports)
         for (name, mistake) in settings.missingPorts(among: ports) {
-            // A member whose port has vanished is restarted all the same (`NamedPorts`).
+            // A member's daemon may restart even if a port has vanished (`NamedPorts`).
             let isKnown = isArmed && running?.networks.contains { $0.interfaces[name] != nil } == true
             if isKnown { unseen.append("\(mistake)") } else { refusals.append(mistake) }
         }
     }
 
-    /// A newer run takes up the membership under the number that the own file holds ([INC-1]).
+    /// Checks that the own file holds the number under which a new daemon resumes the membership ([INC-1]).
     private mutating func lookAtFormerLife() {
         let host = settings.host
         guard let boot = BootID(readingFrom: host.bootIDFile) else {
-            let problem = "holds no boot id (a UUID); without it a new boot cannot be told from a restart"
+            let problem = "holds no boot id (a UUID); it is needed to distinguish a reboot from a restart"
             refusals.append(
                 ConfigMistake(key: "host.boot-id-file", value: "\"\(host.bootIDFile)\"", problem: problem)
             )
@@ -78,7 +77,7 @@ struct HostCheck {
         }
         guard isArmed, let life = running?.incarnation else { return }
         if Hexadecimal.text(boot.rawValue) != life.boot {
-            let problem = "holds another boot id than the running daemon has"
+            let problem = "holds a different boot id than the running daemon uses"
             mistakes.append(
                 ConfigMistake(key: "host.boot-id-file", value: "\"\(host.bootIDFile)\"", problem: problem)
             )
@@ -87,8 +86,8 @@ struct HostCheck {
         let record = try? IncarnationFile(directory: directory).read()
         guard record?.number.rawValue != life.number else { return }
         let problem =
-            "does not hold the record of this host's life \(life.number), without which a newer run cannot take up the"
-            + " membership; change it while high availability is off, and take the files along"
+            "does not hold the record of this host's life \(life.number), which a new daemon needs to resume"
+            + " the membership; change it while high availability is off, and move the files too"
         mistakes.append(
             ConfigMistake(key: "paths.state-directory", value: "\"\(directory)\"", problem: problem)
         )
@@ -99,8 +98,8 @@ struct HostCheck {
         var problems: [String]
         if isArmed, let armed = running?.fencing.path, !WatchdogHolder.isSameDevice(path, armed) {
             problems = [
-                "is not the watchdog that the running daemon has armed, \(armed), which counts on; change it while high"
-                    + " availability is off ('holdfast pool ha-disable')"
+                "is not the watchdog that the running daemon has armed, \(armed), which keeps counting;"
+                    + " change it while high availability is off ('holdfast pool ha-disable')"
             ]
         } else {
             problems = settings.watchdogObstacles(of: path)
@@ -115,7 +114,7 @@ struct HostCheck {
         let proof: StatefileProof
         do throws(StatefileError) { proof = try StatefileProof(settings, keys: keys) } catch {
             mistakes.append(ConfigMistake(key: "", value: nil, problem: error.description))
-            unseen.append("heartbeats of the other hosts: which they are stands in the statefile")
+            unseen.append("heartbeats of the other hosts: the host table is in the statefile")
             return
         }
         let header = proof.header
@@ -176,7 +175,7 @@ struct HostCheck {
             running: running,
             patienceMilliseconds: patience.inMilliseconds
         )
-        // Where the address itself is wrong nothing more has to be said of it.
+        // Do not report a second error for an address that is already wrong.
         var told = Set(mistakes.map(\.key))
         mistakes += rule.mistakes.filter { !told.contains($0.key) }
         told = Set(mistakes.map(\.key))

@@ -4,11 +4,11 @@ import JournalLog
 import LinuxPlatform
 import PoolModel
 
-/// Holds the start of a host that has nothing to guard yet until it has every port that `interfaces` names.
+/// Delays the start of a host that guards nothing yet until every port in `interfaces` exists.
 ///
-/// A port that is not there would say nothing of the network for ever ([FAULT-3]). At a boot a bond or a late
-/// driver may need some seconds. Whoever may still be a member starts without it, warned, for the watchdog
-/// counts.
+/// A missing port would never report the network's state ([FAULT-3]). At boot, a bond or a slow driver may
+/// need a few seconds. A host that may still be a member starts at once with a warning, because its watchdog
+/// is running.
 struct NamedPorts {
     let shared: DaemonSharedState
     let log: DaemonLog
@@ -23,7 +23,7 @@ struct NamedPorts {
         let end = BootClock().now() + NamedPorts.patience
         var isTold = false
         while true {
-            // Where the ports cannot be listed nothing is known against them.
+            // If the ports cannot be listed, assume that none is missing.
             let missing = (try? OwnPorts()).map { settings.missingPorts(among: $0).map(\.mistake) } ?? []
             guard !missing.isEmpty else { return true }
             let error = ConfigError(file: settings.file, mistakes: missing)
@@ -47,7 +47,7 @@ struct NamedPorts {
                 return false
             }
             let now = BootClock().now()
-            // Not the status of a wrong configuration: the port may still come, and the next start finds it.
+            // Not `.configuration`: the port may still appear, so systemd should retry.
             guard now < end else { throw StartFailure(.system, "the daemon does not start: \(error)") }
             poller.wait(until: now + .milliseconds(500))
         }

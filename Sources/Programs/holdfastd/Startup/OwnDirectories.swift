@@ -3,7 +3,7 @@ import FoundationEssentials
 
 /// The directories that the daemon writes to.
 enum OwnDirectories {
-    /// Makes those that are missing.
+    /// Creates the missing directories.
     static func make(_ paths: PathSettings) throws(StartFailure) {
         for path in [paths.stateDirectory, paths.runDirectory] {
             do {
@@ -15,23 +15,23 @@ enum OwnDirectories {
             } catch {
                 throw StartFailure(
                     .cannotCreate,
-                    "the directory \(path) cannot be made: \(error); make it, or change [paths]"
+                    "the directory \(path) cannot be created: \(error); create it, or change [paths]"
                 )
             }
         }
     }
 
-    /// Which of them cannot be written to, or made; changes nothing.
+    /// Finds the directories that cannot be written or created; changes nothing.
     static func mistakes(_ paths: PathSettings) -> [ConfigMistake] {
         let named = [("state-directory", paths.stateDirectory), ("run-directory", paths.runDirectory)]
         return named.compactMap { key, path in
             guard !isWritable(path) else { return nil }
-            let problem = "cannot be written to, or made; choose another directory or mend its permissions"
+            let problem = "cannot be written to or created; choose another directory or fix its permissions"
             return ConfigMistake(key: "paths.\(key)", value: "\"\(path)\"", problem: problem)
         }
     }
 
-    /// Where it is not there yet, the nearest directory above it counts.
+    /// Whether `path` is writable; for a missing path, its nearest existing parent is checked.
     private static func isWritable(_ path: String) -> Bool {
         var path = path
         while path != "/", !FileManager.default.fileExists(atPath: path) {

@@ -4,7 +4,7 @@ import LivesetEngine
 import PoolModel
 import Synchronization
 
-/// Keeps the return record in its file; ordinary threads only, each change is synced before it counts.
+/// Keeps the return record in its file and syncs each change before use; ordinary threads only.
 final class ReturnKeeper: Sendable {
     private let file: OwnFile
     private let policy: ReturnPolicy
@@ -27,7 +27,7 @@ final class ReturnKeeper: Sendable {
             log.note(
                 .configuration,
                 .warning,
-                "\(file.path) has no meaning: this host counts its removals and self-fences from zero"
+                "\(file.path) is invalid: this host counts its removals and self-fences from zero"
             )
         } catch {
             log.note(
@@ -58,18 +58,16 @@ final class ReturnKeeper: Sendable {
     /// Whether the life `number` is on record as one that ended without leaving.
     func endedUncleanly(_ number: IncarnationNumber) -> Bool { current.ends.last?.number == number }
 
-    /// The pool ended with this host's newest end, which counts no more ([FAULT-8]).
+    /// Stops counting the newest end, because the whole pool ended at the same time ([FAULT-8]).
     func forgiveNewestEnd() {
         change { record in
             record.forgiveNewestEnd()
-            // A hold-out that only this end brought about is over; an older one begins anew with the next
-            // look.
+            // Lift a hold-out that only this end caused. `decide` restores one that has older causes.
             record.heldOut = nil
             _ = decide(&record)
         }
     }
 
-    /// What is on record.
     var current: ReturnRecord { record.withLock { $0 } }
 
     /// This life fences itself.
@@ -90,7 +88,7 @@ final class ReturnKeeper: Sendable {
         }
     }
 
-    /// The operator found the cause.
+    /// Clears the record at the operator's request.
     func clear() { change { $0.clear() } }
 
     private func change<Result: Sendable>(_ body: (inout ReturnRecord) -> Result) -> Result {
@@ -104,7 +102,7 @@ final class ReturnKeeper: Sendable {
                 log.note(
                     .configuration,
                     .error,
-                    "\(error); the counters of removals and self-fences may start anew"
+                    "\(error); the counters of removals and self-fences may restart from zero"
                 )
             }
             return result

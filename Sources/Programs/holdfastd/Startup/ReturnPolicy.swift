@@ -4,7 +4,7 @@ import LivesetEngine
 struct ReturnDecision: Equatable, Sendable {
     /// Why it stays out; nil to join.
     var holdOut: HoldOutReason?
-    /// The same where the newest end does not count, because the pool ended with it ([FAULT-8]).
+    /// The hold-out without the newest end, for when the whole pool ended with it ([FAULT-8]).
     var earlierHoldOut: HoldOutReason?
     /// Unclean ends within the last hour, for the slot.
     var recentRemovals: UInt8
@@ -14,10 +14,10 @@ struct ReturnDecision: Equatable, Sendable {
 
 /// Whether a host that came back joins again, or stays out because it flaps or loops ([FAULT-7], [FAULT-8]).
 ///
-/// Pure: the record and the wall clock are arguments. Wall time may step, also while the host was off. What
-/// was noted before this run is at least as old as the run, whatever the two times say: a time in the future
-/// counts as the start of the run. So a clock set back lets no flapping host in early, and one set right
-/// keeps none out for ever.
+/// The policy is pure: the record and the wall clock are arguments. The wall clock may jump, even while the
+/// host is off. An entry from before this run is at least as old as the run, so a time in the future counts
+/// as the start of the run. Setting the clock back therefore never admits a flapping host early, and
+/// correcting it never keeps a host out forever.
 struct ReturnPolicy: Equatable, Sendable {
     /// Removals within an hour; 0 for no limit.
     var removalLimit: Int
@@ -58,7 +58,7 @@ struct ReturnPolicy: Equatable, Sendable {
         )
     }
 
-    /// Whether the two hours are over; a flapping host that was let in again starts counting anew.
+    /// Whether the two hours are over; a flapping host that was let in again starts counting from zero.
     private func isServed(_ heldOut: ReturnRecord.HeldOut, _ now: Int64, _ runSeconds: Int64) -> Bool {
         max(now - heldOut.sinceWallSeconds, runSeconds) >= ReturnPolicy.flappingSeconds
     }

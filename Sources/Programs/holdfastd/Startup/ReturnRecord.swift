@@ -10,9 +10,9 @@ struct UncleanEnd: Equatable, Sendable {
     var didFenceItself: Bool
 }
 
-/// What a host remembers of its own returns, over boots: the counters of [FAULT-7] and [FAULT-8].
+/// The failure history that a host keeps across boots: the counters of [FAULT-7] and [FAULT-8].
 ///
-/// One entry a life, so that a host that was removed and fenced itself for it counts once.
+/// There is one entry per life, so a removal and the resulting self-fence count once.
 struct ReturnRecord: Equatable, Sendable {
     /// The last unclean ends, oldest first.
     private(set) var ends: [UncleanEnd] = []
@@ -27,10 +27,9 @@ struct ReturnRecord: Equatable, Sendable {
         var sinceWallSeconds: Int64
     }
 
-    /// The most ends that are kept; more than any limit.
+    /// The maximum number of ends kept, which is above any configurable limit.
     static let limit = 128
 
-    /// Nothing happened yet.
     init() {}
 
     /// A life fenced itself; also turns a mere unclean end of the same life into a self-fence.
@@ -50,7 +49,7 @@ struct ReturnRecord: Equatable, Sendable {
         append(UncleanEnd(number: number, wallSeconds: wallSeconds, didFenceItself: false))
     }
 
-    /// The newest end was no fault of this host: the pool ended with it.
+    /// Drops the newest end, because the whole pool ended with it.
     mutating func forgiveNewestEnd() {
         guard let end = ends.popLast() else { return }
         if end.didFenceItself { selfFencesInRow = max(0, selfFencesInRow - 1) }
@@ -59,11 +58,9 @@ struct ReturnRecord: Equatable, Sendable {
     /// This host was a member for an hour without a break.
     mutating func noteStableHour() { selfFencesInRow = 0 }
 
-    /// Drops the ends that lie in the future: the clock was wrong when they were noted, more than an hour
-    /// ago.
+    /// Drops ends dated in the future, which were recorded with a wrong clock over an hour ago.
     mutating func forgetEnds(after now: Int64) { ends.removeAll { $0.wallSeconds > now } }
 
-    /// The operator found the cause.
     mutating func clear() { self = ReturnRecord() }
 
     private mutating func append(_ end: UncleanEnd) {
@@ -73,10 +70,12 @@ struct ReturnRecord: Equatable, Sendable {
 }
 
 extension ReturnRecord {
-    /// What the file `returns` in the state directory says it is.
+    /// The format tag of the file `returns` in the state directory.
     static let kind = "holdfast-returns 1"
 
-    /// The file's pairs: `row = 2`, `held-out = boot-loop 1769860800`, `ends = 7:1769860700:fenced
+    /// The file's key-value pairs.
+    ///
+    /// Example: `row = 2`, `held-out = boot-loop 1769860800`, `ends = 7:1769860700:fenced
     /// 8:1769860790:unclean`.
     var pairs: [(key: String, value: String)] {
         let list = ends.map { "\($0.number):\($0.wallSeconds):\($0.didFenceItself ? "fenced" : "unclean")" }
@@ -90,7 +89,7 @@ extension ReturnRecord {
         return pairs
     }
 
-    /// Reads the file's pairs; nil when they have no meaning.
+    /// Reads the file's pairs; nil when they are invalid.
     init?(pairs: [String: String]) {
         self.init()
         guard let row = pairs["row"].flatMap({ Int($0) }), (0...1000).contains(row) else { return nil }

@@ -4,14 +4,14 @@ import Synchronization
 
 /// Keeps the record of the daemon's runs in the run directory, which a boot empties; ordinary threads only.
 ///
-/// A record that cannot be written counts nothing: that is told, and keeps nobody from starting.
+/// If the record cannot be written, crashes are not counted. The daemon logs that and starts anyway.
 final class RunKeeper: Sendable {
     private let file: OwnFile
     private let log: DaemonLog
     private let limit: Int
     private let record: Mutex<RunRecord>
 
-    /// Notes the beginning of a run in `boot`, and tells crashes of those before.
+    /// Records the start of a run in `boot`, and logs earlier crashes.
     init(directory: String, boot: String, isResuming: Bool, limit: Int, log: DaemonLog) {
         file = OwnFile(directory: directory, name: "runs", kind: RunRecord.kind)
         self.log = log
@@ -26,13 +26,13 @@ final class RunKeeper: Sendable {
     /// Whether this host has to be fenced because its daemon crashed too often in a row.
     var isCrashLoop: Bool { record.withLock { $0.isCrashLoop(limit: limit) } }
 
-    /// Whether this host is a member now: only then a crash counts.
+    /// Records whether this host is a member, because only a member's crashes count.
     func note(isMember: Bool) { change { $0.note(isMember: isMember) } }
 
     /// This host was a member for a minute.
     func noteStableMinute() { change { $0.noteStableMinute() } }
 
-    /// The run ends as it should.
+    /// Records an orderly exit.
     func noteEnd() { change { $0.noteEnd() } }
 
     private func change(_ body: (inout RunRecord) -> Void) {
@@ -60,9 +60,8 @@ final class RunKeeper: Sendable {
         log.note(
             .daemonCrashed,
             crashes > 1 ? .error : .warning,
-            "the daemon before this one ended without saying why (crashes of a member in a row:"
-                + " \(crashes))\(consequence);"
-                + " look at 'journalctl -u holdfastd' and 'coredumpctl list holdfastd'",
+            "the previous daemon exited unexpectedly (crashes of a member in a row:"
+                + " \(crashes))\(consequence); look at 'journalctl -u holdfastd' and 'coredumpctl list holdfastd'",
             ["CRASHES": "\(crashes)"]
         )
     }

@@ -1,34 +1,31 @@
-/// How the daemon's runs in this boot ended, so that a daemon that crashes again and again is not
-/// restarted for ever.
+/// Records how the daemon's runs in this boot ended, to detect a crash loop.
 ///
-/// Only the crash of a member counts: a run that could not start, or that guarded nothing, is no reason to
-/// reset a host later.
+/// Only a member's crash counts. A run that could not start or guarded nothing is no reason to reset the
+/// host.
 struct RunRecord: Equatable, Sendable {
-    /// How far a run is.
     enum State: String, Sendable {
-        /// It guards nothing yet, or no more.
+        /// The run guards nothing.
         case running
         /// Its host is a member of the liveset.
         case member
-        /// It said goodbye.
+        /// The run exited in an orderly way.
         case ended
     }
 
-    /// The boot that it is about.
     private(set) var boot: String
-    /// Runs of a member in a row that ended without saying goodbye, with no stable minute between.
+    /// Consecutive crashes as a member, with no stable minute between them.
     private(set) var crashesInRow: Int
-    /// How far the present run is, or the last one was.
+    /// The state of the current or last run.
     private(set) var state: State
-    /// The run before this one did not say goodbye.
+    /// Whether the previous run crashed.
     let followsCrash: Bool
 
-    /// What its file says it is.
+    /// The file's format tag.
     static let kind = "holdfast-runs 1"
 
     /// A run begins in `boot`; `former` is what the last one left.
     ///
-    /// `isResuming`: it takes up the membership of the one before, and is a member's from its first moment.
+    /// If `isResuming`, the run resumes the previous run's membership and counts as a member at once.
     init(startingIn boot: String, after former: RunRecord?, isResuming: Bool) {
         self.boot = boot
         state = isResuming ? .member : .running
@@ -41,7 +38,7 @@ struct RunRecord: Equatable, Sendable {
         followsCrash = former.state != .ended
     }
 
-    /// The record in a file; nil when it has no meaning.
+    /// Parses the file's pairs; nil if they are invalid.
     init?(pairs: [String: String]) {
         guard let boot = pairs["boot"], let crashes = pairs["crashes"].flatMap({ Int($0) }), crashes >= 0,
             let state = pairs["state"].flatMap({ State(rawValue: $0) })
@@ -52,7 +49,7 @@ struct RunRecord: Equatable, Sendable {
         followsCrash = false
     }
 
-    /// As it lies in its file.
+    /// The file's key-value pairs.
     var pairs: [(key: String, value: String)] {
         [("boot", boot), ("crashes", "\(crashesInRow)"), ("state", state.rawValue)]
     }
@@ -63,10 +60,9 @@ struct RunRecord: Equatable, Sendable {
     /// This host was a member for a minute without a break.
     mutating func noteStableMinute() { crashesInRow = 0 }
 
-    /// The run ends as it should: stopped, or handed over to a newer one.
+    /// Records an orderly exit: a stop or a graceful restart.
     mutating func noteEnd() { state = .ended }
 
-    /// Whether the daemon crashed so often in a row that this host is not to be guarded by it; 0 for
-    /// no limit.
+    /// Whether the daemon crashed too often in a row to guard this host; a `limit` of 0 means no limit.
     func isCrashLoop(limit: Int) -> Bool { limit > 0 && crashesInRow >= limit }
 }

@@ -7,23 +7,22 @@ import StatefileMedium
 import StatefileTransports
 import Synchronization
 
-/// Holds this host's record that its pool moved to another statefile against the place that the configuration
-/// names.
+/// Checks this host's record of a statefile move against the configured location.
 ///
-/// The record may be older than that place: the state directory was restored from a backup or copied with a
-/// disk, or a new pool was formatted there. Where the configured statefile can be read and has no note that
-/// leads away from it, the pool is there.
+/// The record may be stale: the state directory may have been restored or cloned, or a new pool may have been
+/// formatted at that location. The pool is at the configured statefile if it is readable and has no move note
+/// that points elsewhere.
 final class FollowedMove: Sendable {
-    /// How long the configured place may take: it is often gone, for that is why pools move.
+    /// The timeout for the configured location, which is often gone after a move.
     private static let patience = TimeSpan.seconds(2)
 
     private let answer = Mutex<Bool?>(nil)
 
-    /// Whether the pool is at `configured`; false as well where nothing answers in time.
+    /// Whether the pool is at `configured`; false on timeout.
     static func isPool(at configured: StatefileSource, _ keys: PoolKeyPair) -> Bool {
         let question = FollowedMove()
         do throws(SystemError) {
-            // On a thread of its own: a call to the kernel for a path that is gone may never return.
+            // Use a separate thread, because a system call on a dead path may never return.
             _ = try PlatformThread.start(name: "hf-former") { question.look(at: configured, keys) }
         } catch {
             return false
@@ -49,7 +48,7 @@ final class FollowedMove: Sendable {
             let found = try MoveLook.read(&device, header, authenticator: &authenticator)
             isHere = found.standing == .stay && (found.note != nil || found.reading == .none)
         } catch {
-            // Gone, or another's: then this host's record is all there is.
+            // The statefile is gone or belongs to another pool, so this host's record applies.
         }
         answer.withLock { [isHere] in $0 = isHere }
     }

@@ -9,32 +9,31 @@ import StatefileLayout
 import StatefileMedium
 import Synchronization
 
-/// What the statefile's header gave, with what the engine is told for it.
+/// The statefile's header and the related facts that the engine needs.
 struct HeaderFound: Sendable {
     let header: StatefileHeader
     let facts: DeviceFacts
     /// Where it was found: the pool may have moved.
     let statefile: StatefileSettings
-    /// High availability was on before the pool moved, or was about to: it is to be on again.
+    /// Whether to enable high availability again, because it was on before a finished or cancelled move.
     let switchesOn: Bool
 }
 
-/// Reads the header, again and again until it is there: a host without its statefile stays up and says so
-/// ([JOIN-2]).
+/// Retries reading the header until it succeeds.
 ///
-/// On a thread of its own, for the storage may hang.
+/// A host without its statefile stays up and reports that ([JOIN-2]). The reads run on a separate thread,
+/// because the storage may hang.
 final class HeaderReading: Sendable {
     /// What the reading thread found so far.
     enum Outcome: Sendable {
-        /// Not yet, for this reason.
+        /// The header is not read yet, for this reason.
         case waiting(String)
-        /// The pool moves to another statefile, and this host stands by; how far that is.
+        /// This host waits for a statefile move; the text describes the progress.
         case moving(String)
-        /// The header.
         case found(HeaderFound)
     }
 
-    /// What is said before the first try has ended.
+    /// The reason shown until the first attempt ends.
     static let notYet = "the statefile was not read yet"
 
     private let outcome = Mutex<Outcome>(.waiting(HeaderReading.notYet))
@@ -43,12 +42,11 @@ final class HeaderReading: Sendable {
     /// A reading that wakes `waker` at each change.
     init(waker: any LoopWaker) { self.waker = waker }
 
-    /// What is known now.
     var current: Outcome { outcome.withLock { $0 } }
 
-    /// How long after a failure the next try comes.
+    /// The delay before a retry.
     static let pause = TimeSpan.seconds(1)
-    /// How long after a look at a pool that moves the next one comes.
+    /// The polling interval during a move.
     static let movePause = TimeSpan.milliseconds(200)
 
     /// Starts the thread; it ends once the header was read.
@@ -85,7 +83,7 @@ struct PoolKeyPair: Sendable {
     let current: PoolKey
     let previous: PoolKey?
 
-    /// The pair of a key file; nil when a key has not 32 bytes, which the file's reader has checked.
+    /// Returns nil if a key is not 32 bytes long, which the key file's reader has already ruled out.
     init?(_ keys: PoolKeys) {
         guard let current = PoolKey(keys.current) else { return nil }
         self.current = current

@@ -10,11 +10,10 @@ import StatefileLayout
 import StatefileMedium
 import StatefileTransports
 
-/// Makes way for a move of the statefile: an engine cannot change its own, so the daemon is started anew
-/// (docs/decisions/0055).
+/// Restarts the daemon when the statefile moves, because an engine cannot switch statefiles.
 ///
-/// Looks only while this host is disarmed, which it is in a disabled pool; on a thread of its own, for the
-/// storage may hang.
+/// See docs/decisions/0055. It polls only while this host is disarmed, as in a disabled pool. It runs on a
+/// separate thread, because the storage may hang.
 struct MoveWatch: Sendable {
     let shared: DaemonSharedState
     let log: DaemonLog
@@ -23,8 +22,9 @@ struct MoveWatch: Sendable {
     /// How soon an announced move is seen.
     private static let interval = TimeSpan.milliseconds(250)
 
-    /// Starts the thread, which lives as long as the process; `switchesOn` says that a move is over which
-    /// found high availability on.
+    /// Starts the thread, which lives as long as the process.
+    ///
+    /// `switchesOn` means that high availability was on before a move that has now ended.
     func start(_ parts: RunningParts, switchesOn: Bool) throws(SystemError) {
         _ = try PlatformThread.start(name: "hf-move") {
             if switchesOn { self.switchOn(parts) }
@@ -32,12 +32,12 @@ struct MoveWatch: Sendable {
         }
     }
 
-    /// Every host asks for it, so that it does not hang on whoever ordered the move.
+    /// Enables the pool; every host does this, so it does not depend on the host that ordered the move.
     private func switchOn(_ parts: RunningParts) {
         let clock = BootClock()
         let deadline = clock.now() + .seconds(60)
         while clock.now() < deadline {
-            // Refused before this run has its number.
+            // The engine refuses until this run has its incarnation number.
             if parts.engineClient.ask(.enable) == .accepted { return }
             clock.sleep(until: clock.now() + MoveWatch.interval)
         }
@@ -57,7 +57,7 @@ struct MoveWatch: Sendable {
         return status.phase != .member && status.phase != .leaving
     }
 
-    /// Keeps one way to the statefile open as long as this host is disarmed.
+    /// Keeps one path to the statefile open as long as this host is disarmed.
     private func watch(_ parts: RunningParts, _ clock: BootClock) {
         var authenticator = HMACAuthenticator(current: keys.current, previous: keys.previous)
         do throws(StatefileError) {
@@ -76,7 +76,7 @@ struct MoveWatch: Sendable {
                 clock.sleep(until: clock.now() + MoveWatch.interval)
             }
         } catch {
-            // The rounds tell of a storage that fails; here it is tried again.
+            // The rounds report storage failures. Just retry here.
             clock.sleep(until: clock.now() + .seconds(1))
         }
     }
@@ -85,7 +85,7 @@ struct MoveWatch: Sendable {
         log.note(
             .statefileMove,
             .notice,
-            "the pool's statefile moves to \(look.note?.address ?? "another place"): the daemon is started anew for it"
+            "the pool's statefile moves to \(look.note?.address ?? "another place"): the daemon restarts to follow it"
         )
         // The unit, or the lab, starts the next run at once.
         kill(getpid(), SIGTERM)

@@ -8,43 +8,43 @@ import StatefileLayout
 import StatefileMedium
 import StatefileTransports
 
-/// Looks for the pool's statefile, from the place where this host knew it last, before an engine runs
-/// (docs/decisions/0055).
+/// Finds the pool's statefile before the engine starts, beginning at the last known location.
 ///
-/// Where the pool moves, this host says that it has stopped, waits, and follows. One thread owns it.
+/// During a move, this host reports that it has stopped, waits, and then follows (docs/decisions/0055). One
+/// thread owns the search.
 struct StatefileSearch {
-    /// What one look came to.
+    /// The result of one attempt.
     enum Finding {
         /// The pool is here.
         case found(HeaderFound)
-        /// It is about to move, or has moved, and this host waits; why, in words.
+        /// This host waits for a move; the text says why.
         case stopped(String)
-        /// It has moved on; to be looked for there, at once.
+        /// The pool has moved; try the new location at once.
         case followed
     }
 
-    /// Where it is looked for now.
+    /// The location that is being tried.
     private(set) var statefile: StatefileSettings
     private let hostName: String
     private let paths: PathSettings
     private let log: DaemonLog
     private let keys: PoolKeyPair
-    /// What the configuration says, while this host's own record that the pool moved is not proved yet.
+    /// The configured statefile, until this host's record of a move has been verified.
     private var configured: StatefileSettings?
-    /// The announced move for which this host stands still, and since when.
+    /// The announced move for which this host waits, and since when.
     private var stopped: (id: RunNonce, since: MonotonicInstant)?
-    /// What the note of the move said that is over now.
+    /// Whether the last move's note asks to enable high availability again.
     private var switchesOn = false
 
-    /// A search that begins where this host followed its pool to.
+    /// Starts at the location of the last recorded move.
     ///
-    /// Where it cannot tell, at the configured place: the former statefile tells of the move, as long as it
-    /// is there.
+    /// If that record is unreadable, the search starts at the configured location. The old statefile points
+    /// to the new one as long as it exists.
     init(_ settings: DaemonSettings, log: DaemonLog, keys: PoolKeyPair) {
         (hostName, paths, self.log, self.keys) = (settings.host.name, settings.paths, log, keys)
         do throws(OwnFileError) {
             statefile = try settings.followingMoves().statefile
-            // A member's daemon that was restarted knows where its pool is, and has no time to lose.
+            // A member's restarted daemon skips the verification: its record is current and time is short.
             if statefile.movedFrom != nil, !StatefileSearch.isBound(settings) {
                 configured = settings.statefile
             }
@@ -54,13 +54,13 @@ struct StatefileSearch {
         }
     }
 
-    /// Whether a former run in this boot was let in.
+    /// Whether an earlier run in this boot holds an incarnation number.
     private static func isBound(_ settings: DaemonSettings) -> Bool {
         let former = try? IncarnationFile(directory: settings.paths.stateDirectory).read()
         return former?.mark == .held && former?.boot == BootID(readingFrom: settings.host.bootIDFile)
     }
 
-    /// Looks once; to be called again until it is found.
+    /// Makes one attempt; call it again until the statefile is found.
     mutating func look(_ authenticator: inout HMACAuthenticator) throws(StatefileError) -> Finding {
         if let configured = configured.take(), FollowedMove.isPool(at: configured.source, keys) {
             stay(at: configured)
@@ -82,7 +82,7 @@ struct StatefileSearch {
         if reading == .none { return .found(found) }
         let look = try MoveLook.read(&device, header, authenticator: &authenticator)
         if case .damaged = look.reading, look.newest.state == .disabled {
-            // Safe to pass over: without every host nothing is decided here, nor at the other place.
+            // Safe to ignore: neither statefile can decide anything without every host.
             log.note(
                 .statefileMove,
                 .warning,
@@ -116,8 +116,8 @@ struct StatefileSearch {
             log.note(
                 .statefileMove,
                 .notice,
-                "the pool's statefile moves from \(statefile.path) to \(note.address): this host stands by, and its"
-                    + " VMs run on"
+                "the pool's statefile moves from \(statefile.path) to \(note.address): this host stands by,"
+                    + " and its VMs keep running"
             )
         }
         if let own = header.host(named: hostName), missing.contains(own) {
@@ -127,18 +127,18 @@ struct StatefileSearch {
             try takeBack(header, &authenticator)
         }
         let names = missing.map { header.hostNames[$0.row] }.joined(separator: ", ")
-        let wait = names.isEmpty ? "the new one is being written" : "it waits until \(names) stopped as well"
+        let wait = names.isEmpty ? "the new one is being written" : "waiting for \(names) to stop using it"
         return .stopped(
-            "the pool's statefile moves from \(statefile.path) to \(note.address); \(wait). 'holdfast statefile move"
-                + " \(note.address)' takes a move up again that was cut off; without that it is taken back after"
-                + " \(MovePatience.takingBack)"
+            "the pool's statefile moves from \(statefile.path) to \(note.address); \(wait). 'holdfast"
+                + " statefile move \(note.address)' resumes an interrupted move; otherwise the move is"
+                + " cancelled after \(MovePatience.takingBack)"
         )
     }
 
-    /// The own slot shows the move's id as the nonce of this run.
+    /// Reports that this host has stopped, by writing the move's id as the nonce in its slot.
     ///
-    /// Under the daemon's lock and under the session of its rounds: no write of a former run can follow, and
-    /// no engine of this host runs here any more, or will.
+    /// The write uses the daemon's lock and the session of its rounds. So no write of an earlier run can
+    /// follow it, and no engine of this host uses this statefile now or later.
     private func sayStopped(
         for note: MoveNote,
         as own: HostIndex,
@@ -199,19 +199,18 @@ struct StatefileSearch {
         log.note(
             .statefileMove,
             .warning,
-            "the move to another statefile was cut off: it is taken back, and the pool stays on \(statefile.path)"
+            "the move to another statefile was interrupted: it is cancelled, and the pool stays on \(statefile.path)"
         )
     }
 
-    /// The record that this host followed its pool elsewhere is older than the statefile at the configured
-    /// place.
+    /// Drops a stale move record and uses the configured statefile.
     private mutating func stay(at configured: StatefileSettings) {
         log.note(
             .statefileMove,
             .warning,
-            "this host's record says that its pool moved from \(configured.path) to \(statefile.path), but the"
-                + " statefile at \(configured.path) was not left: the record is out of date (a restored or copied"
-                + " \(paths.stateDirectory)?) and is dropped"
+            "this host's record says that its pool moved from \(configured.path) to \(statefile.path), but"
+                + " the statefile at \(configured.path) is still in use: the record is out of date (a"
+                + " restored or copied \(paths.stateDirectory)?) and is dropped"
         )
         statefile = configured
         keep(configured.source.address)
@@ -229,7 +228,7 @@ struct StatefileSearch {
         keep(address)
     }
 
-    /// Remembers where the pool is; the configured place itself stands for no record.
+    /// Records the pool's location; the configured location is equivalent to no record.
     private func keep(_ address: StatefileAddress) {
         let record = CurrentStatefile(
             configured: statefile.configured,

@@ -3,16 +3,17 @@ import DaemonConfig
 import LinuxPlatform
 import PoolModel
 
-/// Which physical ports have carrier, and which links say nothing, for status and log only: a netlink socket
-/// of the bridge's own, apart from the engine's.
+/// Reports port carriers and links of unknown state, for the status and the log only.
+///
+/// It has its own netlink socket, separate from the engine's.
 struct CarrierDisplay: ~Copyable {
     private let networks: [HeartbeatNetwork]
     private let file: String
     private var watch: CarrierWatch?
-    /// A witness that has not answered by then is warned of.
+    /// A ping target that has not answered by this time causes a warning.
     private let pingTargetsDue: MonotonicInstant
 
-    /// A display of the ports of these networks; empty where netlink is not to be had.
+    /// Watches the ports of the configured networks, if netlink is available.
     init(_ settings: DaemonSettings, now: MonotonicInstant) {
         networks = settings.heartbeat.networks
         file = settings.file
@@ -20,7 +21,7 @@ struct CarrierDisplay: ~Copyable {
         pingTargetsDue = now + settings.timing.derived.networkTimeout * 2
     }
 
-    /// Puts the present state on the board, and tells the log of each link that says nothing any more.
+    /// Updates the shared state and logs each new link warning.
     mutating func show(on shared: DaemonSharedState, _ log: DaemonLog, now: MonotonicInstant) {
         _ = watch?.observe()
         let states = watch?.states

@@ -10,7 +10,7 @@ import StatefileMedium
 
 /// What is known of one heartbeat network besides its configuration.
 struct NetworkFacts: Sendable {
-    /// errno because of which its socket is not open; 0 while it is.
+    /// The errno from opening the socket; 0 while it is open.
     var openError: Int32 = 0
     /// errno of the last send; 0 when it succeeded.
     var lastSendError: Int32 = 0
@@ -18,7 +18,7 @@ struct NetworkFacts: Sendable {
     var notSent = NotSentReport()
     /// Each physical port and whether it has carrier.
     var carriers: [String: Bool] = [:]
-    /// Whether its witness answers; nil without one, or before the first answer.
+    /// Whether its ping target answers; nil without one, or before the first answer.
     var pingTargetAnswers: Bool?
 }
 
@@ -34,14 +34,12 @@ struct WatchdogState: Sendable {
     var wasInherited = false
 }
 
-/// Everything from which reports are made: one moment of the daemon, gathered from what its threads
-/// published.
+/// A snapshot of what the daemon's threads published, from which all reports are built.
 struct DaemonFacts: Sendable {
-    /// What the configuration says.
     var settings: DaemonSettings
     /// What the statefile's header says; nil before it was read.
     var header: StatefileHeader?
-    /// What the engine thinks; nil before it runs.
+    /// The engine's status; nil before it runs.
     var engine: EngineStatus?
     /// What the engine loop counted.
     var loop: EngineLoopStatistics?
@@ -51,23 +49,20 @@ struct DaemonFacts: Sendable {
     var statefileTrouble: String?
     /// What is known of the statefile's device; nil before it was opened.
     var device: DeviceFacts?
-    /// The ways to it.
+    /// The paths to the statefile.
     var paths: [PathFigures] = []
     /// What the storage thread does now, and since when.
     var activity: (doing: StatefileMedium.StatefileReport.Activity, since: MonotonicInstant)?
     /// In the order of the configuration.
     var networks: [NetworkFacts] = []
-    /// The watchdog.
     var watchdog = WatchdogState()
-    /// Guests run here, or may.
+    /// Whether guests may be running here.
     var hasGuests = false
     /// What weakens protection.
     var warnings: [WarningReport] = []
-    /// The present instant.
     var now: MonotonicInstant
     /// When the daemon started.
     var startedAt: MonotonicInstant
-    /// The version.
     var version = HoldfastVersion.text
 
     /// The host table; this host alone before the header was read.

@@ -1,15 +1,15 @@
 import LivesetEngine
 import PoolModel
 
-/// How near a member's lease came to its end lately, in tenths of a second.
+/// The lowest recent remaining lease time of a member, rounded down to tenths of a second.
 ///
-/// A figure for people that stands still while all is well: each change of it goes to the service manager.
+/// The value is stable in normal operation, because each change is sent to systemd.
 struct LeastLease {
     private var least = TimeSpan.forever
     private var told = TimeSpan.forever
     private var nextTelling = MonotonicInstant.distantPast
 
-    /// The least of the last 10 to 20 seconds, this moment included; nil without a lease.
+    /// The minimum of the last 10 to 20 seconds, this moment included; nil without a lease.
     mutating func note(_ status: EngineStatus?, now: MonotonicInstant) -> TimeSpan? {
         guard let status, status.phase == .member, status.leaseUntil > now else {
             self = LeastLease()

@@ -5,7 +5,7 @@ import PoolModel
 
 /// Names the hosts that have this host's machine-id: one disk was cloned for both ([INC-2]).
 enum MachineTwins {
-    /// Keeps the warning in the status while there is such a host, and tells the log of a new one.
+    /// Keeps the warning in the status while there is such a host, and logs a new one.
     static func show(_ status: EngineStatus?, _ hosts: [String], on shared: DaemonSharedState, _ log: DaemonLog) {
         let names = status.map { twins(in: $0) }?.map { hosts[$0.row] } ?? []
         let warnings = names.isEmpty ? [] : [warning(names)]
@@ -27,9 +27,9 @@ enum MachineTwins {
         WarningReport(
             code: "same-machine-id",
             message:
-                "this host has the same machine-id as \(names.joined(separator: ", ")): they are clones of one disk."
-                + " systemd, DHCP and libvirt can take them for one machine. Give this host a new one: remove"
-                + " /etc/machine-id, run 'systemd-machine-id-setup', and reboot"
+                "this host has the same machine-id as \(names.joined(separator: ", ")): they are clones of"
+                + " one disk. systemd, DHCP and libvirt can mistake them for one machine. Give this host a"
+                + " new one: remove /etc/machine-id, run 'systemd-machine-id-setup', and reboot"
         )
     }
 }

@@ -1,7 +1,7 @@
 import AdminProtocol
 import PoolModel
 
-/// Turns growing rejection counters into one line a minute at most, whatever arrives (section 11).
+/// Summarises the rejection counters in at most one log line per minute (docs/PROTOCOL.md, section 11).
 struct RejectionWatch: Sendable {
     private var told: [String: UInt64] = [:]
     private var nextWord = MonotonicInstant.distantPast

@@ -1,12 +1,11 @@
 import FoundationEssentials
 
-/// What systemd handed over at the start, as sd_listen_fds(3) tells it.
+/// The descriptors that systemd passed at startup, as in sd_listen_fds(3).
 enum InheritedDescriptors {
     /// The first descriptor that systemd passes.
     static let first: Int32 = 3
 
-    /// The number of the descriptor called `name` in the store; nil when there is none, or it is another
-    /// process's.
+    /// The stored descriptor called `name`; nil if there is none or it is meant for another process.
     static func number(named name: String, in environment: [String: String], ownProcess: Int32) -> Int32? {
         guard environment["LISTEN_PID"] == "\(ownProcess)" else { return nil }
         guard let count = environment["LISTEN_FDS"].flatMap({ Int32($0) }), (1...1000).contains(count) else {
@@ -37,7 +36,7 @@ enum OpenDescriptors {
         return nil
     }
 
-    /// Where a path leads, over a few links: udev's own names of a device are such.
+    /// Resolves a few levels of symbolic links, such as udev's device names.
     static func target(of path: String) -> String {
         var path = path
         for _ in 0..<8 {

@@ -4,8 +4,7 @@ import PoolModel
 
 /// The line that `systemctl status` shows.
 enum ServiceText {
-    /// Phase, view, members, master, and how near the lease came to its end lately; nothing that changes with
-    /// each turn.
+    /// Shows phase, view, members, master and the lowest recent lease, but nothing that changes every turn.
     static func status(
         _ status: EngineStatus?,
         hosts: [String],

@@ -18,11 +18,11 @@ extension AdminProtocol.StatefileReport {
         let age = max(facts.now - since, .zero)
         activity = words
         activityAgeMilliseconds = age.inMilliseconds
-        // A round has its deadline, and half of that again for the way to be made.
+        // A round may take its deadline, plus half of that to connect the path.
         isHanging = age > facts.settings.timing.derived.ioDeadline * 2
         guard isHanging else { return }
         let hang =
-            "the storage thread hangs \(words) since \(age); rounds wait for it; the fence and the engine do not"
+            "the storage thread hangs \(words), so far for \(age); rounds wait for it; the fence and the engine do not"
         trouble = trouble.map { "\(hang); before that: \($0)" } ?? hang
     }
 }
@@ -52,7 +52,7 @@ extension PathFigures.State {
 }
 
 extension StatefileMedium.StatefileReport.Activity {
-    /// What the thread is in, after *hangs*; nil while it waits.
+    /// The phrase that follows "hangs"; nil while the thread is idle.
     fileprivate var words: String? {
         switch self {
         case .idle: nil

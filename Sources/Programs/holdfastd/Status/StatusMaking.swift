@@ -47,8 +47,7 @@ extension StatusReport {
         liveset = facts.names(engine.liveset)
         master = engine.view.master.map { facts.name($0) }
         isActingMaster = engine.isActingMaster
-        // Alone in the liveset the lease needs nobody ([LEASE-A]); nothing is lost while the storage is
-        // there.
+        // A sole member's lease needs no peer ([LEASE-A]). Do not report a loss while its storage works.
         let isAlone = engine.view.members.count == 1 && engine.isStorageLive
         let ground = isAlone && engine.leaseGround == .allLost ? LeaseGround.storage : engine.leaseGround
         lease.ground = LeaseGroundWord(ground)
@@ -103,7 +102,7 @@ extension NetworkReport {
         return ages
     }
 
-    /// The socket's own trouble first; then peers that are heard, but not over this network.
+    /// The socket's error, or else the peers that are heard only over other networks.
     private static func trouble(
         _ network: HeartbeatNetwork,
         _ found: NetworkFacts,

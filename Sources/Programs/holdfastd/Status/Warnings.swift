@@ -7,7 +7,7 @@ import NodeRuntime
 import PoolModel
 import StatefileMedium
 
-/// What weakens protection on this host: told at the start and in every status, never only once.
+/// Warnings about reduced protection, which are logged at startup and shown in every status.
 enum SafetyWarnings {
     /// The warnings that follow from the configuration alone.
     static func ofConfiguration(_ settings: DaemonSettings) -> [WarningReport] {
@@ -33,7 +33,7 @@ enum SafetyWarnings {
         if settings.policy.crashLimit == 0 {
             warn(
                 "crash-limit-off",
-                "policy.crash-limit = 0: a host whose daemon crashes again and again goes on with it"
+                "policy.crash-limit = 0: a host whose daemon keeps crashing is not fenced for that"
             )
         }
         if settings.fencing.allowSoftdog {
@@ -47,9 +47,8 @@ enum SafetyWarnings {
         if settings.fencing.guestCgroup == nil {
             warn(
                 "no-guest-cgroup",
-                "fencing.guest-cgroup is not set: a host that fences itself cannot prove its guests stopped,"
-                    + " so the"
-                    + " others wait for its certificate by lease (D) instead of its tombstone"
+                "fencing.guest-cgroup is not set: a host that fences itself cannot prove that its guests have"
+                    + " stopped, so the others wait for its certificate by lease (D) instead of its tombstone"
             )
         }
         if settings.heartbeat.networks.count == 1 {
@@ -62,20 +61,20 @@ enum SafetyWarnings {
         if settings.heartbeat.networks.allSatisfy({ $0.interfaces.isEmpty && $0.pingTarget == nil }) {
             warn(
                 "no-link-evidence",
-                "no network has interfaces or a witness: a broken cable here cannot be told from one at a"
-                    + " peer (netOK)"
+                "no network has interfaces or a ping target: a broken cable here cannot be distinguished from"
+                    + " one at a peer (netOK)"
             )
         }
         return list
     }
 
-    /// A newer run was asked for and could not take over.
+    /// A restart was requested, but the new daemon could not take over.
     static func restartWaits(_ obstacle: String) -> WarningReport {
         WarningReport(
             code: "restart-waits",
             message:
-                "a restart of the daemon was asked for; it waits, and this run goes on, for the newer one would fail:"
-                + " \(obstacle)"
+                "the requested restart waits, and this daemon keeps running, because the new daemon would"
+                + " fail: \(obstacle)"
         )
     }
 
@@ -84,8 +83,9 @@ enum SafetyWarnings {
         WarningReport(
             code: "port-missing",
             message:
-                "heartbeat network \(network.name): this host has no port \(port), so nothing is known of that link"
-                + " and it does not count in a partition; repair the port, or correct 'interfaces' in \(file)"
+                "heartbeat network \(network.name): this host has no port \(port), so the state of that link"
+                + " is unknown and it does not count in a partition; repair the port, or correct 'interfaces'"
+                + " in \(file)"
         )
     }
 
@@ -94,12 +94,12 @@ enum SafetyWarnings {
         WarningReport(
             code: "port-unused",
             message:
-                "heartbeat network \(network.name): port \(port) has had no carrier since it exists, so it does not"
+                "heartbeat network \(network.name): port \(port) has never had a carrier, so it does not"
                 + " count in a partition; connect it and turn it on, or correct 'interfaces' in \(file)"
         )
     }
 
-    /// A witness has not answered since the daemon's start.
+    /// A ping target has not answered since the daemon's start.
     static func pingTargetUnheard(
         _ pingTarget: NetworkAddress,
         _ network: HeartbeatNetwork,
@@ -108,8 +108,9 @@ enum SafetyWarnings {
         WarningReport(
             code: "witness-unheard",
             message:
-                "heartbeat network \(network.name): witness \(pingTarget) has not answered since the daemon's start, so"
-                + " it does not count in a partition; look whether it answers 'ping', or correct 'witness' in \(file)"
+                "heartbeat network \(network.name): ping target \(pingTarget) has not answered since the"
+                + " daemon's start, so it does not count in a partition; check whether it answers 'ping', or"
+                + " correct 'ping-target' in \(file)"
         )
     }
 
@@ -119,13 +120,13 @@ enum SafetyWarnings {
         return WarningReport(
             code: "other-times",
             message:
-                "[timing] of this host is \(own.words), the statefile was formatted for another choice: hosts that"
-                + " differ take each other's heartbeats for late, and a healthy one can be fenced for it; set the"
-                + " same on every host"
+                "[timing] of this host is \(own.words), but the statefile was formatted for another choice:"
+                + " hosts that differ treat each other's heartbeats as late, and a healthy one can be fenced"
+                + " for it; set the same timing on every host"
         )
     }
 
-    /// The pool has moved to another statefile than the configuration names.
+    /// The pool has moved, and the configuration still names the old statefile.
     static func moved(_ settings: DaemonSettings) -> WarningReport? {
         guard let former = settings.statefile.movedFrom else { return nil }
         let line = StatefileSettings.line(naming: settings.statefile.source.address)
@@ -154,7 +155,7 @@ enum SafetyWarnings {
         )
     }
 
-    /// systemd was not told to refuse a suspend.
+    /// The sleep ban could not be written.
     static func maySleep(_ error: SystemError) -> WarningReport {
         WarningReport(
             code: "may-sleep",
@@ -164,14 +165,14 @@ enum SafetyWarnings {
         )
     }
 
-    /// What the statefile did once, and may do again: in every status until the daemon is restarted.
+    /// A statefile fault that may recur, shown in every status until the daemon restarts.
     ///
-    /// Nil for what the status shows as it is at the moment.
+    /// Returns nil for faults whose current state the status already shows.
     static func doubt(_ doubt: StatefileDoubt, _ context: AnnouncementContext) -> WarningReport? {
         switch doubt {
         case .notKept, .divided: return nil
         case .wentBack:
-            // Without figures, so that it stands there once however often it happens.
+            // The text has no figures, so repeated faults produce only one warning.
             return WarningReport(
                 code: "statefile-went-back",
                 message:
@@ -184,21 +185,21 @@ enum SafetyWarnings {
         }
     }
 
-    /// The kernel says that the path may carry out a write twice, and the operator that it does not.
+    /// The kernel reports that the path may repeat writes, but the configuration denies it.
     static func repeatsDenied(_ statefile: StatefileSettings, _ facts: DeviceFacts) -> WarningReport? {
         guard facts.mayRepeatWrites, !statefile.pathMayRepeatWrites(facts) else { return nil }
         return WarningReport(
             code: "multipath-repeats-denied",
             message:
-                "statefile \(statefile.path) lies on multipath, which repeats a write over another path, and"
-                + " statefile.path-may-repeat-writes = false says that it does not: a late repetition can have a host"
-                + " called dead that still runs; remove the line"
+                "statefile \(statefile.path) is on multipath, which repeats a write over another path, but"
+                + " statefile.path-may-repeat-writes = false says that it does not: a late repetition can"
+                + " cause a running host to be certified dead; remove the line"
         )
     }
 
-    /// What waits for dead peers can fill the socket, and then living ones do not hear this host.
+    /// Datagrams queued for dead peers can fill the send buffer, so that live peers do not hear this host.
     ///
-    /// `bytes` is the room of the network's socket.
+    /// `bytes` is the size of that buffer.
     static func smallSendRoom(_ network: String, bytes: Int, peers: Int) -> WarningReport? {
         let needed = peers * SendRoom.ofOneReceiver
         guard bytes < needed else { return nil }
@@ -248,7 +249,7 @@ enum SafetyWarnings {
         )
     }
 
-    /// It was armed by a former run, and its module was told not to reset the host.
+    /// An earlier run armed the watchdog, but a module parameter prevents it from resetting the host.
     static func resetsNothing(_ facts: WatchdogFacts, _ limit: WatchdogLimit?) -> WarningReport? {
         guard let limit else { return nil }
         return WarningReport(
@@ -260,32 +261,32 @@ enum SafetyWarnings {
         )
     }
 
-    /// Once armed it counts until the host is off.
+    /// Once armed, the watchdog runs until the host is off.
     static func noWayOut(_ facts: WatchdogFacts) -> WarningReport? {
         guard facts.hasNoWayOut == true else { return nil }
         return WarningReport(
             code: "nowayout",
             message:
-                "watchdog \(facts.path) cannot be stopped once it counts (nowayout): after a leave it is fed on, by"
-                + " this daemon or by a process that it leaves behind; killing both resets this host"
+                "watchdog \(facts.path) cannot be stopped once it is armed (nowayout): after a leave it is"
+                + " still fed, by this daemon or by a process that it leaves behind; killing both resets this host"
         )
     }
 
-    /// A crash dump is wanted and nothing could write one.
+    /// A crash dump is configured, but no crash kernel is loaded.
     static let noCrashKernel = WarningReport(
         code: "no-crash-kernel",
         message:
             "fencing.end = \"crash-dump\", but no crash kernel is loaded (kdump): this host is reset instead"
     )
 
-    /// softdog stands still with a kernel that panicked, unless the kernel resets by itself.
+    /// softdog stops on a kernel panic, so the host hangs unless the kernel reboots by itself.
     static func panicStandsStill(_ facts: WatchdogFacts, kernelPanic: String?) -> WarningReport? {
         guard facts.isSoftdog, kernelPanic == "0" else { return nil }
         return WarningReport(
             code: "softdog-panic",
             message:
-                "watchdog \(facts.path) is not fed and not tripped by a kernel that panicked, and kernel.panic = 0:"
-                + " such a host stands still until somebody resets it; set kernel.panic = 5"
+                "watchdog \(facts.path) does not fire after a kernel panic, and kernel.panic = 0: such a host"
+                + " hangs until somebody resets it; set kernel.panic = 5"
         )
     }
 

@@ -9,10 +9,9 @@ import PoolModel
 import StatefileLayout
 import StatefileMedium
 
-/// The ordinary side of the daemon: puts announcements into words, watches what changed, decides when it may
-/// stop.
+/// Logs the engine's announcements, watches for changes, and decides when the daemon may stop.
 ///
-/// Runs on the main thread; nothing waits for it. One turn is bounded: rings are drained up to their size.
+/// It runs on the main thread, and nothing waits for it. A turn drains at most one ring's capacity.
 struct Bridge {
     let shared: DaemonSharedState
     let parts: RunningParts
@@ -40,27 +39,24 @@ struct Bridge {
     private var lostAnnouncements = 0
     private var rejections = RejectionWatch()
     private var stop = StopRequest()
-    /// A newer run was asked for.
+    /// Set while a graceful restart is pending.
     private var gracefulRestart: GracefulRestart?
 
     /// What becomes of the daemon after a turn.
     enum Next {
-        /// Another turn.
         case goOn
         /// Nothing here needs it any more.
         case stop
-        /// A newer run takes over.
+        /// A new daemon takes over.
         case restartGracefully
     }
 
-    /// A stop that was asked for.
     private struct StopRequest {
         var isWanted = false
         var hasAskedToLeave = false
         var lastTold: StopStep?
     }
 
-    /// A bridge over the running parts.
     init(
         shared: DaemonSharedState,
         parts: RunningParts,
@@ -90,7 +86,6 @@ struct Bridge {
         )
     }
 
-    /// One turn.
     mutating func turn(now: MonotonicInstant) -> Next {
         parts.engineClient.deliver()
         tellAnnouncements()
@@ -113,7 +108,7 @@ struct Bridge {
         return stop.isWanted && mayExit(status) ? .stop : .goOn
     }
 
-    /// SIGHUP came.
+    /// Handles SIGHUP.
     mutating func askForGracefulRestart() {
         guard gracefulRestart == nil else { return }
         gracefulRestart = GracefulRestart(settings: shared.settings)
@@ -125,14 +120,14 @@ struct Bridge {
         let engine = parts.engine
         let verdict = gracefulRestart?.look(isArmed: isArmed, now: now) { engine.status.read() }
         if verdict == .takenBack {
-            askToStop(signal: "the restart that waited was taken back")
+            askToStop(signal: "the pending restart was cancelled")
             return false
         }
         if let obstacle = gracefulRestart?.obstacle, obstacle != before {
             log.note(
                 .daemonStopping,
                 .error,
-                "the daemon is to be restarted, and goes on until that is safe: \(obstacle)",
+                "the daemon delays its restart until it is safe: \(obstacle)",
                 ["REASON": "restart-waits"]
             )
             _ = shared.replacePassing([SafetyWarnings.restartWaits(obstacle)], of: .restart)
@@ -140,7 +135,7 @@ struct Bridge {
         return verdict == .begin
     }
 
-    /// SIGTERM or SIGINT came.
+    /// Handles SIGTERM and SIGINT.
     mutating func askToStop(signal: String) {
         gracefulRestart = nil
         _ = shared.replacePassing([], of: .restart)
@@ -159,7 +154,7 @@ struct Bridge {
             context.status = status
             context.timing = status?.timing ?? context.timing
             if case .selfFence = announcement {
-                // Told first: the host's own files may hang, and then nothing comes after them.
+                // Log first, because writing the host's own files may hang.
                 log.record(EventRecord(announcement, in: context))
                 act(on: announcement, status)
                 shared.noteFenceRecorded()
@@ -173,7 +168,7 @@ struct Bridge {
         log.note(
             .weakenedSafety,
             .warning,
-            "\(lost - lostAnnouncements) announcements came faster than they were told"
+            "\(lost - lostAnnouncements) announcements were lost: the log could not keep up"
         )
         lostAnnouncements = lost
     }
@@ -181,7 +176,7 @@ struct Bridge {
     private mutating func act(on announcement: Announcement, _ status: EngineStatus?) {
         switch announcement {
         case .selfFence:
-            // Before the words: the host may be reset within the second.
+            // Record it at once: the host may be reset within a second.
             if let number = status?.incarnation.number { returns.noteSelfFence(number) }
         case .phaseChanged(_, let phase):
             memberSince = phase == .member ? BootClock().now() : nil
@@ -208,7 +203,7 @@ struct Bridge {
     private mutating func watchWatchdog() {
         let report = parts.watchdog.current
         if let error = report.error, error.description != watchdogTrouble {
-            // Who holds it is looked up here and not where it was opened: /proc may take its time.
+            // Look up the holder here, not in the fence loop, because reading /proc can be slow.
             let holders =
                 if case .busy(let path) = error { WatchdogHolder.all(of: path) } else { [WatchdogHolder]() }
             let names =
@@ -232,7 +227,7 @@ struct Bridge {
             log.note(
                 .watchdogArmed,
                 .notice,
-                "fencing is armed: watchdog \(device); unfed it resets this host"
+                "fencing is armed: watchdog \(device); it resets this host unless it is fed"
             )
             if let facts { warn(about: facts) }
             if let facts, facts.causedLastReset {
@@ -271,10 +266,10 @@ struct Bridge {
         for warning in warnings.compactMap({ $0 }) where shared.warn(warning) { log.weakened(warning) }
     }
 
-    /// The descriptor outlives a restart of the daemon while this host is a member of an armed pool, or, by
-    /// another name, where the device cannot be stopped.
+    /// Keeps the watchdog descriptor in systemd's store while this host is a member of an armed pool.
     ///
-    /// Else a kept copy would hold it open after a disarm, and the host would be reset.
+    /// An unstoppable device is stored under another name. In all other cases the copy is removed, because it
+    /// would keep the device open after a disarm and reset the host.
     private mutating func watchDescriptorStore(_ status: EngineStatus?) {
         let wanted: String?
         switch fencePhase {
@@ -334,7 +329,7 @@ struct Bridge {
             runs.noteStableMinute()
         }
         if let phase = status?.phase { runs.note(isMember: phase == .member || phase == .leaving) }
-        // With its first good round behind it: the reason has to reach the slot. Until then nobody feeds.
+        // Wait for a good round, so that the reason reaches the slot. The watchdog is not fed until then.
         if let status, status.phase == .member, status.isStorageLive, !hasStableMinute,
             parts.fence.fenceReason == nil, runs.isCrashLoop
         {
@@ -345,7 +340,7 @@ struct Bridge {
         log.note(.heldOut, .notice, "the hold-out is over: this host joins as soon as it can")
     }
 
-    /// Its last words are known once the own slot was read.
+    /// Logs the previous life's end, once its last words have been read from the slot.
     private mutating func tellFormerEnd(_ status: EngineStatus?) {
         guard let formerEnd, let status else { return }
         let words = status.peers[status.own].lastWords.text
@@ -370,7 +365,7 @@ struct Bridge {
     // MARK: stopping
 
     private mutating func mayExit(_ status: EngineStatus?) -> Bool {
-        // One that cannot be stopped keeps nobody from exiting: a feeder stays.
+        // An unstoppable watchdog does not block the exit, because a feeder process takes over.
         let isArmed = !parts.fence.phase.isDisarmed
         let step = StopRule.step(
             status: status,
@@ -389,9 +384,8 @@ struct Bridge {
             log.note(
                 .daemonStopping,
                 .error,
-                "the daemon does not stop: guests run on this host and it is a member of the liveset; move"
-                    + " or stop them,"
-                    + " or run 'holdfast pool ha-disable', and it stops by itself",
+                "the daemon does not stop: guests run on this host and it is a member of the liveset; move or"
+                    + " stop them, or run 'holdfast pool ha-disable'; the daemon then stops by itself",
                 ["REASON": "guests-run"]
             )
         }

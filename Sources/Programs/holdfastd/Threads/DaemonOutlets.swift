@@ -1,7 +1,7 @@
 import JournalLog
 import LinuxPlatform
 
-/// Whom the daemon tells something besides its own socket.
+/// The daemon's outputs other than its control socket.
 enum DaemonOutlets {
     /// Where the log goes: the journal under systemd, else standard error.
     static func log(_ environment: [String: String]) -> LogWriter.Destination {
@@ -11,11 +11,11 @@ enum DaemonOutlets {
         }
     }
 
-    /// Tells the service manager a text, with a descriptor for its store; does nothing where there is none.
+    /// Sends systemd a notification, with an optional descriptor to store; does nothing without systemd.
     static func serviceNotice(_ environment: [String: String]) -> @Sendable (String, Int32?) -> Void {
         guard let socket = environment["NOTIFY_SOCKET"], !socket.isEmpty else { return { _, _ in } }
         return { text, descriptor in
-            // A service manager that is away is told nothing; nothing here depends on it.
+            // Ignore errors: nothing here depends on the notification.
             _ = try? LocalDatagram.send(text, to: socket, descriptor: descriptor)
         }
     }

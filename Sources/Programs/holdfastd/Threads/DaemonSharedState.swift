@@ -24,9 +24,9 @@ struct RunningParts: Sendable {
     let flight: FlightParts?
 }
 
-/// Whose warnings end with their cause.
+/// The sources of warnings that disappear with their cause.
 enum PassingWarnings: CaseIterable {
-    /// Ports and witnesses that say nothing.
+    /// Ports and ping targets whose state is unknown.
     case links
     /// A restart that waits.
     case restart
@@ -34,7 +34,7 @@ enum PassingWarnings: CaseIterable {
     case clones
 }
 
-/// Where the daemon's ordinary threads put what others show: one lock, short copies.
+/// The state that the daemon's ordinary threads share, behind one briefly held lock.
 ///
 /// The engine, fence and storage threads never touch it; they publish through their own links.
 final class DaemonSharedState: Sendable {
@@ -58,7 +58,6 @@ final class DaemonSharedState: Sendable {
     private let state: Mutex<State>
     private let hasRecordedFence = Atomic<Bool>(false)
 
-    /// A board of a daemon that just started.
     init(settings: DaemonSettings, startedAt: MonotonicInstant, guests: GuestLedger) {
         self.startedAt = startedAt
         let count = settings.heartbeat.networks.count
@@ -78,13 +77,13 @@ final class DaemonSharedState: Sendable {
     /// Whether the reason of a self-fence is in the log and in the return record.
     var isFenceRecorded: Bool { hasRecordedFence.load(ordering: .acquiring) }
 
-    /// The bridge has told why this host stops itself.
+    /// Notes that the bridge has recorded the reason for the self-fence.
     func noteFenceRecorded() { hasRecordedFence.store(true, ordering: .releasing) }
 
     /// The running parts, nil before the header was read.
     var parts: RunningParts? { state.withLock { $0.parts } }
 
-    /// The statefile was found here, which may be another place than before.
+    /// Sets the statefile's location, which changes after a move.
     func use(_ statefile: StatefileSettings) { state.withLock { $0.settings.statefile = statefile } }
 
     /// The engine runs from now on.
@@ -103,12 +102,12 @@ final class DaemonSharedState: Sendable {
         state.withLock { $0.carriers[network] = carriers }
     }
 
-    /// Whether a network's witness answers; nil before its first answer.
+    /// Whether a network's ping target answers; nil before its first answer.
     func note(pingTargetAnswers: Bool?, of network: Int) {
         state.withLock { $0.pingTargetAnswers[network] = pingTargetAnswers }
     }
 
-    /// Whether each network's witness answers; nil without one, or before its first answer.
+    /// Whether each network's ping target answers; nil without one, or before its first answer.
     var pingTargetAnswers: [Bool?] { state.withLock { $0.pingTargetAnswers } }
 
     /// Adds a warning; false when the same one is there already.
@@ -130,10 +129,8 @@ final class DaemonSharedState: Sendable {
         }
     }
 
-    /// The warnings now.
     var warnings: [WarningReport] { state.withLock { $0.allWarnings } }
 
-    /// The guests now.
     var guests: GuestLedger { state.withLock { $0.guests } }
 
     /// Changes what is known of guests.
@@ -141,7 +138,7 @@ final class DaemonSharedState: Sendable {
         state.withLock { body(&$0.guests) }
     }
 
-    /// Everything at this moment.
+    /// A snapshot of the whole daemon.
     func facts(now: MonotonicInstant = BootClock().now()) -> DaemonFacts {
         let copy = state.withLock { $0 }
         var facts = DaemonFacts(settings: copy.settings, now: now, startedAt: startedAt)

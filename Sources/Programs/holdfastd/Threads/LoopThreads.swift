@@ -10,7 +10,7 @@ import StatefileLayout
 import StatefileMedium
 import StatefileTransports
 
-/// The priorities of the three loops: whoever must be on time preempts whoever may block.
+/// The priorities of the three loops; a time-critical loop preempts one that may block.
 enum LoopPriority {
     /// Reads one word and feeds.
     static let fence = 99
@@ -24,13 +24,13 @@ enum LoopPriority {
 ///
 /// Each is made here, with everything it will ever own.
 struct LoopThreads {
-    /// Whether each has its priority.
+    /// Whether each thread got its real-time priority.
     private(set) var grants: [(thread: String, grant: RealtimeGrant)] = []
 
     /// Starts the fence loop's thread.
     ///
-    /// `inherited` is the number of a watchdog descriptor that outlived a former daemon; this thread takes it
-    /// over, and feeds it at once where it `isDisarmed`.
+    /// `inherited` is a watchdog descriptor from the previous daemon. The thread takes it over, and feeds it
+    /// at once if `isDisarmed`.
     mutating func startFence(
         link: FenceLink,
         waker: Waker,
@@ -73,8 +73,8 @@ struct LoopThreads {
 
     private static func adopt(_ number: Int32?, _ fencing: FencingSettings) -> WatchdogDevice? {
         guard let number else { return nil }
-        // Checked by the starting thread already; a descriptor that is none after all is closed and counts as
-        // absent.
+        // The main thread has already checked the descriptor. If it is invalid anyway, it is closed and
+        // ignored.
         return try? WatchdogDevice.adopt(
             Descriptor(owning: number),
             path: fencing.watchdog,
@@ -89,8 +89,8 @@ struct LoopThreads {
         let thread = try PlatformThread.start(name: "hf-engine", priority: LoopPriority.engine) {
             var poller = poller.take()
             var loop = parts.take().makeLoop()
-            // A socket that cannot be watched is still read at each tick; its failure is in the network's
-            // counters.
+            // A socket that cannot be watched is still read at each tick. The network's counters show the
+            // failure.
             let transport = loop.withTransport { $0.descriptor }
             try? poller.watch(transport)
             let links = loop.withLinks { $0.descriptor }
@@ -151,7 +151,7 @@ struct EngineParts: ~Copyable {
     let hasPingTargets: Bool
     let flight: FlightRing?
 
-    /// The loop, around an engine that has done nothing yet.
+    /// Builds the loop with a new engine.
     consuming func makeLoop()
         -> EngineLoop<
             BootClock, UDPTransport, CarrierWatch, EngineSideOfRounds, ThreadedOrderSink, HMACAuthenticator

@@ -5,9 +5,9 @@ import LivesetEngine
 import NodeRuntime
 import PoolModel
 
-/// The ordinary threads beside the loops: own file, guests, witnesses.
+/// The ordinary threads that write the own file, stop guests and probe ping targets.
 ///
-/// Nothing waits for them but their own work.
+/// No loop blocks on them.
 enum ServiceThreads {
     /// Writes the host's own file, and answers the engine.
     static func startPersister(
@@ -39,7 +39,7 @@ enum ServiceThreads {
         } catch {
             succeeded = false
             log.note(.configuration, .error, "\(error)", ["REASON": "state-directory"])
-            // The engine asks again at once; a full disk is not asked a thousand times a second.
+            // The engine retries at once, so pause to avoid a busy loop on a full disk.
             BootClock().sleep(until: BootClock().now() + .seconds(1))
         }
         let answer = EngineInput.incarnationPersisted(record, succeeded: succeeded)
@@ -81,14 +81,14 @@ enum ServiceThreads {
         }
     }
 
-    /// What a fence with all guests stopped gives to log, own file and flight recording.
+    /// The time allowed for the log, the own file and the flight recording after all guests have stopped.
     private static let ownDiskTime = TimeSpan.milliseconds(50)
 
-    /// The engine fires on the answer: reason and figures are in the log and, where no tombstone follows,
-    /// the last words have time to reach the statefile.
+    /// Delays the answer, because the engine fires the watchdog when it arrives.
     ///
-    /// Within the fence loop's own bound, which waits for nobody. The host's own disk, which may be slow or
-    /// hang, is given a moment and no more: the reason is in the last words as well.
+    /// The delay lets the reason reach the log. If no tombstone follows, it also lets the last words reach
+    /// the statefile. It stays within the fence loop's own deadline. The local disk may hang, so it gets only
+    /// a moment; the last words also contain the reason.
     private static func waitForRecord(
         _ shared: DaemonSharedState,
         isProven: Bool,
@@ -106,8 +106,9 @@ enum ServiceThreads {
         }
     }
 
-    /// Proved: the kernel says that the cgroup is empty, or nothing ran; and no permit may still start a
-    /// guest.
+    /// Stops all guests and returns whether that is proved.
+    ///
+    /// The proof needs an empty cgroup or a host without guests, and no permit that could still start one.
     private static func stop(
         _ cgroup: GuestCgroup?,
         _ shared: DaemonSharedState,
@@ -130,9 +131,9 @@ enum ServiceThreads {
         let isProven = guests.isProvenStopped(by: proof, wasPopulated: wasPopulated, at: now)
         let extra =
             if guests.mayStillStart(at: now) {
-                "; a start that was permitted before may still come, so nothing is certified"
+                "; a permitted start may still be in flight, so nothing is certified"
             } else if proof.isProven, !isProven {
-                "; but guests are said to run, and none was in \(cgroup.path), so nothing is certified"
+                "; but guests are reported to run, and none was in \(cgroup.path), so nothing is certified"
             } else {
                 ""
             }
@@ -145,9 +146,9 @@ enum ServiceThreads {
         return isProven
     }
 
-    /// Asks the witnesses and tells the engine when *all answer* changes.
+    /// Probes the ping targets and notifies the engine when *all answer* changes.
     ///
-    /// Nothing to start without witnesses.
+    /// No thread starts if there are no ping targets.
     static func startPingTargets(
         _ list: [(network: Int, pingTarget: SocketAddress, source: SocketAddress)],
         link: EngineLink,
@@ -165,7 +166,7 @@ enum ServiceThreads {
                 untold = probe.turn(now: now) ?? untold
                 for (place, entry) in list.enumerated() {
                     let last = probe.lastAnswer(of: place)
-                    // Never yet: it is not counted, and a warning says so (`LinkDisplay`).
+                    // A target that never answered is not counted; `CarrierDisplay` warns about it.
                     let answers = last == .distantPast ? nil : now - last < networkTimeout * 3 / 4
                     shared.note(pingTargetAnswers: answers, of: entry.network)
                 }
