@@ -17,7 +17,7 @@ static int open_socket(int family, int type) {
     return fd < 0 ? -errno : fd;
 }
 
-/* Raw sockets take a port for a protocol. */
+/* Clears the port, because raw sockets interpret it as a protocol number. */
 static socklen_t socket_address(const struct hf_address *from, struct sockaddr_storage *storage) {
     struct hf_address portless = *from;
     portless.port = 0;

@@ -128,7 +128,7 @@ struct start {
     sem_t started;
 };
 
-/* Touches the stack once, so that no page fault comes later: 64 KiB stay for the frames above. */
+/* Touches the stack once to avoid later page faults. It leaves out 96 KiB for the frames above. */
 static __attribute__((noinline)) void touch_stack(size_t stack_size) {
     if (stack_size <= 128 * 1024) return;
     size_t size = stack_size - 96 * 1024;
@@ -175,7 +175,7 @@ int hf_thread_start(hf_thread_body body, void *context, const char *name, int pr
     int error = pthread_attr_setstacksize(&attributes, stack_size);
     sigset_t all, before;
     sigfillset(&all);
-    /* The faults stay open: a trap must stop the process. */
+    /* Fault signals stay unblocked, because a trap must stop the process. */
     sigdelset(&all, SIGSEGV), sigdelset(&all, SIGBUS), sigdelset(&all, SIGILL), sigdelset(&all, SIGFPE);
     sigdelset(&all, SIGABRT), sigdelset(&all, SIGTRAP), sigdelset(&all, SIGSYS);
     pthread_sigmask(SIG_SETMASK, &all, &before);

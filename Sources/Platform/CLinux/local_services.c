@@ -129,7 +129,7 @@ int ls_wake_pipe(int32_t ends[2]) {
 
 void ls_wake(int fd) {
     ssize_t sent;
-    /* A full pipe wakes as well. */
+    /* A full pipe also wakes the reader. */
     RETRY(sent, write(fd, "w", 1));
 }
 

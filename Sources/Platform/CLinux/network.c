@@ -38,8 +38,8 @@ int hf_address_text(const struct hf_address *address, char *text, size_t size) {
     return inet_ntop(family, address->bytes, text, (socklen_t)size) ? 0 : -errno;
 }
 
-/* Beyond the limit in net.core where this process may (CAP_NET_ADMIN); else up to it. The kernel doubles
-   what it is given, for its own data. */
+/* Sets a buffer size. It may exceed the limit in net.core only with CAP_NET_ADMIN. The kernel doubles the
+   value to allow for its overhead. */
 static void set_buffer(int fd, int bytes, int forced, int plain) {
     int half = bytes / 2;
     if (setsockopt(fd, SOL_SOCKET, forced, &half, sizeof half) < 0)
@@ -52,8 +52,8 @@ int hf_udp_open(const struct hf_address *address, int receive_buffer, int send_b
     int fd = socket(storage.ss_family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     if (fd < 0) return -errno;
     int one = 1;
-    /* Bound before the address is there: heartbeats start by themselves when it comes, and come back after
-       it went. */
+    /* Bind even if the address is not configured. Heartbeats then start whenever the address appears or
+       returns. */
     if (address->family == 4) {
         setsockopt(fd, IPPROTO_IP, IP_FREEBIND, &one, sizeof one);
     } else {

@@ -65,7 +65,7 @@ int hf_signalfd_read(int fd) {
 
 void hf_ignore_broken_pipes(void) { signal(SIGPIPE, SIG_IGN); }
 
-/* In the child of a fork of a program with threads: only async-signal-safe calls from here on. */
+/* Runs in the forked child of a threaded program, so only async-signal-safe calls are allowed. */
 static void run_child(const struct hf_spawn *spawn, int report) {
     int error = 0;
     int null = open("/dev/null", O_RDWR | O_CLOEXEC);
@@ -75,7 +75,7 @@ static void run_child(const struct hf_spawn *spawn, int report) {
         int processes = openat(spawn->cgroup, "cgroup.procs", O_WRONLY | O_CLOEXEC);
         if (processes < 0 || write(processes, "0", 1) < 0) error = errno;
     }
-    /* First out of the way of 0..2, then into place. */
+    /* Move the descriptors above 2 first, then into place. */
     for (int index = 0; index < 3 && !error; index++) {
         wanted[index] = fcntl(wanted[index] < 0 ? null : wanted[index], F_DUPFD_CLOEXEC, 3);
         if (wanted[index] < 0) error = errno;

@@ -1,4 +1,4 @@
-/* Addresses as Swift and as the kernel has them; for this folder's own sources. */
+/* Converts addresses between the Swift form and the kernel form. Private to CLinux. */
 #pragma once
 
 #include "clinux_network.h"

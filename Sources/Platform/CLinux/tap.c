@@ -59,7 +59,7 @@ int hf_udp_tap_open(const struct hf_address *address) {
     int error = filter_port(fd, address->family, address->port);
     if (!error) {
         struct hf_address portless = *address;
-        portless.port = 0; /* raw sockets take it for a protocol */
+        portless.port = 0; /* raw sockets interpret it as a protocol number */
         struct sockaddr_storage storage;
         socklen_t length = to_socket_address(&portless, &storage);
         if (bind(fd, (struct sockaddr *)&storage, length) < 0) error = -errno;
@@ -68,7 +68,7 @@ int hf_udp_tap_open(const struct hf_address *address) {
         close(fd);
         return error;
     }
-    /* What came before filter and address were in force is somebody else's. */
+    /* Discard packets that arrived before the filter and the address took effect. */
     char rest[1];
     for (int count = 0; count < 4096 && recv(fd, rest, sizeof rest, MSG_DONTWAIT) >= 0; count++) {}
     return fd;

@@ -3,21 +3,18 @@ import NodeRuntime
 package import PoolModel
 import Synchronization
 
-/// The time since this host's boot, the time it slept included; no daemon steers it.
+/// The time since boot, including suspend, unaffected by time daemons.
 ///
-/// CLOCK_MONOTONIC_RAW, and how long the host slept. A daemon that sets the time of day slews CLOCK_MONOTONIC
-/// and CLOCK_BOOTTIME, chrony by up to 83,333 ppm, where a lease allows for 500 ppm (docs/TIMING.md, section
-/// 8).
+/// It is CLOCK_MONOTONIC_RAW plus the time spent in suspend. Time daemons slew CLOCK_MONOTONIC and
+/// CLOCK_BOOTTIME, chrony by up to 83,333 ppm. A lease allows for only 500 ppm (docs/TIMING.md, section 8).
 ///
 /// The corresponding C function is `clock_gettime`, in the vDSO: no system call, no allocation.
 package struct BootClock: HostClock, BitwiseCopyable, Sendable {
-    /// How long the host slept since its boot, as far as any thread of this process has seen.
+    /// The largest total suspend time that any thread of this process has seen.
     private static let slept = Atomic<Int64>(.min)
 
-    /// The clock of this host.
     package init() {}
 
-    /// The present instant.
     package func now() -> MonotonicInstant { read().now }
 
     /// Sleeps until `instant`; only ordinary threads and tests do this.
@@ -29,7 +26,7 @@ package struct BootClock: HostClock, BitwiseCopyable, Sendable {
         }
     }
 
-    /// When a timer on CLOCK_BOOTTIME is to end, for `instant` of this clock.
+    /// Converts `instant` to the expiry time of a timer on CLOCK_BOOTTIME.
     ///
     /// While the kernel's clocks are slewed the timer is early or late by up to a tenth of the wait.
     func timerEnd(for instant: MonotonicInstant) -> Int64 {
@@ -49,18 +46,18 @@ package struct BootClock: HostClock, BitwiseCopyable, Sendable {
 
 /// What the kernel's clocks showed, in nanoseconds, read in this order.
 struct KernelClocks: BitwiseCopyable, Sendable {
-    /// CLOCK_BOOTTIME: counts while the host sleeps; slewed.
+    /// CLOCK_BOOTTIME: counts during suspend; slewed.
     var boot: Int64
-    /// CLOCK_MONOTONIC: stands still while the host sleeps; slewed.
+    /// CLOCK_MONOTONIC: stops during suspend; slewed.
     var monotonic: Int64
-    /// CLOCK_MONOTONIC_RAW: stands still while the host sleeps; never slewed.
+    /// CLOCK_MONOTONIC_RAW: stops during suspend; never slewed.
     var raw: Int64
 
     /// The instant that these readings give.
     ///
-    /// `slept`: how long the host slept since its boot, as far as was known before, and is known now. The
-    /// first two clocks are slewed alike, so they differ by just that. A thread that stood still between the
-    /// two sees less, never more, and what was seen once stands.
+    /// `slept` is the total suspend time known so far, and is updated. The first two clocks are slewed
+    /// equally, so their difference is the suspend time. A thread that stalls between the two readings
+    /// underestimates it, so the maximum is kept.
     func instant(slept: inout Int64) -> MonotonicInstant {
         slept = max(slept, boot - monotonic)
         return MonotonicInstant(nanoseconds: raw + slept)
@@ -96,6 +93,5 @@ package enum KernelRandom {
         return value
     }
 
-    /// 128 random bits.
     package static func bits128() -> UInt128 { UInt128(bits64()) << 64 | UInt128(bits64()) }
 }

@@ -1,12 +1,13 @@
 import CLinux
 import NodeRuntime
 
-/// What the kernel says of one physical port.
+/// The state of one physical port, according to the kernel.
 package enum PortState: UInt8, BitwiseCopyable, Sendable {
-    /// This host has no port of this name: nothing can be said.
+    /// This host has no port with this name.
     case missing
-    /// It has had no carrier since it exists, as one without a cable or one that was never turned on: its
-    /// silence says nothing about the network.
+    /// The port has never had a carrier, so it is no evidence about the network.
+    ///
+    /// For example, it has no cable or was never turned on.
     case unused
     /// It had a carrier and has none now, or was turned off.
     case down
@@ -14,21 +15,22 @@ package enum PortState: UInt8, BitwiseCopyable, Sendable {
     case up
 }
 
-/// Whether the physical ports below the heartbeat networks are well ([FAULT-3]), told by netlink.
+/// Watches the physical ports below the heartbeat networks through netlink ([FAULT-3]).
 ///
-/// A network is broken when a port below it has lost its carrier and no other port below it has one: of a
-/// bond one port is enough. A port that is missing or was never used is no evidence, neither way. The kernel
-/// reports a lost carrier at once; nothing is polled and nothing costs while nothing changes. Netlink belongs
-/// to the network namespace, where /sys/class/net may show another one's. Owned by the engine thread, which
-/// watches `descriptor`; after `init` nothing allocates and nothing blocks.
+/// A network is broken when one of its ports has lost its carrier and no other has one. In a bond, one port
+/// is enough. Missing and unused ports are ignored.
+///
+/// The kernel reports a lost carrier at once, so nothing is polled. Netlink belongs to this network
+/// namespace, whereas /sys/class/net may show another one. The engine thread owns this value and watches
+/// `descriptor`. After `init`, nothing allocates or blocks.
 package struct CarrierWatch: LinkPort, ~Copyable {
     private struct Port {
         var network: Int
         var name: InlineArray<16, UInt8>
-        /// The kernel's number of the port; 0 while there is none.
+        /// The interface index; 0 while the port does not exist.
         var index: Int32 = 0
         var state = PortState.missing
-        /// Named since the state of all ports was asked for.
+        /// Whether the kernel has listed the port since the last request for all ports.
         var isConfirmed = false
     }
 
@@ -41,9 +43,9 @@ package struct CarrierWatch: LinkPort, ~Copyable {
     private var packet: [UInt8]
     private var changes: [hf_link_change]
     private var reported: Bool?
-    /// The first answer about all ports is complete: before that a port may only not be named yet.
+    /// Whether the first list of all ports is complete; until then a missing port may still be listed.
     private var isComplete = false
-    /// The kernel dropped some of what it told: an answer under way may lack a port.
+    /// Whether the kernel dropped messages, so that the list in flight may lack a port.
     private var hasGap = false
 
     /// Watches the ports below each network, by their names.
@@ -74,8 +76,7 @@ package struct CarrierWatch: LinkPort, ~Copyable {
     /// The ports' states once all are known, in the order in which they were named; nil before.
     package var states: [PortState]? { isComplete ? ports.map(\.state) : nil }
 
-    /// Takes what the kernel told; whether all networks are well when that changed since the last call, else
-    /// nil.
+    /// Reads the kernel's messages and returns whether all networks are healthy, or nil if that is unchanged.
     package mutating func observe() -> Bool? {
         for _ in 0..<64 {
             let count = unsafe packet.withUnsafeMutableBytes { room in
@@ -123,13 +124,13 @@ package struct CarrierWatch: LinkPort, ~Copyable {
             if CarrierWatch.isSame(ports[place].name, change) {
                 note(change, at: place)
             } else if ports[place].index == change.index {
-                // It has another name now.
+                // The port was renamed.
                 forget(place)
             }
         }
     }
 
-    /// Ports that a whole answer did not name are gone.
+    /// Forgets the ports that a complete list did not include.
     private mutating func endAnswer() {
         if hasGap {
             hasGap = false
@@ -147,7 +148,7 @@ package struct CarrierWatch: LinkPort, ~Copyable {
     }
 
     private mutating func note(_ change: hf_link_change, at place: Int) {
-        // The end of a former port of this name may be told after the beginning of the present one.
+        // The removal of an old port may be reported after the creation of a new one with the same name.
         if change.removed {
             if ports[place].index == change.index { forget(place) }
             return

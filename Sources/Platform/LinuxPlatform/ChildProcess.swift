@@ -1,25 +1,21 @@
 import CLinux
 package import PoolModel
 
-/// A process that this one started, held by a pidfd: a signal can never reach another that reuses the number.
+/// A child process, held by a pidfd so that a signal never reaches another process that reuses the PID.
 package struct ChildProcess: ~Copyable, Sendable {
-    /// Its number.
     package let pid: Int32
     private let descriptor: Descriptor
 
     /// How a process ended.
     package enum Ending: Hashable, Sendable {
-        /// It returned this status.
         case exited(status: Int32)
-        /// This signal ended it.
         case signalled(Int32)
     }
 
     /// Starts a program; nil for a stream means /dev/null, nil for `environment` the parent's.
     ///
-    /// `cgroup` is the directory of a cgroup v2 to start it in. Every other descriptor is closed in the
-    /// child. The corresponding C functions are `fork` and `execve`; that the program cannot be executed is
-    /// an error here.
+    /// `cgroup` is the cgroup v2 directory to start it in. All other descriptors are closed in the child.
+    /// Throws if the program cannot be executed. The corresponding C functions are `fork` and `execve`.
     package static func start(
         _ path: String,
         _ arguments: [String],
@@ -68,14 +64,14 @@ package struct ChildProcess: ~Copyable, Sendable {
     /// Readable once the process has ended; for a poller.
     package var descriptorNumber: Int32 { descriptor.number }
 
-    /// Sends a signal; nothing when it has ended.
+    /// Sends a signal, unless the process has ended.
     ///
     /// The corresponding C function is `pidfd_send_signal`.
     package borrowing func signal(_ number: Int32) { _ = hf_pidfd_signal(descriptor.number, number) }
 
-    /// How it ended; nil while it runs at `deadline`.
+    /// Waits for the process to end, and returns nil if it still runs at `deadline`.
     ///
-    /// Blocks; to be called once with a result.
+    /// Do not call it again after it has returned a result.
     package borrowing func ending(deadline: MonotonicInstant) -> Ending? {
         repeat {
             let left = deadline - BootClock().now()
@@ -92,8 +88,9 @@ package struct ChildProcess: ~Copyable, Sendable {
     }
 }
 
-/// A list of C strings that ends with NULL, as execve wants it; owns its memory, which `pointers` is valid
-/// for.
+/// A NULL-terminated list of C strings for execve.
+///
+/// `pointers` is valid as long as the list lives.
 @safe
 private final class CStringList {
     let pointers: UnsafeMutablePointer<UnsafeMutablePointer<CChar>?>

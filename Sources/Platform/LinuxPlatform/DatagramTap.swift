@@ -1,15 +1,14 @@
 import CLinux
 
-/// Listens in on the datagrams that come to an address and port of this host, without taking them from the
-/// socket that is bound there.
+/// Receives copies of the datagrams sent to an address and port of this host.
 ///
-/// A second UDP socket on the same port would take some of them away; this one is given copies (raw(7)). The
-/// kernel's packet filter has passed them, as for any socket. Needs CAP_NET_RAW.
+/// A second UDP socket would take datagrams away from the socket bound there, so this uses raw(7). Like any
+/// socket, it sees only what the kernel's packet filter has passed. It needs CAP_NET_RAW.
 package struct DatagramTap: ~Copyable {
     private let socket: Descriptor
     private let family: Int32
 
-    /// Listens from now on; EADDRNOTAVAIL where this host has no such address.
+    /// Starts listening, or throws EADDRNOTAVAIL if this host has no such address.
     package init(_ address: SocketAddress) throws(SystemError) {
         var native = address.native
         // The address is read only.
@@ -24,7 +23,7 @@ package struct DatagramTap: ~Copyable {
 
     /// The next datagram and who sent it; nil when none waits.
     ///
-    /// `byteCount` is its whole length, of which `bytes` holds what it has room for.
+    /// `byteCount` is the full length. `bytes` receives as much as fits.
     package borrowing func next(
         into bytes: inout MutableSpan<UInt8>
     ) -> (byteCount: Int, from: SocketAddress)? {

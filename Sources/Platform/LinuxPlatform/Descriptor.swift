@@ -15,7 +15,7 @@ package struct Descriptor: ~Copyable, Sendable {
 
     deinit { _ = hf_close(number) }
 
-    /// Gives the descriptor away; whoever takes the number closes it.
+    /// Gives up ownership; the caller must close the returned descriptor.
     package consuming func release() -> Int32 {
         let number = self.number
         discard self
@@ -42,7 +42,7 @@ package struct Descriptor: ~Copyable, Sendable {
         return Descriptor(owning: copy)
     }
 
-    /// Locks the whole file for this open file alone; the lock ends with its last descriptor.
+    /// Locks the whole file exclusively until the last duplicate of this descriptor is closed.
     ///
     /// Does not wait: a lock that somebody else holds is EAGAIN. The corresponding C function is
     /// `fcntl(F_OFD_SETLK)`.
@@ -70,7 +70,7 @@ package struct Descriptor: ~Copyable, Sendable {
         return unsafe hf_pwrite(number, &word, 8, 0) == 8
     }
 
-    /// What it is, its size and its device numbers.
+    /// The file's kind, size and device numbers.
     ///
     /// The corresponding C function is `fstat`.
     package func status() throws(SystemError) -> FileStatus {
@@ -85,47 +85,35 @@ package struct Descriptor: ~Copyable, Sendable {
 package struct OpenMode: OptionSet, BitwiseCopyable, Sendable {
     /// The bits of CLinux.
     package let rawValue: UInt32
-    /// The mode with these bits.
     package init(rawValue: UInt32) { self.rawValue = rawValue }
 
-    /// For reading.
     package static let read = OpenMode(rawValue: UInt32(HF_READ))
-    /// For writing.
     package static let write = OpenMode(rawValue: UInt32(HF_WRITE))
-    /// Made when it is not there.
+    /// Creates the file if it does not exist.
     package static let create = OpenMode(rawValue: UInt32(HF_CREATE))
-    /// Fails when it is there.
+    /// Fails if the file exists.
     package static let exclusive = OpenMode(rawValue: UInt32(HF_EXCLUSIVE))
-    /// Emptied.
     package static let truncate = OpenMode(rawValue: UInt32(HF_TRUNCATE))
-    /// Past the page cache.
+    /// Bypasses the page cache.
     package static let direct = OpenMode(rawValue: UInt32(HF_DIRECT))
     /// A write returns once it is on the medium.
     package static let synced = OpenMode(rawValue: UInt32(HF_SYNCED))
-    /// Only a directory.
+    /// Fails unless the path is a directory.
     package static let directory = OpenMode(rawValue: UInt32(HF_DIRECTORY))
-    /// Never waits.
     package static let nonblocking = OpenMode(rawValue: UInt32(HF_NONBLOCK))
 }
 
-/// What a path or descriptor is.
+/// The result of `stat` or `fstat`.
 package struct FileStatus: BitwiseCopyable, Sendable, Equatable {
-    /// The kinds that Holdfast tells apart.
     package enum Kind: UInt8, BitwiseCopyable, Sendable {
         /// None of the others: a socket, a pipe, a link.
         case other
-        /// A regular file.
         case regular
-        /// A block device.
         case block
-        /// A character device.
         case character
-        /// A directory.
         case directory
     }
-    /// What it is.
     package let kind: Kind
-    /// The permission bits.
     package let permissions: UInt32
     /// The owner's uid.
     package let owner: UInt32
@@ -133,10 +121,8 @@ package struct FileStatus: BitwiseCopyable, Sendable, Equatable {
     package let byteCount: Int
     /// Major and minor number of a device node.
     package let device: (major: UInt32, minor: UInt32)
-    /// The file's number on its filesystem.
     package let inode: UInt64
-    /// Major and minor number of the device that the file lies on; major 0 where that is none of the
-    /// kernel's.
+    /// The numbers of the device that holds the file; major is 0 if there is no block device.
     package let filesystem: (major: UInt32, minor: UInt32)
 
     init(_ status: hf_file_status) {
@@ -155,7 +141,7 @@ package struct FileStatus: BitwiseCopyable, Sendable, Equatable {
         filesystem = (status.filesystem_major, status.filesystem_minor)
     }
 
-    /// What `path` is, following links.
+    /// The status of `path`, following links.
     ///
     /// The corresponding C function is `stat`.
     package static func of(_ path: String) throws(SystemError) -> FileStatus {
@@ -165,7 +151,6 @@ package struct FileStatus: BitwiseCopyable, Sendable, Equatable {
         return FileStatus(found)
     }
 
-    /// Whether both are the same.
     package static func == (left: FileStatus, right: FileStatus) -> Bool {
         left.kind == right.kind && left.permissions == right.permissions && left.owner == right.owner
             && left.byteCount == right.byteCount && left.device == right.device && left.inode == right.inode

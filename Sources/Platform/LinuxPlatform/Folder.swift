@@ -1,8 +1,8 @@
 import CLinux
 
-/// What stands in folders, and where links lead: /proc, sysfs.
+/// Reads directories and symbolic links, such as those of /proc and sysfs.
 package enum Folder {
-    /// Where a symbolic link leads, as it says itself; nil where there is none.
+    /// The unresolved target of a symbolic link; nil if `path` is not a link.
     package static func target(ofLink path: String) -> String? {
         var room = [CChar](repeating: 0, count: 1024)
         // At most `count` characters are written.

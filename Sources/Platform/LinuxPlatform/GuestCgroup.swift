@@ -6,13 +6,13 @@ package struct GuestCgroup: Sendable {
     /// The cgroup's directory: `/sys/fs/cgroup/holdfast-guests`.
     package let path: String
 
-    /// How the stopping of all guests ended.
+    /// The outcome of stopping all guests.
     package enum Proof: Hashable, Sendable, CustomStringConvertible {
         /// The kernel says that no process is left in the cgroup or below.
         case stopped(after: TimeSpan)
-        /// Processes were left at the deadline: in uninterruptible I/O, as a rule.
+        /// Processes remained at the deadline, usually in uninterruptible I/O.
         case stillPopulated(after: TimeSpan)
-        /// The cgroup could not be told to stop, or does not say whether it is empty.
+        /// The cgroup could not be killed, or its state could not be read.
         case unknown(SystemError)
 
         /// Whether every guest is proved stopped.
@@ -23,7 +23,6 @@ package struct GuestCgroup: Sendable {
             }
         }
 
-        /// The sentence for the log.
         package var description: String {
             switch self {
             case .stopped(let span): "every guest is stopped after \(span)"
@@ -33,7 +32,6 @@ package struct GuestCgroup: Sendable {
         }
     }
 
-    /// The cgroup at `path`.
     package init(path: String) { self.path = path }
 
     /// Whether any process is in the cgroup or below it.
@@ -45,7 +43,7 @@ package struct GuestCgroup: Sendable {
         throw SystemError(call: "read", subject: path + "/cgroup.events (no 'populated' line)", code: 22)
     }
 
-    /// Kills every process in it and below, in one step of the kernel that no fork escapes.
+    /// Kills every process in the cgroup and below it atomically, so that no fork escapes.
     package func kill() throws(SystemError) {
         let file = try Descriptor.open(path + "/cgroup.kill", .write)
         try SmallFile.writeAll([UInt8(ascii: "1")], to: file.number, path: path + "/cgroup.kill")

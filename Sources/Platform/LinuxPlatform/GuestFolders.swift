@@ -2,13 +2,14 @@ import FoundationEssentials
 package import HypervisorAPI
 
 extension DriverSettings {
-    /// Makes the directory, and the cgroup, which is gone after each boot; `hint` says what to do where none
-    /// can be.
+    /// Creates the directory and the cgroup, which does not survive a reboot.
+    ///
+    /// `hint` is the advice to give if the cgroup cannot be created.
     package func prepare(_ hint: String) throws(HypervisorError) {
         let files = FileManager.default
         if let group = guestCgroup {
             let parent = group.split(separator: "/").dropLast().map { "/" + $0 }.joined()
-            // Only below a cgroup: elsewhere it would be a folder like any other.
+            // Create it only below a cgroup. Elsewhere it would be an ordinary directory.
             if files.fileExists(atPath: parent + "/cgroup.procs"), !files.fileExists(atPath: group) {
                 try? files.createDirectory(atPath: group, withIntermediateDirectories: false)
             }

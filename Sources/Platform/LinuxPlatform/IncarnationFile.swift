@@ -1,17 +1,16 @@
 package import PoolModel
 
-/// For which host, pool and machine a record of an incarnation counts ([INC-2]).
+/// The host, pool and machine for which an incarnation record is valid ([INC-2]).
 ///
-/// A copied disk, a restored backup or a changed host name shows here.
+/// It reveals a copied disk, a restored backup or a changed host name.
 package struct IncarnationBinding: Hashable, Sendable {
     /// The host's name in the pool.
     package var host: String
     /// The statefile's generation, as a UUID.
     package var pool: String
-    /// What tells this machine from a clone of its disk; nil where the hardware does not say.
+    /// Distinguishes this machine from a clone of its disk; nil if the hardware has no identifier.
     package var hardware: String?
 
-    /// The binding with these three.
     package init(host: String, pool: String, hardware: String?) {
         (self.host, self.pool, self.hardware) = (host, pool, hardware)
     }
@@ -22,7 +21,7 @@ package struct IncarnationFile: Sendable {
     private let file: OwnFile
     private let binding: IncarnationBinding?
 
-    /// The record in `directory`, in a file `incarnation`; what is written to it names `binding`.
+    /// Uses the file `incarnation` in `directory`, and writes `binding` with each record.
     package init(directory: String, binding: IncarnationBinding? = nil) {
         file = OwnFile(directory: directory, name: "incarnation", kind: "holdfast-incarnation 1")
         self.binding = binding
@@ -31,12 +30,12 @@ package struct IncarnationFile: Sendable {
     /// The file's path, for messages.
     package var path: String { file.path }
 
-    /// What was written last; nil when nothing ever was.
+    /// Reads the last record; nil if none was ever written.
     ///
-    /// An error means *not readable*: counts as held ([INC-1]).
+    /// An unreadable record throws, and counts as held ([INC-1]).
     package func read() throws(OwnFileError) -> PersistedIncarnation? { try readBound()?.record }
 
-    /// As `read`, with the binding; that is nil in a file of an older version.
+    /// Like `read`, but also returns the binding, which is nil in files of an older version.
     package func readBound() throws(OwnFileError)
         -> (record: PersistedIncarnation, binding: IncarnationBinding?)?
     {
@@ -79,8 +78,7 @@ package struct IncarnationFile: Sendable {
 }
 
 extension BootID {
-    /// Reads the kernel's boot id: a UUID in a file such as /proc/sys/kernel/random/boot_id; nil when it is
-    /// none.
+    /// Reads the boot id from a file such as /proc/sys/kernel/random/boot_id; nil if it holds no UUID.
     package init?(readingFrom path: String) {
         guard let line = SmallFile.firstLine(of: path) else { return nil }
         let digits = line.filter { $0 != "-" }

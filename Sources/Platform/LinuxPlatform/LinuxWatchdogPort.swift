@@ -3,14 +3,14 @@ package import NodeRuntime
 package import PoolModel
 import Synchronization
 
-/// What the watchdog is and why it is not used, for log and status; the fence thread writes it and never
-/// waits.
+/// The watchdog's properties and last error, for the log and the status.
+///
+/// The fence thread writes the report and never waits.
 package final class WatchdogReport: Sendable {
-    /// What is known at one moment.
     package struct Content: Sendable {
         /// The device that was opened or adopted last.
         package var facts: WatchdogFacts?
-        /// What went wrong last; nil after a success.
+        /// The last error; nil after a success.
         package var error: WatchdogError?
     }
 
@@ -20,11 +20,11 @@ package final class WatchdogReport: Sendable {
     /// A report whose reader is woken when something went wrong.
     package init(bridge: any LoopWaker) { waker = bridge }
 
-    /// What is known now.
     package var current: Content { content.withLock { $0 } }
 
-    /// Tried only: a reader that copies at this moment makes the news be dropped, the state is told by other
-    /// ways too.
+    /// Updates the report without waiting for the lock.
+    ///
+    /// The update is dropped if a reader holds the lock. The state is also reported by other means.
     func note(facts: WatchdogFacts?, error: WatchdogError?) {
         _ = content.withLockIfAvailable { content in
             if let facts { content.facts = facts }
@@ -36,7 +36,7 @@ package final class WatchdogReport: Sendable {
 
 /// The fence loop's watchdog on Linux.
 ///
-/// Feeding does not allocate; opening and disarming may, they are rare.
+/// Feeding does not allocate. Opening and disarming are rare and may allocate.
 package struct LinuxWatchdogPort: WatchdogPort, ~Copyable, Sendable {
     private let path: String
     private let allowSoftdog: Bool
@@ -67,13 +67,12 @@ package struct LinuxWatchdogPort: WatchdogPort, ~Copyable, Sendable {
         }
     }
 
-    /// Whether a device is open.
     package var isOpen: Bool { device != nil }
 
     /// Opens the device, or sets the timeout of the one that is open.
     ///
-    /// An open device that refuses the timeout goes on with the one that it has: whether that will do the
-    /// engine decides by its D.
+    /// An open device that refuses the timeout keeps its current one. The engine uses its D to decide whether
+    /// that is acceptable.
     package mutating func open(timeout: TimeSpan) -> WatchdogOutcome {
         do throws(WatchdogError) {
             if let readBack = try changeTimeout(to: timeout) { return .opened(readBack: readBack) }

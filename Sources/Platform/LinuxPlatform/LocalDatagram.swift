@@ -5,7 +5,7 @@ package enum LocalDatagram {
     /// Where systemd's journal takes entries (systemd.io/JOURNAL_NATIVE_PROTOCOL).
     package static let journalSocket = "/run/systemd/journal/socket"
 
-    /// Sends one text, with a descriptor where the service takes one.
+    /// Sends one text, optionally with a descriptor.
     ///
     /// May wait while the service's queue is full.
     package static func send(_ text: String, to path: String, descriptor: Int32? = nil) throws(LocalError) {

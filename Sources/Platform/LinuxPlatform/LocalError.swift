@@ -1,13 +1,13 @@
 import CLinux
 
-/// A call to one of this host's own services that failed: which call, and with which errno.
+/// A failed call to a local service, with its errno.
 package struct LocalError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The call, as its manual page is named.
     package let call: String
     /// The errno value.
     package let code: Int32
 
-    /// The failure in a result of the C side, which is -errno.
+    /// Creates the error from a C result, which is -errno.
     init(_ call: String, result: Int) {
         self.call = call
         code = Int32(truncatingIfNeeded: -result)
@@ -15,7 +15,7 @@ package struct LocalError: Error, Hashable, Sendable, CustomStringConvertible {
 
     init(_ call: String, result: Int32) { self.init(call, result: Int(result)) }
 
-    /// Whether the call would have had to wait: a full queue, nothing there yet.
+    /// Whether the call would have blocked, because a queue is full or no data has arrived.
     package var wouldWait: Bool { code == 11 }
 
     /// `connect: No such file or directory (ENOENT)`.

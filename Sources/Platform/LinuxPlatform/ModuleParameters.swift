@@ -2,26 +2,22 @@ import CLinux
 
 /// A parameter of a kernel module as it was found.
 package struct ModuleParameter: Hashable, Sendable {
-    /// The module.
     package let module: String
-    /// Its name.
     package let name: String
-    /// Its value.
     package let value: String
-    /// What says so: a file, or the kernel's log.
+    /// Where the value was found: a file, or the kernel's log.
     package let source: String
 }
 
-/// With which parameters a kernel module was loaded, as far as this host tells.
+/// Finds the parameters with which a kernel module was loaded.
 ///
-/// Many drivers show none of theirs in sysfs (softdog does not). Some tell them in the kernel's log when they
-/// are loaded. Where neither helps, the kernel's command line and modprobe's configuration say what they are
-/// loaded with.
+/// Many drivers, including softdog, do not show them in sysfs. Some write them to the kernel's log when they
+/// load. The fallbacks are the kernel's command line and modprobe's configuration.
 struct ModuleParameters: Sendable {
-    /// Stands before every path; a test has folders of its own.
+    /// A prefix for every path, for tests.
     var root = ""
 
-    /// The parameter, from the source that knows best; nil when nobody speaks of it.
+    /// The parameter from the most reliable source; nil if no source has it.
     func parameter(_ name: String, of module: String) -> ModuleParameter? {
         func found(_ value: String?, _ source: String) -> ModuleParameter? {
             value.map { ModuleParameter(module: module, name: name, value: $0, source: source) }
@@ -90,7 +86,7 @@ struct ModuleParameters: Sendable {
                 // At most the array is written.
                 unsafe hf_read(log.number, room.baseAddress, room.count)
             }
-            // EPIPE: records were overwritten meanwhile, and reading goes on behind them.
+            // EPIPE means that records were overwritten. Reading continues after them.
             if got == -32 { continue }
             guard got > 0 else { break }
             content += record.prefix(got)

@@ -1,30 +1,26 @@
 import ByteFormat
 
-/// A small text file of this host's own that survives a crash at any moment: it is replaced whole, synced, or
-/// not at all.
+/// A small local text file that is replaced atomically and synced, so that it survives any crash.
 ///
-/// Lines of `key = value` after a line with the kind and version; the last line is the CRC-32C of all before
-/// it, so that a damaged file is told from a valid one. Written by one thread of one process; reading and
+/// The first line holds the kind and version. Lines of `key = value` follow. The last line is the CRC-32C of
+/// everything before it, which detects damage. Only one thread of one process writes the file. Reading and
 /// writing block.
 package struct OwnFile: Sendable {
     /// The directory, which must exist.
     package let directory: String
-    /// The file's name in it.
     package let name: String
-    /// What the first line says it is, with its version: `holdfast-incarnation 1`.
+    /// The first line, with kind and version: `holdfast-incarnation 1`.
     package let kind: String
 
     /// The largest file that is read.
     static let limit = 1 << 16
 
-    /// The file at `directory`/`name`.
     package init(directory: String, name: String, kind: String) {
         self.directory = directory
         self.name = name
         self.kind = kind
     }
 
-    /// The whole path.
     package var path: String { directory + "/" + name }
 
     /// The pairs of the file, nil when there is none yet.
@@ -45,8 +41,8 @@ package struct OwnFile: Sendable {
     ///
     /// On return it is on the medium.
     ///
-    /// After an error the old content stands, or, where only the directory's sync failed, perhaps the new
-    /// one.
+    /// After an error the old content remains. If only the directory's sync failed, the file may have the new
+    /// content.
     package func write(_ pairs: [(key: String, value: String)]) throws(OwnFileError) {
         var text = kind + "\n"
         for pair in pairs {
@@ -107,14 +103,14 @@ package struct OwnFile: Sendable {
 
 /// Why an own file could not be read or written.
 package enum OwnFileError: Error, Hashable, Sendable, CustomStringConvertible {
-    /// It is there and cannot be read.
+    /// The file exists but cannot be read.
     case cannotRead(SystemError)
-    /// It was read and is not what was written.
+    /// The content differs from what was written.
     case damaged(path: String, why: String)
-    /// It cannot be written; the old content stands.
+    /// The write failed, and the old content remains.
     case cannotWrite(SystemError, path: String)
 
-    /// The sentence, with the next step.
+    /// The message, with the next step.
     package var description: String {
         switch self {
         case .cannotRead(let error):

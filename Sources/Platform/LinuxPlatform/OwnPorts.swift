@@ -1,12 +1,12 @@
 import CLinux
 
-/// The ports (network interfaces) of this host and their addresses at one moment; on ordinary threads.
+/// A snapshot of this host's ports (network interfaces) and their addresses, for ordinary threads.
 package struct OwnPorts: Sendable {
     /// The names of all ports, in the kernel's order.
     package private(set) var names: [String] = []
     private var addresses: [(port: String, family: Int32, bytes: [UInt8])] = []
 
-    /// Looks now.
+    /// Takes the snapshot.
     ///
     /// The corresponding C function is `getifaddrs`.
     package init() throws(SystemError) {
@@ -40,7 +40,7 @@ package struct OwnPorts: Sendable {
         return Int(count)
     }
 
-    /// The port that has the address of 4 or 16 bytes; where `zone` is given, only that one is looked at.
+    /// The port that has this address of 4 or 16 bytes; `zone` limits the search to one port.
     ///
     /// All of 127.0.0.0/8 belongs to the loopback port, which lists one of them.
     package func port(having bytes: [UInt8], zone: String? = nil) -> String? {

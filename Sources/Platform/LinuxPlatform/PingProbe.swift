@@ -1,12 +1,12 @@
 import CLinux
 package import PoolModel
 
-/// Asks the configured witnesses for ICMP echoes and tells the engine loop when *all answer* changes
-/// ([FAULT-3]).
+/// Pings the ping targets and notifies the engine loop when *all answer* changes ([FAULT-3]).
 ///
-/// A request every Tn/4; a witness that has not answered for 3/4 Tn does not answer: interval and time-out
-/// together are Tn, as FAULT-3 wants, and one lost packet changes nothing. One that has never answered is no
-/// evidence: its address may be wrong, or there is no way to it. Runs on an ordinary thread of its own.
+/// It sends a request every Tn/4. A target counts as silent after 3/4 Tn without an answer. Interval and
+/// timeout add up to Tn, as FAULT-3 requires, and one lost packet changes nothing. A target that has never
+/// answered is ignored, because its address may be wrong or have no route. The probe runs on its own ordinary
+/// thread.
 package struct PingProbe: ~Copyable {
     private struct PingTarget {
         var number: Int32
@@ -25,7 +25,7 @@ package struct PingProbe: ~Copyable {
     private var nextRequest = MonotonicInstant.distantPast
     private var reported: Bool?
 
-    /// Probes these witnesses, each from this host's address on its network.
+    /// Probes these ping targets, each from this host's address on its network.
     package init(
         _ list: [(pingTarget: SocketAddress, source: SocketAddress?)],
         networkTimeout: TimeSpan,
@@ -50,10 +50,10 @@ package struct PingProbe: ~Copyable {
         for pingTarget in pingTargets where pingTarget.number >= 0 { _ = hf_close(pingTarget.number) }
     }
 
-    /// When each witness answered last, in the order given; `distantPast` for never.
+    /// When the ping target at this index last answered; `distantPast` if it never did.
     package func lastAnswer(of place: Int) -> MonotonicInstant { pingTargets[place].lastAnswer }
 
-    /// One turn: takes answers, asks when it is time.
+    /// Reads the answers, and sends requests if they are due.
     ///
     /// Returns the new state of *all answer* when it changed.
     package mutating func turn(now: MonotonicInstant) -> Bool? {
@@ -108,12 +108,12 @@ package struct PingProbe: ~Copyable {
                 &answered
             )
             if result < 0 { return }
-            // Answers to the last few requests count; older ones are too old to say anything.
+            // Only answers to the last few requests count.
             if result == 1, sequence &- answered < 3 { pingTargets[place].lastAnswer = now }
         }
     }
 
-    /// A source address that went away and came back, or a new route: a fresh socket finds it.
+    /// Discards the socket, so that a new one picks up a restored source address or a new route.
     private mutating func reopen(_ place: Int) {
         _ = hf_close(pingTargets[place].number)
         pingTargets[place].number = -1
@@ -121,7 +121,7 @@ package struct PingProbe: ~Copyable {
 
     private mutating func open(_ place: Int) {
         var isRaw = false
-        // The port behind which a link-local address is may be another by now.
+        // The interface index of a link-local address may have changed.
         pingTargets[place].address = pingTargets[place].pingTarget.native
         let family = pingTargets[place].address.family
         let number: Int32

@@ -6,14 +6,13 @@ package import PoolModel
 package final class Waker: LoopWaker {
     private let descriptor: Descriptor
 
-    /// A waker that no poller waits for yet.
     package init() throws(SystemError) {
         let number = hf_eventfd_create()
         guard number >= 0 else { throw SystemError("eventfd", "waker", result: number) }
         descriptor = Descriptor(owning: number)
     }
 
-    /// Ends the wait, or the next one.
+    /// Ends the current wait, or else the next one.
     package func wake() { hf_eventfd_signal(descriptor.number) }
 
     var number: Int32 { descriptor.number }
@@ -58,7 +57,7 @@ package struct Poller: ~Copyable {
         self.waker = waker
     }
 
-    /// Ends waits also when `descriptor` is readable; it must outlive the poller or be removed.
+    /// Also ends waits when `descriptor` is readable; it must outlive the poller or be removed.
     package func watch(_ descriptor: Int32) throws(SystemError) { try Poller.add(descriptor, to: epoll) }
 
     /// No longer waits for `descriptor`.
@@ -67,7 +66,7 @@ package struct Poller: ~Copyable {
     /// Sleeps until something is readable, the waker was called, or `instant` has come; whichever is first.
     package mutating func wait(until instant: MonotonicInstant) {
         if instant <= BootClock().now() {
-            // Due already: only look, so that a busy loop still takes its wakes.
+            // Already due. Poll without waiting, so that a busy loop still consumes its wakes.
             waitOnce(timeout: 0)
             return
         }
@@ -93,7 +92,7 @@ package struct Poller: ~Copyable {
         for index in 0..<Int(count) {
             if tokens[index] == UInt64(waker.number) { waker.drain() }
             if tokens[index] == UInt64(timer.number) {
-                // Setting it again takes the expiry back; nothing needs to be read.
+                // Setting the timer clears the expiry, so no read is needed.
                 _ = hf_timerfd_set(timer.number, 0)
                 armedFor = .distantPast
             }

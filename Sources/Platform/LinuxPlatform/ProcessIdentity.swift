@@ -1,27 +1,23 @@
 
-/// A process by number and start time, so that another one that got the same number later is not taken for
-/// it.
+/// Identifies a process by PID and start time, so that a reused PID is detected.
 package struct ProcessIdentity: Hashable, Sendable {
-    /// The number.
     package let pid: Int32
     /// When it started, in clock ticks since boot; field 22 of /proc/PID/stat, see proc(5).
     package let startTicks: UInt64
 
-    /// The process with this number that started then.
     package init(pid: Int32, startTicks: UInt64) {
         self.pid = pid
         self.startTicks = startTicks
     }
 
-    /// What the kernel says of a process at the moment.
+    /// The current state of a process.
     package struct State: Hashable, Sendable {
-        /// When it started.
         package let startTicks: UInt64
         /// `R`, `S`, `D`, `T` for stopped, `Z` for ended and not yet reaped.
         package let letter: Character
     }
 
-    /// What the kernel says of `pid`; nil when there is no such process.
+    /// The state of `pid`; nil if there is no such process.
     package static func state(of pid: Int32) -> State? {
         guard let bytes = try? SmallFile.read("/proc/\(pid)/stat") else { return nil }
         // The name in parentheses may hold anything; the fields begin after the last parenthesis.
@@ -34,13 +30,13 @@ package struct ProcessIdentity: Hashable, Sendable {
         return State(startTicks: ticks, letter: letter)
     }
 
-    /// Whether it still runs: there, the same, and not a zombie.
+    /// Whether this same process still exists and is not a zombie.
     package var isRunning: Bool {
         guard let state = ProcessIdentity.state(of: pid), state.startTicks == startTicks else { return false }
         return state.letter != "Z" && state.letter != "X"
     }
 
-    /// Whether one of the words that /proc shows of it, arguments or environment, is `word`.
+    /// Whether `word` is an entry of the given /proc file, such as the arguments or the environment.
     package func shows(_ word: String, in file: String) -> Bool {
         guard let bytes = try? SmallFile.read("/proc/\(pid)/\(file)", limit: 1 << 20) else { return false }
         return bytes.split(separator: 0).contains { String(decoding: $0, as: UTF8.self) == word }

@@ -4,12 +4,11 @@ import CLinux
 package enum RealtimeGrant: Hashable, Sendable, CustomStringConvertible {
     /// SCHED_RR with this priority.
     case granted(priority: Int)
-    /// The kernel refused with this errno: the thread runs as an ordinary one, and starvation comes sooner.
+    /// The kernel refused with this errno, so the thread has ordinary priority and starves more easily.
     case refused(priority: Int, code: Int32)
-    /// None was asked for.
+    /// No real-time priority was requested.
     case ordinary
 
-    /// The sentence for log and status.
     package var description: String {
         switch self {
         case .granted(let priority): "real-time priority \(priority)"
@@ -78,9 +77,9 @@ private final class ThreadBody {
     func run() { body() }
 }
 
-/// The process's memory in RAM, so that no page fault waits for a disk.
+/// Keeps the process's memory in RAM, so that no page fault waits for a disk.
 package enum MemoryLock {
-    /// Locks all present and future memory; nil, or why it was refused.
+    /// Locks all current and future memory, and returns the error if that is refused.
     ///
     /// The C function is `mlockall`.
     package static func lockAll() -> SystemError? {
@@ -88,7 +87,7 @@ package enum MemoryLock {
         return result == 0 ? nil : SystemError("mlockall", "the daemon's memory", result: result)
     }
 
-    /// How many KiB are locked at the moment; nil when /proc does not tell.
+    /// How many KiB are locked at the moment; nil when /proc does not report it.
     package static var lockedKibibytes: Int? {
         let found = hf_locked_memory()
         return found >= 0 ? found : nil

@@ -2,15 +2,15 @@ package import NodeRuntime
 package import PoolModel
 import Synchronization
 
-/// Hands rounds from the engine thread to the storage thread and back, without waiting and without
-/// allocating.
+/// Passes rounds between the engine thread and the storage thread without waiting or allocating.
 ///
-/// Proof of `@unchecked Sendable`: `request` and `result` are touched by exactly one thread at a time, told
-/// by `phase`. *idle*: the engine thread may write `request`; it then stores *started* (release). *started*:
-/// only the storage thread, which loaded *started* (acquire), touches either; it then stores *ended*
-/// (release). *ended*: only the engine thread, which loaded *ended* (acquire), looks at `result`; it then
-/// stores *idle*. Each store is made by the thread that holds the pair, so no two can hold it. The two
-/// `take`s that lend them check the phase themselves.
+/// `@unchecked Sendable` is safe because `phase` gives `request` and `result` to one thread at a time:
+/// - *idle*: the engine thread may write `request`. It then stores *started* (release).
+/// - *started*: the storage thread loads the phase (acquire) and uses both. It then stores *ended* (release).
+/// - *ended*: the engine thread loads the phase (acquire) and reads `result`. It then stores *idle*.
+///
+/// Only the owner changes the phase, so there are never two owners. The two methods that lend the values
+/// check the phase themselves.
 package final class RoundExchange: @unchecked Sendable {
     private enum Phase {
         static let idle: UInt8 = 0
@@ -25,7 +25,6 @@ package final class RoundExchange: @unchecked Sendable {
     private var request = RoundRequest(id: 0)
     private let result: RoundResult
 
-    /// An exchange for a pool of `hostCount` hosts.
     package init(hostCount: Int, storage: any LoopWaker, engine: any LoopWaker) {
         result = RoundResult(hostCount: hostCount)
         storageWaker = storage
@@ -52,7 +51,7 @@ package final class RoundExchange: @unchecked Sendable {
 
     // MARK: storage thread
 
-    /// Storage thread: carries out the round that waits, if any, with `body`; true when there was one.
+    /// Runs the pending round with `body`, and returns whether there was one.
     package func serve(_ body: (RoundRequest, RoundResult) -> Void) -> Bool {
         guard phase.load(ordering: .acquiring) == Phase.started else { return false }
         body(request, result)
@@ -61,7 +60,7 @@ package final class RoundExchange: @unchecked Sendable {
         return true
     }
 
-    /// Any thread: the storage thread is to end after its present round.
+    /// Asks the storage thread to end after its current round; any thread may call this.
     package func stop() {
         stopped.store(true, ordering: .releasing)
         storageWaker.wake()
@@ -75,7 +74,6 @@ package final class RoundExchange: @unchecked Sendable {
 package struct EngineSideOfRounds: RoundPort, ~Copyable {
     private let exchange: RoundExchange
 
-    /// The engine side of `exchange`.
     package init(_ exchange: RoundExchange) { self.exchange = exchange }
 
     /// Hands the request to the storage thread.

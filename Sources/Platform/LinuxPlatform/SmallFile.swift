@@ -21,7 +21,7 @@ package enum SmallFile {
         return content
     }
 
-    /// The first line of a file without its end; nil when it cannot be read.
+    /// The first line of a file without the newline; nil when it cannot be read.
     package static func firstLine(of path: String) -> String? {
         guard let bytes = try? read(path) else { return nil }
         return String(decoding: bytes.prefix { $0 != UInt8(ascii: "\n") }, as: UTF8.self)

@@ -1,18 +1,19 @@
 import CLinux
 
-/// An IPv4 or IPv6 address with a UDP port; always numbers, never a name: a fencing daemon waits for no DNS.
+/// A numeric IPv4 or IPv6 address with a UDP port.
+///
+/// Names are not allowed, because a fencing daemon must not wait for DNS.
 package struct SocketAddress: Hashable, Sendable, CustomStringConvertible {
     /// 4 or 6.
     package let family: Int
     /// The address in network order; IPv4 in the first four bytes.
     package let bytes: [UInt8]
-    /// The port.
     package let port: UInt16
     /// The interface index of a link-local IPv6 address, else 0.
     package let scope: UInt32
-    /// The port of this host behind which a link-local IPv6 address is, by its name.
+    /// The interface name of a link-local IPv6 address.
     ///
-    /// The index behind a name changes when the port is made anew, so whoever opens a socket looks it up.
+    /// The index changes when the interface is recreated, so it is looked up whenever a socket is opened.
     package let zone: String?
 
     /// The address in network order, 4 or 16 bytes.
@@ -38,7 +39,6 @@ package struct SocketAddress: Hashable, Sendable, CustomStringConvertible {
         return family == 4 ? 0xFFFF << 32 | bits : bits
     }
 
-    /// What the C side gave.
     init(_ native: hf_address) {
         family = Int(native.family)
         port = native.port
@@ -50,11 +50,10 @@ package struct SocketAddress: Hashable, Sendable, CustomStringConvertible {
         }
     }
 
-    /// Whether both are the same address and port, behind whichever port of this host.
+    /// Whether address and port are equal, regardless of the interface.
     package func isSameEndpoint(as other: SocketAddress) -> Bool { bytes == other.bytes && port == other.port }
 
-    /// Reads `10.77.0.2`, `10.77.0.2:7694`, `fd00::2`, `[fd00::2]:7694` or `fe80::1%eth0`; nil when it is
-    /// none.
+    /// Parses `10.77.0.2`, `10.77.0.2:7694`, `fd00::2`, `[fd00::2]:7694` or `fe80::1%eth0`.
     package init?(_ text: String, defaultPort: UInt16) {
         var host = text
         var port = defaultPort
@@ -78,7 +77,7 @@ package struct SocketAddress: Hashable, Sendable, CustomStringConvertible {
         self.init(found)
     }
 
-    /// The address as the C side takes it; a zone is looked up now, and is 0 where there is no such port.
+    /// The C form of the address; the zone is looked up now, and is 0 if the interface does not exist.
     var native: hf_address {
         var address = hf_address()
         address.family = Int32(family)
@@ -91,7 +90,7 @@ package struct SocketAddress: Hashable, Sendable, CustomStringConvertible {
         return address
     }
 
-    /// The kernel's number of a port of this host; negative when there is none.
+    /// The index of an interface; negative if it does not exist.
     ///
     /// The corresponding C function is `if_nametoindex`.
     static func index(of port: String) -> Int32 { unsafe hf_link_index(port) }
@@ -100,7 +99,7 @@ package struct SocketAddress: Hashable, Sendable, CustomStringConvertible {
     package var host: String {
         var address = native
         let text = unsafe withUnsafeTemporaryAllocation(of: CChar.self, capacity: 64) { room in
-            // Writes at most 64 characters, ended with 0; 64 hold every address.
+            // Writes at most 64 characters, NUL-terminated. Every address fits.
             unsafe hf_address_text(&address, room.baseAddress, room.count) == 0
                 ? String(decoding: UnsafeRawBufferPointer(room).prefix { $0 != 0 }, as: UTF8.self) : "?"
         }

@@ -1,24 +1,24 @@
 import CLinux
 
-/// SIGTERM, SIGINT and SIGHUP as something to read, instead of something that interrupts.
+/// Delivers SIGTERM, SIGINT and SIGHUP through a descriptor instead of a handler.
 package final class StopSignals: Sendable {
     /// Readable when a signal came; for a poller.
     package let descriptor: Int32
 
     /// Blocks the signals in this thread and in all that are started later.
     ///
-    /// To be called before any thread starts.
+    /// Call this before any thread starts.
     package init() throws(LocalError) {
         descriptor = ls_stop_signals()
         guard descriptor >= 0 else { throw LocalError("signalfd", result: descriptor) }
     }
 
-    /// The signal that asks to make way for a newer run of the same daemon.
+    /// The signal that requests a graceful restart.
     package static let handOver = "SIGHUP"
 
     deinit { _ = ls_close(descriptor) }
 
-    /// The name of the next signal that came, nil when none did.
+    /// The name of the next pending signal, if any.
     package func next() -> String? {
         switch ls_next_signal(descriptor) {
         case 15: "SIGTERM"
@@ -31,8 +31,8 @@ package final class StopSignals: Sendable {
 
 /// This process, as the kernel knows it.
 package enum OwnProcess {
-    /// Its number.
+    /// The PID.
     package static var number: Int32 { ls_own_process() }
-    /// The user it acts as.
+    /// The effective user id.
     package static var user: UInt32 { ls_own_user() }
 }

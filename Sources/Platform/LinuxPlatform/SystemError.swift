@@ -1,22 +1,21 @@
 import CLinux
 
-/// A system call that failed: which, on what, and with which errno.
+/// A failed system call, with its subject and errno.
 package struct SystemError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The call, as its manual page is named: `open`.
     package let call: String
-    /// What it was about: a path, an address, an interface.
+    /// The path, address or interface that the call used.
     package let subject: String
     /// The errno value.
     package let code: Int32
 
-    /// The failure of `call` on `subject`.
     package init(call: String, subject: String, code: Int32) {
         self.call = call
         self.subject = subject
         self.code = code
     }
 
-    /// The failure in a result of CLinux, which is -errno.
+    /// Creates the error from a CLinux result, which is -errno.
     init(_ call: String, _ subject: String, result: Int) {
         self.init(call: call, subject: subject, code: Int32(truncatingIfNeeded: -result))
     }
@@ -26,7 +25,7 @@ package struct SystemError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The errno's symbol: `EIO`.
     package var name: String { SystemError.name(of: code) }
 
-    /// The sentence: `open /dev/watchdog: Device or resource busy (EBUSY)`.
+    /// The message: `open /dev/watchdog: Device or resource busy (EBUSY)`.
     package var description: String { "\(call) \(subject): \(SystemError.text(of: code)) (\(name))" }
 
     /// The corresponding C function is `strerrorname_np`.

@@ -2,23 +2,20 @@ import CLinux
 import NodeRuntime
 package import PoolModel
 
-/// Stops this host: sysrq, again and again; reboot(2) as the last resort.
+/// Stops this host with repeated sysrq commands, and with reboot(2) as the last resort.
 ///
-/// sysrq *b* and *c* neither sync nor unmount nor shut devices down: a host whose lease is over must not
-/// write
-/// another byte. *o* does, which is why it comes only once every guest is stopped. In a PID namespace
-/// reboot(2) ends the namespace only, which is how the lab runs it; nothing but the fence loop may ever
-/// call this.
+/// A host whose lease has expired must not write another byte. The sysrq commands *b* and *c* do not sync,
+/// unmount or shut devices down. The command *o* does, so it is used only after every guest has stopped. In a
+/// PID namespace, as in the lab, reboot(2) ends only the namespace. Only the fence loop may call this.
 package struct SystemFire: FirePort, ~Copyable, Sendable {
     private let sysrq: Int32
     private let end: FenceEnd
     private var fireCount = 0
 
-    /// Opens the sysrq file now, for at the moment of firing nothing may be looked up.
+    /// Opens the sysrq file in advance, because firing must not look anything up.
     ///
-    /// nil: none; the watchdog resets the host. `end` is what is tried first; a crash dump without a
-    /// crash kernel is a
-    /// reset.
+    /// If `sysrqPath` is nil, the watchdog resets the host. `end` is tried first. Without a crash kernel, a
+    /// crash dump becomes a reset.
     package init(sysrqPath: String?, end: FenceEnd = .reset) {
         self.end = end == .crashDump && !SystemFire.hasCrashKernel ? .reset : end
         guard let sysrqPath else {
@@ -38,7 +35,7 @@ package struct SystemFire: FirePort, ~Copyable, Sendable {
 
     deinit { if sysrq >= 0 { _ = hf_close(sysrq) } }
 
-    /// The command for sysrq; after the first one that did nothing only the plain reset is left.
+    /// The sysrq command, which falls back to a plain reset if the first choice had no effect.
     static func command(_ end: FenceEnd, guestsStopped: Bool, isFirst: Bool) -> UInt8 {
         switch end {
         case .powerOff where isFirst && guestsStopped: UInt8(ascii: "o")
@@ -49,7 +46,7 @@ package struct SystemFire: FirePort, ~Copyable, Sendable {
 
     /// Asks the kernel to stop the host now.
     ///
-    /// The power-off is given the time of a few calls before it is cut short by a reset.
+    /// A power-off gets a few calls to take effect. After that the host is reset.
     package mutating func fire(guestsStopped: Bool) {
         var command = SystemFire.command(end, guestsStopped: guestsStopped, isFirst: fireCount < patience)
         fireCount += 1
@@ -58,7 +55,7 @@ package struct SystemFire: FirePort, ~Copyable, Sendable {
         _ = unsafe hf_write(sysrq, &command, 1)
     }
 
-    /// How many calls, a second apart, the chosen end gets: devices take their time to switch off.
+    /// How many calls, a second apart, try the chosen end; devices need time to power off.
     private var patience: Int { end == .powerOff ? 10 : 1 }
 
     /// The kernel's orderly reboot.

@@ -12,7 +12,6 @@ package struct NetworkEndpoint: Sendable {
     /// The peers' addresses on it; a peer without one is not reached over this network.
     package var peers: [HostIndex: SocketAddress]
 
-    /// The network with these addresses.
     package init(name: String, bind: SocketAddress, peers: [HostIndex: SocketAddress]) {
         self.name = name
         self.bind = bind
@@ -22,23 +21,21 @@ package struct NetworkEndpoint: Sendable {
 
 /// What happened on one heartbeat network since the start.
 package struct NetworkFigures: BitwiseCopyable, Sendable, Equatable {
-    /// Datagrams that the kernel took.
+    /// Datagrams that the kernel accepted.
     package var sent = 0
     /// Datagrams dropped because the socket's buffer was full.
     package var full = 0
-    /// Datagrams for which there was no way: interface down, address gone, no route.
+    /// Datagrams that had no path: the interface was down, the address was gone or there was no route.
     package var unreachable = 0
     /// Datagrams that failed otherwise.
     package var failed = 0
-    /// Datagrams received.
     package var received = 0
-    /// Errors of receiving.
     package var receiveErrors = 0
     /// errno of the last send, 0 when it succeeded.
     package var lastSendError: Int32 = 0
-    /// errno because of which the socket is not open; 0 while it is.
+    /// The errno of the failed open; 0 while the socket is open.
     package var openError: Int32 = 0
-    /// How many bytes may wait in the kernel behind the socket (`SendRoom`); 0 before it was open.
+    /// The size of the socket's send buffer in bytes (`SendRoom`); 0 until the socket opens.
     package var sendRoom = 0
 }
 
@@ -74,16 +71,16 @@ package final class NetworkCounters: Sendable {
 
 /// Heartbeats over UDP, IPv4 and IPv6, over 1..4 networks (section 11).
 ///
-/// Nothing here is fatal once it runs: a socket binds to its address before that is configured (IP_FREEBIND),
-/// a network that cannot be opened is tried again every second, a failed send is counted and the next
-/// heartbeat tries again. Owned by the engine thread; after `init` nothing allocates and nothing blocks.
+/// No error is fatal after `init`. A socket can bind before its address is configured (IP_FREEBIND). A
+/// network that cannot be opened is retried every second. A failed send is counted, and the next heartbeat
+/// tries again. The engine thread owns the transport. After `init`, nothing allocates or blocks.
 ///
-/// Peers that are gone cost the others nothing. What waits for them has room of its own (`SendRoom`). The
-/// sockets are not connected: so no send is answered with the ICMP error of an earlier one.
+/// Dead peers do not affect the others. The send buffer has room for the datagrams queued for them
+/// (`SendRoom`). The sockets are not connected, so a send never fails with the ICMP error of an earlier one.
 package struct UDPTransport: HeartbeatTransport, ~Copyable {
     private struct Network {
         var number: Int32
-        /// The port behind which a link-local address is; its index is looked up at each opening.
+        /// The interface of a link-local address; its index is looked up on each open.
         let zone: String?
         var bind: hf_address
         var peers: [hf_address]
@@ -94,16 +91,16 @@ package struct UDPTransport: HeartbeatTransport, ~Copyable {
     private let sendRoom: Int32
     private var networks: [Network]
     private var nextToRead = 0
-    /// One a network, in the order of the configuration.
+    /// One per network, in the order of the configuration.
     package let counters: [NetworkCounters]
 
-    /// The room for datagrams that wait in the kernel: hundreds of hosts' worth of heartbeats.
+    /// Large enough for the heartbeats of hundreds of hosts.
     private static let receiveBufferBytes: Int32 = 1 << 21
 
-    /// Opens the networks' sockets; one that cannot be opened yet is in `counters[n].openError` and tried
-    /// again.
+    /// Opens one socket per network.
     ///
-    /// `sendRoom` is for tests and measurements that want a smaller one.
+    /// A failure is recorded in `counters[n].openError` and retried. Tests and measurements may pass a
+    /// smaller `sendRoom`.
     package init(_ endpoints: [NetworkEndpoint], sendRoom: Int = SendRoom.ofSocket) throws(SystemError) {
         precondition(!endpoints.isEmpty, "there is at least one heartbeat network")
         precondition(endpoints.count <= 4, "there are at most four heartbeat networks")
@@ -144,7 +141,7 @@ package struct UDPTransport: HeartbeatTransport, ~Copyable {
         return port > 0 ? UInt16(clamping: port) : nil
     }
 
-    /// Tells a peer's address after the start.
+    /// Sets a peer's address after the start.
     ///
     /// For tests, and for addresses that change while armed.
     package mutating func setAddress(of peer: HostIndex, on network: Int, to address: SocketAddress) {
@@ -177,8 +174,7 @@ package struct UDPTransport: HeartbeatTransport, ~Copyable {
         return count(.unreachable, network, code: code)
     }
 
-    /// A port that was removed and made anew has another index, and a socket behind the former one stays
-    /// dumb.
+    /// Reopens the socket if its interface was recreated, because the old interface index no longer works.
     private mutating func reopenIfPortIsNew(_ network: Int) {
         guard let zone = networks[network].zone else { return }
         let now = BootClock().now()
@@ -191,7 +187,7 @@ package struct UDPTransport: HeartbeatTransport, ~Copyable {
         open(network, now: now)
     }
 
-    /// The scopes of the own address and the peers', for the port as it is now.
+    /// Sets the scope of the local and peer addresses to the current interface index.
     private mutating func lookUpZone(_ network: Int) -> Int32 {
         guard let zone = networks[network].zone else { return 0 }
         let index = SocketAddress.index(of: zone)
@@ -201,7 +197,7 @@ package struct UDPTransport: HeartbeatTransport, ~Copyable {
         return 0
     }
 
-    /// Takes the next datagram, the networks in turn.
+    /// Receives the next datagram, polling the networks in turn.
     ///
     /// The corresponding C function is `recvfrom`.
     package mutating func receive(into bytes: inout MutableSpan<UInt8>) -> ReceivedDatagram? {

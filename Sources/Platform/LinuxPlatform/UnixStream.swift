@@ -1,6 +1,6 @@
 import CLinux
 
-/// One Unix stream socket, closed when it goes; nothing it does waits.
+/// A nonblocking Unix stream socket that is closed with its owner.
 package final class UnixStream: Sendable {
     /// The longest path that a Unix socket's address holds.
     package static let pathLimitBytes = 107
@@ -19,7 +19,7 @@ package final class UnixStream: Sendable {
         return UnixStream(owning: descriptor)
     }
 
-    /// What can be read now: nil for nothing yet, empty for the end of the stream.
+    /// Reads the available bytes; nil if there are none yet, empty at the end of the stream.
     package func read() throws(LocalError) -> [UInt8]? {
         var buffer = [UInt8](repeating: 0, count: 16384)
         let count = unsafe buffer.withUnsafeMutableBytes { room in
@@ -32,7 +32,7 @@ package final class UnixStream: Sendable {
         throw error
     }
 
-    /// Writes what fits now of `bytes`, from `offset` on, and says how many bytes that were.
+    /// Writes as much of `bytes` as fits, starting at `offset`, and returns the count.
     package func write(_ bytes: [UInt8], from offset: Int = 0) throws(LocalError) -> Int {
         precondition(offset <= bytes.count, "a write begins within its bytes")
         guard offset < bytes.count else { return 0 }
@@ -55,7 +55,7 @@ package final class UnixStream: Sendable {
         return (found.process, found.user)
     }
 
-    /// Waits until it can be read, or written, at most so long.
+    /// Waits until the stream is readable or writable, or until the timeout.
     package func wait(forWriting: Bool, milliseconds: Int) {
         var list = [StreamWait(self, forWriting: forWriting)]
         StreamWait.wait(&list, milliseconds: milliseconds)
@@ -65,10 +65,10 @@ package final class UnixStream: Sendable {
 /// A Unix stream socket that callers connect to.
 package final class UnixListener: Sendable {
     let descriptor: Int32
-    /// A group may connect as well.
+    /// Whether a group may also connect.
     package let isShared: Bool
 
-    /// Takes the path, for its owner alone and the members of a group that the system knows, and listens.
+    /// Listens at `path`; only the owner and the members of `group`, if it exists, may connect.
     package init(at path: String, sharedWith group: String? = nil) throws(LocalError) {
         // As in `connect`.
         descriptor = unsafe ls_listen(path, 16, 0o600)
@@ -78,7 +78,7 @@ package final class UnixListener: Sendable {
 
     deinit { _ = ls_close(descriptor) }
 
-    /// The next caller, nil when there is none now.
+    /// Accepts a pending connection, if any.
     package func accept() throws(LocalError) -> UnixStream? {
         let accepted = ls_accept(descriptor)
         if accepted >= 0 { return UnixStream(owning: accepted) }
@@ -87,7 +87,7 @@ package final class UnixListener: Sendable {
         throw error
     }
 
-    /// Removes a socket's file that a former life left behind; whether there was one.
+    /// Removes a stale socket file, and returns whether there was one.
     @discardableResult
     package static func removeFile(_ path: String) -> Bool {
         // As in `connect`.
@@ -99,7 +99,7 @@ package final class UnixListener: Sendable {
 package struct StreamWait: Sendable {
     private let descriptor: Int32
     private let forWriting: Bool
-    /// Set by `wait`: something can be done, or the other side is gone.
+    /// Set by `wait` when the descriptor is ready or the peer has gone.
     package private(set) var isReady = false
 
     /// Waits for a stream.
@@ -108,7 +108,7 @@ package struct StreamWait: Sendable {
         self.forWriting = forWriting
     }
 
-    /// Waits for a caller; nil leaves the place empty.
+    /// Waits for a connection; nil waits for nothing.
     package init(_ listener: UnixListener?) {
         descriptor = listener?.descriptor ?? -1
         forWriting = false
@@ -120,10 +120,10 @@ package struct StreamWait: Sendable {
         forWriting = false
     }
 
-    /// The most that one call waits for.
+    /// The maximum number of descriptors per call.
     package static let limit = 64
 
-    /// Waits until one of `list`, at most 64, is ready, or the time is over.
+    /// Waits until an entry of `list` (at most 64) is ready, or until the timeout.
     package static func wait(_ list: inout [StreamWait], milliseconds: Int) {
         precondition(list.count <= limit, "one call waits for at most 64 descriptors")
         var waiting = list.map { ls_waiting(fd: $0.descriptor, for_writing: $0.forWriting, is_ready: false) }
@@ -139,7 +139,6 @@ package final class StreamWaker: Sendable {
     let readEnd: Int32
     private let writeEnd: Int32
 
-    /// A waker that nobody waits for yet.
     package init() throws(LocalError) {
         var ends: [Int32] = [-1, -1]
         // Fills in the two elements.
@@ -153,9 +152,9 @@ package final class StreamWaker: Sendable {
         _ = ls_close(writeEnd)
     }
 
-    /// Ends the wait, or the next one; from any thread.
+    /// Ends the current wait, or else the next one; any thread may call this.
     package func wake() { ls_wake(writeEnd) }
 
-    /// Takes the wakes that came; the waiting thread.
+    /// Consumes pending wakes; the waiting thread calls this.
     package func drain() { ls_drain(readEnd) }
 }

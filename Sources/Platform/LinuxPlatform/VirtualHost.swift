@@ -1,9 +1,9 @@
 /// Whether this host is itself a virtual machine.
 package enum VirtualHost {
-    /// What says so, for people: `the processor (hypervisor flag)`; nil for a physical host.
+    /// Describes the evidence that this host is a VM; nil for a physical host.
     ///
-    /// Xen's dom0 has the flag as well, and runs on the bare machine. `root` stands before every path; a test
-    /// has a folder of its own.
+    /// Xen's dom0 also has the hypervisor flag, but counts as physical. `root` is a prefix for every path,
+    /// for tests.
     package static func evidence(root: String = "") -> String? {
         let capabilities = SmallFile.firstLine(of: root + "/proc/xen/capabilities") ?? ""
         if capabilities.contains("control_d") { return nil }
@@ -15,7 +15,7 @@ package enum VirtualHost {
         return nil
     }
 
-    /// What the firmware of virtual machines says on processors that have no such flag.
+    /// Firmware names that identify a VM on processors without a hypervisor flag.
     private static let vendors = [
         "QEMU", "KVM", "VMware", "Virtual Machine", "Xen", "Google Compute Engine", "OpenStack", "BHYVE",
     ]

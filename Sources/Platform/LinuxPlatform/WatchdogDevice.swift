@@ -2,15 +2,14 @@ import CLinux
 package import LivesetEngine
 package import PoolModel
 
-/// An open `/dev/watchdogN`: armed from its opening on, until a permit disarms it or it resets the host.
+/// An open `/dev/watchdogN`, which is armed until a permit disarms it or it resets the host.
 ///
-/// Dropping the value closes the descriptor *without* the magic character, so the device stays armed:
-/// whatever goes wrong, the host is reset ([SAFE-4]). Drivers for which that is not so are refused ([TIME-1],
-/// [LEASE-2]). See Documentation/watchdog/watchdog-api.rst of the kernel.
+/// Dropping the value closes the descriptor *without* the magic character. The device stays armed, so any
+/// failure resets the host ([SAFE-4]). Drivers that disarm on such a close are refused ([TIME-1], [LEASE-2]).
+/// See the kernel's Documentation/watchdog/watchdog-api.rst.
 package struct WatchdogDevice: ~Copyable, Sendable {
     private let descriptor: Descriptor
     private let isTimeMeasured: Bool
-    /// What it is.
     package private(set) var facts: WatchdogFacts
 
     private init(descriptor: consuming Descriptor, facts: WatchdogFacts, isTimeMeasured: Bool) {
@@ -19,11 +18,10 @@ package struct WatchdogDevice: ~Copyable, Sendable {
         self.isTimeMeasured = isTimeMeasured
     }
 
-    /// Opens, thereby arms and feeds, the device; sets the timeout and reads it back.
+    /// Opens, arms and feeds the device, sets the timeout and reads it back.
     ///
-    /// What can be known from sysfs is checked before the opening; a device that is refused after it is
-    /// closed with the magic character, so that the refusal does not reset the host where the driver allows
-    /// that.
+    /// The facts in sysfs are checked first. A device that is refused after opening is closed with the magic
+    /// character. If the driver allows that, the refusal does not reset the host.
     package static func open(
         _ path: String,
         timeout: TimeSpan,
@@ -48,7 +46,7 @@ package struct WatchdogDevice: ~Copyable, Sendable {
         do throws(WatchdogError) {
             var facts = try read(descriptor, path, hasNoWayOut: kernel.hasNoWayOut)
             if facts.isSoftdog, !allowSoftdog { throw .softdogNotAllowed(path: path) }
-            // A driver without a folder in sysfs (ipmi_watchdog) tells only now what it is.
+            // A driver without a sysfs directory (ipmi_watchdog) can be identified only now.
             if kernel.identity == nil, let limit = facts.driver?.limit() {
                 throw .resetsNothing(path: path, limit: limit)
             }
@@ -63,7 +61,7 @@ package struct WatchdogDevice: ~Copyable, Sendable {
             if pretimeout > .zero {
                 facts.pretimeoutSeconds = setPretimeout(descriptor, wholeSeconds(pretimeout))
             }
-            // Opening arms a device, but for those that start with their first feed (ipmi_watchdog).
+            // Opening arms most devices, but some start only at the first feed (ipmi_watchdog).
             let fed = hf_watchdog_feed(descriptor.number)
             guard fed == 0 else {
                 throw .noWatchdog(SystemError("ioctl(WDIOC_KEEPALIVE)", path, result: fed))
@@ -104,12 +102,12 @@ package struct WatchdogDevice: ~Copyable, Sendable {
         .seconds(driver?.countdown(ofSeconds: seconds) ?? Double(seconds))
     }
 
-    /// W as it counts: the timeout read back, with what the driver is known to add.
+    /// The effective W: the timeout read back, plus the driver's known delay.
     package var timeout: TimeSpan { facts.countdown }
 
-    /// W as the engine is told of an inherited device: `wanted` where this device was asked for it.
+    /// The W reported to the engine for an inherited device, which is `wanted` if the device was set for it.
     ///
-    /// Drivers that are late are asked for less, and count with less than W.
+    /// A slow driver is set to a shorter timeout, and its countdown is below W.
     package func timeout(askedFor wanted: TimeSpan) -> TimeSpan {
         let seconds = WatchdogDevice.wholeSeconds(wanted)
         let driver = isTimeMeasured ? nil : facts.driver
@@ -120,7 +118,7 @@ package struct WatchdogDevice: ~Copyable, Sendable {
     /// The descriptor's number, to be kept in systemd's fd store.
     package var descriptorNumber: Int32 { descriptor.number }
 
-    /// Gives the open device away by its descriptor's number; whoever takes it adopts or closes it.
+    /// Gives up ownership; the caller must adopt or close the returned descriptor.
     package consuming func release() -> Int32 { descriptor.release() }
 
     /// Restarts the countdown; false when it failed.
@@ -128,7 +126,7 @@ package struct WatchdogDevice: ~Copyable, Sendable {
     /// The corresponding C function is `ioctl(WDIOC_KEEPALIVE)`.
     package borrowing func feed() -> Bool { hf_watchdog_feed(descriptor.number) == 0 }
 
-    /// The timeout as it stands now, set anew.
+    /// Sets the timeout and returns the value now in effect.
     ///
     /// The corresponding C function is `ioctl(WDIOC_SETTIMEOUT)`.
     package mutating func setTimeout(_ timeout: TimeSpan) throws(WatchdogError) -> TimeSpan {
@@ -139,7 +137,7 @@ package struct WatchdogDevice: ~Copyable, Sendable {
         return try readTimeout()
     }
 
-    /// The timeout in force, asked of the device.
+    /// Reads the current timeout from the device.
     ///
     /// The corresponding C function is `ioctl(WDIOC_GETTIMEOUT)`.
     package mutating func readTimeout() throws(WatchdogError) -> TimeSpan {
@@ -151,13 +149,12 @@ package struct WatchdogDevice: ~Copyable, Sendable {
 
     /// Stops the countdown, and writes the magic character for the close that follows.
     ///
-    /// The kernel is asked, and believed: with *nowayout* it takes the magic character like any other, closes
-    /// the device and lets it count on; WDIOC_SETOPTIONS is refused with EBUSY while the device is still open
-    /// and can be fed (docs/decisions/0061). A driver that does not know that command is believed by
-    /// its option bits.
+    /// The magic character alone proves nothing. With *nowayout* the kernel accepts it, closes the device and
+    /// keeps counting. WDIOC_SETOPTIONS instead fails with EBUSY, while the device is still open and can be
+    /// fed (docs/decisions/0061). If a driver lacks that command, its option bits decide.
     ///
-    /// The caller then drops the value, which closes the device; or, where this failed, keeps it and goes on
-    /// feeding.
+    /// On success the caller drops the value, which closes the device. On failure the caller keeps feeding
+    /// it.
     package borrowing func disarm(_ permit: consuming DisarmPermit) throws(WatchdogError) {
         let stopped = hf_watchdog_stop(descriptor.number)
         let isUnknown = WatchdogDevice.unknownCommand.contains(stopped)
@@ -188,7 +185,7 @@ package struct WatchdogDevice: ~Copyable, Sendable {
         hasNoWayOut: Bool?
     ) throws(WatchdogError) -> WatchdogFacts {
         var information = hf_watchdog_info()
-        // Fills in the structure of the size it has.
+        // Writes only within the structure.
         let support = unsafe hf_watchdog_support(descriptor.number, &information)
         guard support == 0 else {
             throw .noWatchdog(SystemError("ioctl(WDIOC_GETSUPPORT)", path, result: support))
@@ -214,7 +211,7 @@ package struct WatchdogDevice: ~Copyable, Sendable {
         )
     }
 
-    /// Has the device warn the kernel before its timeout; what it took, nil where it cannot.
+    /// Sets the pretimeout and returns the accepted value; nil if the device has no pretimeout.
     private static func setPretimeout(_ descriptor: borrowing Descriptor, _ seconds: Int32) -> Int32? {
         var value = seconds
         guard unsafe hf_watchdog_set_pretimeout(descriptor.number, &value) == 0 else { return nil }

@@ -1,29 +1,30 @@
 package import PoolModel
 
-/// What Holdfast knows of a watchdog driver beyond what the driver tells (docs/WATCHDOGS.md, with the
-/// sources).
+/// Known properties of a watchdog driver that the driver does not report.
+///
+/// The sources are in docs/WATCHDOGS.md.
 package struct WatchdogDriver: Sendable, Hashable {
     /// The kernel module.
     package let module: String
     /// The names that it gives itself in WDIOC_GETSUPPORT.
     package let identities: [String]
-    /// The least timeout that it takes, in seconds.
+    /// The minimum timeout in seconds.
     package let leastSeconds: Int32
     /// Disarms on the magic character only, although its option bits do not say so.
     package let hasUntoldMagicClose: Bool
     /// How much longer than its timeout it counts, as a factor.
     package let stretch: Double
-    /// What to know before it is relied on; a sentence.
+    /// One sentence that an operator should read before relying on the driver.
     package let remark: String
     /// Parameters of its module that keep it from resetting the host in time.
     let limits: [Limit]
 
-    /// A module parameter with which the driver can be told not to reset the host, or not at once.
+    /// A module parameter that can prevent or delay the reset.
     struct Limit: Sendable, Hashable {
         let parameter: String
-        /// The values with which it resets the host when its time is over.
+        /// The values with which the driver resets the host at the timeout.
         let goodValues: [String]
-        /// What it does with another one.
+        /// What the driver does with any other value.
         let effect: String
     }
 
@@ -57,7 +58,7 @@ package struct WatchdogDriver: Sendable, Hashable {
                 goodValues: ["0"],
                 effect: "it writes to the log and resets nothing"
             ),
-            // Told as `<not set>`.
+            // Logged as `<not set>`.
             Limit(
                 parameter: "soft_reboot_cmd",
                 goodValues: ["<not"],
@@ -67,7 +68,6 @@ package struct WatchdogDriver: Sendable, Hashable {
         "a kernel that hangs or panics is not reset; set kernel.panic to a few seconds"
     )
 
-    /// The drivers that are known.
     package static let all = [
         WatchdogDriver(
             "i6300esb",
@@ -121,7 +121,7 @@ package struct WatchdogDriver: Sendable, Hashable {
         softdog,
     ]
 
-    /// The driver that calls itself so; nil for one that is not known.
+    /// The driver with this identity; nil if it is unknown.
     package static func of(_ identity: String) -> WatchdogDriver? {
         all.first { $0.identities.contains(identity) }
     }
@@ -137,26 +137,26 @@ package struct WatchdogDriver: Sendable, Hashable {
         return nil
     }
 
-    /// What D allows for between the end of a countdown and the reset, in seconds (`Timing.resetDelay`).
+    /// The delay that D allows between the end of a countdown and the reset, in seconds
+    /// (`Timing.resetDelay`).
     private static let allowance = 1.0
 
-    /// Whether two countdowns of so many seconds ([TIME-1]) are later than the allowance covers, with
-    /// some room.
+    /// Whether two countdowns of this length ([TIME-1]) overrun by more than the allowance, less a margin.
     private func isLate(_ seconds: Int32) -> Bool {
         Double(seconds) * (stretch - 1) * 2 > WatchdogDriver.allowance * 0.75
     }
 
-    /// The timeout to ask for, so that a countdown takes no longer than the wanted seconds and the allowance.
+    /// The timeout to request, so that a countdown takes at most `wanted` plus the allowance.
     func secondsToAsk(forSeconds wanted: Int32) -> Int32 {
         isLate(wanted) ? Int32(Double(wanted) / stretch) : wanted
     }
 
-    /// How long a countdown with this timeout may take, the allowance aside: what D has to count with.
+    /// The longest countdown that D must assume for this timeout, not counting the allowance.
     func countdown(ofSeconds seconds: Int32) -> Double {
         isLate(seconds) ? Double(seconds) * stretch : Double(seconds)
     }
 
-    /// The timeout to ask of a driver that is late, for a countdown of `wanted`.
+    /// The timeout to request from a slow driver for a countdown of `wanted`.
     package func secondsToAsk(for wanted: TimeSpan) -> TimeSpan {
         .seconds(Double(secondsToAsk(forSeconds: WatchdogDevice.wholeSeconds(wanted))))
     }
@@ -164,7 +164,6 @@ package struct WatchdogDriver: Sendable, Hashable {
 
 /// A module parameter that keeps a watchdog from resetting its host in time.
 package struct WatchdogLimit: Sendable, Hashable, CustomStringConvertible {
-    /// The parameter.
     package let found: ModuleParameter
     /// What the driver does with it.
     package let effect: String

@@ -8,20 +8,20 @@ package enum WatchdogError: Error, Hashable, Sendable, CustomStringConvertible {
     case noWatchdog(SystemError)
     /// Closing it would disarm it: no MAGICCLOSE, and *nowayout* is not set.
     case closingDisarms(path: String, identity: String)
-    /// The kernel's software watchdog, and the configuration does not allow it.
+    /// The device is the kernel's software watchdog, which the configuration does not allow.
     case softdogNotAllowed(path: String)
     /// A parameter of its module keeps it from resetting the host in time.
     case resetsNothing(path: String, limit: WatchdogLimit)
-    /// The driver says beforehand that it does not take this timeout.
+    /// The timeout is outside the driver's known range.
     case timeoutOutOfRange(path: String, identity: String, seconds: Int32, least: Int32, most: Int32)
     /// The timeout cannot be set or read back.
     case timeoutRefused(SystemError, seconds: Int32)
-    /// An inherited descriptor is not what it was said to be.
+    /// An inherited descriptor is not the watchdog.
     case notInherited(SystemError)
     /// The kernel does not stop it (*nowayout*), or the magic character could not be written.
     case cannotDisarm(SystemError)
 
-    /// The sentence, with the next step.
+    /// The message, with the next step.
     package var description: String {
         switch self {
         case .cannotOpen(let error):

@@ -1,8 +1,8 @@
 package import PoolModel
 
-/// What a watchdog device is and how it was set.
+/// The properties and settings of a watchdog device.
 package struct WatchdogFacts: Hashable, Sendable {
-    /// The device's path; of an inherited one as it was told.
+    /// The device's path; for an inherited device, the path that the caller gave.
     package var path: String
     /// The driver's name for it.
     package var identity: String
@@ -10,11 +10,11 @@ package struct WatchdogFacts: Hashable, Sendable {
     package var options: UInt32
     /// The timeout read back, in seconds.
     package var timeoutSeconds: Int32
-    /// How long a countdown may take; more than the timeout for drivers that are late.
+    /// How long a countdown may take; more than the timeout for slow drivers.
     package var countdown: TimeSpan
-    /// How long before its timeout the device warns the kernel, in seconds; 0 for never, nil where it cannot.
+    /// Seconds before the timeout at which the device warns the kernel; 0 if off, nil if unsupported.
     package var pretimeoutSeconds: Int32?
-    /// Whether the driver can never be disarmed (*nowayout*); nil when the kernel does not tell.
+    /// Whether the driver can never be disarmed (*nowayout*); nil when the kernel does not report it.
     package var hasNoWayOut: Bool?
     /// Whether the watchdog caused the last reset, as the driver says.
     package var causedLastReset: Bool
@@ -25,6 +25,6 @@ package struct WatchdogFacts: Hashable, Sendable {
     package var driver: WatchdogDriver? { WatchdogDriver.of(identity) }
     /// What keeps it from resetting the host in time; nil where nothing is found.
     ///
-    /// Reads the kernel's log and modprobe's configuration: for ordinary threads.
+    /// Call this only on an ordinary thread. It reads the kernel's log and modprobe's configuration.
     package func findLimit() -> WatchdogLimit? { driver?.limit() }
 }

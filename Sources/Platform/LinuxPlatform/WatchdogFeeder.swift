@@ -4,31 +4,33 @@ package import PoolModel
 /// A small process that feeds a watchdog which cannot be stopped (*nowayout*) while no daemon runs
 /// (docs/decisions/0061).
 ///
-/// It gets the open device as its standard input, and as its standard output the locked file that names it.
-/// The lock ends with the process, whatever ends it: a daemon that gets it knows that nobody else feeds,
-/// before it becomes a member whose watchdog has to run out with its lease ([SAFE-4]).
+/// Its standard input is the open device. Its standard output is a locked file that holds its PID. The lock
+/// is released however the process ends, so a daemon that gets the lock knows that no other process feeds.
+/// The daemon must know this before it joins, because a member's watchdog must expire with its lease
+/// ([SAFE-4]).
 package struct WatchdogFeeder: Sendable {
-    /// The file, in a directory that a boot empties.
+    /// The lock file, in a directory that is emptied at boot.
     package let path: String
 
     /// The feeder of the daemon with this run directory.
     package init(directory: String) { path = directory + "/watchdog-feeder" }
 
-    /// Starts it on an open device; its process number.
+    /// Starts the feeder on an open device and returns its PID.
     ///
-    /// The caller's own descriptor stays open: from now on both may feed, and the caller is to end.
+    /// The caller's descriptor stays open. Both processes may feed until the caller exits, which it should do
+    /// next.
     package func start(program: String, arguments: [String], device: Int32) throws(SystemError) -> Int32 {
         let file = try Descriptor.open(path, [.write, .create])
         try file.lock(path: path)
         let process = try ChildProcess.start(program, arguments, input: device, output: file.number)
-        // Whoever ends it needs the number, and needs it only while the lock is held.
+        // `end` needs the PID, and only while the lock is held.
         try SmallFile.writeAll(Array("\(process.pid)\n".utf8), to: file.number, path: path)
         return process.pid
     }
 
-    /// Ends the one that runs, if any; whether there was one.
+    /// Ends the running feeder, and returns whether there was one.
     ///
-    /// On return nobody feeds for a former daemon. An error means that one still may.
+    /// On return no feeder runs. After an error one may still run.
     package func end(deadline: MonotonicInstant) throws(SystemError) -> Bool {
         let file: Descriptor
         do throws(SystemError) {
@@ -53,7 +55,7 @@ package struct WatchdogFeeder: Sendable {
         }
     }
 
-    /// Nothing where the file does not name a process yet.
+    /// Signals the feeder, unless the file holds no PID yet.
     private func signal(_ number: Int32) {
         guard let process = SmallFile.firstLine(of: path).flatMap({ Int32($0) }), process > 1 else { return }
         let handle = hf_pidfd_open(process)

@@ -1,10 +1,8 @@
 import CLinux
 
-/// Who has a watchdog device open; for messages and the command line, on an ordinary thread.
+/// A process that has a watchdog device open; for messages and the command line, on an ordinary thread.
 package struct WatchdogHolder: Hashable, Sendable, CustomStringConvertible {
-    /// The process.
     package let process: Int32
-    /// Its name.
     package let name: String
 
     /// `systemd (1): RuntimeWatchdogSec= in /etc/systemd/system.conf`.
@@ -23,7 +21,7 @@ package struct WatchdogHolder: Hashable, Sendable, CustomStringConvertible {
         "holdfastd": "another or a former daemon of Holdfast",
     ]
 
-    /// The processes that hold the device at `path`, under whichever of its names; empty when none is seen.
+    /// The visible processes that hold the device at `path` under any of its names.
     ///
     /// Looks at the descriptors of every process, which needs root.
     package static func all(of path: String) -> [WatchdogHolder] {
@@ -42,7 +40,7 @@ package struct WatchdogHolder: Hashable, Sendable, CustomStringConvertible {
             } ?? []
     }
 
-    /// Whether both paths lead to one device; false where one of them leads nowhere.
+    /// Whether both paths exist and refer to the same device.
     package static func isSameDevice(_ path: String, _ other: String) -> Bool {
         guard let left = try? FileStatus.of(path), let right = try? FileStatus.of(other) else { return false }
         if left.kind == .character, right.kind == .character {
@@ -56,8 +54,9 @@ package struct WatchdogHolder: Hashable, Sendable, CustomStringConvertible {
         return left == right
     }
 
-    /// Reads where the links lead, and looks only at those into /dev: what is open on a dead server
-    /// is left alone.
+    /// Whether the process has one of the devices open.
+    ///
+    /// It follows only links into /dev, so it never touches a file on a dead server.
     private static func holds(_ process: Int32, _ devices: [FileStatus]) -> Bool {
         let folder = "/proc/\(process)/fd"
         for name in (try? Folder.names(in: folder)) ?? [] {

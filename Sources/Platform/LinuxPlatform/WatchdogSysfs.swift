@@ -1,10 +1,9 @@
 package import PoolModel
 
-/// What sysfs says of a watchdog device without opening it, which would arm it; nil where it says nothing.
+/// The sysfs attributes of a watchdog device, which can be read without arming it.
 ///
-/// Documentation/ABI/testing/sysfs-class-watchdog of the kernel. Drivers outside of the kernel's watchdog
-/// core
-/// (ipmi_watchdog) have no such folder.
+/// A missing attribute is nil. See the kernel's Documentation/ABI/testing/sysfs-class-watchdog. Drivers
+/// outside the kernel's watchdog core (ipmi_watchdog) have no such directory.
 package struct WatchdogSysfs: Hashable, Sendable {
     /// The driver's name for it.
     package internal(set) var identity: String?
@@ -14,16 +13,16 @@ package struct WatchdogSysfs: Hashable, Sendable {
     package let state: String?
     /// The timeout in force, in seconds.
     package let timeoutSeconds: Int32?
-    /// The least timeout, in seconds; 0 where the driver names none.
+    /// The minimum timeout in seconds; 0 if the driver reports none.
     package let leastSeconds: Int32?
-    /// The largest timeout, in seconds; 0 where the driver names none.
+    /// The maximum timeout in seconds; 0 if the driver reports none.
     package let mostSeconds: Int32?
     /// How long before the timeout the kernel is warned, in seconds.
     package let pretimeoutSeconds: Int32?
     /// What caused the last reset, as bits; 32 for the watchdog.
     package let bootStatus: Int32?
 
-    /// What sysfs says of the device at `path`.
+    /// Reads the attributes of the device at `path`.
     package init(_ path: String) {
         let directory = WatchdogSysfs.directory(of: path)
         func line(_ name: String) -> String? {
@@ -53,7 +52,7 @@ package struct WatchdogSysfs: Hashable, Sendable {
 
     /// Why a countdown of this length would be refused, before anything is armed; nil when it would not.
     ///
-    /// Some drivers are asked for less, for they take longer, and some tell the kernel no least timeout.
+    /// Slow drivers are set to a shorter timeout. Some drivers report no minimum to the kernel.
     package func objection(to countdown: TimeSpan, path: String, isTimeMeasured: Bool) -> WatchdogError? {
         let driver = WatchdogDriver.of(identity ?? "")
         if let limit = driver?.limit() { return .resetsNothing(path: path, limit: limit) }

@@ -1,11 +1,12 @@
 import CLinux
 
-/// A file that is there whole or not at all, whatever happens while it is written.
+/// Writes files atomically.
 package enum WholeFile {
-    /// Writes `pieces`, one after another, as the file `name` of `directory`; a former one is replaced.
+    /// Creates or replaces the file `name` in `directory` with the concatenated `pieces`.
     ///
-    /// Written under another name, synced, renamed, and the directory synced. After an error the former file
-    /// stands, and what was written is removed. Blocks as long as the file system does.
+    /// It writes a temporary file, syncs it, renames it and syncs the directory. If the write or the rename
+    /// fails, the old file remains and the temporary file is removed. It blocks as long as the file system
+    /// does.
     package static func write(
         _ pieces: [[UInt8]],
         as name: String,
@@ -19,7 +20,7 @@ package enum WholeFile {
             let renamed = unsafe hf_rename(temporary, path)
             guard renamed == 0 else { throw SystemError("rename", path, result: renamed) }
         } catch {
-            // The former file stands either way.
+            // The old file remains even if this fails.
             _ = unsafe hf_unlink(temporary)
             throw error
         }

@@ -3,14 +3,13 @@ import CCrypto
 
 /// HMAC-SHA256 (RFC 2104, FIPS 198-1) with libcrypto's SHA-256, under one key or two.
 ///
-/// The hash states after the inner and the outer key block are computed once and copied for each message, so
-/// a code costs no allocation, no lock and two compressions less than from the key. Measured here (OpenSSL
-/// 3.0.19, 1,200 bytes): 0.63 us and no allocation, against 0.71 us and two allocations with EVP_MAC and a
-/// reused context; that is why the older SHA256_* functions are used (docs/FORMATS.md, section 7). One a
-/// thread; no call blocks.
+/// The hash states after the inner and outer key blocks are computed once and copied for each message. This
+/// saves two compressions and needs no allocation or lock. With OpenSSL 3.0.19 and 1,200 bytes, a code takes
+/// 0.63 us. EVP_MAC with a reused context takes 0.71 us and two allocations. That is why the older SHA256_*
+/// functions are used (docs/FORMATS.md, section 7). Use one authenticator per thread. No call blocks.
 ///
-/// Rotating the key without a gap takes three steps, each done on all hosts before the next: old + new as
-/// previous; new + old as previous; new alone.
+/// Key rotation takes three steps, each completed on all hosts before the next. First add the new key as
+/// `previous`. Then swap the two keys. Then remove the old key.
 @safe
 package struct HMACAuthenticator: MessageAuthenticator, ~Copyable {
     private var current: KeyStates

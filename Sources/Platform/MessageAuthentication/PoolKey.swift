@@ -2,7 +2,6 @@
 ///
 /// It is neither printable nor comparable by accident; its bytes go to `HMACAuthenticator` and nowhere else.
 package struct PoolKey: BitwiseCopyable, Sendable {
-    /// How many bytes a key has.
     package static let byteCount = 32
     let bytes: InlineArray<32, UInt8>
 

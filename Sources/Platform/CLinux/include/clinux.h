@@ -1,8 +1,8 @@
 /* CLinux: the only place where Holdfast reads errno.
 
-   Every function is one system call, or one that belongs together with its flags, made fit for Swift: no
-   variadic calls, no macros, no GNU-only names.
-   Results below zero are -errno. EINTR is retried here. EAGAIN is returned as -EAGAIN and told apart by
+   Each function wraps one system call, or a few that belong together, for use from Swift: no variadic
+   calls, no macros, no GNU-only names.
+   A negative result is -errno. EINTR is retried here. EAGAIN is returned as -EAGAIN; test for it with
    `hf_is_again`. Nothing here allocates unless its comment says so. */
 #pragma once
 #include "clinux_file.h"

@@ -25,20 +25,20 @@ int hf_epoll_remove(int epoll, int fd);
 /* Waits; returns the number of tokens stored. EINTR counts as 0 tokens, so that callers look at their
    clock. */
 int hf_epoll_wait(int epoll, uint64_t *tokens, int capacity, int timeout_milliseconds);
-/* Waits for one descriptor: 1 = ready (or failed: the next call tells), 0 = the time is over. */
+/* Waits for one descriptor: 1 = ready or failed (the next call shows which), 0 = timeout. */
 int hf_poll(int fd, bool readable, bool writable, int timeout_milliseconds);
 
 int hf_eventfd_create(void);
-/* Adds one; never blocks, a full counter is as good as a wake. */
+/* Adds one and never blocks. A full counter also wakes the reader. */
 void hf_eventfd_signal(int fd);
 void hf_eventfd_drain(int fd);
 
 /* timerfd on CLOCK_BOOTTIME. */
 int hf_timerfd_create(void);
-/* One expiry at this absolute point; 0 disarms. Takes back an expiry that was not read yet. */
+/* Sets one expiry at this absolute time; 0 disarms. Clears any unread expiry. */
 int hf_timerfd_set(int fd, int64_t boot_clock);
 
-/* The body of a thread; `context` is its own to release. */
+/* The body of a thread. It must release `context`. */
 typedef void (*hf_thread_body)(void *context);
 
 struct hf_thread {
@@ -46,9 +46,9 @@ struct hf_thread {
     int32_t realtime_error; /* 0: SCHED_RR granted, or none was asked for; else the errno of the refusal */
 };
 
-/* Starts a thread with its stack touched before the body runs. priority 1..99: SCHED_RR with
-   SCHED_RESET_ON_FORK; 0: ordinary. A refused priority is reported, the thread runs all the same. All
-   signals are blocked in it. Returns once the thread has tried to set its priority. Allocates. */
+/* Starts a thread, with all signals blocked and its stack touched before the body runs. Priority 1..99 is
+   SCHED_RR with SCHED_RESET_ON_FORK; 0 is ordinary. A refused priority is reported, and the thread still
+   runs. Returns once the thread has tried to set its priority. Allocates. */
 int hf_thread_start(hf_thread_body body, void *context, const char *name, int priority, size_t stack_size,
                     struct hf_thread *thread);
 /* Waits for the end of the thread. */

@@ -11,7 +11,7 @@ enum {
     HF_CREATE = 4,     /* O_CREAT */
     HF_EXCLUSIVE = 8,  /* O_EXCL */
     HF_TRUNCATE = 16,  /* O_TRUNC */
-    HF_DIRECT = 32,    /* O_DIRECT: past the page cache */
+    HF_DIRECT = 32,    /* O_DIRECT: bypasses the page cache */
     HF_SYNCED = 64,    /* O_DSYNC: a write returns once it is on the medium */
     HF_DIRECTORY = 128,/* O_DIRECTORY */
     HF_NONBLOCK = 256, /* O_NONBLOCK */
@@ -31,7 +31,7 @@ struct hf_file_status {
     uint32_t device_minor;
     uint64_t size;        /* bytes, of a regular file */
     uint64_t inode;
-    uint32_t filesystem_major; /* of the device that the file lies on */
+    uint32_t filesystem_major; /* of the device that holds the file */
     uint32_t filesystem_minor;
 };
 
@@ -62,7 +62,7 @@ int hf_remove_directory(const char *path);
 int hf_change_mode(const char *path, unsigned mode);
 int hf_status_of_fd(int fd, struct hf_file_status *status);
 int hf_status_of_path(const char *path, struct hf_file_status *status);
-/* readlink; the length, the text is not ended with 0. */
+/* readlink. Returns the length; the text is not NUL-terminated. */
 long hf_read_link(const char *path, char *text, size_t size);
 /* The next name of a directory; 1 = a name, 0 = the end. `directory` comes from hf_directory_open; both
    allocate. */
@@ -80,7 +80,7 @@ int hf_drop_cache(int fd, bool is_block_device);
 int hf_lock(int fd, bool exclusive);
 int hf_unlock(int fd);
 
-/* 64-byte-or-more aligned memory for O_DIRECT; allocates. NULL when there is none. */
+/* Allocates memory for O_DIRECT, aligned to 64 bytes or more. Returns NULL on failure. */
 void *hf_allocate_aligned(size_t alignment, size_t size);
 void hf_free(void *memory);
 /* Random bytes from the kernel. */

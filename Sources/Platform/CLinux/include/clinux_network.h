@@ -4,7 +4,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* An address with its port. family 4 or 6; an IPv4 address stands in the first four bytes. */
+/* An address with its port. family 4 or 6; an IPv4 address uses the first four bytes. */
 struct hf_address {
     int32_t family;
     uint16_t port;   /* host byte order */
@@ -12,25 +12,25 @@ struct hf_address {
     uint8_t bytes[16];
 };
 
-/* Numbers only, never DNS: "10.0.0.1", "fd00::1", "fe80::1%eth0". The port is left alone. -EINVAL when it
-   is none. */
+/* Parses a numeric address without DNS: "10.0.0.1", "fd00::1", "fe80::1%eth0". The port is not changed.
+   Returns -EINVAL for other text. */
 int hf_address_parse(const char *text, struct hf_address *address);
-/* Text without port, ended with 0. */
+/* Writes the address as NUL-terminated text, without the port. */
 int hf_address_text(const struct hf_address *address, char *text, size_t size);
 
-/* UDP socket bound to `address`; also before the address is configured (IP_FREEBIND). Nonblocking. The
-   buffers are in bytes, as socket(7) counts them: with the kernel's own data about each datagram. */
+/* Opens a nonblocking UDP socket bound to `address`, which need not be configured yet (IP_FREEBIND). Buffer
+   sizes are in bytes and include the kernel's overhead per datagram, as in socket(7). */
 int hf_udp_open(const struct hf_address *address, int receive_buffer, int send_buffer);
-/* The bytes of the send buffer that the socket really has. */
+/* The actual size of the socket's send buffer in bytes. */
 int hf_udp_send_buffer(int fd);
 /* sendto; the whole datagram or an error. */
 long hf_udp_send(int fd, const void *bytes, size_t count, const struct hf_address *to);
-/* recvfrom; the real length of the datagram, also where it is longer than `count` (MSG_TRUNC). */
+/* recvfrom; the real length of the datagram, even if it is longer than `count` (MSG_TRUNC). */
 long hf_udp_receive(int fd, void *bytes, size_t count, struct hf_address *from);
 /* The port that a socket is bound to. */
 int hf_udp_port(int fd);
 
-/* A netlink socket that tells of link changes. Nonblocking. */
+/* A netlink socket that reports link changes. Nonblocking. */
 int hf_link_watch_open(void);
 /* Asks for the state of all interfaces; the answers come through hf_link_watch_next. */
 int hf_link_watch_request(int fd);
@@ -40,29 +40,29 @@ struct hf_link_change {
     bool removed;        /* RTM_DELLINK */
     bool is_up;          /* administratively up */
     bool has_carrier;    /* lower layer up */
-    uint32_t carrier_ups; /* how often it gained its carrier since it exists */
-    char name[16];       /* ended with 0 */
+    uint32_t carrier_ups; /* how often it gained its carrier since it was created */
+    char name[16];       /* NUL-terminated */
 };
-/* Reads one packet and stores up to `capacity` changes: the number, -EAGAIN when there is none, -ENOBUFS
-   when the kernel dropped some (ask anew). `buffer` is room for one packet, at least 32 KiB. */
+/* Reads one packet and stores up to `capacity` changes. Returns their number, -EAGAIN if no packet waits, or
+   -ENOBUFS if the kernel dropped some (repeat the request). `buffer` needs at least 32 KiB. */
 int hf_link_watch_next(int fd, void *buffer, size_t size, struct hf_link_change *changes, int capacity);
 /* Interface index of a name; -errno. */
 int hf_link_index(const char *name);
 
-/* An interface of this host, or an address that one has: family 0, 4 or 6. */
+/* An interface of this host (family 0), or one of its addresses (family 4 or 6). */
 struct hf_own_address {
     struct hf_address address; /* port 0 */
-    char name[16];             /* of the interface; ended with 0 */
+    char name[16];             /* of the interface; NUL-terminated */
 };
 /* All interfaces and their addresses: stores up to `capacity` and returns how many there are; -errno.
    getifaddrs. */
 int hf_own_addresses(struct hf_own_address *list, int capacity);
 
-/* A socket that is given a copy of each datagram that comes to `address` and its port; the socket that is
-   bound there still gets it. -EADDRNOTAVAIL where this host has no such address, -EPERM without CAP_NET_RAW.
-   Nonblocking. A raw socket with a filter: raw(7), packet filters in socket(7). */
+/* Opens a nonblocking socket that receives a copy of each datagram sent to `address` and its port. The socket
+   bound there still gets the datagram. Returns -EADDRNOTAVAIL if this host has no such address, and -EPERM
+   without CAP_NET_RAW. It is a raw socket with a packet filter: see raw(7) and socket(7). */
 int hf_udp_tap_open(const struct hf_address *address);
-/* The content of the next datagram, at most `count` bytes of it, and who sent it: its length; -errno. */
+/* Stores up to `count` bytes of the next datagram, and its sender. Returns its length or -errno. */
 long hf_udp_tap_receive(int fd, int family, void *bytes, size_t count, struct hf_address *from);
 
 /* ICMP echo socket for `family`: a ping socket, else a raw one. Nonblocking. `raw` tells which. */

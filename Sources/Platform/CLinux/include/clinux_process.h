@@ -12,7 +12,7 @@ int hf_pidfd_signal(int pidfd, int signal);
 int hf_reap(int32_t pid, int32_t *status);
 int32_t hf_own_pid(void);
 uint32_t hf_own_user(void);
-/* Whether this process is in another PID namespace than the first one of the machine: 1, 0, or -errno. */
+/* Whether this process is outside the machine's initial PID namespace: 1, 0, or -errno. */
 int hf_in_pid_namespace(void);
 /* Blocks SIGTERM, SIGINT and SIGHUP in the whole process and gives a signalfd for them. */
 int hf_signalfd_create(void);

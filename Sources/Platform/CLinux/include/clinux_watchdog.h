@@ -25,11 +25,11 @@ int hf_watchdog_set_pretimeout(int fd, int32_t *seconds);
 int hf_watchdog_pretimeout(int fd, int32_t *seconds);
 /* WDIOC_KEEPALIVE, with a valid int: FUSE devices refuse NULL. */
 int hf_watchdog_feed(int fd);
-/* Stops the countdown: WDIOC_SETOPTIONS with WDIOS_DISABLECARD. -EBUSY: never (nowayout). */
+/* Stops the countdown: WDIOC_SETOPTIONS with WDIOS_DISABLECARD. Returns -EBUSY with nowayout. */
 int hf_watchdog_stop(int fd);
 /* WDIOC_GETBOOTSTATUS */
 int hf_watchdog_boot_status(int fd, int32_t *bits);
 
-/* reboot(2) with RB_AUTOBOOT: resets the host (in a PID namespace: ends the namespace). Never call it in a
-   test outside a PID namespace of one's own. Returns only when it failed. */
+/* reboot(2) with RB_AUTOBOOT: resets the host, or ends the PID namespace if called in one. A test may call it
+   only in its own PID namespace. Returns only on failure. */
 int hf_reset_host(void);

@@ -9,7 +9,7 @@
 int ls_listen(const char *path, int backlog, unsigned mode);
 /* Lets the members of a group connect as well; -ENOENT where the system does not know it. */
 int ls_share(const char *path, const char *group);
-/* The next caller; -EAGAIN when there is none. */
+/* Accepts the next connection; -EAGAIN if there is none. */
 int ls_accept(int listener);
 /* Connects at once or not at all: a full queue gives -EAGAIN. */
 int ls_connect(const char *path);
@@ -41,14 +41,14 @@ void ls_drain(int fd);
 
 /* One datagram to a Unix socket, with a descriptor (SCM_RIGHTS) or -1. @ begins an abstract path. */
 int ls_send_datagram(const char *path, const void *bytes, size_t count, int fd);
-/* The whole text to standard error; a closed one loses it. */
+/* Writes the whole text to standard error. The text is lost if the stream is closed. */
 void ls_write_error(const void *bytes, size_t count);
 
 /* Blocks SIGTERM and SIGINT in this and all threads started later, ignores SIGPIPE, and gives a signalfd. */
 int ls_stop_signals(void);
 /* The next signal's number; -EAGAIN when there is none. */
 int ls_next_signal(int fd);
-/* The error's words, ended with 0. */
+/* Writes the error message as NUL-terminated text. */
 void ls_error_text(int code, void *text, size_t size);
 uint32_t ls_own_user(void);
 int32_t ls_own_process(void);
