@@ -51,7 +51,7 @@ package struct Descriptor: ~Copyable, Sendable {
         guard result == 0 else { throw SystemError("fcntl(F_OFD_SETLK)", path, result: result) }
     }
 
-    /// The word at the start of the file; nil where the file is shorter.
+    /// The word at the start of the file; nil if the file is shorter.
     ///
     /// The corresponding C function is `pread`.
     package func firstWord() -> Int64? {

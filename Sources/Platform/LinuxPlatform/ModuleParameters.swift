@@ -76,7 +76,7 @@ struct ModuleParameters: Sendable {
         return newest
     }
 
-    /// All records that the kernel still has; empty where this process may not read them.
+    /// All records that the kernel still has; empty if this process may not read them.
     private func kernelLog() -> String {
         guard let log = try? Descriptor.open(root + "/dev/kmsg", [.read, .nonblocking]) else { return "" }
         var content: [UInt8] = []

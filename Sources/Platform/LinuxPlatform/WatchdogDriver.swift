@@ -126,7 +126,7 @@ package struct WatchdogDriver: Sendable, Hashable {
         all.first { $0.identities.contains(identity) }
     }
 
-    /// What keeps this driver from resetting the host in time; nil where nothing is found.
+    /// What keeps this driver from resetting the host in time; nil if nothing is found.
     func limit(_ parameters: ModuleParameters = ModuleParameters()) -> WatchdogLimit? {
         for limit in limits {
             guard let found = parameters.parameter(limit.parameter, of: module) else { continue }

@@ -3,12 +3,12 @@ import LinuxPlatform
 package import PoolModel
 package import StatefileMedium
 
-/// A regular file or block device of the kernel as a statefile's device.
+/// A statefile device backed by a regular file or a kernel block device.
 ///
-/// Deadlines are the kernel's: a call that hangs, hangs. A write that was reported as failed may still land
-/// for `lateWriteWait`: a path below may have sent it again, or its target may hold it back. Where the page
-/// cache is not bypassed it may land until a later fdatasync succeeds. The path is opened anew after any
-/// error, so that a device that went away and came back, or a remounted filesystem, is found.
+/// Only the kernel's timeouts apply, so a call may hang. A failed write may still land for `lateWriteWait`,
+/// because a lower layer may have resent it or the target may be holding it. With the page cache in use, it
+/// may land until a later fdatasync succeeds. The path is reopened after any error, which picks up a device
+/// that came back or a remounted filesystem.
 package struct BlockDevice: FlatStatefileDevice, ~Copyable, Sendable {
     private let path: String
     private let access: DeviceAccess
@@ -19,7 +19,6 @@ package struct BlockDevice: FlatStatefileDevice, ~Copyable, Sendable {
     private var hasFailed = false
     private var hasMadeFile = false
 
-    /// What was found at the last opening.
     package private(set) var facts: DeviceFacts
     /// Failed writes that may still be carried out.
     package private(set) var lateWrites = LateWrites()
@@ -29,8 +28,7 @@ package struct BlockDevice: FlatStatefileDevice, ~Copyable, Sendable {
         set { lateWrites.wait = newValue }
     }
 
-    /// The device at `path`; with `createByteCount` a regular file is made at the opening where there is
-    /// none.
+    /// The device at `path`; with `createByteCount`, `open` creates a regular file if none exists.
     package init(path: String, access: DeviceAccess, createByteCount: Int? = nil) {
         self.path = path
         self.access = access
@@ -40,21 +38,19 @@ package struct BlockDevice: FlatStatefileDevice, ~Copyable, Sendable {
         facts.mayRepeatWrites = BlockStack().isMultipath(path)
     }
 
-    /// File or block device, as it stands now; what cannot be seen counts as a device.
+    /// Whether the path is a file or a block device; an inaccessible path counts as a block device.
     private static func kind(of path: String) -> TransportKind {
         (try? FileStatus.of(path))?.kind == .regular ? .file : .block
     }
 
-    /// The path.
     package var place: String { path }
-    /// The path as the one way.
     package var paths: [PathFigures] { [figures] }
-    /// A second descriptor harms nobody.
+    /// False, because a second descriptor does not affect the first.
     package var endsFormerSession: Bool { false }
-    /// A former process is told by its lock, a former boot by its waiting time.
+    /// Nil, because the lock covers a former process and the waiting time covers a former boot.
     package var pathOfFormerWrites: String? { nil }
 
-    /// Opens the path where it is not open, or failed since.
+    /// Opens the path if it is closed or has failed.
     package mutating func open(until deadline: MonotonicInstant) throws(StatefileError) -> Bool {
         if hasFailed { file = nil }
         if file != nil { return false }
@@ -77,17 +73,15 @@ package struct BlockDevice: FlatStatefileDevice, ~Copyable, Sendable {
         }
     }
 
-    /// Closes the path.
     package mutating func close() { file = nil }
 
-    /// Removes the file that this device made.
+    /// Removes the file that this device created.
     package mutating func takeBackWhatWasMade(until deadline: MonotonicInstant) {
         close()
         if hasMadeFile { StatefileFile.remove(path) }
         hasMadeFile = false
     }
 
-    /// Reads from the medium.
     package mutating func read(
         offsetBytes: Int,
         byteCount: Int,
@@ -105,7 +99,6 @@ package struct BlockDevice: FlatStatefileDevice, ~Copyable, Sendable {
         figures.note(latency: clock.now() - start)
     }
 
-    /// Writes to the medium.
     package mutating func write(
         _ buffer: borrowing AlignedBuffer,
         byteCount: Int,
@@ -128,7 +121,7 @@ package struct BlockDevice: FlatStatefileDevice, ~Copyable, Sendable {
         figures.note(latency: clock.now() - start)
     }
 
-    /// What the page cache holds of failed writes is on the medium, or lost, once fdatasync succeeds.
+    /// Calls fdatasync, after which failed writes in the page cache are either on the medium or lost.
     package mutating func settle(until deadline: MonotonicInstant) {
         guard lateWrites.mayLand, file?.synchronize() == true else { return }
         lateWrites.mayLand = false

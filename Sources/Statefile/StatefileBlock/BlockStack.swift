@@ -1,20 +1,18 @@
 import LinuxPlatform
 
-/// What lies below a file or block device of the kernel, as sysfs says.
+/// Reads from sysfs which layers are below a file or block device.
 ///
-/// Two layers of the kernel send a write again, over another path, when one path failed: dm-multipath and the
-/// multipath of NVMe. The first attempt may then be carried out late, even after the write was reported as
-/// failed.
+/// Two kernel layers resend a write over another path when one path fails: dm-multipath and NVMe multipath.
+/// The first attempt may then land late, even after the write was reported as failed.
 package struct BlockStack: Sendable {
     private let root: String
 
-    /// More layers than any real stack has: sysfs has no circles, but a test's folder may.
+    /// Deeper than any real stack; sysfs has no cycles, but a test's folder may.
     private static let depthLimit = 8
 
-    /// The stack as the sysfs at `root` tells it.
     package init(sysfs root: String = "/sys") { self.root = root }
 
-    /// Whether the device at `path`, or the one that the file at `path` lies on, is multipath or rests on it.
+    /// Whether the device at `path`, or the device that holds the file at `path`, has a multipath layer.
     package func isMultipath(_ path: String) -> Bool {
         guard let status = try? FileStatus.of(path) else { return false }
         switch status.kind {
@@ -33,9 +31,9 @@ package struct BlockStack: Sendable {
     private func isMultipath(_ device: String, depth: Int) -> Bool {
         guard depth < BlockStack.depthLimit else { return false }
         if SmallFile.firstLine(of: device + "/dm/uuid")?.hasPrefix("mpath-") == true { return true }
-        // The one device in front of several controllers belongs to the subsystem, not to a controller.
+        // An NVMe multipath device belongs to the subsystem, not to a controller.
         if Folder.target(ofLink: device)?.contains("/nvme-subsystem/") == true { return true }
-        // A partition's folder lies in that of its disk, and only the disk has `slaves`.
+        // A partition's folder is inside that of its disk, and only the disk has `slaves`.
         if SmallFile.firstLine(of: device + "/partition") != nil {
             return isMultipath(device + "/..", depth: depth + 1)
         }

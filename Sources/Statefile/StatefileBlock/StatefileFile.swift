@@ -3,25 +3,25 @@ import CLinux
 package import LinuxPlatform
 package import StatefileMedium
 
-/// A regular file or block device that holds, or shall hold, a statefile; opened past the page cache.
+/// A regular file or block device for a statefile, opened to bypass the page cache.
 ///
-/// One thread at a time uses it; every call may block as long as the storage does. Reads come from the medium
-/// and writes are on it when the call returns (O_DIRECT and O_DSYNC). A filesystem that refuses O_DIRECT
-/// (tmpfs, some FUSE) is used with O_DSYNC alone, the cache dropped before each read; `isDirect` tells.
+/// One thread at a time uses it. Every call may block as long as the storage does. Reads come from the
+/// medium, and writes are on it when the call returns (O_DIRECT and O_DSYNC). If the filesystem refuses
+/// O_DIRECT (tmpfs, some FUSE), `isDirect` is false: only O_DSYNC is used, and the cache is dropped before
+/// each read.
 package struct StatefileFile: ~Copyable, Sendable {
     private let descriptor: Descriptor
     /// The path it was opened with.
     package let path: String
     /// Regular file or block device.
     package let kind: FileStatus.Kind
-    /// The real size at the opening.
+    /// The actual size when it was opened.
     package let byteCount: Int
     /// The smallest unit of a write: the device's logical block size, 512 for a file.
     package let logicalBlockBytes: Int
-    /// Whether the page cache is bypassed; without it a write that failed may still land later.
+    /// Whether the page cache is bypassed; if not, a write that failed may still land later.
     package let isDirect: Bool
 
-    /// Opens `path`.
     package static func open(
         _ path: String,
         _ access: DeviceAccess
@@ -93,7 +93,7 @@ package struct StatefileFile: ~Copyable, Sendable {
     ) throws(StatefileError) {
         precondition(byteCount <= buffer.byteCount, "a read fits its buffer")
         if !isDirect { _ = hf_drop_cache(descriptor.number, kind == .block) }
-        // The buffer has at least `byteCount` bytes and lives over the call.
+        // The buffer has at least `byteCount` bytes and outlives the call.
         let got = unsafe hf_pread(descriptor.number, buffer.baseAddress, byteCount, UInt64(offsetBytes))
         guard got >= 0 else {
             throw .readFailed(failure("pread", got), offsetBytes: offsetBytes, byteCount: byteCount)
@@ -136,10 +136,10 @@ package struct StatefileFile: ~Copyable, Sendable {
 
     private static func isBlockDevice(_ path: String) -> Bool { (try? FileStatus.of(path))?.kind == .block }
 
-    /// Makes a regular file of `byteCount` zeros where there is none, or an empty one, which a command left
-    /// behind that was cut off; false where there is something.
+    /// Creates a regular file of `byteCount` zeros, or returns false if the path is taken.
     ///
-    /// Nothing stays of a file that could not get its size.
+    /// It reuses an empty file, which an interrupted command may have left. It removes the file if setting
+    /// the size fails.
     static func make(_ path: String, byteCount: Int) throws(StatefileError) -> Bool {
         if let status = try? FileStatus.of(path), status.kind != .regular || status.byteCount > 0 {
             return false
@@ -169,7 +169,7 @@ package struct StatefileFile: ~Copyable, Sendable {
         let isDirect: Bool
     }
 
-    /// With O_DIRECT where the filesystem takes it at the opening and at a first read; else without.
+    /// Opens with O_DIRECT, and falls back if the filesystem refuses it at the open or the first read.
     private static func openDirect(_ path: String, _ mode: OpenMode) throws(StatefileError) -> Opened {
         if let status = try? FileStatus.of(path), status.kind != .regular, status.kind != .block {
             throw .unusableKind(path: path, kind: status.kind)
@@ -191,8 +191,8 @@ package struct StatefileFile: ~Copyable, Sendable {
 
     private static func takesDirectReads(_ descriptor: borrowing Descriptor) -> Bool {
         let buffer = AlignedBuffer(minimumByteCount: 4096)
-        // 4096 bytes are read into 4096. Only EINVAL says no; another error is the storage's and shows up
-        // later.
+        // The buffer holds the 4096 bytes. Only EINVAL means that O_DIRECT is unsupported. Other errors come
+        // from the storage and show up later.
         return unsafe hf_pread(descriptor.number, buffer.baseAddress, 4096, 0) != -22
     }
 }

@@ -1,35 +1,31 @@
 import CISCSI
 
-/// One request under way on a connection, and then how it ended.
+/// One request in flight on a connection, and its outcome.
 ///
-/// libiscsi keeps its address until it has called back, or until its context is destroyed, which calls back
-/// as well. The `ISCSIConnection` owns it and destroys the context in its own deinit, while it is still
-/// there; so it outlives every use of its address. One thread uses it.
+/// libiscsi keeps this object's address until it calls back. Destroying the context also calls back.
+/// `ISCSIConnection` owns the call and destroys the context first, so the call outlives every use of its
+/// address. One thread uses it.
 final class ISCSICall {
-    /// How it ended.
     enum End: Equatable {
-        /// Nothing was asked.
         case idle
-        /// Not yet.
         case waiting
-        /// The target did it.
         case good
         /// The unit answered with sense data.
         case check(SenseData)
-        /// The unit is reserved by somebody.
+        /// Another initiator has reserved the unit.
         case reserved
         /// The connection failed, or the target refused in another way.
         case broken
     }
 
     private(set) var end = End.idle
-    /// What an inquiry or the like answered; reads of blocks go to their buffer instead.
+    /// The response to an inquiry or similar command; block reads go to their own buffer.
     private(set) var answer: [UInt8] = []
     private var keepsAnswer = false
 
-    /// Whether something is under way.
+    /// Whether a request is in flight.
     var isBusy: Bool { end == .waiting }
-    /// Whether nothing is under way, and no end waits to be taken.
+    /// Whether no request is in flight and no outcome is pending.
     var isIdle: Bool { end == .idle }
 
     /// Makes it ready for a request.
@@ -42,7 +38,7 @@ final class ISCSICall {
     /// The request could not even be queued.
     func failToBegin() { end = .broken }
 
-    /// Takes the end, so that it is told once.
+    /// Consumes the outcome, so that it is reported once.
     func takeEnd() -> End {
         defer { if end != .waiting { end = .idle } }
         return end
@@ -54,7 +50,7 @@ final class ISCSICall {
     /// libiscsi's callback of connect and login.
     static func finishPlain(_ status: Int32, _ context: UnsafeMutableRawPointer?) {
         guard let context = unsafe context else { return }
-        // `context` is the address of the call whose connection is still there (see above).
+        // `context` is the address of a call whose connection still exists (see above).
         let call = unsafe Unmanaged<ISCSICall>.fromOpaque(context).takeUnretainedValue()
         call.end = status == Int32(SCSI_STATUS_GOOD.rawValue) ? .good : .broken
     }
@@ -66,7 +62,7 @@ final class ISCSICall {
         _ context: UnsafeMutableRawPointer?
     ) {
         guard let context = unsafe context else { return }
-        // As above; `data` is the command's task, which libiscsi touches no more after this.
+        // As above; `data` is the command's task, which libiscsi does not use after this.
         let call = unsafe Unmanaged<ISCSICall>.fromOpaque(context).takeUnretainedValue()
         let task = unsafe data?.assumingMemoryBound(to: scsi_task.self)
         switch UInt32(bitPattern: status) {
@@ -90,7 +86,7 @@ final class ISCSICall {
     }
 }
 
-/// Why a unit did not do what it was asked: SCSI's sense key, additional sense code and its qualifier.
+/// Why a command failed: the SCSI sense key, additional sense code and qualifier.
 struct SenseData: BitwiseCopyable, Hashable, Sendable {
     var key: UInt8 = 0
     var code: UInt8 = 0
@@ -111,19 +107,17 @@ struct SenseData: BitwiseCopyable, Hashable, Sendable {
         )
     }
 
-    /// What follows from it for whoever asked.
+    /// What the sense data means for the caller.
     enum Verdict: Equatable {
-        /// Ask again: it told of something that happened before, and did nothing.
+        /// Retry: the unit reported an earlier event and did not execute the command.
         case again
-        /// The unit behind this session may have changed: make the session anew, with its checks.
+        /// Recreate and recheck the session, because the unit may have changed.
         case anew
-        /// The request, as it was put, is not known to the unit.
+        /// The unit does not support the request in this form.
         case unsupported
         /// This path leads to a port that does not serve the unit now.
         case path
-        /// The unit is not there.
         case noUnit
-        /// The unit takes no writes.
         case writeProtected
         /// The medium or the unit failed.
         case failed
@@ -132,13 +126,13 @@ struct SenseData: BitwiseCopyable, Hashable, Sendable {
     /// The verdict; the codes are those of SPC and SBC.
     var verdict: Verdict {
         switch (key, code) {
-        // UNIT ATTENTION: the unit was powered on or reset, perhaps as another one in the place of ours
-        // (seen with tgt); or inquiry data, reported units or capacity have changed.
+        // UNIT ATTENTION: the unit was powered on or reset, and may have been replaced (seen with tgt). Or
+        // its inquiry data, reported units or capacity have changed.
         case (6, 0x29): .anew
         case (6, 0x3F): .anew
         case (6, 0x2A) where qualifier == 0x09: .anew
         case (6, _): .again
-        // ABORTED COMMAND: the unit says that it did not do it.
+        // ABORTED COMMAND: the unit did not execute it.
         case (0xB, _): .again
         // NOT READY: the port is in standby, unavailable or in transition (ALUA).
         case (2, 0x04) where (0x0A...0x0C).contains(qualifier): .path
@@ -152,7 +146,7 @@ struct SenseData: BitwiseCopyable, Hashable, Sendable {
 }
 
 extension SenseData: CustomStringConvertible {
-    /// As tables of sense codes write it: `key 6h, 29h/00h`.
+    /// The notation of sense code tables: `sense key 6h, code 29h/0h`.
     var description: String {
         func hex(_ byte: UInt8) -> String { String(byte, radix: 16, uppercase: true) + "h" }
         return "sense key \(hex(key)), code \(hex(code))/\(hex(qualifier))"

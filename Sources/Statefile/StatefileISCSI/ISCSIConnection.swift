@@ -3,13 +3,12 @@ import Glibc
 import LinuxPlatform
 import StatefileMedium
 
-/// One TCP connection and session with a target, driven through libiscsi without its time-outs, its waiting
-/// calls and its reconnections.
+/// One TCP connection and session with a target, through libiscsi's asynchronous calls.
 ///
-/// Why: the library's time-outs count whole seconds and fire up to one early, do not cover connecting, and
-/// its reconnections spin and send writes again. Here whoever waits has the deadline, and a connection that
-/// failed, or left a request without an answer, is destroyed; so no buffer is touched after the call that
-/// lent it.
+/// The library's timeouts are not used: they count whole seconds, fire up to a second early and do not cover
+/// connecting. Nor is its reconnection, which spins and resends writes. The caller holds the deadline
+/// instead. A connection that fails or leaves a request unanswered is destroyed, so no buffer is touched
+/// after the call that lent it.
 ///
 /// Safety: `context` and `vector` are made in `init`, never changed, and freed once, in `deinit`.
 @safe
@@ -17,18 +16,18 @@ struct ISCSIConnection: ~Copyable {
     private let context: OpaquePointer
     /// The one element that tells libiscsi where the bytes of a read or write are.
     private let vector: UnsafeMutablePointer<scsi_iovec>
-    /// The request under way for whoever waits.
+    /// The request that the caller waits for.
     let call = ISCSICall()
-    /// The request that only looks whether the path is well.
+    /// The request that checks the path's health.
     let probe = ISCSICall()
 
-    /// How long the kernel may go on with a socket that nobody owns any more, in ms.
+    /// How long the kernel may keep an orphaned socket, in ms.
     private static let userTimeout: Int32 = 10_000
 
     /// The peer will send no more: POLLRDHUP of poll(2), which the Glibc module lacks.
     private static let peerClosed: Int32 = 0x2000
 
-    /// An unconnected one; nil when there is no memory.
+    /// Creates an unconnected session; nil if memory runs out.
     init?(_ login: ISCSILogin, target: String, session: ISCSISessionID) {
         guard let made = unsafe iscsi_create_context(login.initiatorName) else { return nil }
         unsafe context = made
@@ -40,9 +39,9 @@ struct ISCSIConnection: ~Copyable {
         _ = unsafe iscsi_set_targetname(made, target)
         _ = unsafe iscsi_set_session_type(made, ISCSI_SESSION_NORMAL)
         _ = unsafe iscsi_set_isid_random(made, session.random, UInt32(session.qualifier))
-        // With a secret the library begins with the security stage, where a target that wants none says so;
-        // without one it skips that stage, and tgt ends a former session of the name in that stage only (seen
-        // with 1.0.85: both sessions lived on, and a late write of the former one landed).
+        // Always set a secret, or the library skips the security stage. A target that needs no secret says so
+        // in that stage. tgt ends a former session of the same name only there: with 1.0.85 both sessions
+        // survived, and a late write of the former one landed.
         let user = login.secrets?.user ?? "holdfast"
         _ = unsafe iscsi_set_initiator_username_pwd(made, user, login.secrets?.secret ?? "no secret is set")
         if let pair = login.secrets?.target {
@@ -51,23 +50,23 @@ struct ISCSIConnection: ~Copyable {
     }
 
     deinit {
-        // Calls back what was under way, into the calls, which are still there. Closing drops what the kernel
-        // has not sent, for the socket does not linger.
+        // This calls back the requests in flight, whose objects still exist. The socket does not linger, so
+        // closing drops unsent data.
         _ = unsafe iscsi_destroy_context(context)
         unsafe vector.deinitialize(count: 1)
         unsafe vector.deallocate()
     }
 
-    /// The library's words for its last failure.
+    /// The library's last error message.
     borrowing func lastWords() -> String {
         guard let text = unsafe iscsi_get_error(context) else { return "no reason given" }
         let words = unsafe String(cString: text)
         if words.isEmpty { return "no reason given" }
-        // What the library says when it was told not to reconnect and the peer has closed.
+        // The library reports this when the peer has closed and reconnection is off.
         return words.contains("reconnect right now") ? "the target closed it" : words
     }
 
-    /// Where the portal sends logins; nil when it does not.
+    /// The address to which the portal redirects logins, if any.
     borrowing func redirection() -> String? {
         guard let text = unsafe iscsi_get_target_address(context) else { return nil }
         let place = unsafe String(cString: text)
@@ -90,8 +89,7 @@ struct ISCSIConnection: ~Copyable {
     /// Lets the library read and write; false when the connection failed.
     borrowing func serve(_ revents: Int16) -> Bool {
         let bits = Int32(revents)
-        // A peer that closed would be readable for ever, and the library, told not to reconnect, says
-        // nothing.
+        // A closed socket stays readable forever, and the library reports nothing when reconnection is off.
         let isGone = bits & (ISCSIConnection.peerClosed | POLLHUP | POLLERR | POLLNVAL) != 0
         let result = unsafe iscsi_service(context, bits & (POLLIN | POLLOUT | POLLHUP | POLLERR))
         return result == 0 && !isGone
@@ -99,9 +97,9 @@ struct ISCSIConnection: ~Copyable {
 
     // MARK: requests
 
-    /// Starts to connect; the name of the portal is an address with its port.
+    /// Starts connecting to the portal.
     ///
-    /// The corresponding C function is `iscsi_connect_async`, which looks no name up when given an address.
+    /// The corresponding C function is `iscsi_connect_async`, which needs no DNS for a numeric address.
     borrowing func startConnecting(to portal: SocketAddress) {
         call.begin()
         let result = unsafe iscsi_connect_async(
@@ -111,8 +109,7 @@ struct ISCSIConnection: ~Copyable {
             call.context
         )
         guard result == 0 else { return call.failToBegin() }
-        // From the first byte on, closing drops what was not sent, also when the kernel closes for a process
-        // that was killed.
+        // Make every close drop unsent data, including the kernel's close after the process is killed.
         var none = linger(l_onoff: 1, l_linger: 0)
         let number = unsafe iscsi_get_fd(context)
         _ = unsafe setsockopt(number, SOL_SOCKET, SO_LINGER, &none, socklen_t(MemoryLayout<linger>.size))
@@ -148,14 +145,14 @@ struct ISCSIConnection: ~Copyable {
         if unsafe task == nil { call.failToBegin() }
     }
 
-    /// Asks whether the unit is ready; with `call`, or beside it with `probe`.
+    /// Sends TEST UNIT READY, using either `call` or `probe`.
     ///
     /// The corresponding C function is `iscsi_testunitready_task`.
     borrowing func startTest(lun: Int32, _ call: ISCSICall) {
         unsafe queue(call) { unsafe iscsi_testunitready_task($0, lun, $1, $2) }
     }
 
-    /// Asks who the unit is; `page` nil for the standard data.
+    /// Sends INQUIRY; a nil `page` requests the standard data.
     ///
     /// The corresponding C function is `iscsi_inquiry_task`.
     borrowing func startInquiry(lun: Int32, page: Int32?) {
@@ -171,7 +168,7 @@ struct ISCSIConnection: ~Copyable {
         unsafe queue(call, keepsAnswer: true) { unsafe iscsi_readcapacity16_task($0, lun, $1, $2) }
     }
 
-    /// Asks for the caching page, whose header says what kinds of writes there are.
+    /// Requests the caching page, whose header shows FUA support and write protection.
     ///
     /// The corresponding C function is `iscsi_modesense6_task`.
     borrowing func startModes(lun: Int32) {
@@ -180,7 +177,7 @@ struct ISCSIConnection: ~Copyable {
         }
     }
 
-    /// Reads blocks to `start`, which stays valid until the call has ended or this connection is gone.
+    /// Reads blocks to `start`, which must stay valid until the call has ended or this connection is gone.
     ///
     /// The corresponding C function is `iscsi_read16_iov_task`.
     borrowing func startRead(_ extent: BlockExtent, into start: UnsafeMutableRawPointer) {

@@ -6,39 +6,38 @@ package import StatefileMedium
 
 /// A logical unit as a statefile's device, reached over up to four portals without the kernel's initiator.
 ///
-/// Each portal has a session of its own, made and watched beside the others. I/O goes over one; when that
-/// gives no answer for half of the time that a request has, and another is ready, the request goes over the
-/// other, inside its deadline. Every request is waited for to the millisecond.
+/// Each portal has its own session. I/O uses one of them. If it does not answer within half of the request's
+/// time and another is ready, the request fails over within its deadline. Deadlines are kept to the
+/// millisecond.
 ///
-/// *Late writes.* A write that was given up may still be carried out: by a switch that holds its packet, or
-/// by a target that stood still. Its session is closed, and the portal counts as having late writes until a
-/// login there has succeeded: the target then ends the former session of that name with everything under
-/// way, before it answers. While another portal does the work, the sub-block stays unusable ([VIEW-3]).
+/// *Late writes.* An abandoned write may still land, because a switch holds its packet or the target has
+/// stalled. Its session is closed, and the portal counts as having late writes until a login there succeeds.
+/// Before the target answers that login, it ends the former session of the same name and all its commands.
+/// Until then the sub-block stays unusable, even while another portal carries the I/O ([VIEW-3]).
 package struct ISCSIDevice: FlatStatefileDevice, ~Copyable {
     private let address: ISCSIAddress
     private let login: ISCSILogin
     private let portals: [PortalPath]
     private let polling: PollSet
     private let clock = BootClock()
-    /// Who the unit is, since it was first seen.
+    /// The unit's identity as first seen.
     private var identity: UnitIdentity?
-    /// The portal that I/O goes over, by its place.
+    /// The index of the portal that carries I/O.
     private var active: Int?
     private var isOpen = false
     private var givenUpCount: UInt64 = 0
     /// How many commands were issued for reads and writes.
     private(set) var commandCount: UInt64 = 0
-    /// Whether the unit refused a write with FUA, although it says that it takes them.
+    /// Whether the unit refused a write with FUA, although it claims to support FUA.
     var refusesFUA = false
 
-    /// What was found at the last opening.
     package private(set) var facts = DeviceFacts(kind: .iscsi)
 
-    /// How long one step of making a session may take at most.
+    /// The timeout for one step of session setup.
     private static let longestStep = TimeSpan.seconds(2)
-    /// How long a turn waits for a session that is nearly there while another does the work.
+    /// How long a turn waits for a nearly ready session while another carries the I/O.
     private static let grace = TimeSpan.milliseconds(5)
-    /// The most bytes of one command where the unit names no limit.
+    /// The maximum bytes per command if the unit states no limit.
     private static let largestTransfer = 1 << 20
 
     /// The unit at `address`; `patience` is how long one request usually may take.
@@ -64,12 +63,10 @@ package struct ISCSIDevice: FlatStatefileDevice, ~Copyable {
         BrokenPipes.ignore()
     }
 
-    /// The address.
     package var place: String { "\(address)" }
-    /// One way a portal.
+    /// One path per portal.
     package var paths: [PathFigures] { portals.map(\.figures) }
 
-    /// Writes that were given up.
     package var lateWrites: LateWrites {
         var late = LateWrites()
         late.givenUpCount = givenUpCount
@@ -77,10 +74,10 @@ package struct ISCSIDevice: FlatStatefileDevice, ~Copyable {
         return late
     }
 
-    /// A session under a lasting name ends the former one.
+    /// A login with a persistent session id ends the former session.
     package var endsFormerSession: Bool { login.purpose != nil }
 
-    /// The first portal that no login of this run has taken over.
+    /// The first portal where this run has not logged in yet.
     package var pathOfFormerWrites: String? {
         guard endsFormerSession else { return nil }
         return portals.first { !$0.isTakenOver }?.figures.name
@@ -88,10 +85,10 @@ package struct ISCSIDevice: FlatStatefileDevice, ~Copyable {
 
     // MARK: opening
 
-    /// Waits until I/O can go over some portal; the others go on being made.
+    /// Waits until one portal is ready; the others continue their setup.
     package mutating func open(until deadline: MonotonicInstant) throws(StatefileError) -> Bool {
         if active.map({ portals[$0].isReady }) != true, !choose(besides: nil) { isOpen = false }
-        // Where every portal has failed since now, waiting on is of no use: a refusal stays one.
+        // Stop waiting once every portal has failed during this call. Waiting does not fix a refusal.
         for portal in portals { portal.mark() }
         polling.expectNews()
         repeat {
@@ -116,13 +113,13 @@ package struct ISCSIDevice: FlatStatefileDevice, ~Copyable {
         for portal in portals { portal.close() }
     }
 
-    /// A logical unit is there before and afterwards.
+    /// Only closes the device, because formatting does not create a logical unit.
     package mutating func takeBackWhatWasMade(until deadline: MonotonicInstant) { close() }
 
-    /// Sessions that are being made go on; a login that succeeds settles what its portal had under way.
+    /// Continues session setup; a successful login settles the late writes of its portal.
     package mutating func settle(until deadline: MonotonicInstant) { serveOthers() }
 
-    /// The trouble that says most: a refusal before a silence.
+    /// The most informative error, which is a refusal rather than a timeout.
     private func troubleOfOpening(until deadline: MonotonicInstant) -> StatefileError {
         let troubles = portals.compactMap(\.trouble)
         if let refusal = troubles.first(where: { $0.sort != .unreachable }) ?? troubles.first {
@@ -160,8 +157,7 @@ package struct ISCSIDevice: FlatStatefileDevice, ~Copyable {
         }
     }
 
-    /// Gives sessions that are nearly there the few milliseconds that they need, though nobody waits for
-    /// them.
+    /// Gives nearly ready sessions a few milliseconds to finish, although no request waits for them.
     private mutating func serveOthers() {
         turn(until: clock.now())
         var before = -1
@@ -191,7 +187,6 @@ package struct ISCSIDevice: FlatStatefileDevice, ~Copyable {
 
     // MARK: I/O
 
-    /// Reads from the unit.
     package mutating func read(
         offsetBytes: Int,
         byteCount: Int,
@@ -200,7 +195,7 @@ package struct ISCSIDevice: FlatStatefileDevice, ~Copyable {
     ) throws(StatefileError) {
         precondition(byteCount <= buffer.byteCount, "a read fits its buffer")
         let start = unsafe buffer.baseAddress
-        // The buffer has `byteCount` bytes and lives over the call; no request outlives the call.
+        // The buffer has `byteCount` bytes and outlives the call; no request outlives the call.
         try unsafe transfer(.reading, start, offsetBytes: offsetBytes, byteCount: byteCount, until: deadline)
     }
 
@@ -229,7 +224,7 @@ package struct ISCSIDevice: FlatStatefileDevice, ~Copyable {
         while done < byteCount {
             let index = try ready(step, until: deadline)
             let unit = portals[index].unit
-            // The unit may have become one of larger blocks since it was formatted.
+            // The unit's block size may have grown since it was formatted.
             guard offsetBytes % unit.blockBytes == 0, byteCount % unit.blockBytes == 0 else {
                 let blocks = ISCSIError.Cause.unusableBlocks(
                     blockBytes: unit.blockBytes,
@@ -253,7 +248,7 @@ package struct ISCSIDevice: FlatStatefileDevice, ~Copyable {
         }
     }
 
-    /// A portal that is ready, waited for until `deadline`.
+    /// Waits until `deadline` for a ready portal.
     private mutating func ready(_ step: ISCSIStep, until deadline: MonotonicInstant) throws(StatefileError)
         -> Int
     {
@@ -265,7 +260,7 @@ package struct ISCSIDevice: FlatStatefileDevice, ~Copyable {
         return active
     }
 
-    /// One try of one command; false when it is to be tried again, over whichever portal is ready then.
+    /// Tries one command once; false means retry over any ready portal.
     private mutating func attempt(
         _ step: ISCSIStep,
         _ extent: BlockExtent,
@@ -293,7 +288,7 @@ package struct ISCSIDevice: FlatStatefileDevice, ~Copyable {
         return true
     }
 
-    /// Waits for the request under way on `portal`; false when it is to be tried again.
+    /// Waits for the request in flight on `portal`; false means retry.
     private mutating func finish(
         _ step: ISCSIStep,
         _ portal: PortalPath,
@@ -324,7 +319,7 @@ package struct ISCSIDevice: FlatStatefileDevice, ~Copyable {
         }
     }
 
-    /// What an answer with sense data means; false when the request is to be tried again.
+    /// Handles an answer with sense data; false means retry.
     private mutating func judge(
         _ sense: SenseData,
         _ step: ISCSIStep,
@@ -335,7 +330,7 @@ package struct ISCSIDevice: FlatStatefileDevice, ~Copyable {
         case .again:
             return false
         case .anew, .path, .noUnit:
-            // The unit answered that it did not do it: nothing is under way.
+            // The unit rejected the command, so nothing is in flight.
             portal.giveUp(sense.verdict == .noUnit ? .noUnit : cause)
             return false
         case .unsupported:
@@ -347,7 +342,7 @@ package struct ISCSIDevice: FlatStatefileDevice, ~Copyable {
         }
     }
 
-    /// Closes a session under which a request has no answer.
+    /// Closes a session that has an unanswered request.
     private mutating func giveUp(_ portal: PortalPath, _ step: ISCSIStep, _ cause: ISCSIError.Cause) {
         let isWrite = step == .writing
         if isWrite { givenUpCount += 1 }

@@ -2,20 +2,15 @@ package import LinuxPlatform
 package import PoolModel
 package import StatefileMedium
 
-/// What this host was doing when a target failed it.
+/// The operation during which an iSCSI error occurred.
 package enum ISCSIStep: Hashable, Sendable, CustomStringConvertible {
-    /// Making the TCP connection.
     case connecting
-    /// Logging in.
     case loggingIn
-    /// Finding out what the unit is.
+    /// Querying the unit's identity and size.
     case asking
-    /// Reading blocks.
     case reading
-    /// Writing blocks.
     case writing
 
-    /// `connecting`.
     package var description: String {
         switch self {
         case .connecting: "connecting"
@@ -27,35 +22,32 @@ package enum ISCSIStep: Hashable, Sendable, CustomStringConvertible {
     }
 }
 
-/// What went wrong with a statefile on iSCSI: at which portal, doing what, and what to do next.
+/// An iSCSI statefile error, with its portal and cause.
 package struct ISCSIError: TransportTrouble, Hashable {
-    /// The causes.
     package enum Cause: Hashable, Sendable {
         /// No answer came in time; the session was given up.
         case timedOut(ISCSIStep, after: TimeSpan)
-        /// The connection failed, with the library's words.
+        /// The connection failed, with the library's message.
         case broken(ISCSIStep, words: String)
-        /// The target does not know the user or the secret, or does not prove itself with ours.
+        /// The target rejected the user or secret, or failed mutual CHAP.
         case authentication
-        /// The target knows this host and does not let it in.
+        /// The target knows this host but denies access.
         case notAuthorised
         /// There is no such target for this initiator.
         case noTarget
-        /// The target refused the login otherwise.
+        /// The target refused the login for another reason.
         case loginRefused(words: String)
         /// The portal sends logins elsewhere.
         case redirected(to: String)
         /// There is no such unit.
         case noUnit
-        /// The unit is no disk.
         case notADisk(type: UInt8)
-        /// The unit is another one than before.
+        /// The unit's identity has changed.
         case otherUnit(expected: String, found: String)
         /// The unit has a size that a statefile cannot use.
         case unusableBlocks(blockBytes: Int, blockCount: UInt64)
-        /// The unit takes no writes.
         case writeProtected
-        /// Somebody has reserved the unit.
+        /// Another initiator has reserved the unit.
         case reserved
         /// The unit answered with an error.
         case check(ISCSIStep, SenseText)
@@ -65,21 +57,15 @@ package struct ISCSIError: TransportTrouble, Hashable {
 
     /// Sense data in words.
     package struct SenseText: Hashable, Sendable, CustomStringConvertible {
-        /// The words.
         package let description: String
         init(_ sense: SenseData) { description = sense.description }
     }
 
-    /// The statefile.
     package let address: ISCSIAddress
-    /// Where it happened.
     package let portal: SocketAddress
-    /// As whom this host logs in.
     package let initiatorName: String
-    /// What happened.
     package let cause: Cause
 
-    /// Of what sort it is.
     package var sort: TransportTroubleSort {
         switch cause {
         case .timedOut, .broken: .unreachable
@@ -90,7 +76,6 @@ package struct ISCSIError: TransportTrouble, Hashable {
         }
     }
 
-    /// The sentence.
     package var description: String { "statefile \(address): portal \(portal): \(what)" }
 
     private var what: String {
@@ -135,7 +120,8 @@ package struct ISCSIError: TransportTrouble, Hashable {
         step == .writing ? " (it may have been carried out, or may still be)" : ""
     }
 
-    /// What a failed login means, from the library's words, which end with the status: `...(513)`.
+    /// Derives the cause of a failed login from the library's message, which ends with the status:
+    /// `...(513)`.
     static func loginCause(words: String) -> Cause {
         let digits = words.split(separator: "(").last.map { $0.prefix { $0.isNumber } }
         // Status class and detail of RFC 7143, section 11.13.5.
@@ -144,7 +130,7 @@ package struct ISCSIError: TransportTrouble, Hashable {
         case 0x0202: return .notAuthorised
         case 0x0203: return .noTarget
         default:
-            // What the initiator finds out itself: a target that does not answer CHAP as asked.
+            // There is no status if the initiator itself detects a wrong CHAP response.
             let isCHAP = words.contains("CHAP") || words.contains("uthenticat")
             return isCHAP ? .authentication : .loginRefused(words: words)
         }

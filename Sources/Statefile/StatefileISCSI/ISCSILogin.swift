@@ -1,13 +1,13 @@
 import LinuxPlatform
 package import StatefileMedium
 
-/// As whom this host logs in to a target: name, secrets, and which of its sessions.
+/// The initiator name, secrets and session purpose with which this host logs in.
 package struct ISCSILogin: Sendable {
     /// The initiator's name, unique in the storage network.
     package var initiatorName: String
     /// The secrets, where the target asks for them.
     package var secrets: CHAPSecrets?
-    /// Whose session it is; nil for one that nobody ever takes over.
+    /// Identifies the session's user; nil for a session that no later run takes over.
     package var purpose: UInt16?
 
     /// The login of a session that takes over former ones of its `purpose` and portal.
@@ -19,10 +19,10 @@ package struct ISCSILogin: Sendable {
 
     /// The identifier of the session over `portal`.
     ///
-    /// It is the same in every run of this host for this purpose and portal, so that logging in ends the
-    /// former session there, with every write that it still had under way: RFC 7143, section 6.3.5, *session
-    /// reinstatement*. Different purposes and portals have different ones, so that none ends another's, even
-    /// where a target counts all its portals as one group.
+    /// It is the same in every run of this host for a given purpose and portal. A login therefore ends the
+    /// former session and its writes in flight (RFC 7143, section 6.3.5, *session reinstatement*). Other
+    /// purposes and portals have other identifiers. Their sessions do not end each other, even if the target
+    /// puts all its portals in one group.
     func sessionID(portal: SocketAddress) -> ISCSISessionID {
         guard let purpose else {
             return ISCSISessionID(random: UInt32(truncatingIfNeeded: KernelRandom.bits64()), qualifier: 0)
@@ -42,7 +42,7 @@ struct ISCSISessionID: Hashable {
         self.qualifier = qualifier
     }
 
-    /// FNV-1a: the same text gives the same number in every version, for ever.
+    /// The FNV-1a hash, which must stay the same in every version.
     static func hash(_ text: String) -> UInt32 {
         var hash: UInt32 = 2_166_136_261
         for byte in text.utf8 { hash = (hash ^ UInt32(byte)) &* 16_777_619 }
@@ -51,7 +51,7 @@ struct ISCSISessionID: Hashable {
     }
 }
 
-/// What a target and this host prove to each other; never printed.
+/// CHAP credentials, whose secrets are never printed.
 package struct CHAPSecrets: Sendable, Equatable, CustomStringConvertible, CustomReflectable {
     /// The user that the target knows this host by.
     package let user: String
@@ -66,16 +66,18 @@ package struct CHAPSecrets: Sendable, Equatable, CustomStringConvertible, Custom
 
     /// The name only.
     package var description: String { "CHAP user \(user)" }
-    /// Nothing that a dump could show.
+    /// An empty mirror, so that a dump shows no secret.
     package var customMirror: Mirror { Mirror(self, children: [:]) }
 
     /// The shortest secret that RFC 7143 allows without further protection.
     static let leastSecretBytes = 12
-    /// The longest that every target takes.
+    /// The longest secret that every target accepts.
     static let mostSecretBytes = 255
 
-    /// Reads the text of a secrets' file: lines `user`, `secret`, `target-user`, `target-secret`, each
-    /// followed by its value; `#` begins a comment line.
+    /// Parses a secrets file.
+    ///
+    /// Each line is `user`, `secret`, `target-user` or `target-secret`, followed by its value. `#` begins a
+    /// comment line.
     ///
     /// `urlUser` is the user that the address names, if any.
     package init(text: String, urlUser: String?, path: String) throws(CHAPFileError) {
@@ -138,14 +140,12 @@ package struct CHAPFileError: TransportTrouble, Equatable {
     let path: String
     let problem: String
 
-    /// What is wrong, with which file.
     package init(path: String, problem: String) {
         self.path = path
         self.problem = problem
     }
 
-    /// It is for a person to mend.
+    /// An operator must fix the file.
     package var sort: TransportTroubleSort { .refused }
-    /// The sentence.
     package var description: String { "the file of CHAP secrets \(path) \(problem)" }
 }

@@ -3,14 +3,13 @@ import LinuxPlatform
 
 /// The name by which this host logs in to targets.
 ///
-/// It has to be unique in the storage network and the same over boots: a target tells a host's former session
-/// by it, and lets two hosts of one name end each other's sessions.
+/// It must be unique in the storage network and stable across boots. A target uses it to recognise a host's
+/// former session, so two hosts with the same name end each other's sessions.
 package enum InitiatorName {
     /// Where the kernel's initiator keeps this host's name.
     static let kernelFile = "/etc/iscsi/initiatorname.iscsi"
 
-    /// The configured name; else the one of this host's kernel initiator; else one derived from the host's
-    /// name.
+    /// The configured name, or else the kernel initiator's name, or else one derived from the host name.
     package static func find(configured: String?, hostName: String?) -> String {
         if let configured { return configured }
         if let bytes = try? SmallFile.read(kernelFile),
@@ -30,7 +29,7 @@ package enum InitiatorName {
         return nil
     }
 
-    /// A name below a domain that nobody can own; what a name of iSCSI cannot hold becomes a hyphen.
+    /// A name under the reserved domain `.invalid`; characters that iSCSI forbids become hyphens.
     static func derived(from hostName: String) -> String {
         let kept = hostName.lowercased().map { character -> Character in
             character.isASCII && (character.isLetter || character.isNumber || ".-:".contains(character))
@@ -41,7 +40,7 @@ package enum InitiatorName {
 }
 
 extension CHAPSecrets {
-    /// Reads a file of secrets, which only its owner, root or the process's own user, may read.
+    /// Reads a secrets file, which must belong to root or this user and be readable only by its owner.
     package init(contentsOf path: String, urlUser: String?) throws(CHAPFileError) {
         let status: FileStatus
         let bytes: [UInt8]

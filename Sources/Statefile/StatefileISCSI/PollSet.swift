@@ -2,7 +2,7 @@ import Glibc
 import LinuxPlatform
 import PoolModel
 
-/// The sockets of a device's sessions, waited for together, in memory that is made once.
+/// Polls the sockets of a device's sessions, using memory that is allocated once.
 ///
 /// Safety: `entries` has `count` elements, made in `init`, never changed, and freed in `deinit`.
 @safe
@@ -11,10 +11,10 @@ final class PollSet {
     private let entries: UnsafeMutableBufferPointer<pollfd>
     private let clock = BootClock()
     private var wakeCount = 0
-    /// How many sockets ever had something.
+    /// The total number of socket events so far.
     private(set) var eventCount = 0
 
-    /// Wakes for one request after which each waits a millisecond: more than any answer needs.
+    /// After this many wakes for one request, each wake sleeps a millisecond; no real answer needs as many.
     private static let spinLimit = 4096
 
     init(count: Int) {
@@ -39,12 +39,12 @@ final class PollSet {
 
     /// Waits for any of them, at most until `deadline`.
     ///
-    /// The corresponding C function is `poll`. A descriptor that is ready again and again without an answer
-    /// ever coming must not eat the storage thread's core, for it has a real-time priority.
+    /// The corresponding C function is `poll`. The storage thread has real-time priority, so it must not spin
+    /// on a descriptor that is always ready but never answers.
     func wait(until deadline: MonotonicInstant) {
         let left = deadline - clock.now()
         let milliseconds = min(max((left.nanoseconds + 999_999) / 1_000_000, 0), 1_000)
-        // `count` entries are passed and live over the call; an interrupted wait counts as one without news.
+        // `count` entries are passed and outlive the call. An interrupted wait counts as no events.
         let ready = unsafe poll(entries.baseAddress, nfds_t(count), Int32(milliseconds))
         if ready > 0 { eventCount += Int(ready) }
         if ready < 0 { for index in 0..<count { unsafe entries[index].revents = 0 } }
@@ -52,12 +52,11 @@ final class PollSet {
         if wakeCount > PollSet.spinLimit { _ = poll(nil, 0, 1) }
     }
 
-    /// A request begins: its wakes are counted from here.
+    /// Resets the wake count at the start of a request.
     func expectNews() { wakeCount = 0 }
 }
 
-/// The signal of a write to a connection that is gone.
 enum BrokenPipes {
-    /// It is ignored from now on, by the whole process: the failed call says the same.
+    /// Ignores SIGPIPE in the whole process; the failed call reports the same error.
     static func ignore() { _ = signal(SIGPIPE, SIG_IGN) }
 }

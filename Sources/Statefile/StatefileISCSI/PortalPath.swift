@@ -3,12 +3,12 @@ import LinuxPlatform
 import PoolModel
 import StatefileMedium
 
-/// One portal of the target, with the session over it: made, checked, watched, given up, and made again.
+/// Sets up, checks, monitors and reconnects the session over one portal.
 ///
-/// A state machine that its device drives: `advance` never waits. It goes on at each turn of the device's
-/// loop, so that a portal that is dead costs the others nothing.
+/// The device drives this state machine on each turn of its loop. `advance` never waits, so a dead portal
+/// does not delay the others.
 final class PortalPath {
-    /// How far the session is.
+    /// The stage of session setup.
     private enum Step {
         case none
         case connecting
@@ -29,7 +29,7 @@ final class PortalPath {
     private let login: ISCSILogin
     private let needsWrites: Bool
     private let clock = BootClock()
-    /// How long each step of making a session may take.
+    /// The timeout for each step of session setup.
     private let span: TimeSpan
 
     private var step = Step.none
@@ -37,23 +37,23 @@ final class PortalPath {
     private var retryAt = MonotonicInstant(nanoseconds: 0)
     private var probedAt = MonotonicInstant(nanoseconds: 0)
     private var connection: ISCSIConnection?
-    /// What the unit said over this portal, while its session is made and after.
+    /// What the unit has reported over this portal.
     private(set) var unit = UnitFacts()
-    /// What went wrong last; nil while the session is well.
+    /// The last error; nil while the session is healthy.
     private(set) var trouble: ISCSIError?
     /// How often the session failed, or could not be made.
     private var failureCount = 0
     private var markedFailureCount = 0
-    /// Whether a login succeeded in this run, and ended what former runs had under way here.
+    /// Whether a login has succeeded in this run, which ends the commands of former runs on this portal.
     private(set) var isTakenOver = false
     /// Whether a write of this run was given up here, and no login has succeeded since.
     private(set) var hasLateWrites = false
 
-    /// A failed session is made again after so long.
+    /// The delay before a failed session is retried.
     private static let pause = TimeSpan.milliseconds(200)
-    /// A unit that is not the right one is asked again after so long.
+    /// The delay before a wrong unit is checked again.
     private static let longPause = TimeSpan.seconds(5)
-    /// A standby is looked at so often.
+    /// How often a standby session is probed.
     private static let probeInterval = TimeSpan.seconds(1)
     private static let testLimit = 8
 
@@ -69,7 +69,7 @@ final class PortalPath {
     /// Whether I/O can go over it.
     var isReady: Bool { if case .ready = step { true } else { false } }
 
-    /// Whether its session is being made and the target has answered so far, so that the next answer is near.
+    /// Whether setup is in progress and the target is answering, so that the next answer is due soon.
     var isNearlyReady: Bool {
         switch step {
         case .none, .connecting, .ready: false
@@ -79,10 +79,10 @@ final class PortalPath {
         }
     }
 
-    /// Whether a session is being made.
+    /// Whether session setup is in progress.
     var isUnderWay: Bool { connection != nil && !isReady }
 
-    /// When something is to be done here though nothing arrives.
+    /// When `advance` is next due if no data arrives.
     var nextTimer: MonotonicInstant {
         switch step {
         case .none: retryAt
@@ -109,17 +109,17 @@ final class PortalPath {
         }
     }
 
-    /// Something happened on the socket.
+    /// Handles the socket's poll events.
     func serve(_ revents: Int16) {
         guard let isWell = connection?.serve(revents), !isWell else { return }
-        // What was answered before the connection ended still counts, and is taken first.
+        // Answers that arrived before the connection ended are still processed first.
         isBroken = true
     }
 
-    /// The connection has ended; whoever waits for a request gives the session up, else `advance` does.
+    /// Whether the connection has ended; the waiting caller, or else `advance`, then closes the session.
     private(set) var isBroken = false
 
-    /// The library's words for what failed last.
+    /// The library's last error message.
     var words: String {
         switch connection {
         case .some(let connection): connection.lastWords()
@@ -127,11 +127,11 @@ final class PortalPath {
         }
     }
 
-    // MARK: making a session
+    // MARK: session setup
 
-    /// Goes on as far as it can without waiting.
+    /// Advances as far as possible without waiting.
     ///
-    /// `expected` is who the unit has to be; nil before that is known.
+    /// `expected` is the identity that the unit must have, or nil if it is not known yet.
     func advance(expected: UnitIdentity?) {
         let now = clock.now()
         switch step {
@@ -173,7 +173,7 @@ final class PortalPath {
         enter(.connecting)
     }
 
-    /// The request of a step, begun.
+    /// Starts the request of a step.
     private func enter(_ next: Step) {
         step = next
         stepDeadline = clock.now() + span
@@ -196,19 +196,19 @@ final class PortalPath {
         }
     }
 
-    /// One step has ended; false when the session was given up.
+    /// Handles the outcome of a step; false if the session was given up.
     private func take(_ end: ISCSICall.End, _ expected: UnitIdentity?) -> Bool {
         switch (step, end) {
         case (.connecting, .good): enter(.loggingIn)
         case (.loggingIn, .good):
-            // The former session of this name is ended, with everything that it had under way.
+            // The login ended the former session of this name and all its commands in flight.
             isTakenOver = true
             hasLateWrites = false
             enter(.testing(triesLeft: PortalPath.testLimit))
         case (.testing, .good): enter(.inquiring)
         case (.testing(let tries), .check(let sense))
         where tries > 0 && [.again, .anew].contains(sense.verdict):
-            // What happened before this session, told once for each event.
+            // The unit reports each event from before this session once.
             enter(.testing(triesLeft: tries - 1))
         case (.inquiring, .good):
             guard acceptsType() else { return false }
@@ -219,7 +219,7 @@ final class PortalPath {
         case (.readingNames, .good):
             unit.identity.takeDesignators(answer)
             enter(.readingCapacity)
-        // Pages that a unit need not have.
+        // These pages are optional.
         case (.readingSerial, .check): enter(.readingNames)
         case (.readingNames, .check): enter(.readingCapacity)
         case (.readingCapacity, .good):
@@ -255,7 +255,7 @@ final class PortalPath {
         return true
     }
 
-    /// The unit has told everything: whether it can be used.
+    /// Decides whether the unit is usable, once all its answers are in.
     private func conclude(_ expected: UnitIdentity?) -> Bool {
         guard unit.blockBytes == 512 || unit.blockBytes == 4096, unit.byteCount > 0 else {
             giveUp(
@@ -296,9 +296,9 @@ final class PortalPath {
         }
     }
 
-    // MARK: a session that is there
+    // MARK: established session
 
-    /// Looks now and then whether a session that nobody uses is still well.
+    /// Probes an idle session periodically.
     private func watch(_ now: MonotonicInstant) {
         guard let probe = connection?.probe else { return }
         if isBroken {
@@ -330,18 +330,18 @@ final class PortalPath {
 
     // MARK: I/O
 
-    /// Whether a request is under way that may still be answered.
+    /// Whether a request is in flight that may still be answered.
     var isBusy: Bool { connection?.call.isBusy == true && !isBroken }
 
-    /// How the request ended; once.
+    /// Consumes the outcome of the request.
     func takeEnd() -> ISCSICall.End { connection?.call.takeEnd() ?? .broken }
 
-    /// Begins a read to memory that stays valid until it has ended, or the session is given up.
+    /// Starts a read into memory that must stay valid until the read ends or the session is given up.
     func startRead(_ extent: BlockExtent, into start: UnsafeMutableRawPointer) {
         unsafe connection?.startRead(extent, into: start)
     }
 
-    /// Begins a write from such memory.
+    /// Starts a write, with the same rule for the memory as `startRead`.
     func startWrite(_ extent: BlockExtent, from start: UnsafeMutableRawPointer, fua: Bool) {
         unsafe connection?.startWrite(extent, from: start, fua: fua)
     }
@@ -349,21 +349,21 @@ final class PortalPath {
     /// Begins to force blocks to the medium.
     func startFlush(_ extent: BlockExtent) { connection?.startFlush(extent) }
 
-    /// I/O goes over it from now on, or no longer.
+    /// Records whether this portal carries the I/O.
     func note(isActive: Bool) {
         guard isReady else { return }
         let now = clock.now()
         figures.note(isActive ? .active : .standby, at: now)
     }
 
-    /// An I/O took from `start` until now: that says as much as a probe.
+    /// Records the latency of a completed I/O, which also counts as a probe.
     func noteDone(since start: MonotonicInstant) {
         let now = clock.now()
         figures.note(latency: now - start)
         probedAt = now
     }
 
-    /// Ends the session, which is made anew after a pause; `lateWrite` where a write was under way in it.
+    /// Ends the session and retries after a pause; `lateWrite` says that a write was in flight.
     func giveUp(_ cause: ISCSIError.Cause, lateWrite: Bool = false, pause: TimeSpan = PortalPath.pause) {
         let now = clock.now()
         trouble = ISCSIError(
@@ -380,7 +380,7 @@ final class PortalPath {
         figures.note(.failed, at: now)
     }
 
-    /// Ends the session without anything having gone wrong.
+    /// Ends the session without an error.
     func close() {
         step = .none
         retryAt = clock.now()

@@ -1,17 +1,17 @@
-/// What a logical unit says that it is.
+/// The properties that a logical unit reports.
 struct UnitFacts: Equatable {
-    /// Who it is, whichever portal leads to it.
+    /// The same over every portal.
     var identity = UnitIdentity()
     /// Bytes of a block, and how many there are.
     var blockBytes = 0
     var blockCount: UInt64 = 0
-    /// The most bytes of one transfer; nil where it names no limit.
+    /// The maximum bytes per transfer; nil if the unit states no limit.
     var transferLimitBytes: Int?
-    /// Whether it takes writes that are on the medium when they are answered.
+    /// Whether the unit supports FUA, which puts a write on the medium before it is acknowledged.
     var hasFUA = false
     var isWriteProtected = false
 
-    /// The size, as far as it can be counted.
+    /// The size in bytes, clamped to `Int`.
     var byteCount: Int {
         Int(clamping: blockCount.multipliedReportingOverflow(by: UInt64(blockBytes)).partialValue)
     }
@@ -41,14 +41,14 @@ struct UnitFacts: Equatable {
     static func number(_ bytes: ArraySlice<UInt8>) -> UInt64 { bytes.reduce(0) { $0 << 8 | UInt64($1) } }
 }
 
-/// Who a logical unit is: what it says of itself in INQUIRY, the same over every port.
+/// A logical unit's identity from INQUIRY, which is the same over every port.
 struct UnitIdentity: Hashable {
     /// Its designators (page 83h) that name the unit and not the port, in a fixed order.
     private(set) var names: [[UInt8]] = []
     /// Its serial number (page 80h).
     private(set) var serial: [UInt8] = []
 
-    /// Whether it says anything.
+    /// Whether the unit reported any identity.
     var isKnown: Bool { !names.isEmpty || !serial.isEmpty }
 
     /// INQUIRY, page 83h: SPC, *device identification*.
@@ -76,8 +76,10 @@ struct UnitIdentity: Hashable {
         serial = Array(answer.dropFirst(4).prefix(length))
     }
 
-    /// What tells it from `other`, for people: its serial number where that is another one, else the first
-    /// designator that `other` has not, in hexadecimal digits as in /dev/disk/by-id.
+    /// Describes how this identity differs from `other`.
+    ///
+    /// The text is the serial number if that differs. Otherwise it is the first designator that `other`
+    /// lacks, in hexadecimal as in /dev/disk/by-id.
     func words(unlike other: UnitIdentity) -> String {
         let text = String(decoding: serial.filter { (33...126).contains($0) }, as: UTF8.self)
         if serial != other.serial, !text.isEmpty { return "serial number \(text)" }

@@ -2,7 +2,7 @@ package import ByteFormat
 import PoolModel
 package import StatefileLayout
 
-/// Why a pool cannot take its state along to another statefile.
+/// Why a pool's state cannot be copied to another statefile.
 package enum CarryingTrouble: Error, Hashable, Sendable, CustomStringConvertible {
     /// A host's slot cannot be used.
     case slot(host: String, RecordRejection)
@@ -14,7 +14,7 @@ package enum CarryingTrouble: Error, Hashable, Sendable, CustomStringConvertible
     case differs
     /// The host table leaves no room for a note about the move.
     case noRoomForNote
-    /// This host cannot say that it has stopped: a former run may still write.
+    /// This host cannot confirm that it has stopped, because a former run may still write.
     case formerWrites(StaleWriteGuard.Obstacle)
     /// The pool has moved to a place that this version cannot reach.
     case unknownAddress(String)
@@ -42,7 +42,7 @@ package enum CarryingTrouble: Error, Hashable, Sendable, CustomStringConvertible
 }
 
 extension CarriedState {
-    /// Reads everything that the pool of this statefile would take along; the device is open.
+    /// Reads all the state that a move copies; the device must be open.
     package static func read<
         Device: StatefileDevice & ~Copyable,
         Authenticator: MessageAuthenticator & ~Copyable

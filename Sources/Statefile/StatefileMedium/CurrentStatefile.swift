@@ -1,19 +1,17 @@
 package import LinuxPlatform
 
-/// Where this host followed its pool's statefile to, kept in its state directory until the configuration
-/// says the same (docs/decisions/0055).
+/// The statefile's address after a move (docs/decisions/0055).
 ///
-/// The former place says it as well, but that may be gone by then: storage that is given up is the usual
-/// reason for a move.
+/// The host keeps it in its state directory until the configuration is updated. The old statefile also holds
+/// the address but may be gone, because a move usually retires the old storage.
 package struct CurrentStatefile: Equatable, Sendable {
-    /// What the configuration named when the host followed; where it names another place, that counts.
+    /// The configured address at the time of the move; if the configuration changes, it overrides this
+    /// record.
     package var configured: String
-    /// Where the statefile is.
     package var address: StatefileAddress
-    /// When the host followed, by its clock; for people only.
+    /// When the host followed the move, by its wall clock; for display only.
     package var sinceUnixSeconds: Int64
 
-    /// The statefile at `address`, in place of the one that is `configured`.
     package init(configured: String, address: StatefileAddress, sinceUnixSeconds: Int64) {
         (self.configured, self.address, self.sinceUnixSeconds) = (configured, address, sinceUnixSeconds)
     }
@@ -35,7 +33,7 @@ package struct CurrentStatefile: Equatable, Sendable {
         return CurrentStatefile(configured: "\(configured)", address: address, sinceUnixSeconds: since)
     }
 
-    /// Keeps it; on the disk when this returns.
+    /// Writes and syncs the record.
     package func write(in directory: String) throws(OwnFileError) {
         try CurrentStatefile.file(in: directory).write([
             ("configured", configured), ("address", "\(address)"), ("since", "\(sinceUnixSeconds)"),

@@ -6,11 +6,12 @@ package import StatefileLayout
 
 /// The statefile on a device of any transport, as the storage loop sees it (section 10).
 ///
-/// After an error the device is opened again before the next round, so that one that went away and came
-/// back is found; where the way was made anew, the header is looked at again, so that a path that now leads
-/// to another statefile is not used. A call that hangs hangs the storage thread only, and `report.activity`
-/// says since when. A sub-block whose write may still land is *unsettled* until its time is over and the
-/// device says that nothing of this process can land any more ([VIEW-3]).
+/// After an error the device is reopened before the next round, which picks up a device that came back. The
+/// header is then checked again, because the path may now lead to another statefile. A hung call blocks only
+/// the storage thread, and `report.activity` shows since when.
+///
+/// A sub-block whose write may still land is *unsettled*. It stays so until its waiting time is over and the
+/// device confirms that no write of this process can land ([VIEW-3]).
 package struct DeviceStatefile<Device: StatefileDevice & ~Copyable>: StatefilePort, ~Copyable {
     private var device: Device
     private let own: HostIndex
@@ -27,7 +28,7 @@ package struct DeviceStatefile<Device: StatefileDevice & ~Copyable>: StatefilePo
     private var isPathReported = false
 
     private var latePlaces = LatePlaces(count: StatefileShape.ballotSubBlocks)
-    /// Own sub-blocks, as bits, with a write that may still land.
+    /// A bit for each of this host's sub-blocks with a write that may still land.
     package var unsettledSubBlocks: UInt8 { latePlaces.bits }
 
     /// A port for the statefile on `device` whose header gave `codec`.
@@ -50,9 +51,10 @@ package struct DeviceStatefile<Device: StatefileDevice & ~Copyable>: StatefilePo
         self.report = report
     }
 
-    /// Opens the device where it is not open, and sees that it still leads to the same generation.
+    /// Opens the device if necessary, and checks that it still holds the same generation.
     ///
-    /// Takes half of the I/O deadline at most, where the transport can: the round has its own.
+    /// This takes at most half the I/O deadline if the transport has timeouts. The round has its own
+    /// deadline.
     package mutating func prepareRound(now: MonotonicInstant) {
         report.begin(.opening, at: now)
         reopen(until: now + ioDeadline / 2)
@@ -63,7 +65,7 @@ package struct DeviceStatefile<Device: StatefileDevice & ~Copyable>: StatefilePo
         deadline = clock.now() + ioDeadline
     }
 
-    /// Writes the own slot.
+    /// Writes this host's slot.
     package mutating func writeSlot(_ record: borrowing AlignedBuffer, byteCount: Int) -> WriteOutcome {
         guard isUsable else { return .failed }
         report.begin(.writingSlot, at: clock.now())
@@ -78,16 +80,16 @@ package struct DeviceStatefile<Device: StatefileDevice & ~Copyable>: StatefilePo
         }
     }
 
-    /// Writes one of the own ballot sub-blocks.
+    /// Writes one of this host's ballot sub-blocks.
     ///
-    /// A write that succeeded may have left a twin behind, on a path that was given up on the way: then the
-    /// sub-block is unsettled all the same.
+    /// A successful write may leave a duplicate in flight on an abandoned path. The sub-block is then
+    /// unsettled too.
     package mutating func writeBallot(
         _ record: borrowing AlignedBuffer,
         byteCount: Int,
         subBlock: Int
     ) -> WriteOutcome {
-        // While the way is not open nothing is issued, so nothing can land.
+        // While the path is not open nothing is issued, so nothing can land.
         guard isUsable else { return .failed }
         precondition(byteCount == codec.geometry.ballotBytes, "a ballot record fills its sub-block")
         report.begin(.writingBallot, at: clock.now())
@@ -108,7 +110,7 @@ package struct DeviceStatefile<Device: StatefileDevice & ~Copyable>: StatefilePo
         }
     }
 
-    /// Reads the own slot.
+    /// Reads this host's slot.
     package mutating func readOwnSlot(into record: inout AlignedBuffer, byteCount: Int) -> Bool {
         readSlots(from: codec.geometry.slot(of: own).lowerBound, into: &record, byteCount: byteCount)
     }
@@ -162,7 +164,7 @@ package struct DeviceStatefile<Device: StatefileDevice & ~Copyable>: StatefilePo
         return isOver
     }
 
-    // MARK: the way
+    // MARK: opening
 
     private mutating func reopen(until deadline: MonotonicInstant) {
         hasFailed = false
@@ -186,7 +188,7 @@ package struct DeviceStatefile<Device: StatefileDevice & ~Copyable>: StatefilePo
         }
     }
 
-    /// The steps that follow in this round are still tried: a device that takes no write may give news.
+    /// Records an error; the round continues, because a device that rejects writes may still be readable.
     private mutating func fail(_ error: StatefileError) {
         hasFailed = true
         hadTrouble = true
@@ -196,7 +198,7 @@ package struct DeviceStatefile<Device: StatefileDevice & ~Copyable>: StatefilePo
         }
     }
 
-    /// After the quarantine: a device that lost its way to write ballots again says so.
+    /// Reports a path that blocks ballot writes again after the quarantine has ended.
     private mutating func noteOpenPath(isQuarantineOver: Bool) {
         let path = isQuarantineOver ? device.pathOfFormerWrites : nil
         guard path != nil || isPathReported else { return }

@@ -2,7 +2,7 @@ package import LinuxPlatform
 
 /// A logical unit of an iSCSI target, with the portals that lead to it.
 package struct ISCSIAddress: Hashable, Sendable, CustomStringConvertible {
-    /// The CHAP user; nil where the target asks for none, or the secrets' file names it.
+    /// The CHAP user; nil if the target needs none or the secrets file names it.
     package let user: String?
     /// The portals, the preferred one first; each an address with its port.
     package let portals: [SocketAddress]
@@ -11,11 +11,10 @@ package struct ISCSIAddress: Hashable, Sendable, CustomStringConvertible {
     /// The logical unit.
     package let lun: Int
 
-    /// The port of a portal that gives none.
     package static let defaultPort: UInt16 = 3260
-    /// The most portals; more than four paths make no statefile safer.
+    /// The maximum number of portals; more than four paths add no safety.
     package static let portalLimit = 4
-    /// The largest LUN: those above need an addressing that arrays use for nothing small.
+    /// The largest LUN; higher ones need an addressing mode that arrays do not use for small units.
     package static let largestLUN = 255
 
     /// Reads what follows `iscsi://`.

@@ -1,34 +1,32 @@
 package import PoolModel
 
-/// The places of one host that a write which it gave up may still reach: its ballot sub-blocks, or the copies
-/// of its pool record ([VIEW-3]).
+/// The ballot sub-blocks or pool-record copies of one host that a late write may still reach ([VIEW-3]).
 ///
-/// Does not allocate once made.
+/// It does not allocate after `init`.
 package struct LatePlaces: Sendable {
     /// The places, as bits.
     package private(set) var bits: UInt8 = 0
-    /// For each place: no write lands there by itself any more from then on.
+    /// For each place, the end of its waiting time.
     private var ends: [MonotonicInstant]
 
-    /// No place yet, of `count`.
+    /// An empty set for `count` places.
     package init(count: Int) {
         precondition(count <= 8, "a place has a bit")
         ends = Array(repeating: .distantPast, count: count)
     }
 
-    /// Until when a write may still land in one of them by itself.
+    /// The latest end of any waiting time.
     package var latestEnd: MonotonicInstant { ends.max() ?? .distantPast }
 
-    /// Whether `place` is one of them.
     package func contains(_ place: Int) -> Bool { bits & 1 << UInt8(place) != 0 }
 
-    /// A write to `place` was given up now; it may land within `wait`, and later where the device says so.
+    /// Records an abandoned write, which may land within `wait`, or later if the device says so.
     package mutating func add(_ place: Int, now: MonotonicInstant, wait: TimeSpan) {
         bits |= 1 << UInt8(place)
         ends[place] = now + wait
     }
 
-    /// The device knows of no write that may still land: only those are left whose time is not over.
+    /// Removes the places whose waiting time is over; call it when the device has no late writes.
     package mutating func settle(now: MonotonicInstant) {
         for place in ends.indices where ends[place] <= now { bits &= ~(1 << UInt8(place)) }
     }

@@ -2,26 +2,26 @@ package import ByteFormat
 package import PoolModel
 package import StatefileLayout
 
-/// What a statefile says at one moment of a move of its pool.
+/// A snapshot of the statefile's information about a move.
 package struct MoveLook: Sendable {
-    /// What stands where a note would.
+    /// The content of the move note's sector.
     package let reading: MoveNoteReading
     /// The newest decided view.
     package let newest: View
-    /// By row; nil where a slot is not valid.
+    /// By row; nil if a slot is not valid.
     package let slots: [Slot?]
 
-    /// The note; nil where there is none, or none that is valid.
+    /// The note; nil if it is missing or invalid.
     package var note: MoveNote? {
         if case .note(let note) = reading { note } else { nil }
     }
 
-    /// What the note asks.
+    /// The state of the move.
     package var standing: MoveStanding { MoveStanding(note, newest: newest, slots: slots) }
 
-    /// Looks at the open device that holds the statefile of `header`.
+    /// Reads from the open device that holds the statefile of `header`.
     ///
-    /// The note is read first: what it asks holds for what is read after it.
+    /// The note is read first, so it applies to everything read after it.
     package static func read<
         Device: StatefileDevice & ~Copyable,
         Authenticator: MessageAuthenticator & ~Copyable

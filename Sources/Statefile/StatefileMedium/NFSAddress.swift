@@ -1,14 +1,14 @@
 import LinuxPlatform
 
-/// A folder on an NFS server, with what a client may be told about reaching it.
+/// A folder on an NFS server, with the client's connection options.
 package struct NFSAddress: Hashable, Sendable, CustomStringConvertible {
     /// The server's IPv4 or IPv6 address, without brackets.
     package var server: String
     /// The folder on the server, absolute.
     package var path: String
-    /// The port of the NFS service; nil: the portmapper tells.
+    /// The port of the NFS service; nil asks the portmapper.
     package var nfsPort: UInt16?
-    /// The port of the mount service; nil: the portmapper tells.
+    /// The port of the mount service; nil asks the portmapper.
     package var mountPort: UInt16?
     /// The user id that requests carry; nil: this process's own.
     package var uid: UInt32?
@@ -30,7 +30,7 @@ package struct NFSAddress: Hashable, Sendable, CustomStringConvertible {
         let server =
             authority.hasPrefix("[") && authority.hasSuffix("]")
             ? String(authority.dropFirst().dropLast()) : authority
-        // A port is an option, so that there is one place for it.
+        // Ports are accepted only as options, so that there is one syntax for them.
         guard let address = SocketAddress("[\(server)]", defaultPort: 0), address.port == 0 else {
             throw .notAnAddress(authority)
         }

@@ -1,25 +1,22 @@
 package import PoolModel
 import Synchronization
 
-/// How one way to the medium does: published by the thread that uses it, for status.
+/// The status of one path to the medium, published by the thread that uses it.
 ///
-/// A reader may see the parts of two moments; each part is true by itself.
+/// Each field is atomic, but a reader may see fields from different moments.
 package final class PathFigures: Sendable {
-    /// What is known of a way.
     package enum State: UInt8, Sendable {
-        /// It was not tried yet.
         case untried
-        /// It is being made.
         case connecting
-        /// It is there, and I/O goes over it.
+        /// The path carries the I/O.
         case active
-        /// It is there and ready to take over.
+        /// The path is ready to take over.
         case standby
-        /// It failed, and is tried again.
+        /// The path failed and will be retried.
         case failed
     }
 
-    /// Where it leads, as the address writes it.
+    /// The destination, as written in the address.
     package let name: String
     private let stateCode = Atomic<UInt8>(State.untried.rawValue)
     private let since = Atomic<Int64>(0)
@@ -27,12 +24,10 @@ package final class PathFigures: Sendable {
     private let longest = Atomic<Int64>(-1)
     private let failures = Atomic<UInt64>(0)
 
-    /// A way that was not tried yet.
     package init(name: String) { self.name = name }
 
-    /// What it is now.
     package var state: State { State(rawValue: stateCode.load(ordering: .relaxed)) ?? .untried }
-    /// When it became that.
+    /// When the state last changed.
     package var stateSince: MonotonicInstant {
         MonotonicInstant(nanoseconds: since.load(ordering: .relaxed))
     }
@@ -40,14 +35,13 @@ package final class PathFigures: Sendable {
     package var lastLatency: TimeSpan? { PathFigures.span(last.load(ordering: .relaxed)) }
     /// How long its longest request took; nil before the first.
     package var longestLatency: TimeSpan? { PathFigures.span(longest.load(ordering: .relaxed)) }
-    /// How often it failed.
     package var failureCount: UInt64 { failures.load(ordering: .relaxed) }
 
     private static func span(_ nanoseconds: Int64) -> TimeSpan? {
         nanoseconds < 0 ? nil : TimeSpan(nanoseconds: nanoseconds)
     }
 
-    /// Owner: it is in `state` now.
+    /// Records the state; only the owning thread calls this.
     package func note(_ state: State, at now: MonotonicInstant) {
         guard stateCode.load(ordering: .relaxed) != state.rawValue else { return }
         since.store(now.nanoseconds, ordering: .relaxed)
@@ -55,7 +49,7 @@ package final class PathFigures: Sendable {
         if state == .failed { failures.wrappingAdd(1, ordering: .relaxed) }
     }
 
-    /// Owner: a request took so long.
+    /// Records a request's latency; only the owning thread calls this.
     package func note(latency: TimeSpan) {
         last.store(latency.nanoseconds, ordering: .relaxed)
         if latency.nanoseconds > longest.load(ordering: .relaxed) {

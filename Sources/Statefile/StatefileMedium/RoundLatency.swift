@@ -2,13 +2,11 @@ package import PoolModel
 
 /// How long requests of one kind took, shortest first.
 package struct RoundLatency: Sendable, Equatable {
-    /// The times.
     package let times: [TimeSpan]
 
-    /// The figures of these times, in any order.
     package init(_ times: [TimeSpan]) { self.times = times.sorted() }
 
-    /// The time below which this share lies: 0.5 for the median, 1 for the longest.
+    /// The latency at this quantile: 0.5 for the median, 1 for the maximum.
     package func quantile(_ share: Double) -> TimeSpan {
         guard !times.isEmpty else { return .zero }
         let place = Int((Double(times.count) * share).rounded(.up)) - 1
@@ -17,13 +15,12 @@ package struct RoundLatency: Sendable, Equatable {
 
     /// One column of a histogram.
     package struct Column: Sendable, Equatable {
-        /// No time in it is longer.
+        /// The inclusive upper bound.
         package let upTo: TimeSpan
-        /// How many are in it.
         package let count: Int
     }
 
-    /// The times by powers of two of 0.1 ms, from the first column that holds any to the last.
+    /// A histogram whose bounds double from 0.1 ms, without empty columns at either end.
     package var histogram: [Column] {
         var columns: [Column] = []
         var bound = TimeSpan(nanoseconds: 100_000)
@@ -38,16 +35,16 @@ package struct RoundLatency: Sendable, Equatable {
     }
 }
 
-/// The fastest profile that an array's answers allow.
+/// The fastest timing profile that the measured storage latency allows.
 package enum SafeProfile: Sendable, Equatable {
     /// This one, and every slower one.
     case profile(TimingChoice)
-    /// None: one request took longer than the slowest profile bears.
+    /// A request took longer than even the slowest profile allows.
     case none
 
-    /// How many times longer than the longest that was seen a request may take before a round fails.
+    /// The factor by which the I/O deadline must exceed the longest measured request.
     ///
-    /// What was measured in some quiet seconds is not the worst that an array ever does.
+    /// A few quiet seconds do not show an array's worst case.
     package static let margin = 4
 
     /// The verdict for requests that took `longest` at most.

@@ -1,28 +1,29 @@
 package import LinuxPlatform
 package import PoolModel
 
-/// VIEW-3's quarantine: no write of this host's former lives can land any more.
+/// Implements VIEW-3's quarantine, which lasts until no write of this host's former lives can land.
 ///
-/// Within a boot: a lock file in the run directory, held by the process for its life. The kernel frees it
-/// only after the last thread of the former process has left its last system call, so a write that hangs
-/// keeps it taken. Then, as the transport wants it: after a boot, or after a write that failed or was cut
-/// off, a stated waiting time, for the array or the server to have finished what it had taken; or until the
-/// device has ended every former session.
+/// Within one boot, each process holds a lock file in the run directory. The kernel releases the lock only
+/// after the last thread has left its last system call, so a hung write keeps it locked.
 ///
-/// Of writes that failed the lock file itself tells: it holds the instant until which one of this host may
-/// still land, or `underWay` while one is under way whose end nobody may be there to see.
+/// The next condition depends on the transport. Some wait until the device has ended every former session.
+/// The others wait a set time after a boot or a failed or interrupted write, so that the storage can finish
+/// the writes it has accepted.
+///
+/// The lock file also records failed writes. It holds the instant until which one may still land. While a
+/// write is in flight it holds `underWay`, in case the process dies.
 package struct StaleWriteGuard: ~Copyable, Sendable {
     private let lockPath: String
     private let bound: FormerWritesBound
     private var lock: Descriptor?
     private var lockedAt: MonotonicInstant?
     private var isSettled = false
-    /// Until when a write of the former process may still land, as it said itself.
+    /// Until when a write of the former process may still land, according to the lock file.
     private var formerWritesEnd = MonotonicInstant.distantPast
 
     private static let underWay = Int64.max
 
-    /// What keeps the quarantine, for status.
+    /// Why the quarantine is not over, for status.
     package enum Obstacle: Hashable, Sendable, CustomStringConvertible {
         /// The lock file cannot be made.
         case noLockFile(SystemError)
@@ -30,10 +31,9 @@ package struct StaleWriteGuard: ~Copyable, Sendable {
         case lockTaken(path: String)
         /// The waiting time since boot, or since a former write failed, is not over.
         case waiting(until: MonotonicInstant)
-        /// A way over which a former life may have written was not taken over by this one yet.
+        /// This run has not yet taken over a path that a former life may have written to.
         case path(String, until: MonotonicInstant?)
 
-        /// The sentence for status.
         package var description: String {
             switch self {
             case .noLockFile(let error):
@@ -57,7 +57,6 @@ package struct StaleWriteGuard: ~Copyable, Sendable {
     /// The obstacle found last; nil once settled.
     package private(set) var obstacle: Obstacle?
 
-    /// The quarantine with this lock file and bound.
     package init(lockPath: String, bound: FormerWritesBound) {
         self.lockPath = lockPath
         self.bound = bound
@@ -68,7 +67,7 @@ package struct StaleWriteGuard: ~Copyable, Sendable {
         self.init(lockPath: lockPath, bound: .sinceBoot(lateWriteWait))
     }
 
-    /// Whether no former process of this host is there any more; once true it stays true.
+    /// Whether all former processes of this host are gone; once true it stays true.
     ///
     /// Does not block.
     package mutating func isAlone(now: MonotonicInstant) -> Bool {
@@ -101,20 +100,20 @@ package struct StaleWriteGuard: ~Copyable, Sendable {
         case .untilTakenOver(let wait):
             guard let openPath, let lockedAt else { return nil }
             guard let wait else { return .path(openPath, until: nil) }
-            // Counted from when the last former process was surely gone.
+            // Count from the moment when the last former process was known to be gone.
             return now < lockedAt + wait ? .path(openPath, until: lockedAt + wait) : nil
         }
     }
 
-    // MARK: word for the next process
+    // MARK: notes for the next process
 
-    /// Leaves word that a write begins to a place that must not be written twice; false when that failed, and
-    /// then it must not begin.
+    /// Records that a write is starting to a place that must not be written twice.
     ///
-    /// Where time is what bounds late writes; else there is nothing to leave.
+    /// If this returns false, the write must not start. Nothing is recorded unless a waiting time bounds late
+    /// writes.
     package func noteWriteUnderWay() -> Bool { leave(StaleWriteGuard.underWay) }
 
-    /// Leaves word that no write is under way, and until when one that was given up may still land.
+    /// Records that no write is in flight, and until when an abandoned one may still land.
     package func noteWrites(mayLandUntil end: MonotonicInstant) { _ = leave(max(end.nanoseconds, 0)) }
 
     private func leave(_ word: Int64) -> Bool {
@@ -130,8 +129,8 @@ package struct StaleWriteGuard: ~Copyable, Sendable {
             let file = try Descriptor.open(lockPath, [.read, .write, .create], permissions: 0o600)
             try file.lock(path: lockPath)
             if case .sinceBoot(let wait) = bound, wait > .zero, let word = file.firstWord(), word > 0 {
-                // At the latest it was given up just before the lock was free. The word stays for a process
-                // that follows before the time is over.
+                // The write was abandoned no later than the release of the lock. Keep the time in the file,
+                // in case another process starts before it is over.
                 formerWritesEnd = min(MonotonicInstant(nanoseconds: word), now + wait)
                 _ = file.setFirstWord(formerWritesEnd.nanoseconds)
             }
@@ -148,7 +147,8 @@ package struct StaleWriteGuard: ~Copyable, Sendable {
 package enum FormerWritesBound: Sendable, Equatable {
     /// File and block device: a stated time since the boot.
     case sinceBoot(TimeSpan)
-    /// iSCSI and NFS: until the device has ended every former session (`pathOfFormerWrites` is nil); or for
-    /// the ways that cannot be reached a stated time since the former process was gone.
+    /// iSCSI and NFS: until the device has ended every former session (`pathOfFormerWrites` is nil).
+    ///
+    /// For unreachable paths, `orAfter` is the time to wait after the former process has gone.
     case untilTakenOver(orAfter: TimeSpan?)
 }

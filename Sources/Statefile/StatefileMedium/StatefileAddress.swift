@@ -1,11 +1,11 @@
-/// Where a statefile lies, as the configuration and the command line write it.
+/// The location of a statefile, as written in the configuration and on the command line.
 ///
 /// - a path: `/srv/statefile`, `/dev/disk/by-id/scsi-36001405…`
 /// - `iscsi://[user@]portal[:port][,portal2[:port]]/target/lun`
 /// - `nfs://server/folder[?option=value&…]`
 ///
-/// No address holds a secret: command lines and logs are read by many. A CHAP secret lies in a file of its
-/// own.
+/// An address never holds a secret, because many people can read command lines and logs. CHAP secrets have
+/// their own file.
 package enum StatefileAddress: Hashable, Sendable, CustomStringConvertible {
     /// A regular file, or a block device that the kernel attached.
     case path(String)
@@ -44,37 +44,34 @@ package enum StatefileAddress: Hashable, Sendable, CustomStringConvertible {
         }
     }
 
-    /// The path, where it is one.
+    /// The file system path; nil for iSCSI and NFS.
     package var path: String? {
         if case .path(let path) = self { path } else { nil }
     }
 }
 
-/// Why a text is no address of a statefile.
+/// Why a text is not a valid statefile address.
 package enum StatefileAddressError: Error, Equatable, Sendable, CustomStringConvertible {
-    /// There is nothing.
     case empty
-    /// What stands before `://` is no transport.
+    /// The text before `://` is not a known transport.
     case unknownScheme(String)
-    /// A secret stands in it; the secret itself is not kept here.
+    /// The address contains a secret, which this error does not keep.
     case holdsSecret
-    /// A portal or server is a name and no IP address.
+    /// A portal or server is not an IP address.
     case notAnAddress(String)
-    /// More portals than are of use.
     case tooManyPortals(Int)
-    /// The same portal stands there twice.
+    /// The same portal appears twice.
     case doublePortal(String)
-    /// The target has no name of iSCSI.
+    /// The target is not a valid iSCSI name.
     case badTarget(String)
-    /// The LUN is no number that is supported.
+    /// The LUN is not a number in the supported range.
     case badLUN(String)
-    /// The user's name cannot be one.
+    /// The user name is empty or has invalid characters.
     case badUser
     /// The folder is missing, or not absolute.
     case noFolder(String)
-    /// An option of the URL that is not known.
     case unknownOption(String)
-    /// An option has a value that it cannot have.
+    /// An option has an invalid value.
     case badOption(name: String, value: String, allowed: String)
     /// NFS version 4.
     case versionFour(String)
@@ -111,7 +108,7 @@ package enum StatefileAddressError: Error, Equatable, Sendable, CustomStringConv
 }
 
 extension StringProtocol {
-    /// The first place where `wanted` stands.
+    /// The first occurrence of `wanted`.
     func firstRange(ofCharacters wanted: String) -> Range<Index>? {
         var start = startIndex
         while start < endIndex {

@@ -5,7 +5,7 @@ package import StatefileLayout
 
 /// Something about a statefile that weakens or breaks protection.
 package enum StatefileProblem: Hashable, Sendable, CustomStringConvertible {
-    /// A host's slot is no valid slot of this pool.
+    /// A host's slot is not valid for this pool.
     case slot(host: String, RecordRejection)
     /// A ballot sub-block that was written is torn or foreign; harmless while the host has another valid one.
     case ballot(host: String, subBlock: Int, RecordRejection)
@@ -22,7 +22,7 @@ package enum StatefileProblem: Hashable, Sendable, CustomStringConvertible {
     /// A request took longer than the pool's I/O deadline.
     case slow(longest: TimeSpan, deadline: TimeSpan)
 
-    /// Whether the pool cannot work with it, or only less well.
+    /// Whether the problem stops the pool rather than degrading it.
     package var isFatal: Bool {
         switch self {
         case .noBallot, .contradictingViews: true
@@ -30,7 +30,7 @@ package enum StatefileProblem: Hashable, Sendable, CustomStringConvertible {
         }
     }
 
-    /// The sentence, with the next step.
+    /// The message, with the next step.
     package var description: String {
         switch self {
         case .slot(let host, let cause):
@@ -59,11 +59,10 @@ package enum StatefileProblem: Hashable, Sendable, CustomStringConvertible {
 
 /// What a check of a statefile found.
 package struct StatefileCheckReport: Sendable {
-    /// What it holds.
     package let dump: StatefileDump
     /// How long the reads of all slots took.
     package let reads: RoundLatency
-    /// How long the writes of the own slot took; empty where nothing was written.
+    /// How long the writes of this host's slot took; empty if nothing was written.
     package let writes: RoundLatency
     /// What was found, the worst first.
     package let problems: [StatefileProblem]
@@ -74,12 +73,12 @@ package struct StatefileCheckReport: Sendable {
 
 /// Checks a statefile without changing a byte, so that it can be done at any time on any host.
 ///
-/// Where the caller says which slot is its own, and has made sure that no daemon of this host runs, that slot
-/// is written with the very bytes that stand in it: the others see no change, and nothing needs room of its
-/// own.
+/// The caller may name its own slot, after making sure that no daemon runs on this host. The check then
+/// rewrites that slot with its current bytes. Other hosts see no change, and no scratch space is needed.
 package enum StatefileCheck {
-    /// Reads everything once, then carries out `roundCount` rounds, one after the other: the slot of `own`
-    /// written, where given, and all slots read.
+    /// Reads everything once, then runs `roundCount` rounds.
+    ///
+    /// Each round writes the slot of `own`, if given, and reads all slots.
     package static func run<
         Device: StatefileDevice & ~Copyable,
         Authenticator: MessageAuthenticator & ~Copyable
@@ -153,7 +152,7 @@ package enum StatefileCheck {
             if own.allSatisfy({ $0.record == nil }) { found.append(.noBallot(host: name)) }
         }
         for entry in dump.ballots {
-            // Zeros are what *format* leaves in the sub-blocks that were not used yet.
+            // *Format* leaves zeros in unused sub-blocks.
             guard let rejection = entry.rejection, rejection != .blank else { continue }
             found.append(.ballot(host: entry.name, subBlock: entry.subBlock, rejection))
         }

@@ -4,7 +4,7 @@ package import PoolModel
 package import StatefileLayout
 
 extension StatefileDevice where Self: ~Copyable {
-    /// What the device holds, as its first bytes say.
+    /// Identifies the device's content from its first bytes.
     package mutating func recognise(until deadline: MonotonicInstant) throws(StatefileError)
         -> StatefileContent
     {
@@ -28,9 +28,9 @@ extension StatefileDevice where Self: ~Copyable {
         }
     }
 
-    /// That the device holds the statefile of this codec, and no other.
+    /// Checks that the device holds the statefile of this codec.
     ///
-    /// Not authenticated: every record is.
+    /// The header is not authenticated here, because every record is.
     mutating func check(_ codec: StatefileCodec, until deadline: MonotonicInstant) throws(StatefileError) {
         switch try recognise(until: deadline) {
         case .ready(let header):
@@ -69,11 +69,9 @@ private struct FirstBytes: ~Copyable {
     let count: Int
 }
 
-/// How long a tool waits for one request, where no round's deadline says so.
+/// The request timeout for tools, which have no round deadline.
 package enum ToolPatience {
-    /// Unit: TimeSpan.
-    ///
-    /// Longer than the path fail-over of an array, shorter than an operator's patience.
+    /// Longer than an array's path failover, but short enough for an operator to wait.
     package static let span = TimeSpan.seconds(15)
     /// The deadline of a request that is issued now.
     package static var deadline: MonotonicInstant { BootClock().now() + span }

@@ -3,7 +3,7 @@ package import PoolModel
 package import StatefileLayout
 
 extension StatefileDevice where Self: ~Copyable {
-    /// The note about a move of the pool, on the open device that holds the statefile of `header`.
+    /// Reads the move note from the open device that holds the statefile of `header`.
     package mutating func readMoveNote<Authenticator: MessageAuthenticator & ~Copyable>(
         of header: StatefileHeader,
         authenticator: inout Authenticator,
@@ -16,10 +16,10 @@ extension StatefileDevice where Self: ~Copyable {
         }
     }
 
-    /// Replaces the note about a move; nil takes it away.
+    /// Replaces the move note; nil removes it.
     ///
-    /// The whole block is written, of which the header's sectors get the bytes that they have: whatever part
-    /// of the write lands, the header stays whole, and the note is the old one or the new one.
+    /// The whole block is written, with the header's sectors unchanged. Even after a torn write the header is
+    /// intact, and the note is either the old one or the new one.
     package mutating func writeMoveNote<Authenticator: MessageAuthenticator & ~Copyable>(
         _ note: MoveNote?,
         to header: StatefileHeader,

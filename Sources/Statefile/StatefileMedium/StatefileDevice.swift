@@ -2,34 +2,33 @@ package import ByteFormat
 package import PoolModel
 package import StatefileLayout
 
-/// The storage that holds, or shall hold, a statefile, as one thread uses it over some transport.
+/// The storage for a statefile, over any transport.
 ///
-/// One thread at a time uses it, and every call may block until its deadline; where the kernel does the I/O
-/// (file, block device) as long as the kernel does. A write is on the medium when the call returns, and a
-/// read comes from there. After an error the device is closed; `open` makes the way anew.
+/// One thread at a time uses it. Every call may block until its deadline, or, for files and block devices, as
+/// long as the kernel does. Reads come from the medium, and a write is on the medium when the call returns.
+/// After an error the device is closed, and `open` reconnects.
 ///
-/// *Late writes.* A call that ended in an error may have issued a write that the medium carries out later.
-/// The device counts those (`lateWrites`), so that the caller never writes to such a place again before
-/// `settle` or `open` found that none of them can land any more ([VIEW-3]).
+/// *Late writes.* A failed call may have issued a write that lands later. The device counts these in
+/// `lateWrites`. The caller must not write to the same place again until `settle` or `open` has found that
+/// none can still land ([VIEW-3]).
 package protocol StatefileDevice: ~Copyable {
     /// Where it is, for messages; without secrets.
     var place: String { get }
-    /// What was found at the last opening; zeros before.
+    /// The properties found by the last `open`; zeros before the first.
     var facts: DeviceFacts { get }
-    /// The ways to the medium, for status; made once.
+    /// The paths to the medium, for status; the list never changes.
     var paths: [PathFigures] { get }
     /// Writes whose outcome is unknown.
     var lateWrites: LateWrites { get }
-    /// Whether opening ends what another process of this host does on the device under the same name, so that
-    /// nothing may be opened before a former process is gone.
+    /// Whether opening ends the session that another process of this host has under the same name.
+    ///
+    /// If so, the device must not be opened until the former process is gone.
     var endsFormerSession: Bool { get }
-    /// The way by which a write of a former process or boot may still come; nil when there is none
-    /// ([VIEW-3]).
+    /// A path over which a write of a former process or boot may still land, if any ([VIEW-3]).
     var pathOfFormerWrites: String? { get }
 
-    /// Makes the way to the medium ready; true when it was made anew, so that its content is to be looked at.
+    /// Opens the device if necessary; true means that it was newly opened and its content must be checked.
     mutating func open(until deadline: MonotonicInstant) throws(StatefileError) -> Bool
-    /// Gives the way up.
     mutating func close()
     /// Reads `byteCount` bytes at `offsetBytes` to the start of `buffer`.
     mutating func read(
@@ -59,27 +58,27 @@ package protocol StatefileDevice: ~Copyable {
         subBlock: Int,
         until deadline: MonotonicInstant
     ) throws(StatefileError)
-    /// *Format*: writes the whole ballot area, which stands in `buffer`.
+    /// *Format*: writes the whole ballot area from `buffer`.
     mutating func formatBallots(
         _ buffer: borrowing AlignedBuffer,
         _ geometry: StatefileGeometry,
         until deadline: MonotonicInstant
     ) throws(StatefileError)
-    /// After a *format* that failed: removes the files that this device made, and closes it.
+    /// Removes the files that a failed *format* created, and closes the device.
     mutating func takeBackWhatWasMade(until deadline: MonotonicInstant)
     /// Tries to make sure that no late write can land any more.
     mutating func settle(until deadline: MonotonicInstant)
-    /// Throws where a daemon of this host could not write here, without changing anything that one reads.
+    /// Throws if a daemon of this host could not write here.
     ///
-    /// For a device that is open for writing.
+    /// It changes nothing that a daemon reads. The device must be open for writing.
     mutating func proveWriting(until deadline: MonotonicInstant) throws(StatefileError)
 }
 
-/// Where the ballots lie in the ballot area of the one medium: everywhere but on NFS.
+/// A device that keeps the ballots in the ballot area of a single medium, as all but NFS do.
 package protocol FlatStatefileDevice: StatefileDevice, ~Copyable {}
 
 extension FlatStatefileDevice where Self: ~Copyable {
-    /// Opening for writing proves it: nothing has to be made.
+    /// Opening for writing is proof enough, because no files need to be created.
     package mutating func proveWriting(until deadline: MonotonicInstant) throws(StatefileError) {
         _ = try open(until: deadline)
     }
@@ -117,7 +116,7 @@ extension FlatStatefileDevice where Self: ~Copyable {
     }
 }
 
-/// What kind of storage it is, by the way in which it is reached.
+/// How the storage is reached.
 package enum TransportKind: String, BitwiseCopyable, Sendable {
     /// A regular file in a filesystem of the kernel.
     case file
@@ -129,37 +128,34 @@ package enum TransportKind: String, BitwiseCopyable, Sendable {
     case nfs
 }
 
-/// What is known of a device since it was opened last.
+/// The properties of a device when it was last opened.
 package struct DeviceFacts: BitwiseCopyable, Equatable, Sendable {
-    /// How it is reached.
     package var kind: TransportKind
     /// Its real size.
     package var byteCount = 0
     /// The smallest unit of a write.
     package var logicalBlockBytes = 512
-    /// Whether no cache of this host lies between; with one, a write that failed may still land later.
+    /// Whether I/O bypasses this host's cache; if not, a failed write may still land later.
     package var isDirect = true
-    /// Whether a path below sends a write again, so that it may be carried out twice ([DEAD-1]).
+    /// Whether a lower layer may resend a write, so that it lands twice ([DEAD-1]).
     package var mayRepeatWrites = false
 
-    /// What is known before the first opening.
     package init(kind: TransportKind) { self.kind = kind }
 }
 
 /// Writes of this process whose outcome is unknown.
 package struct LateWrites: BitwiseCopyable, Equatable, Sendable {
-    /// How many there ever were.
+    /// The total number of abandoned writes.
     package var givenUpCount: UInt64 = 0
     /// Whether one of them may still land until the device has settled it.
     package var mayLand = false
-    /// For how long one may land by itself after it was given up, whatever the device does; zero where the
-    /// device can settle it.
+    /// How long an abandoned write may still land, whatever the device does; zero if the device can settle
+    /// it.
     package var wait = TimeSpan.zero
 
-    /// None.
     package init() {}
 
-    /// One more.
+    /// Records an abandoned write.
     package mutating func add() {
         givenUpCount &+= 1
         mayLand = true
@@ -168,10 +164,8 @@ package struct LateWrites: BitwiseCopyable, Equatable, Sendable {
 
 /// What a device is opened for.
 package enum DeviceAccess: Sendable {
-    /// Reading only.
     case read
-    /// Reading and writing.
     case readWrite
-    /// Reading and writing, and nobody else may use it, where that can be had: for *format*.
+    /// Reading and writing for *format*, exclusively if the transport supports that.
     case exclusive
 }

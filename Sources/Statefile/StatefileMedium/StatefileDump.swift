@@ -2,52 +2,46 @@ package import ByteFormat
 package import PoolModel
 package import StatefileLayout
 
-/// Everything that a statefile holds at one moment, for people; blocks and allocates.
+/// A snapshot of a whole statefile for display; reading it blocks and allocates.
 package struct StatefileDump: Sendable {
     /// One row's slot.
     package struct SlotEntry: Sendable {
         /// The host's name.
         package let name: String
-        /// The slot; nil when it was not taken.
+        /// The slot; nil when it was rejected.
         package let slot: Slot?
-        /// Why it was not taken.
         package let rejection: RecordRejection?
     }
     /// One ballot sub-block.
     package struct BallotEntry: Sendable {
-        /// Which host's, by name.
+        /// The host's name.
         package let name: String
-        /// Which of its sub-blocks.
         package let subBlock: Int
-        /// The record; nil when it was not taken.
+        /// The record; nil when it was rejected.
         package let record: BallotRecord?
-        /// Why it was not taken.
         package let rejection: RecordRejection?
     }
     /// One copy of a pool record.
     package struct PoolEntry: Sendable {
-        /// Which host's, by name.
+        /// The host's name.
         package let name: String
-        /// Which of its copies.
         package let copy: Int
-        /// Its heading; nil when it was not taken.
+        /// Its heading; nil when it was rejected.
         package let heading: PoolRecordHeading?
-        /// Why it was not taken.
         package let rejection: RecordRejection?
     }
 
-    /// The header.
     package let header: StatefileHeader
     /// Whether the page cache was bypassed.
     package let isDirect: Bool
-    /// One entry a host.
+    /// One entry per host.
     package let slots: [SlotEntry]
-    /// `StatefileShape.ballotSubBlocks` entries a host.
+    /// `StatefileShape.ballotSubBlocks` entries per host.
     package let ballots: [BallotEntry]
-    /// `StatefileGeometry.poolCopies` entries a host; empty where there is no room for pool records.
+    /// `StatefileGeometry.poolCopies` entries per host; empty if there is no room for pool records.
     package let poolRecords: [PoolEntry]
 
-    /// Opens the device where it is not open, and reads the statefile.
+    /// Opens the device if necessary, and reads the statefile.
     ///
     /// Writes nothing.
     package static func read<
@@ -179,7 +173,7 @@ package struct StatefileDump: Sendable {
 }
 
 extension StatefileDevice where Self: ~Copyable {
-    /// Reads one copy of a pool record, as much of it as the record takes; how many bytes that is.
+    /// Reads the used part of one pool-record copy, and returns its length in bytes.
     mutating func readPoolCopy(
         at offset: Int,
         _ codec: StatefileCodec,

@@ -1,7 +1,7 @@
 package import LinuxPlatform
 package import StatefileLayout
 
-/// What went wrong with a statefile; each says to what, and what to do.
+/// A statefile error, whose message says what failed and what to do.
 package enum StatefileError: Error, Equatable, Sendable, CustomStringConvertible {
     /// The path cannot be opened.
     case cannotOpen(SystemError)
@@ -11,36 +11,33 @@ package enum StatefileError: Error, Equatable, Sendable, CustomStringConvertible
     case inUse(path: String)
     /// The size of the device cannot be found out.
     case noSize(SystemError)
-    /// A read failed.
     case readFailed(SystemError, offsetBytes: Int, byteCount: Int)
     /// A read ended early: the file or device is shorter than it was.
     case shortRead(path: String, offsetBytes: Int, expected: Int, got: Int)
-    /// A write failed.
     case writeFailed(SystemError, offsetBytes: Int, byteCount: Int)
     /// A write ended early: the block is torn.
     case shortWrite(path: String, offsetBytes: Int, expected: Int, got: Int)
     /// The header cannot be used.
     case header(StatefileHeaderError, path: String)
-    /// The header is of another pool generation than the one that this daemon started with.
+    /// The header's generation has changed since this daemon started.
     case otherGeneration(path: String)
     /// The statefile cannot be laid out on this device.
     case geometry(StatefileGeometryError, path: String)
-    /// The host names make no host table.
+    /// The host names do not form a valid host table.
     case hostTable(HostTableError)
-    /// *Format* was asked for a device that holds something.
+    /// The device to format is not empty.
     case holdsData(path: String, content: StatefileContent)
-    /// *Format* was asked for a file that is not there, without a size to make it with.
+    /// The file to format does not exist, and no size was given.
     case noSuchFile(path: String, recommendedBytes: Int)
-    /// What a pool takes along to another statefile cannot be read, or did not arrive.
+    /// The pool's state could not be read or copied during a move.
     case notCarried(CarryingTrouble, path: String)
-    /// The transport, in its own words.
+    /// An error specific to the transport.
     case transport(any TransportTrouble)
-    /// Nothing is issued while a former process of this host may still be there.
+    /// No I/O is issued while a former process of this host may still exist.
     case formerProcess(path: String)
-    /// The way is not open.
     case closed(path: String)
 
-    /// The sentence, with the next step.
+    /// The message, with the next step.
     package var description: String {
         switch self {
         case .cannotOpen(let error):
@@ -89,7 +86,7 @@ package enum StatefileError: Error, Equatable, Sendable, CustomStringConvertible
         }
     }
 
-    /// Whether both tell the same.
+    /// Compares the messages.
     package static func == (left: StatefileError, right: StatefileError) -> Bool {
         left.description == right.description
     }
@@ -106,17 +103,16 @@ package enum StatefileError: Error, Equatable, Sendable, CustomStringConvertible
     }
 }
 
-/// What a transport reports of itself: a sentence with the next step, and of what sort it is.
+/// A transport's error, with a category and a message that names the next step.
 package protocol TransportTrouble: Error, Sendable, CustomStringConvertible {
-    /// Of what sort it is.
     var sort: TransportTroubleSort { get }
 }
 
-/// What a trouble of a transport means to whoever asked.
+/// The category of a transport error.
 package enum TransportTroubleSort: Sendable {
-    /// Nothing answers there.
+    /// The server does not answer.
     case unreachable
-    /// Something answers and refuses: access, a wrong name, a wrong device.
+    /// The server refuses, because of permissions, a wrong name or a wrong device.
     case refused
     /// The medium failed a request.
     case failed

@@ -3,7 +3,7 @@ import LinuxPlatform
 package import PoolModel
 package import StatefileLayout
 
-/// What a new statefile shall be.
+/// The settings of a new statefile.
 package struct StatefilePlan: Sendable {
     /// The host table, in the order of the rows.
     package var hostNames: [String]
@@ -16,23 +16,21 @@ package struct StatefilePlan: Sendable {
     /// Whether content other than zeros may be destroyed.
     package var mayDestroyContent = false
 
-    /// A plan with the defaults for everything that is a choice.
     package init(hostNames: [String], timing: TimingChoice) {
         self.hostNames = hostNames
         self.timing = timing
     }
 }
 
-/// Makes a device or file a statefile; for tools.
-///
-/// Blocks.
+/// Formats a device or file as a statefile, with blocking calls for tools.
 package enum StatefileFormatter {
-    /// Formats `device`, which was made for exclusive use, as planned and reads the header back.
+    /// Formats `device`, which must have exclusive access, and reads the header back.
     ///
-    /// Refuses a device that holds anything, unless the plan allows it, and a block device that anybody uses.
+    /// It refuses a block device that is in use. It refuses a device that holds data, unless the plan allows
+    /// that.
     ///
-    /// After an error the files are removed that were made for it; a device that was there says, past the
-    /// first write, that its format is unfinished, and no host uses it.
+    /// After an error, the files that it created are removed. An existing device that was already written to
+    /// stays marked as unfinished, and no host uses it.
     package static func format<
         Device: StatefileDevice & ~Copyable,
         Authenticator: MessageAuthenticator & ~Copyable
@@ -70,8 +68,9 @@ package enum StatefileFormatter {
         return try device.readHeader(authenticator: &authenticator, until: ToolPatience.deadline)
     }
 
-    /// Formats `device`, which holds the statefile of `header` that nobody uses yet, once more with what a
-    /// pool takes along, and reads that back.
+    /// Reformats `device` with the state of a moving pool, and reads that state back.
+    ///
+    /// The device must hold the still unused statefile of `header`.
     ///
     /// After an error no host uses it, as after any interrupted format.
     package static func carry<
@@ -123,7 +122,7 @@ package enum StatefileFormatter {
         }
     }
 
-    /// A file that is not there and was given no size is told apart from other troubles.
+    /// Opens the device, with a specific error for a missing file that was given no size.
     private static func open<Device: StatefileDevice & ~Copyable>(
         _ device: inout Device,
         _ plan: StatefilePlan

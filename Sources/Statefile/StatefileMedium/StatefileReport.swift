@@ -2,20 +2,18 @@ package import NodeRuntime
 package import PoolModel
 import Synchronization
 
-/// What the storage thread tells about the statefile's path, in words; for log and status.
+/// The storage thread's report on the statefile, for the log and the status.
 package final class StatefileReport: Sendable {
-    /// What is known at one moment.
     package struct Content: Sendable, Equatable {
         /// Whether the path is open.
         package var isOpen = false
-        /// What is known of the device since its last opening; nil before the first.
+        /// The properties found by the last `open`; nil before the first.
         package var facts: DeviceFacts?
         /// What went wrong last; nil after a round without errors.
         package var trouble: StatefileError?
-        /// What keeps VIEW-3's quarantine; nil once it is over.
+        /// Why VIEW-3's quarantine continues; nil once it is over.
         package var quarantine: StaleWriteGuard.Obstacle?
-        /// The way by which a write that this run gave up may still land, while no ballot can be written for
-        /// it; nil where there is none.
+        /// A path on which a late write of this run may still land and so blocks ballot writes, if any.
         package var openPath: String?
         /// How often the path was opened again after an error.
         package var reopenCount = 0
@@ -24,19 +22,14 @@ package final class StatefileReport: Sendable {
         package var isDirect: Bool { facts?.isDirect == true }
     }
 
-    /// What the storage thread is doing, so that a call that hangs is seen while it hangs.
+    /// What the storage thread is doing, which makes a hung call visible.
     package enum Activity: UInt8, Sendable {
-        /// Nothing: it waits for the next round.
+        /// Waiting for the next round.
         case idle
-        /// Making the way to the medium.
         case opening
-        /// Writing the own slot.
         case writingSlot
-        /// Writing a ballot record.
         case writingBallot
-        /// Reading the slots.
         case readingSlots
-        /// Reading the ballot records.
         case readingBallots
     }
 
@@ -44,7 +37,7 @@ package final class StatefileReport: Sendable {
     private let waker: (any LoopWaker)?
     private let activityCode = Atomic<UInt8>(Activity.idle.rawValue)
     private let activitySince = Atomic<Int64>(0)
-    /// The ways to the medium, as they do now.
+    /// The live status of each path to the medium.
     package let paths: [PathFigures]
 
     /// A report whose reader is woken when the trouble changes.
@@ -53,12 +46,11 @@ package final class StatefileReport: Sendable {
         self.paths = paths
     }
 
-    /// What is known now.
     package var current: Content { content.withLock { $0 } }
 
     /// What the storage thread does now, and since when.
     ///
-    /// The two are of one moment or, while they change, of two that follow each other.
+    /// During a change, the two values may belong to consecutive activities.
     package var activity: (doing: Activity, since: MonotonicInstant) {
         let code = activityCode.load(ordering: .acquiring)
         let since = activitySince.load(ordering: .relaxed)

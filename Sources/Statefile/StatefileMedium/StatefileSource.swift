@@ -1,13 +1,13 @@
 package import PoolModel
 
-/// Where a statefile lies and with what it may be reached: what the configuration or the command line says.
+/// A statefile's address and access settings, from the configuration or the command line.
 package struct StatefileSource: Sendable, Equatable, CustomStringConvertible {
-    /// Where.
     package var address: StatefileAddress
-    /// How long a write of a former life may still land, where the operator stated it.
+    /// How long a write of a former life may still land, if the operator set it.
     package var lateWriteWait: TimeSpan?
-    /// iSCSI: the name by which this host logs in, unique in the storage network; nil: the one of this host's
-    /// kernel initiator (/etc/iscsi/initiatorname.iscsi), else one derived from `hostName`.
+    /// This host's iSCSI initiator name, unique in the storage network.
+    ///
+    /// The default is the name in /etc/iscsi/initiatorname.iscsi, or else one derived from `hostName`.
     package var initiatorName: String?
     /// This host's name in the host table, where it is known.
     package var hostName: String?
@@ -16,7 +16,6 @@ package struct StatefileSource: Sendable, Equatable, CustomStringConvertible {
     /// iSCSI: the file that holds the CHAP secrets, readable for its owner only.
     package var chapFile: String?
 
-    /// The statefile at `address`.
     package init(_ address: StatefileAddress) { self.address = address }
 
     /// The file or device at `path`.
@@ -25,8 +24,7 @@ package struct StatefileSource: Sendable, Equatable, CustomStringConvertible {
     /// The address; it holds no secret.
     package var description: String { "\(address)" }
 
-    /// For how long the kernel's storage may hold a write back that it reported as failed, or that was under
-    /// way at a reset.
+    /// How long a write through the kernel may still land after it failed or the host was reset.
     package func lateWriteWait(_ facts: DeviceFacts) -> TimeSpan {
         if let lateWriteWait { return lateWriteWait }
         return facts.kind == .block || facts.mayRepeatWrites ? .seconds(60) : .zero
@@ -37,7 +35,7 @@ package struct StatefileSource: Sendable, Equatable, CustomStringConvertible {
         switch facts.kind {
         case .file, .block: .sinceBoot(lateWriteWait(facts))
         case .iscsi: .untilTakenOver(orAfter: lateWriteWait)
-        // No time bounds a server that stands still; a run that has a file of its own need not wait for it.
+        // A stalled server has no time bound. A run with its own file does not need to wait for it.
         case .nfs: .untilTakenOver(orAfter: nil)
         }
     }
@@ -45,7 +43,7 @@ package struct StatefileSource: Sendable, Equatable, CustomStringConvertible {
 
 /// What a device is opened for, and by whom.
 package struct StatefileUse: Sendable {
-    /// Who it is that opens it: each keeps sessions of its own, so that none ends another's.
+    /// The user of the device; each has its own sessions, so that none ends another's.
     package enum Purpose: UInt16, Sendable {
         /// The rounds of the daemon.
         case rounds = 1
@@ -55,16 +53,13 @@ package struct StatefileUse: Sendable {
         case tool = 3
     }
 
-    /// What may be done.
     package var access: DeviceAccess
-    /// By whom.
     package var purpose: Purpose
-    /// How long one request usually may take; what is longer counts as a failed way.
+    /// The usual timeout of one request, after which the path counts as failed.
     package var patience: TimeSpan
-    /// With how many bytes a file is made that is not there yet; nil: it must be there.
+    /// The size with which a missing file is created; nil if the file must exist.
     package var createByteCount: Int?
 
-    /// The use with this access and purpose.
     package init(
         _ access: DeviceAccess,
         _ purpose: Purpose,

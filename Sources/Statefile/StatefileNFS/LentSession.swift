@@ -2,7 +2,7 @@ import ByteFormat
 import PoolModel
 
 extension Optional where Wrapped == NFSSession {
-    /// Lends the session for changing; throws `closed` where there is none.
+    /// Lends the session for mutation, or throws `closed` if there is none.
     mutating func lend<Result>(
         _ place: @autoclosure () -> NFSError,
         _ body: (inout NFSSession) throws(NFSError) -> Result

@@ -6,14 +6,14 @@ package import StatefileMedium
 
 /// Ballot records: a file for each host and daemon run.
 extension NFSDevice {
-    /// How often a folder that changes is read again before that counts as a failure.
+    /// How often a changing folder is reread before the read fails.
     static var repeatLimit: Int { 16 }
 
     /// Reads all ballot sub-blocks.
     ///
-    /// List, open each file by name, read, list again; a changed list, a file that is gone or stale repeats
-    /// it. A row's sub-blocks are those of its newest file that holds a whole record; without one they are
-    /// zeros, which makes the ballot read fail.
+    /// It lists the folder, looks up and reads each file, and lists the folder again. It starts over if the
+    /// list changed or a file is gone or stale. A row's sub-blocks come from its newest file with an intact
+    /// record. Without such a file they are zeros, and the ballot read fails.
     package mutating func readBallots(
         _ geometry: StatefileGeometry,
         into buffer: inout AlignedBuffer,
@@ -51,7 +51,7 @@ extension NFSDevice {
         throw .restless(address, name: folder.name)
     }
 
-    /// Writes one sub-block of the own file.
+    /// Writes one sub-block of this run's file.
     package mutating func writeBallot(
         _ buffer: borrowing AlignedBuffer,
         _ geometry: StatefileGeometry,
@@ -81,11 +81,9 @@ extension NFSDevice {
 }
 
 extension RunFolder {
-    /// Reads the newest file with a whole record of every row to its place in `buffer`; zeros where there is
-    /// none.
+    /// Reads each row's newest file with an intact record into `buffer`, or zeros if there is none.
     ///
-    /// Throws `noSuchName` for a file that went away: then a newer one is there, and the listing is out of
-    /// date.
+    /// Throws `noSuchName` if a file has vanished. A newer file then exists, and the listing is out of date.
     func readNewest(
         of listing: RunFileListing,
         into buffer: inout AlignedBuffer,
@@ -96,7 +94,7 @@ extension RunFolder {
             for index in bytes.indices { bytes[index] = 0 }
         }
         var candidates = (0..<codec.geometry.hostCount).map { listing.files(of: $0) }
-        // One turn, unless a newest file holds nothing that is whole.
+        // The loop repeats only if a newest file has no intact record.
         while true {
             let files = candidates.compactMap(\.last)
             guard !files.isEmpty else { return }

@@ -4,9 +4,9 @@ package import PoolModel
 package import StatefileLayout
 package import StatefileMedium
 
-/// *Format*: a file of run 0 for every row, and nothing else in the two folders.
+/// *Format* leaves only one file per row, of run 0, in each of the two folders.
 extension NFSDevice {
-    /// Writes the whole ballot area, which stands in `buffer`, and makes room for pool records.
+    /// Writes the whole ballot area from `buffer`, and makes room for pool records.
     ///
     /// Every file is new, so that no write of a former life can land in it. Hosts of the former generation
     /// then find no record of theirs.
@@ -71,7 +71,7 @@ extension NFSDevice {
         return RunFolder(part: part, handle: handle, codec: header.codec)
     }
 
-    /// A new file under a temporary name, of full size.
+    /// Creates a full-size file under a temporary name.
     private mutating func makeFile(
         _ row: Int,
         in folder: RunFolder,

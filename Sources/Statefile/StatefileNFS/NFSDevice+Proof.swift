@@ -3,10 +3,9 @@ package import PoolModel
 package import StatefileMedium
 
 extension NFSDevice {
-    /// Makes a file as a daemon's run needs it, under a temporary name that everybody passes over, and
-    /// removes it.
+    /// Creates and removes a run file under a temporary name that readers ignore.
     ///
-    /// Tells a read-only export, missing permission and a full disk.
+    /// This detects a read-only export, missing permissions and a full disk.
     package mutating func proveWriting(until deadline: MonotonicInstant) throws(StatefileError) {
         do throws(NFSError) {
             guard let folder = layout?.folder(.ballots) else { throw .closed(address) }

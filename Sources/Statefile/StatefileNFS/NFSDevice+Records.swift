@@ -4,8 +4,7 @@ package import PoolModel
 import StatefileLayout
 package import StatefileMedium
 
-/// Reading and writing by offset: header and slots in the one file, pool records in the files of their
-/// writers.
+/// I/O by offset: the header and slots are in the main file, and pool records are in their writers' files.
 extension NFSDevice {
     /// Reads from the server.
     package mutating func read(
@@ -47,7 +46,7 @@ extension NFSDevice {
         note(since: start)
     }
 
-    // MARK: the one file
+    // MARK: the main file
 
     private mutating func readMain(
         _ offset: Int,
@@ -85,14 +84,15 @@ extension NFSDevice {
                 closed: .closed(address)
             )
         } catch {
-            // A slot may go back; the protocol allows for it, and nothing else lies in this file.
+            // A late write may revert a slot. The protocol tolerates that, and no other records are in this
+            // file.
             if error.leavesOutcomeUnknown { lateWrites.givenUpCount &+= 1 }
             endSession(after: error)
             throw error
         }
     }
 
-    /// A file that is gone, replaced or shorter is looked up anew, which a new session does.
+    /// Ends the session if a file is gone, replaced or shorter, so that the next session looks it up again.
     private mutating func endSession(after error: NFSError) {
         switch error {
         case .replaced, .shortRead, .refused(_, _, .stale), .refused(_, _, .badHandle): session?.close()
@@ -102,14 +102,14 @@ extension NFSDevice {
 
     // MARK: pool records
 
-    /// Where a range of the pool-record area lies.
+    /// The location of a range of the pool-record area.
     struct RecordPlace {
         let row: Int
         /// From the start of the host's file.
         let offsetBytes: Int
     }
 
-    /// Nil for what lies outside the pool-record area.
+    /// Returns nil for a range outside the pool-record area.
     private func recordPlace(_ offset: Int, _ count: Int) -> RecordPlace? {
         guard let geometry = layout?.header.geometry, geometry.hasPoolRecords,
             geometry.poolArea.contains(offset)
@@ -123,8 +123,10 @@ extension NFSDevice {
         return RecordPlace(row: inArea / fileBytes, offsetBytes: inArea % fileBytes)
     }
 
-    /// A kept handle leads to the newest file as long as that file has a name: a run begins to write only
-    /// after the older files were removed, and the answer to a read says whether its file has a name left.
+    /// Reads a pool record through a cached handle.
+    ///
+    /// The handle refers to the newest file as long as that file is linked, because a run removes the older
+    /// files before it writes. Each read reply includes the link count.
     private mutating func readRecord(
         _ place: RecordPlace,
         _ count: Int,
@@ -193,7 +195,7 @@ extension NFSDevice {
         try writeToRunFile(handle, buffer, count, place.offsetBytes, .poolRecords, deadline: deadline)
     }
 
-    /// Writes to a run file; one that may be carried out later makes the file unusable.
+    /// Writes to a run file, and abandons the file if the write may land late.
     mutating func writeToRunFile(
         _ handle: NFSFileHandle,
         _ buffer: borrowing AlignedBuffer,
@@ -225,7 +227,7 @@ extension NFSDevice {
 }
 
 extension NFSError {
-    /// Whether a run file turned out to be none that counts any more: it has no name left.
+    /// Whether the error shows that a run file was unlinked and no longer counts.
     var isSurpassed: Bool {
         switch self {
         case .replaced, .refused(_, _, .stale), .refused(_, _, .badHandle), .refused(_, _, .noSuchName): true

@@ -1,7 +1,7 @@
 package import PoolModel
 import StatefileMedium
 
-/// What *format* makes where there is nothing.
+/// A part that *format* creates if it is missing.
 enum MadePart: Hashable, Sendable {
     /// The file with header and slots.
     case main
@@ -10,9 +10,10 @@ enum MadePart: Hashable, Sendable {
 }
 
 extension NFSDevice {
-    /// Removes what this device made, the one file first: without it nobody takes the rest for a statefile.
+    /// Removes what this device created, as far as the server allows.
     ///
-    /// As far as the server allows. What stays is no obstacle to the next *format*.
+    /// The main file goes first, so that the rest cannot be mistaken for a statefile. Leftovers do not block
+    /// the next *format*.
     package mutating func takeBackWhatWasMade(until deadline: MonotonicInstant) {
         defer { close() }
         guard !made.isEmpty else { return }

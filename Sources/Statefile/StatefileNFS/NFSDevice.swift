@@ -12,12 +12,12 @@ package import StatefileMedium
 /// | `ballots/<row>.<run>` | the ballot sub-blocks of a host, written by one daemon run |
 /// | `records/<row>.<run>` | the pool-record copies of a host, written by one manager run |
 ///
-/// To whoever reads and writes by offset it is one medium: an offset in the pool-record area leads to the
-/// host's file. A late write to a slot is what the protocol allows for; late writes of ballots and pool
-/// records land in files that nobody looks at any more (`RunFileStart`).
+/// Callers see a single medium: an offset in the pool-record area maps to that host's file. The protocol
+/// tolerates a late write to a slot. Late writes of ballots and pool records land in files that are no longer
+/// read (`RunFileStart`).
 ///
-/// Every request has its deadline. One that is not answered ends the session, and the next `open` makes a new
-/// one; within a round there is one attempt, so that a server that refuses is asked once a round.
+/// Every request has a deadline. An unanswered request ends the session, and the next `open` starts a new
+/// one. There is one attempt per round, so a server that refuses is asked only once per round.
 package struct NFSDevice: StatefileDevice, ~Copyable {
     let address: NFSAddress
     let access: DeviceAccess
@@ -28,20 +28,19 @@ package struct NFSDevice: StatefileDevice, ~Copyable {
     var layout: Layout?
     var main: NFSFileHandle?
     var writer: RunWriter?
-    /// Handles of the newest run files of other hosts' and the own pool records; checked by each read.
+    /// Cached handles of each host's newest pool-record file; each read checks them.
     var recordFiles: [Int: NFSFileHandle] = [:]
-    /// What is there since this device made it.
+    /// The parts that this device created.
     var made: Set<MadePart> = []
 
-    /// What was found at the last opening.
     package internal(set) var facts = DeviceFacts(kind: .nfs)
     /// Writes that were given up; `mayLand` is true while one of them may land in the run file in use.
     package internal(set) var lateWrites = LateWrites()
 
-    /// Where things are, once there is a header.
+    /// The header and the folder handles.
     struct Layout {
         let header: StatefileHeader
-        /// *Format* came to its end; before that no run begins.
+        /// Whether *format* has finished; no run starts before that.
         let isReady: Bool
         var ballots: NFSFileHandle?
         var records: NFSFileHandle?
@@ -54,10 +53,10 @@ package struct NFSDevice: StatefileDevice, ~Copyable {
 
     static let mainName = "statefile"
 
-    /// The statefile at `address`; with `createByteCount` it is made at the opening where there is none.
+    /// The statefile at `address`; with `createByteCount`, `open` creates it if it is missing.
     ///
-    /// With a writer's name and state directory it is opened by the process that writes the host's ballots
-    /// (`.rounds`) or pool records (`.records`).
+    /// The process that writes the host's ballots (`.rounds`) or pool records (`.records`) passes `hostName`
+    /// and `stateDirectory`.
     package init(_ address: NFSAddress, _ use: StatefileUse, hostName: String?, stateDirectory: String?) {
         self.address = address
         access = use.access
@@ -74,11 +73,11 @@ package struct NFSDevice: StatefileDevice, ~Copyable {
 
     /// The URL.
     package var place: String { "\(address)" }
-    /// The server as the one way.
+    /// The server is the only path.
     package var paths: [PathFigures] { [figures] }
-    /// A new run's file takes the former one's place.
+    /// A new run's file replaces that of the former run.
     package var endsFormerSession: Bool { writer != nil }
-    /// Until this run has a file of its own.
+    /// Non-nil until this run has its own file.
     package var pathOfFormerWrites: String? {
         guard let writer, writer.own == nil else { return nil }
         return
@@ -86,11 +85,11 @@ package struct NFSDevice: StatefileDevice, ~Copyable {
             + "\(writer.obstacle))"
     }
 
-    // MARK: the way
+    // MARK: opening
 
-    /// Connects and mounts where there is no session; makes the file of this run where there is none.
+    /// Connects, mounts and creates this run's file, as far as necessary.
     package mutating func open(until deadline: MonotonicInstant) throws(StatefileError) -> Bool {
-        // Without a header there is nothing to hold on to: it may be formatted meanwhile.
+        // Without a header, start over: the statefile may have been formatted since.
         let isNew = session?.isOpen != true || main == nil || layout == nil
         do throws(NFSError) {
             if isNew {
@@ -109,7 +108,6 @@ package struct NFSDevice: StatefileDevice, ~Copyable {
         return isNew
     }
 
-    /// Gives the session up.
     package mutating func close() {
         session = nil
         main = nil
@@ -118,7 +116,7 @@ package struct NFSDevice: StatefileDevice, ~Copyable {
         writer?.sessionEnded()
     }
 
-    /// An empty file is none: a *format* made it that came no further.
+    /// Looks up the main file; an empty one, left by an interrupted *format*, counts as missing.
     private mutating func findMain(deadline: MonotonicInstant) throws(NFSError) {
         let name = NFSDevice.mainName
         var found = try session.lend(.closed(address)) { session throws(NFSError) in
@@ -135,7 +133,7 @@ package struct NFSDevice: StatefileDevice, ~Copyable {
         facts.byteCount = Int(clamping: found.attributes.byteCount)
     }
 
-    /// Makes the one file, or gives the empty one its size; nil where it is not to be made.
+    /// Creates the main file or extends an empty one; nil if creation was not requested.
     private mutating func makeMain(
         over empty: NFSFileHandle?,
         deadline: MonotonicInstant
@@ -156,7 +154,7 @@ package struct NFSDevice: StatefileDevice, ~Copyable {
         }
     }
 
-    /// Reads the header, its code unchecked, for where things are; whoever uses them checks it.
+    /// Reads the layout from the header without authenticating it; callers do that.
     mutating func findLayout(deadline: MonotonicInstant) throws(NFSError) {
         guard let main else { throw .closed(address) }
         let count = min(StatefileRecognition.largestHeaderBytes, facts.byteCount / 512 * 512)
@@ -197,10 +195,9 @@ package struct NFSDevice: StatefileDevice, ~Copyable {
         self.writer = writer
     }
 
-    /// Less time than this is left to the next round: a request that runs into the deadline costs the
-    /// session.
+    /// With less time than this, work is left to the next round, because a timeout ends the session.
     ///
-    /// Below half of every profile's I/O deadline, which is what an opening gets.
+    /// It is below the time that `open` gets in every profile, which is half the I/O deadline.
     private static var leastTime: TimeSpan { .milliseconds(100) }
 
     private mutating func startRunIfDue(deadline: MonotonicInstant) throws(NFSError) {
@@ -211,22 +208,22 @@ package struct NFSDevice: StatefileDevice, ~Copyable {
         try session.lend(.closed(address)) { session throws(NFSError) in
             try writer.start(in: folder, header: layout.header, over: &session, deadline: deadline)
         }
-        // Late writes land in files that have no name any more.
+        // Late writes now land in unlinked files.
         if writer.own != nil { lateWrites.mayLand = false }
     }
 
-    /// A new run's file takes the place of the one that a late write may land in.
+    /// Replaces the file that a late write may land in with a new run file.
     package mutating func settle(until deadline: MonotonicInstant) {
         guard session?.isOpen == true else { return }
         do throws(NFSError) { try startRunIfDue(deadline: deadline) } catch { _ = fail(error) }
     }
 
-    // MARK: troubles
+    // MARK: errors
 
     /// Notes a failure of a request.
     func fail(_ error: NFSError) -> StatefileError {
         figures.note(.failed, at: clock.now())
-        // What the formatter knows as "there is none".
+        // The formatter recognises this error as a missing statefile.
         if case .refused(_, .lookingUp(NFSDevice.mainName), .noSuchName) = error {
             return .cannotOpen(
                 SystemError(call: "lookup", subject: "\(address)/\(NFSDevice.mainName)", code: 2)
@@ -235,7 +232,7 @@ package struct NFSDevice: StatefileDevice, ~Copyable {
         return .transport(error)
     }
 
-    /// Notes that a request took so long and that the server answers.
+    /// Records a request's latency and marks the path as active.
     func note(since start: MonotonicInstant) {
         figures.note(.active, at: clock.now())
         figures.note(latency: clock.now() - start)

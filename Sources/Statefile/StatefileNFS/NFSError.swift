@@ -1,29 +1,22 @@
 package import PoolModel
 package import StatefileMedium
 
-/// What this host was doing when the server failed it.
+/// The operation during which an NFS error occurred.
 package enum NFSStep: Hashable, Sendable, CustomStringConvertible {
     /// Asking the portmapper for a service's port.
     case askingPortmapper
-    /// Connecting to a service.
     case connecting(service: String, port: UInt16)
-    /// Mounting the folder.
     case mounting
-    /// Asking what the server can do.
+    /// Querying the server's transfer limits.
     case askingLimits
-    /// Looking a name up.
     case lookingUp(String)
-    /// Listing a folder.
     case listing(String)
-    /// Reading a file.
     case reading(String)
-    /// Writing a file.
     case writing(String)
     /// Making a file or folder.
     case making(String)
     /// Giving a file its final name.
     case renaming(String)
-    /// Removing a file.
     case removing(String)
 
     /// `writing statefile`.
@@ -52,13 +45,13 @@ package enum NFSStep: Hashable, Sendable, CustomStringConvertible {
     }
 }
 
-/// What went wrong with a statefile on NFS; each says doing what, to what, and what to do next.
+/// An NFS statefile error, whose message says what failed and what to do.
 package enum NFSError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The server is given by a name.
     case notAnAddress(NFSAddress)
     /// No answer came before the deadline; the connection was given up.
     case timedOut(NFSAddress, NFSStep, after: TimeSpan)
-    /// The connection failed, with the C library's words.
+    /// The connection failed, with the C library's message.
     case disconnected(NFSAddress, NFSStep, words: String)
     /// The portmapper answered that the service does not run.
     case noService(NFSAddress, service: String)
@@ -85,7 +78,7 @@ package enum NFSError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The session was given up by an earlier error.
     case closed(NFSAddress)
 
-    /// The sentence, with the next step.
+    /// The message, with the next step.
     package var description: String {
         switch self {
         case .notAnAddress(let place):
@@ -153,7 +146,6 @@ package enum NFSError: Error, Hashable, Sendable, CustomStringConvertible {
 }
 
 extension NFSError: TransportTrouble {
-    /// Of what sort it is.
     package var sort: TransportTroubleSort {
         switch self {
         case .timedOut, .disconnected, .noService, .noOwnFile, .closed: .unreachable

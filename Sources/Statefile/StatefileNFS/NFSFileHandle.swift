@@ -1,9 +1,8 @@
 import CNFS
 
-/// What an NFS server calls a file by: up to 64 opaque bytes.
+/// An NFS file handle of up to 64 opaque bytes.
 ///
-/// It names the file itself, not its name: after a rename it still leads to the same file, and after the
-/// removal of the file the server calls it stale.
+/// It identifies the file, not its name. It survives a rename, and becomes stale when the file is removed.
 struct NFSFileHandle: BitwiseCopyable, Equatable {
     private var bytes = InlineArray<64, UInt8>(repeating: 0)
     private(set) var count = 0
@@ -11,7 +10,7 @@ struct NFSFileHandle: BitwiseCopyable, Equatable {
     /// No handle.
     init() {}
 
-    /// The bytes that libnfs decoded; nil where there are none or too many.
+    /// The bytes that libnfs decoded; nil if there are none or too many.
     init?(_ start: UnsafePointer<CChar>?, count: Int) {
         guard let start = unsafe start, (1...64).contains(count) else { return nil }
         // The library's buffer holds `count` bytes while its callback runs, which is the caller.
@@ -19,7 +18,7 @@ struct NFSFileHandle: BitwiseCopyable, Equatable {
         self.count = count
     }
 
-    /// Lends the handle as libnfs takes it.
+    /// Lends the handle in libnfs' form.
     func withNative<Result>(_ body: (nfs_fh3) -> Result) -> Result {
         var copy = bytes
         // The copy lives until `body` has returned; libnfs encodes it before its call returns.

@@ -3,12 +3,11 @@ import LinuxPlatform
 import PoolModel
 import StatefileMedium
 
-/// The way to a mounted folder: ports, mount service, NFS service; each step before one deadline.
+/// Finds the ports, mounts the folder and connects to the NFS service, all within one deadline.
 struct NFSOpening {
     let address: NFSAddress
     let deadline: MonotonicInstant
 
-    /// What the way led to.
     struct Mounted: ~Copyable {
         let connection: RPCConnection
         let root: NFSFileHandle
@@ -18,11 +17,10 @@ struct NFSOpening {
 
     private static let portmapperPort: UInt16 = 111
     private static let overTCP: Int32 = 6
-    /// libnfs 4.0.0 takes no answer that is larger than 1 MiB and a head.
+    /// libnfs 4.0.0 rejects replies larger than 1 MiB plus a header.
     private static let largestTransfer = 1 << 20
     private static let smallestTransfer = 512
 
-    /// Goes the whole way.
     func open() throws(NFSError) -> Mounted {
         guard let socket = SocketAddress(address.server, defaultPort: 0), socket.port == 0 else {
             throw .notAnAddress(address)
@@ -103,7 +101,7 @@ struct NFSOpening {
         unsafe call.reset()
         var path = address.path.utf8CString
         let isQueued = unsafe connection.queue { context in
-            // The text ends with 0 and lives over the call, which encodes it.
+            // The text ends with 0 and outlives the call, which encodes it.
             unsafe path.withUnsafeMutableBufferPointer { text in
                 unsafe rpc_mount3_mnt_async(
                     context,

@@ -28,7 +28,7 @@ struct NFSReadPart {
     }
 }
 
-/// Names, reads and writes.
+/// Lookups, reads and writes.
 extension NFSSession {
     /// Looks names up in a folder, all at once; nil for one that is not there.
     ///
@@ -133,10 +133,10 @@ extension NFSSession {
         return found
     }
 
-    /// Reads parts of files, all at once, each in as many requests as the server's limit asks for.
+    /// Reads parts of files in parallel, split into requests within the server's limit.
     ///
-    /// `name` says in messages what is read. A file without any name left counts as replaced. The
-    /// corresponding C function is `rpc_nfs3_read_async`.
+    /// `name` is for messages. An unlinked file counts as replaced. The corresponding C function is
+    /// `rpc_nfs3_read_async`.
     mutating func read(
         _ parts: [NFSReadPart],
         into buffer: inout AlignedBuffer,
@@ -148,7 +148,7 @@ extension NFSSession {
         for (index, piece) in pieces.enumerated() {
             precondition(piece.bufferOffset >= 0, "a read goes into its buffer")
             precondition(piece.bufferOffset + piece.byteCount <= buffer.byteCount, "a read fits its buffer")
-            // Inside the buffer, which is ours until this call returns; no call is under way then.
+            // Inside the buffer, which is ours until this call returns; no call is in flight then.
             let destination = unsafe buffer.baseAddress + piece.bufferOffset
             let call = unsafe try call(index, destination: destination, capacity: piece.byteCount)
             try unsafe queue(.reading(name)) { context in
@@ -237,10 +237,9 @@ extension NFSSession {
         }
     }
 
-    /// Gives a new file, which is empty, its size: its last byte is written, and what lies before it reads as
-    /// zeros.
+    /// Extends a new, empty file with zeros by writing its last byte.
     ///
-    /// Not by SETATTR: for 90 s after its start nfs-ganesha refuses to set a size, and serves a WRITE.
+    /// SETATTR is not used: for 90 s after its start, nfs-ganesha refuses to set a size but accepts a WRITE.
     mutating func extend(
         _ file: NFSFileHandle,
         to byteCount: Int,
@@ -281,7 +280,7 @@ extension NFSSession {
         }
     }
 
-    /// Lends a name in a folder as libnfs takes it.
+    /// Lends a name in a folder in libnfs' form.
     static func withName(
         _ name: String,
         in folder: NFSFileHandle,
@@ -289,8 +288,7 @@ extension NFSSession {
     ) -> Int32 {
         var text = name.utf8CString
         return unsafe folder.withNative { handle in
-            // The text ends with 0 and lives until `body` has returned; libnfs encodes it before its call
-            // returns.
+            // The text is NUL-terminated and outlives `body`. libnfs encodes it before its call returns.
             unsafe text.withUnsafeMutableBufferPointer { room in
                 unsafe body(diropargs3(dir: handle, name: room.baseAddress))
             }

@@ -1,15 +1,15 @@
 import CNFS
 import PoolModel
 
-/// What changes or lists folders.
+/// Operations that change or list folders.
 ///
-/// A server has every such change on its medium before it answers (RFC 1813, section 4.8; the export must say
-/// `sync`), so an answer is what fsync of the folder is elsewhere.
+/// With a `sync` export, the server commits each change before it answers (RFC 1813, section 4.8). An answer
+/// is therefore equivalent to an fsync of the folder.
 extension NFSSession {
     /// More pages than a statefile's folders ever have.
     private static let pageLimit = 64
     private static let pageBytes: UInt32 = 32 << 10
-    /// How often a folder is listed that changes meanwhile.
+    /// The maximum number of attempts to list a folder that keeps changing.
     private static let listingLimit = 8
 
     /// The names in a folder, without `.` and `..`, in the server's order.
@@ -24,10 +24,9 @@ extension NFSSession {
         throw .restless(address, name: name)
     }
 
-    /// Nil where the folder changed meanwhile.
+    /// Lists the folder once; nil if it changed during the listing.
     ///
-    /// nfs-ganesha then goes round in circles, so that a name comes twice, or says that there is no such
-    /// entry.
+    /// In that case nfs-ganesha repeats a name or reports a missing entry.
     ///
     /// The corresponding C function is `rpc_nfs3_readdir_async`.
     private mutating func listOnce(
@@ -71,7 +70,7 @@ extension NFSSession {
                 names.append(entry)
             }
             if page.isLast { return names }
-            // A page without an entry leads nowhere.
+            // An empty page would make no progress.
             guard !page.names.isEmpty else { throw .refused(address, .listing(name), .serverFault) }
             cookie = page.cookie
             verifier = page.verifier
@@ -85,7 +84,7 @@ extension NFSSession {
             guard status == .ok else { return status }
             var found = unsafe answer.pointee.READDIR3res_u.resok
             var page = NFSFolderPage()
-            // The list and its texts are the library's, whole while the callback runs.
+            // The library owns the list and its strings. They are valid during the callback.
             var next = unsafe found.reply.entries
             while let entry = unsafe next {
                 if let text = unsafe entry.pointee.name { page.names.append(unsafe String(cString: text)) }
@@ -99,7 +98,7 @@ extension NFSSession {
         }
     }
 
-    /// Makes a regular file that must not be there yet, of size 0.
+    /// Creates an empty regular file, which must not exist yet.
     ///
     /// The corresponding C function is `rpc_nfs3_create_async`.
     mutating func create(
@@ -134,7 +133,7 @@ extension NFSSession {
         return try finishMaking(name, in: folder, deadline: deadline)
     }
 
-    /// Makes a folder that must not be there yet.
+    /// Creates a folder, which must not exist yet.
     ///
     /// The corresponding C function is `rpc_nfs3_mkdir_async`.
     mutating func makeFolder(
@@ -195,7 +194,7 @@ extension NFSSession {
         return attributes
     }
 
-    /// Gives a file of a folder another name there; a file that had it is removed by that.
+    /// Renames a file within a folder, replacing any file with the new name.
     ///
     /// The corresponding C function is `rpc_nfs3_rename_async`.
     mutating func rename(
@@ -227,7 +226,7 @@ extension NFSSession {
         _ = try succeeded(0, .renaming(name))
     }
 
-    /// Removes a name; one that is not there is no error.
+    /// Removes a file if it exists.
     ///
     /// The corresponding C function is `rpc_nfs3_remove_async`.
     mutating func remove(
@@ -257,7 +256,7 @@ extension NFSSession {
         _ = try succeeded(0, .removing(name))
     }
 
-    /// Removes a folder that is empty; one that is not there is no error.
+    /// Removes an empty folder if it exists.
     ///
     /// The corresponding C function is `rpc_nfs3_rmdir_async`.
     mutating func removeFolder(

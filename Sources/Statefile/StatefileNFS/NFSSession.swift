@@ -3,14 +3,12 @@ import LinuxPlatform
 package import PoolModel
 package import StatefileMedium
 
-/// A mounted folder on an NFS server: files looked up, read and written, each before a deadline.
+/// A mounted folder on an NFS server.
 ///
-/// One thread uses it; every call blocks until its deadline at most. An answer of the server, also one that
-/// refuses, leaves the session usable. A deadline that passed or a connection that failed ends it: the
-/// connection is destroyed, and every later call throws `closed` until a new session is opened. Nothing is
-/// sent twice and nothing is cached.
+/// One thread uses it. Every call blocks at most until its deadline. Any answer from the server, even an
+/// error, leaves the session usable. A timeout or connection failure destroys the connection, and every later
+/// call throws `closed`. Nothing is sent twice and nothing is cached.
 package struct NFSSession: ~Copyable {
-    /// Where it leads.
     package let address: NFSAddress
     let root: NFSFileHandle
     let readLimit: Int
@@ -37,16 +35,14 @@ package struct NFSSession: ~Copyable {
         requestCount = 1
     }
 
-    /// Whether it was not given up yet.
     package var isOpen: Bool { connection != nil }
 
-    /// That a name was there a moment ago and is not any more.
+    /// The error for a name that has just vanished.
     func gone(_ name: String) -> NFSError { .refused(address, .lookingUp(name), .noSuchName) }
 
-    /// Gives the connection up.
     package mutating func close() { connection = nil }
 
-    /// The call object at `index` for the next batch, made ready.
+    /// Resets and returns the call object at `index` for the next batch.
     mutating func call(
         _ index: Int,
         destination: UnsafeMutableRawPointer? = nil,
@@ -68,7 +64,7 @@ package struct NFSSession: ~Copyable {
         }
     }
 
-    /// Waits for the first `count` calls of a batch; without all answers the session ends.
+    /// Waits for the first `count` calls of a batch, and ends the session if any is unanswered.
     mutating func finish(
         _ count: Int,
         _ step: NFSStep,
@@ -89,7 +85,7 @@ package struct NFSSession: ~Copyable {
         }
     }
 
-    /// The status of an answered call of the batch that was waited for last.
+    /// The status of an answered call in the last batch.
     mutating func status(_ index: Int) throws(NFSError) -> NFSStatus {
         guard let end = connection?.call(index).end, case .answered(let status) = end else {
             throw .closed(address)

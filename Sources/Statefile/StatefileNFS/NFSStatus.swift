@@ -3,7 +3,6 @@ package struct NFSStatus: BitwiseCopyable, Hashable, Sendable, CustomStringConve
     /// The number in the answer.
     package let code: UInt32
 
-    /// The status with this number.
     package init(_ code: UInt32) { self.code = code }
 
     /// NFS3_OK.
@@ -86,7 +85,7 @@ package struct NFSStatus: BitwiseCopyable, Hashable, Sendable, CustomStringConve
         }
     }
 
-    /// Whether access or place is wrong, and not the medium.
+    /// Whether the cause is a wrong permission or location rather than a failing medium.
     var isRefusal: Bool {
         switch self {
         case .notOwner, .noPermission, .readOnly, .noSuchName, .notAFolder, .isAFolder: true
@@ -94,9 +93,9 @@ package struct NFSStatus: BitwiseCopyable, Hashable, Sendable, CustomStringConve
         }
     }
 
-    /// Whether a write that was answered so may have been carried out in part.
+    /// Whether a write with this status may have landed in part.
     ///
-    /// The others are found before any byte is written.
+    /// The server detects the other errors before it writes anything.
     var mayBePartial: Bool {
         switch self {
         case .notOwner, .noPermission, .readOnly, .stale, .badHandle, .noSuchName, .exists, .notAFolder,

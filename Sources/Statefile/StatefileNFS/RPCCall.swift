@@ -1,10 +1,10 @@
 import CNFS
 
-/// What a server says of a file beside every answer.
+/// The file attributes that accompany a server's answer.
 struct NFSAttributes: BitwiseCopyable {
     /// The kind, `ftype3`: 1 a regular file, 2 a folder.
     var kind: UInt32 = 0
-    /// How many names it has; 0 once it was removed while a handle of it lives on.
+    /// The number of links; 0 if the file was removed but its handle still works.
     var linkCount: UInt32 = 0
     /// The size in bytes.
     var byteCount: UInt64 = 0
@@ -24,20 +24,17 @@ struct NFSAttributes: BitwiseCopyable {
     }
 }
 
-/// One request under way, and then what came back.
+/// One request in flight, and its answer.
 ///
-/// libnfs keeps its address until it has called back, or until its connection is destroyed, which calls back
-/// as well. The `RPCConnection` owns it and destroys the library's context in its own deinit, while it is
-/// still there; so it outlives every use of its address. One thread uses it.
+/// libnfs keeps this object's address until it calls back. Destroying the connection also calls back.
+/// `RPCConnection` owns the call and destroys the library's context first, so the call outlives every use of
+/// its address. One thread uses it.
 @safe
 final class RPCCall {
-    /// How it ended.
     enum End: Equatable {
-        /// Not yet.
         case waiting
-        /// With an answer of the server.
         case answered(NFSStatus)
-        /// Without: the connection failed, with the library's words, or was given up.
+        /// The connection failed or was abandoned; the value is the reason.
         case broken(String)
     }
 
@@ -50,15 +47,15 @@ final class RPCCall {
     var byteCount = 0
     /// Whether a write is on the medium.
     var isStable = false
-    /// Largest read and write, of FSINFO.
+    /// The maximum read and write sizes, from FSINFO.
     var limits: (read: Int, write: Int) = (0, 0)
-    /// A port, of the portmapper.
+    /// The port that the portmapper returned.
     var port: UInt32 = 0
     /// The rights that ACCESS granted.
     var rights: UInt32 = 0
     /// One page of a folder.
     var page = NFSFolderPage()
-    /// Where a read goes; nil where nothing is read.
+    /// Where a read goes; nil if nothing is read.
     private var destination: UnsafeMutableRawPointer?
     private var capacity = 0
 
@@ -78,8 +75,8 @@ final class RPCCall {
 
     /// The library's callback for every request: `take` gets the decoded answer.
     ///
-    /// `Answer` is the C type that libnfs decodes for the request; the caller's pairing of the two is the
-    /// proof that `data` points to one.
+    /// `Answer` must be the C type that libnfs decodes for the request. Only the caller can guarantee that
+    /// `data` points to that type.
     static func finish<Answer>(
         _ context: UnsafeMutableRawPointer?,
         _ status: Int32,
@@ -106,7 +103,7 @@ final class RPCCall {
         call.end = status == RPC_STATUS_SUCCESS ? .answered(.ok) : .broken(unsafe words(status, data))
     }
 
-    /// Copies what was read to where it was asked for.
+    /// Copies the bytes read to the destination.
     func deliver(_ start: UnsafePointer<CChar>?, count: Int) {
         guard let start = unsafe start, let destination = unsafe destination else { return }
         byteCount = min(max(count, 0), capacity)

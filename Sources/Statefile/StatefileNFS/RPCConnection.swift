@@ -3,12 +3,11 @@ import Glibc
 import LinuxPlatform
 import PoolModel
 
-/// One TCP connection to one service of the server, driven through libnfs with the deadline of each wait.
+/// One TCP connection to one service of the server, through libnfs.
 ///
-/// libnfs' own time-outs and reconnections are not used: a deadline ends every wait to the millisecond,
-/// connecting included, and a connection that failed once is destroyed and never used again, so that no
-/// request is sent twice. Where a request was under way then, the server may still carry it out: what was
-/// handed to the kernel cannot be taken back (closing with SO_LINGER 0 only drops what was not sent yet).
+/// The library's timeouts and reconnection are not used. A deadline ends every wait to the millisecond,
+/// including the connect. A failed connection is destroyed, so no request is sent twice. The server may still
+/// execute a request that was in flight, because closing with SO_LINGER 0 drops only unsent data.
 @safe
 struct RPCConnection: ~Copyable {
     /// How a wait ended.
@@ -22,15 +21,15 @@ struct RPCConnection: ~Copyable {
     }
 
     private let context: OpaquePointer
-    /// The calls under way, and those of former requests to be used again.
+    /// The calls in flight, and finished ones kept for reuse.
     ///
-    /// They belong to the connection, so that they outlive its destruction, which calls back into them.
+    /// The connection owns them, because destroying its context calls back into them.
     private var calls: [RPCCall] = []
 
-    /// Wake-ups of one wait after which it slows down: more than any answer needs, and a spin has no end.
+    /// A wait slows down after this many wakes, to limit spinning; no real answer needs as many.
     private static let wakeLimit = 4096
 
-    /// An unconnected one; nil when there is no memory.
+    /// Creates an unconnected context; nil if memory runs out.
     init?(uid: UInt32?, gid: UInt32?) {
         guard let made = unsafe rpc_init_context() else { return nil }
         unsafe context = made
@@ -55,7 +54,7 @@ struct RPCConnection: ~Copyable {
         return calls[index]
     }
 
-    /// Starts to connect to `server`, a numeric address, as call 0; false where that failed at once.
+    /// Starts to connect to `server`, a numeric address, as call 0; false if that failed at once.
     ///
     /// The corresponding C function is `rpc_connect_async`.
     mutating func startConnecting(to server: String, port: UInt16) -> Bool {
@@ -73,7 +72,7 @@ struct RPCConnection: ~Copyable {
     /// Queues a request: `body` calls the library's function and gives its result; 0 is success.
     borrowing func queue(_ body: (OpaquePointer) -> Int32) -> Bool { unsafe body(context) == 0 }
 
-    /// The library's words for its last failure.
+    /// The library's last error message.
     borrowing func lastWords() -> String {
         guard let text = unsafe rpc_get_error(context) else { return "no reason given" }
         return unsafe String(cString: text)
@@ -81,7 +80,7 @@ struct RPCConnection: ~Copyable {
 
     /// Waits until the first `count` calls have ended, at most until `deadline`.
     ///
-    /// After anything but `.answered` the connection is to be dropped before anything else is done.
+    /// After any result but `.answered`, the caller must drop the connection at once.
     borrowing func wait(forFirst count: Int, until deadline: MonotonicInstant) -> Wait {
         let clock = BootClock()
         var next = 0
@@ -95,8 +94,7 @@ struct RPCConnection: ~Copyable {
             let left = deadline - clock.now()
             guard left > .zero else { return .timedOut }
             wakeCount += 1
-            // A descriptor that is ready without an answer ever coming must not eat the storage thread's
-            // core.
+            // Do not spin on a descriptor that is always ready but never answers.
             if wakeCount > RPCConnection.wakeLimit { _ = poll(nil, 0, 1) }
             guard serve(forAtMost: left) else { return .broken }
         }
@@ -105,8 +103,8 @@ struct RPCConnection: ~Copyable {
     /// One turn: waits for the socket, lets the library read and write; false when the connection failed.
     private borrowing func serve(forAtMost span: TimeSpan) -> Bool {
         let events = unsafe rpc_which_events(context)
-        // Without a wanted event only HUP and ERR would be reported, again and again: wait without the
-        // socket.
+        // With no events requested, poll would report only HUP and ERR, repeatedly. Leave the socket out
+        // then.
         let number = unsafe rpc_get_fd(context)
         var entry = pollfd(
             fd: events == 0 ? -1 : number,
@@ -114,7 +112,7 @@ struct RPCConnection: ~Copyable {
             revents: 0
         )
         let milliseconds = min((span.nanoseconds + 999_999) / 1_000_000, 1_000)
-        // One entry is passed and lives over the call; an interrupted wait counts as one without news.
+        // One entry is passed and outlives the call. An interrupted wait counts as no events.
         let ready = unsafe poll(&entry, 1, Int32(milliseconds))
         guard ready > 0 else { return true }
         return unsafe rpc_service(context, Int32(entry.revents)) == 0

@@ -1,16 +1,16 @@
-/// One record of a run file, as the bytes stand there.
+/// The raw bytes of one record in a run file.
 struct RunRecord: Equatable, Sendable {
     let sequence: UInt64
     let bytes: [UInt8]
 }
 
-/// What a run file holds: in each position the record that is whole there.
+/// The content of a run file: the intact record, if any, at each position.
 struct RunArea: RunFileContent {
     var records: [RunRecord?]
 
-    /// Takes over, position by position, what has a higher sequence.
+    /// Takes each record of `other` that has a higher sequence than the one at the same position.
     ///
-    /// A position is a place of its own, as a sub-block on a disk is: it never goes back.
+    /// Positions are independent, like sub-blocks on a disk, and never revert.
     mutating func absorb(_ other: RunArea) -> Bool {
         var isNewer = false
         for (position, record) in other.records.enumerated() {

@@ -10,12 +10,12 @@ struct RunFileName: Hashable, Comparable, Sendable, CustomStringConvertible {
         self.run = run
     }
 
-    /// Reads a name; nil for every other one, such as temporary files and `.nfs*`.
+    /// Parses a run file's name; nil for other names, such as temporary files and `.nfs*`.
     init?(_ text: String) {
         let parts = text.split(separator: ".", omittingEmptySubsequences: false)
         guard parts.count == 2, let row = Int(parts[0]), let run = UInt64(parts[1]) else { return nil }
         self.init(row: row, run: run)
-        // No second spelling: no sign, no leading zeros.
+        // Accept only the canonical spelling, without a sign or leading zeros.
         guard description == text else { return nil }
     }
 
@@ -44,7 +44,7 @@ struct RunFileListing: Equatable, Sendable {
     /// In ascending order.
     let files: [RunFileName]
 
-    /// What of `names` are run files of the first `hostCount` rows; everything else is ignored.
+    /// Keeps the names that are run files of the first `hostCount` rows.
     init(_ names: [String], hostCount: Int) {
         files = names.compactMap { RunFileName($0) }.filter { (0..<hostCount).contains($0.row) }.sorted()
     }

@@ -1,46 +1,41 @@
-/// What a run file holds, as far as the start of a run has to know: something newer can be taken over into
-/// it.
+/// The content of a run file, into which newer records can be merged.
 protocol RunFileContent: Equatable, Sendable {
-    /// Takes over what `other`, of another file of the same host, holds newer; false when it holds nothing
-    /// newer.
+    /// Merges newer records from another file of the same host, and returns whether there were any.
     mutating func absorb(_ other: Self) -> Bool
 }
 
-/// How a daemon run makes the file that only it writes ([VIEW-3] on NFS; PROTOCOL.md, section 10).
+/// Creates the file that only one daemon run writes ([VIEW-3] on NFS; PROTOCOL.md, section 10).
 ///
-/// A server may carry out a write long after its sender gave it up, and nothing bounds how long. So no write
-/// of a former life may have a place that this life relies on: each run writes to a file of its own, and
-/// readers take the file with the highest run. What matters is that nothing is lost on the way from the old
-/// file to the new one:
+/// A server may execute an abandoned write after an unbounded delay. Such a write must not reach data that
+/// this life relies on. Each run therefore writes to its own file, and readers use the file with the highest
+/// run number. These steps switch to the new file without losing a record:
 ///
-/// 1. read all own files;
-/// 2. write the newest record, unchanged, to a temporary file, stable;
-/// 3. rename it to its final name; the server's answer says that this is stable. *From here on readers take
-///    this file.* A write of a former life that lands in an older file later is never seen by anyone;
-/// 4. read all older own files again and take over what is newer. *A write of a former life that landed
-///    before step 3 may have been seen*; it stands in what is read now;
-/// 5. remove the older files, the newest of them last;
-/// 6. only then the run may write.
+/// 1. Read all of this host's files.
+/// 2. Write the newest record, unchanged, to a temporary file with a stable write.
+/// 3. Rename it to its final name; the server's answer confirms that this is stable. *Readers now use this
+///    file.* Nobody sees a write that lands in an older file after this.
+/// 4. Read the older files again and merge any newer records. *A reader may have seen a late write that
+///    landed before step 3*, and this read finds it.
+/// 5. Remove the older files, the newest of them last.
+/// 6. Only now may the run write.
 ///
-/// Step 4 is what a plain copy lacks. A is a former life of the host, B this one, C a reader: B reads (1);
-/// A's late write lands; C reads it and acts on it; B renames (3). Without step 4 the record that C acted on
-/// is gone.
+/// A plain copy lacks step 4. Let A be a former life of the host, B this life and C a reader. B reads (1),
+/// A's late write lands, C reads it and acts on it, and B renames (3). Without step 4, the record that C
+/// acted on is lost.
 ///
-/// Records keep the sequence that they were issued with. Were the copy of step 2 marked as newer than what it
-/// is a copy of, a crash between 3 and 4 would leave a file that the next start prefers to the older one with
-/// the late record that C acted on. And step 5 comes before 6, so that a record of a run that began to write
-/// never stands beside an older file in which a late write may take a sequence that this run used as well:
-/// see docs/decisions/0012-run-files.md.
+/// Records keep their original sequence. Suppose that step 2 gave the copy a higher one. After a crash
+/// between steps 3 and 4, the next start would prefer the copy to the late record that C acted on. Step 5
+/// precedes step 6 because a late write to an older file could carry a sequence that this run also uses. See
+/// docs/decisions/0012-run-files.md.
 ///
-/// Temporary files of former lives are removed before a run number is chosen: a rename of one of them that is
-/// still under way then finds nothing to rename, so that it cannot replace this run's file even where the
-/// host's own record of its last run was lost.
+/// Temporary files of former lives are removed before a run number is chosen. A late rename then finds no
+/// source. It cannot replace this run's file, even if the host has lost its record of the last run number.
 ///
-/// A pure decider: `next` takes the answer to the last order and gives the next one. After an error the start
-/// is given up, and a new one begins with a run number of its own; that is the same as a crash at this place,
-/// and `RunFileStartTests` tries every one of them.
+/// This is a pure decider: `next` takes the answer to the last order and returns the next order. After an
+/// error the start is abandoned, and another begins with a new run number. That is equivalent to a crash at
+/// the same step, and `RunFileStartTests` tries a crash at every step.
 struct RunFileStart<Content: RunFileContent>: Sendable {
-    /// What is to be done, on the medium unless it says otherwise, before `next` is called again.
+    /// An action to complete before the next call to `next`, on the server unless stated otherwise.
     enum Order: Equatable, Sendable {
         /// List the folder.
         case list
@@ -50,11 +45,11 @@ struct RunFileStart<Content: RunFileContent>: Sendable {
         case keepRun(UInt64)
         /// Read a file.
         case read(RunFileName)
-        /// Make a file that must not be there yet, with this content, stable.
+        /// Create a new file with this content, using stable writes.
         case make(String, Content)
         /// Rename it.
         case rename(String, RunFileName)
-        /// Write this content, which is newer, to the file that was made, stable.
+        /// Write this newer content to the new file, using stable writes.
         case merge(Content)
         /// Remove an older file.
         case remove(RunFileName)
@@ -64,13 +59,13 @@ struct RunFileStart<Content: RunFileContent>: Sendable {
         case giveUp
     }
 
-    /// What came of the last order.
+    /// The result of the last order.
     enum Answer: Sendable {
-        /// It is done; also before the first order.
+        /// The order is done; also passed to get the first order.
         case done
         /// The names in the folder.
         case names([String])
-        /// The content of a file; nil when it is not there any more or holds none that is valid.
+        /// The content of a file; nil if the file is gone or has no valid content.
         case content(Content?)
     }
 
@@ -103,7 +98,7 @@ struct RunFileStart<Content: RunFileContent>: Sendable {
 
     /// The start of a run of the host at `row`.
     ///
-    /// `lastRun` is the largest number that the host's own disk knows, `nonce` a random number.
+    /// `lastRun` is the highest run number on the host's own disk. `nonce` is a random number.
     init(row: Int, hostCount: Int, lastRun: UInt64, nonce: UInt64) {
         self.row = row
         self.hostCount = hostCount
@@ -160,7 +155,7 @@ struct RunFileStart<Content: RunFileContent>: Sendable {
         var left = left
         if case .names(let names) = answer {
             left = names.filter { RunFileName.isTemporary($0, row: row) }
-            // Nothing to sweep: this listing is the one to choose by.
+            // There is nothing to remove, so choose the run number from this listing.
             if left.isEmpty { return choose(answer) }
         }
         guard let name = left.popLast() else {
@@ -192,7 +187,7 @@ struct RunFileStart<Content: RunFileContent>: Sendable {
         return .make(own.temporary(nonce: nonce), newest)
     }
 
-    /// Takes what a file holds; whether that was newer than what is known.
+    /// Merges a file's content, and returns whether it held anything newer.
     @discardableResult
     private mutating func take(_ answer: Answer) -> Bool {
         guard case .content(let found) = answer, let found else { return false }

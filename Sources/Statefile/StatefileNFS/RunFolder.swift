@@ -2,14 +2,13 @@ import ByteFormat
 import PoolModel
 import StatefileLayout
 
-/// Which records lie in files of their own for each daemon run.
+/// The kinds of records that have a separate file for each run.
 enum RunPart: Sendable {
     /// The ballot records, which the daemon writes.
     case ballots
     /// The pool records, which the manager writes.
     case poolRecords
 
-    /// The folder's name.
     var folderName: String {
         switch self {
         case .ballots: "ballots"
@@ -18,7 +17,7 @@ enum RunPart: Sendable {
     }
 }
 
-/// The folder of the run files of one kind: what a file looks like, and how it is read and written.
+/// Reads and writes the run files in one folder.
 struct RunFolder {
     let part: RunPart
     let handle: NFSFileHandle
@@ -26,7 +25,7 @@ struct RunFolder {
 
     var name: String { part.folderName }
 
-    /// How many places for records a file has.
+    /// The number of record positions in a file.
     var positionCount: Int {
         switch part {
         case .ballots: StatefileShape.ballotSubBlocks
@@ -34,7 +33,7 @@ struct RunFolder {
         }
     }
 
-    /// From one place to the next.
+    /// The distance between positions.
     var strideBytes: Int {
         switch part {
         case .ballots: codec.geometry.ballotBytes
@@ -45,7 +44,7 @@ struct RunFolder {
     /// The size of a file.
     var fileBytes: Int { positionCount * strideBytes }
 
-    /// How many bytes of a place are read to learn how many its record takes.
+    /// How many bytes must be read at a position to learn the record's length.
     private var headBytes: Int {
         switch part {
         case .ballots: strideBytes
@@ -60,7 +59,7 @@ struct RunFolder {
         }
     }
 
-    /// The sequence of a record; nil where none is whole.
+    /// The sequence of a record; nil if the record is not intact.
     func sequence(_ record: Span<UInt8>, row: Int, position: Int) -> UInt64? {
         switch part {
         case .ballots: codec.glance(atBallot: record, of: HostIndex(row), subBlock: position)
@@ -73,7 +72,6 @@ struct RunFolder {
 
     // MARK: whole files
 
-    /// Which files there are.
     func listing(
         over session: inout NFSSession,
         deadline: MonotonicInstant
@@ -82,7 +80,7 @@ struct RunFolder {
         return RunFileListing(names, hostCount: codec.geometry.hostCount)
     }
 
-    /// What a file holds; nil where it is gone, has another size, or holds no whole record.
+    /// Reads a file; nil if it is gone, has the wrong size or holds no intact record.
     func read(
         _ file: RunFileName,
         over session: inout NFSSession,
@@ -91,7 +89,7 @@ struct RunFolder {
         do throws(NFSError) {
             return try readExisting(file, over: &session, deadline: deadline)
         } catch {
-            // A late removal by a former life of a file that it had copied.
+            // A former life may have copied this file, and its removal landed late.
             guard error.isSurpassed, session.isOpen else { throw error }
             return nil
         }
@@ -140,7 +138,7 @@ struct RunFolder {
         return area.records.contains { $0 != nil } ? area : nil
     }
 
-    /// Makes a file that must not be there yet, with this content, stable when it returns.
+    /// Creates a new file with this content, which is stable on return.
     func make(
         _ name: String,
         holding area: RunArea,
@@ -157,7 +155,7 @@ struct RunFolder {
         return file
     }
 
-    /// Ballot files are written at once: every stable write may cost the server a turn of its disk.
+    /// Ballot files are written in one request, because each stable write may cost a disk rotation.
     private static let singleWriteBytes = 1 << 16
 
     private func writeWhole(
@@ -186,7 +184,7 @@ struct RunFolder {
         )
     }
 
-    /// Writes the records of `area` that `known` does not hold, each to its place, stable.
+    /// Writes the records of `area` that `known` lacks to their positions, using stable writes.
     func write(
         _ area: RunArea,
         besides known: RunArea?,

@@ -2,22 +2,22 @@ import LinuxPlatform
 import PoolModel
 import StatefileLayout
 
-/// This process as the one that writes a host's run files of one kind.
+/// Writes one kind of run files for a host.
 ///
-/// Makes the file of this run, and one more whenever a write of this run has an unknown outcome: nothing
-/// bounds when a server carries it out, so the place that it goes to is given up for good.
+/// It creates this run's file, and a new one whenever a write has an unknown outcome. The server may execute
+/// that write at any later time, so the old file is abandoned for good.
 struct RunWriter: Sendable {
-    /// Whose files they are, as the host table names it.
+    /// The host's name in the host table.
     let hostName: String
     let part: RunPart
     private let numbers: RunNumberFile
     /// The file that is written to; nil while there is none.
     private(set) var own: Own?
-    /// Why there is none.
+    /// Why there is no file.
     private(set) var obstacle = "it was not tried yet"
     /// When the last attempt was made.
     private var triedAt = MonotonicInstant.distantPast
-    /// The pool that the first file was made for: none is made for another.
+    /// The generation of the first file; no file is created for another generation.
     private var generation: PoolGeneration?
 
     /// A file of this run.
@@ -27,7 +27,7 @@ struct RunWriter: Sendable {
         let row: Int
     }
 
-    /// A start that goes on at the next round.
+    /// An unfinished start, which continues in the next round.
     private var progress: Progress?
 
     private struct Progress: Sendable {
@@ -42,7 +42,7 @@ struct RunWriter: Sendable {
         let area: RunArea
     }
 
-    /// After an attempt that the server refused the next one waits for so long.
+    /// The delay after the server refuses an attempt.
     private static let pause = TimeSpan.seconds(2)
 
     init(hostName: String, part: RunPart, stateDirectory: String) {
@@ -56,7 +56,7 @@ struct RunWriter: Sendable {
         own == nil && (progress != nil || now >= triedAt + RunWriter.pause)
     }
 
-    /// Gives the present file up: a write to it has an unknown outcome, or it is gone.
+    /// Abandons the current file, because it is gone or a write to it has an unknown outcome.
     mutating func giveUp(_ reason: String) {
         own = nil
         progress = nil
@@ -64,15 +64,15 @@ struct RunWriter: Sendable {
         triedAt = .distantPast
     }
 
-    /// What was under way over a session that has ended may still be carried out: the start is given up, and
-    /// a new one begins with the next session.
+    /// Abandons the start, because requests of the ended session may still land.
+    ///
+    /// A new start begins with the next session.
     mutating func sessionEnded() {
         progress = nil
         triedAt = .distantPast
     }
 
-    /// Whether the file that this run writes to is still there under its name; without it the run makes
-    /// another.
+    /// Checks that this run's file still exists under its name, and abandons it if not.
     mutating func confirm(
         in folder: RunFolder,
         over session: inout NFSSession,
@@ -83,11 +83,11 @@ struct RunWriter: Sendable {
         if found?.handle != own.handle { giveUp("\(folder.path(own.name.description)) is gone") }
     }
 
-    /// Makes the file of a new run, in the order of `RunFileStart`, or goes on with it.
+    /// Starts or continues creating a run file, following `RunFileStart`.
     ///
-    /// No step begins past half of the time until `deadline`; then the next call goes on, so that a slow
-    /// server takes several rounds and not for ever. Afterwards `own` is the file, or `obstacle` says why
-    /// not. Throws when the session has ended.
+    /// No step begins after half the time to `deadline`. The next call continues, so a slow server finishes
+    /// over several rounds. Afterwards `own` is the file, or `obstacle` says why there is none. Throws if the
+    /// session has ended.
     mutating func start(
         in folder: RunFolder,
         header: StatefileHeader,
@@ -142,7 +142,7 @@ struct RunWriter: Sendable {
         return Progress(decider: decider, row: row)
     }
 
-    /// Carries one order out; false where the start is over, or has failed with `obstacle` saying why.
+    /// Executes one order; false if the start has finished, or has failed and set `obstacle`.
     private mutating func carryOut(
         _ order: RunFileStart<RunArea>.Order,
         _ current: inout Progress,

@@ -6,9 +6,9 @@ package import StatefileMedium
 import StatefileNFS
 
 extension StatefileSource {
-    /// A device for it, not opened yet.
+    /// Creates an unopened device for this source.
     ///
-    /// Throws where what is needed to reach it, other than the storage itself, is missing.
+    /// Throws if a local prerequisite, such as the CHAP secrets file, is missing.
     package func device(for use: StatefileUse) throws(StatefileError) -> TransportDevice {
         switch address {
         case .path(let path):
@@ -31,8 +31,7 @@ extension StatefileSource {
         }
     }
 
-    /// As whom this host logs in; the daemon's and the manager's sessions take over those of their former
-    /// runs.
+    /// The iSCSI login; sessions of the daemon and the manager take over those of their former runs.
     private func login(for purpose: StatefileUse.Purpose, user: String?) throws(StatefileError) -> ISCSILogin
     {
         let lasting: UInt16?

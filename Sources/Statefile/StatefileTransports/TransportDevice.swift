@@ -6,10 +6,10 @@ package import StatefileLayout
 package import StatefileMedium
 package import StatefileNFS
 
-/// A device of whichever transport an address names.
+/// A device for any of the transports.
 ///
-/// Exactly one of its parts is there, which the initialisers see to; each method asks all and is answered by
-/// that one. (A noncopyable payload of an enum could not be changed in place.)
+/// The initialisers set exactly one of the three properties, and each method forwards to it. An enum would
+/// not work, because its noncopyable payload cannot be mutated in place.
 package struct TransportDevice: StatefileDevice, ~Copyable {
     private var block: BlockDevice?
     private var iscsi: ISCSIDevice?
@@ -22,7 +22,7 @@ package struct TransportDevice: StatefileDevice, ~Copyable {
     /// A folder on a server.
     package init(_ device: consuming NFSDevice) { nfs = consume device }
 
-    /// Asks the part that is there.
+    /// Queries the device that is set.
     private borrowing func ask<Answer>(
         block question: (borrowing BlockDevice) -> Answer,
         iscsi other: (borrowing ISCSIDevice) -> Answer,
@@ -42,40 +42,31 @@ package struct TransportDevice: StatefileDevice, ~Copyable {
         }
     }
 
-    /// Where it is.
     package var place: String { ask(block: { $0.place }, iscsi: { $0.place }, nfs: { $0.place }) }
-    /// What was found at the last opening.
     package var facts: DeviceFacts { ask(block: { $0.facts }, iscsi: { $0.facts }, nfs: { $0.facts }) }
-    /// The ways to the medium.
     package var paths: [PathFigures] { ask(block: { $0.paths }, iscsi: { $0.paths }, nfs: { $0.paths }) }
-    /// Writes whose outcome is unknown.
     package var lateWrites: LateWrites {
         ask(block: { $0.lateWrites }, iscsi: { $0.lateWrites }, nfs: { $0.lateWrites })
     }
-    /// Whether opening ends what a former process does.
     package var endsFormerSession: Bool {
         ask(block: { $0.endsFormerSession }, iscsi: { $0.endsFormerSession }, nfs: { $0.endsFormerSession })
     }
-    /// The way by which a former write may still come.
     package var pathOfFormerWrites: String? {
         ask(block: { $0.pathOfFormerWrites }, iscsi: { $0.pathOfFormerWrites }, nfs: { $0.pathOfFormerWrites })
     }
 
-    /// Makes the way to the medium ready.
     package mutating func open(until deadline: MonotonicInstant) throws(StatefileError) -> Bool {
         if let isNew = try block?.open(until: deadline) { return isNew }
         if let isNew = try iscsi?.open(until: deadline) { return isNew }
         return try nfs?.open(until: deadline) ?? false
     }
 
-    /// Gives the way up.
     package mutating func close() {
         block?.close()
         iscsi?.close()
         nfs?.close()
     }
 
-    /// Reads from the medium.
     package mutating func read(
         offsetBytes: Int,
         byteCount: Int,
@@ -87,7 +78,6 @@ package struct TransportDevice: StatefileDevice, ~Copyable {
         try nfs?.read(offsetBytes: offsetBytes, byteCount: byteCount, into: &buffer, until: deadline)
     }
 
-    /// Writes to the medium.
     package mutating func write(
         _ buffer: borrowing AlignedBuffer,
         byteCount: Int,
@@ -99,7 +89,6 @@ package struct TransportDevice: StatefileDevice, ~Copyable {
         try nfs?.write(buffer, byteCount: byteCount, offsetBytes: offsetBytes, until: deadline)
     }
 
-    /// Reads all ballot sub-blocks.
     package mutating func readBallots(
         _ geometry: StatefileGeometry,
         into buffer: inout AlignedBuffer,
@@ -110,7 +99,6 @@ package struct TransportDevice: StatefileDevice, ~Copyable {
         try nfs?.readBallots(geometry, into: &buffer, until: deadline)
     }
 
-    /// Writes one sub-block.
     package mutating func writeBallot(
         _ buffer: borrowing AlignedBuffer,
         _ geometry: StatefileGeometry,
@@ -123,7 +111,6 @@ package struct TransportDevice: StatefileDevice, ~Copyable {
         try nfs?.writeBallot(buffer, geometry, owner: owner, subBlock: subBlock, until: deadline)
     }
 
-    /// *Format*: writes the whole ballot area.
     package mutating func formatBallots(
         _ buffer: borrowing AlignedBuffer,
         _ geometry: StatefileGeometry,
@@ -134,21 +121,18 @@ package struct TransportDevice: StatefileDevice, ~Copyable {
         try nfs?.formatBallots(buffer, geometry, until: deadline)
     }
 
-    /// Removes the files that this device made.
     package mutating func takeBackWhatWasMade(until deadline: MonotonicInstant) {
         block?.takeBackWhatWasMade(until: deadline)
         iscsi?.takeBackWhatWasMade(until: deadline)
         nfs?.takeBackWhatWasMade(until: deadline)
     }
 
-    /// Tries to make sure that no late write can land any more.
     package mutating func settle(until deadline: MonotonicInstant) {
         block?.settle(until: deadline)
         iscsi?.settle(until: deadline)
         nfs?.settle(until: deadline)
     }
 
-    /// Throws where a daemon of this host could not write here.
     package mutating func proveWriting(until deadline: MonotonicInstant) throws(StatefileError) {
         try block?.proveWriting(until: deadline)
         try iscsi?.proveWriting(until: deadline)
