@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
 # Floods a host's heartbeat port with garbage and measures what that costs. Prints a Markdown table.
 #
-# usage: Benchmarks/flood.sh BINARIES [SECONDS] [DATAGRAMS_A_SECOND]
+# usage: Benchmarks/flood.sh BINARIES [SECONDS] [DATAGRAMS_PER_SECOND]
 #
-# The flood comes from inside the host's own network namespace, over its loopback. Bounded in time by SECONDS.
+# The flood is sent over loopback inside the host's network namespace, and lasts SECONDS.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 . Benchmarks/pool.sh

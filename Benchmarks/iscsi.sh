@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# What a statefile round costs over iSCSI: commands, bytes on the wire and time, for pools of 3, 16 and 64 hosts; and how
-# many heap allocations it makes.
+# Measures a statefile round over iSCSI for 3, 16 and 64 hosts: commands, bytes on the wire, time and heap
+# allocations.
 #
 # The target is Debian's tgt in a network namespace of its own, on this machine's disk, behind a virtual cable.
-# Both ends run with real-time priority where that is permitted, as the daemon's storage thread and the lab's servers do.
+# Both ends use real-time priority if permitted, like the daemon's storage thread and the lab's servers.
 #
 # Needs root and tgt. usage: Benchmarks/iscsi.sh [FOLDER]; see measured.sh
 set -euo pipefail

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Prints the folder of the optimised programs and tests that are measured, and builds them first where none is named.
+# Prints the folder of the optimised programs and tests to measure. Builds them first if no folder is given.
 #
 # usage: Benchmarks/measured.sh [FOLDER]      FOLDER as it is left by `make test`: .build-test/release
 set -euo pipefail

@@ -1,9 +1,9 @@
 #!/usr/bin/env bash
-# What a statefile round costs over NFS: requests, bytes on the wire and time, for pools of 3, 16 and 64 hosts; and what
-# memory an outage of many attempts leaves behind.
+# Measures a statefile round over NFS for 3, 16 and 64 hosts: requests, bytes on the wire and time. Also
+# measures the memory left allocated after an outage with many retries.
 #
-# The server is nfs-ganesha in a network namespace of its own, on this machine's disk, behind one virtual cable.
-# Both ends run with real-time priority where that is permitted, as the daemon's storage thread and the lab's servers do.
+# The server is nfs-ganesha in its own network namespace, on this machine's disk, behind one virtual cable.
+# Both ends use real-time priority if permitted, like the daemon's storage thread and the lab's servers.
 #
 # Needs root, nfs-ganesha, nfs-ganesha-vfs and rpcbind. usage: Benchmarks/nfs.sh [FOLDER]; see measured.sh
 set -euo pipefail

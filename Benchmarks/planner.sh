@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# How long the failover planner takes, by hosts, machines and failures; the reading of the file is part of it.
+# Times the failover planner by number of hosts, VMs and failures. The time includes reading the file.
 #
 # usage: Benchmarks/planner.sh BINARIES
 set -euo pipefail
@@ -8,7 +8,7 @@ holdfast=${1:?usage: Benchmarks/planner.sh BINARIES}/holdfast
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
 
-# pool HOSTS MACHINES FILL FILE: random sizes of 1 to 16 GiB on hosts filled to FILL percent.
+# pool HOSTS VMS FILL FILE: random sizes of 1 to 16 GiB on hosts filled to FILL percent.
 pool() {
     awk -v hosts="$1" -v machines="$2" -v fill="$3" 'BEGIN {
         srand(7); gib = 1073741824; total = 0
@@ -35,7 +35,7 @@ for case in "4 40 60 1" "8 120 70 1" "8 120 70 2" "16 400 80 2" "32 1000 85 2" "
     pool "$hosts" "$machines" "$fill" "$folder/pool.json"
     times=()
     for _ in 1 2 3; do
-        # Of the processor, so that a busy machine gives the same figures.
+        # Use CPU time, so that a busy machine gives the same figures.
         spent=$({ TIMEFORMAT='%U %S'; time "$holdfast" plan --from "$folder/pool.json" --failures "$failures" --json \
             >"$folder/answer"; } 2>&1)
         times+=("$(awk '{ print int(($1 + $2) * 1000) }' <<<"$spent")")

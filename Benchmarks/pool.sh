@@ -1,10 +1,10 @@
-# A pool of three hosts of the lab to measure, and how to measure a process. Sourced by the benchmarks.
+# Sets up a lab pool of three hosts and measures its processes. Sourced by the benchmarks.
 
 lab_id=bench
 lab_folder=/run/holdfast-lab/$lab_id
 hosts=(lab1 lab2 lab3)
 
-# pool_up BINARIES: builds the pool and waits until each host is protected; ends the benchmark when that fails.
+# pool_up BINARIES: builds the pool and waits until each host is protected; ends the benchmark on failure.
 pool_up() {
     local binaries=$1 host deadline=$((SECONDS + 90))
     "$binaries/holdfast-lab" down --id "$lab_id" >/dev/null 2>&1 || true
@@ -46,7 +46,7 @@ locked_kib() { awk '/^VmLck:/ {print $2}' "/proc/$1/status"; }
 # cpu_ticks PID: user and system time of all threads so far. The program's name has no blanks.
 cpu_ticks() { awk '{print $14 + $15}' "/proc/$1/stat"; }
 
-# machine: what was measured on.
+# machine: describes the computer that runs the benchmark.
 machine() {
     local model
     model=$(awk -F': ' '/^model name/ {print $2; exit}' /proc/cpuinfo)

@@ -1,3 +1,3 @@
-# `realtime`: what to put before a program that is measured. Sourced by the other scripts.
+# Sets `realtime`, the command prefix for a measured program. Sourced by the other scripts.
 realtime=()
 if chrt -r 5 true 2>/dev/null; then realtime=(chrt -r 5); fi

@@ -1,15 +1,15 @@
 #!/usr/bin/env bash
-# How long living hosts do not hear each other after half of the pool lost its power: 64 network namespaces on one
-# switch, each with the sockets and the heartbeat schedule of holdfastd. Prints a Markdown table.
+# Measures the heartbeat gaps between surviving hosts after half of the pool loses power. It uses 64 network
+# namespaces on one switch, each with holdfastd's sockets and heartbeat schedule. Prints a Markdown table.
 #
 # usage: Benchmarks/silence.sh BINARIES [SECONDS] [HOSTS] [PROFILE] [NETWORKS]
-#   SECONDS   how long after the power cut is measured, default 1200
+#   SECONDS   how long to measure after the power cut, default 1200
 #   HOSTS     default 64; the first half of them loses its power
 #   PROFILE   conservative, default or fast
 #   NETWORKS  heartbeat networks, 1 to 4, default 1
 #
-# The first row is measured with the send buffer that the kernel gives every socket, for at most two minutes: what
-# Holdfast had before. Needs root. It makes and removes namespaces named hfs-*, and sends nothing outside of them.
+# The first row uses the kernel's default send buffer, as Holdfast once did, and runs for at most two minutes.
+# Needs root. It creates and removes namespaces named hfs-*, and sends nothing outside them.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 . Benchmarks/pool.sh
@@ -20,7 +20,7 @@ seconds=${2:-1200} hosts=${3:-64} profile=${4:-default} networks=${5:-1}
 work=$(mktemp -d)
 declare -A process=()
 
-# end_host HOST: its process is gone, and the shell says nothing of it.
+# end_host HOST: ends the host's process without a message from the shell.
 end_host() {
     { kill -KILL "${process[$1]}" && wait "${process[$1]}"; } 2>/dev/null || true
     unset "process[$1]"
@@ -33,7 +33,7 @@ clear_away() {
 }
 trap 'clear_away; rm -rf "$work"' EXIT
 
-# build: the switch, and for each host a namespace with a cable for each network.
+# build: creates the switch, and one namespace per host with one cable per network.
 build() {
     local host network
     ip netns add hfs-switch
@@ -55,7 +55,7 @@ build() {
     done
 }
 
-# cut_power HOSTS: their cables are gone at one instant, then their processes.
+# cut_power HOSTS: removes their cables at the same instant, then ends their processes.
 cut_power() {
     local host network
     for host in $(seq "$1"); do

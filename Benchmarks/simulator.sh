@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# How fast the simulator plays: pool-hours of a swarm in a second on all cores, and in a second of CPU time.
+# Measures the simulator's speed in pool-hours per second on all cores, and per second of CPU time.
 #
 # usage: Benchmarks/simulator.sh BINARIES [SEEDS]
 set -euo pipefail
@@ -9,7 +9,7 @@ seeds=${2:-1..32}
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
 
-# What a seed finds is the swarm's affair; here it only has to be played.
+# Only the speed matters here, so the swarm's findings are ignored.
 TIMEFORMAT='%R %U %S'
 { time "$sim" swarm --seeds "$seeds" --hosts 2..5 --hours 2 --keep-going --found "$folder" --json \
     >"$folder/report" 2>"$folder/errors" || [ $? = 1 ]; } 2>"$folder/time"

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Fetches what the lab of virtual machines and the test of the units need: programs by apt, and Debian's kernels into a
-# cache folder. The kernels are unpacked there and nowhere else: nothing of them is installed on this machine.
+# Fetches the dependencies of the VM lab and the systemd test. Programs are installed with apt. Debian's
+# kernels are only unpacked into a cache folder, never installed on this machine.
 #
 # usage: scripts/install-vm-deps.sh [--short] [--check]      (root, for apt)
 #   --short   only what 'scripts/test-vm.sh BINARIES --short' needs: QEMU and the cloud kernel
@@ -44,7 +44,7 @@ fetch_kernel() {
     [ -n "$package" ] || fail "apt knows no linux-image-6.1.0-*$2; run 'apt-get update', or use Debian 12's sources"
     staging=$(mktemp -d "$cache/fetch.XXXXXX")
     say "fetching $package"
-    # The newest kernel leaves the archive with its successor: an old list names one that is gone.
+    # A new kernel replaces its predecessor in the archive, so an old package list may name a missing one.
     (cd "$staging" && apt-get download -qq "$package" 2>/dev/null) || {
         apt-get update -qq || true
         package=$(newest_kernel "$2")

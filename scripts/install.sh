@@ -3,8 +3,8 @@
 #
 # usage: scripts/install.sh install|uninstall BINARIES DESTDIR PREFIX SYSCONFDIR
 #
-# Never touches /etc/holdfast/holdfast.toml, the pool's key or /var/lib/holdfast: installing again is an upgrade,
-# and what `uninstall` leaves behind is the operator's.
+# It never touches /etc/holdfast/holdfast.toml, the pool's key or /var/lib/holdfast. Installing again is an
+# upgrade, and `uninstall` leaves these files to the operator.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -75,7 +75,7 @@ install_files() {
     [ ! -f config/holdfast.toml ] || install -D -m 644 config/holdfast.toml "$sample"
 }
 
-# What a package does after it was unpacked; each is left out where the system has no such tool.
+# Runs the usual post-install steps of a package. A step is skipped if its tool is missing.
 tell_system() {
     if command -v systemd-sysusers >/dev/null; then systemd-sysusers "$root/lib/sysusers.d/holdfast.conf" || true; fi
     if command -v journalctl >/dev/null; then journalctl --update-catalog 2>/dev/null || true; fi

@@ -1,4 +1,4 @@
-# Tells whether the lab's netns mode can run here. Sourced by the other scripts.
+# Checks whether the lab's netns mode can run here. Sourced by the other scripts.
 
 # lab_obstacle: prints what is missing and succeeds, or prints nothing and fails when the lab can run.
 lab_obstacle() {

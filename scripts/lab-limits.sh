@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
-# Keeps the limits on in a lab: a host that fences itself three times in a row ([FAULT-8]), and one that loses its
-# power three times within an hour ([FAULT-7]), stay out until they are cleared, disarmed, and say so. A host whose daemon
-# crashes three times in a row fences itself for that.
+# Tests the hold-out limits in a lab. A host stays out after three self-fences in a row ([FAULT-8]) or three
+# power losses within an hour ([FAULT-7]). It stays disarmed and reports why until it is cleared. A host whose
+# daemon crashes three times in a row fences itself.
 #
 # usage: scripts/lab-limits.sh BINARIES      (root)
 #
-# Exit status: 0 all as it has to be; 1 something was wrong; 2 something did not come in time, which a busy machine can
-# cause. The pool has no machines, so that none can run twice.
+# Exit status: 0 passed; 1 failed; 2 timed out, which a busy machine can cause. The pool has no VMs, so none
+# can run twice.
 set -euo pipefail
 
 binaries=$(realpath "${1:?usage: scripts/lab-limits.sh BINARIES}")
@@ -33,7 +33,7 @@ is_member() { phase_is member; }
 is_held_out() { phase_is held-out; }
 is_disarmed() { status | grep -q '"isArmed" : false'; }
 
-# stays_out WHY: it does, says so, and is let in again by the command that it names.
+# stays_out WHY: checks that the host stays out, reports why, and rejoins after the command that it suggests.
 stays_out() {
     within 20 is_held_out
     within 10 is_disarmed

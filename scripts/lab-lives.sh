@@ -1,13 +1,13 @@
 #!/usr/bin/env bash
-# What a former life of a host leaves behind, and who else lives under its name, in a lab of two hosts [INC-2]: a state
-# directory that is lost in the same boot and before a reset; a clone of a host whose daemon stands still; a clone that
-# reaches only the statefile; other times and rolling restarts. No machine may run twice, no healthy host may fence itself for
-# a clone, and the clone has to say whom it met.
+# Tests former lives and clones of a host in a lab of two hosts [INC-2]. The state directory is lost within a
+# boot, and before a reset. A clone boots while the host's daemon is stalled. A clone reaches only the
+# statefile. The timing changes with rolling restarts. No VM may run twice, no healthy host may fence itself
+# because of a clone, and the clone must report which host it met.
 #
 # usage: scripts/lab-lives.sh BINARIES [STEP...]      (root; without steps: all)
 #
-# Exit status: 0 all is as it has to be; 1 a machine ran twice, or the checker cannot tell; 2 something else was wrong or did
-# not come in time, which a busy machine can cause.
+# Exit status: 0 passed; 1 a VM ran twice, or the checker cannot decide; 2 another failure or a timeout, which
+# a busy machine can cause.
 set -euo pipefail
 
 binaries=$(realpath "${1:?usage: scripts/lab-lives.sh BINARIES [STEP...]}")
@@ -41,7 +41,7 @@ boot() { cat "$folder/$1/boot_id"; }
 has_new_boot() { [ "$(boot lab1)" != "$former" ]; }
 clone_says() { status lab1-clone | grep -q "\"obstacle\" : \"$1\""; }
 clone_names_host() { status lab1-clone | grep -q "address is 10\.77\.0\.1, its boot id $(boot lab1)"; }
-# at_home: a machine runs on lab1, which is what these stories are about.
+# at_home: makes sure that a VM runs on lab1, the host under test.
 at_home() {
     within 120 is_whole
     on lab2 vm list --color never | awk '$3 == "lab1"' | grep -q . && return
@@ -52,7 +52,7 @@ at_home() {
 }
 is_off() { on lab2 vm list --color never | awk -v name="$1" '$1 == name { print $2 }' | grep -q off; }
 
-# The own file is gone, and nobody stops the machines: the host is reset, and its machines run elsewhere only then.
+# The own file is lost while the VMs keep running. The host is reset before its VMs start elsewhere.
 own_file() {
     at_home
     former=$(boot lab1)
@@ -64,7 +64,7 @@ own_file() {
     echo "a lost state directory: the host was reset before its machines ran elsewhere"
 }
 
-# The same before a boot: nothing tells of the earlier life, and the host comes back all the same.
+# The own file is lost before a boot. The host rejoins although it has no record of its former life.
 before_boot() {
     at_home
     lab fault lose-state lab1 --reset
@@ -74,7 +74,7 @@ before_boot() {
     echo "a state directory lost before a reset: the host is back"
 }
 
-# A clone boots while the host's daemon stands still for almost W = 4 s: its silence proves nothing.
+# A clone boots while the host's daemon stalls for almost W = 4 s. That silence proves nothing.
 twin() {
     at_home
     former=$(boot lab1)
@@ -82,7 +82,7 @@ twin() {
     lab fault stop-daemon lab1 --seconds 3.2
     within 40 clone_says other-life
     within 10 clone_names_host
-    # Longer than D = 21 s: by then a clone that only waited would have the host's place.
+    # Wait longer than D = 21 s. A clone that merely waited would have replaced the host by then.
     sleep 25
     clone_says other-life || fail "the clone no longer says that another host has its name"
     # The watchdog may be faster: the last feed can be a second older than the stop.
@@ -93,10 +93,10 @@ twin() {
     echo "a clone${1:+ ($1)} while the host's daemon stood still: it stayed out and named the host"
 }
 
-# The same with a clone whose hardware has the same UUID, as boards of some makers and copied virtual hosts have.
+# The same test with an identical hardware UUID, as on some vendors' boards and on copied virtual hosts.
 twin_hardware() { twin --same-hardware; }
 
-# A clone that reaches only the statefile writes over nobody's slot, and no healthy host fences itself for it.
+# A clone that reaches only the statefile overwrites no slot and makes no healthy host fence itself.
 storage_only() {
     at_home
     former=$(boot lab1)
@@ -110,7 +110,7 @@ storage_only() {
     echo "a clone that reaches only the statefile: the host lived on"
 }
 
-# Faster times on all hosts and back, each with rolling restarts: the watchdog gets its new W, and nobody is reset.
+# Switches to faster timing and back with rolling restarts. The watchdog gets its new W, and no host is reset.
 timing() {
     at_home
     local before

@@ -1,10 +1,10 @@
 #!/usr/bin/env bash
-# Moves the pool of a lab to another statefile and back while its machines run, cuts the command off at each of its steps,
-# and pulls a host's plug in the middle. No machine may stop or run twice, and the pool has to come back by itself.
+# Moves a lab pool to another statefile and back while its VMs run. It kills the command at each step, and
+# cuts a host's power during a move. No VM may stop or run twice, and the pool must recover by itself.
 #
 # usage: scripts/lab-move.sh BINARIES [file|nfs|iscsi] [STEP...]      (root; without steps: all)
 #
-# Exit status: 0 all as it should be; 2 something came late; 1 anything else.
+# Exit status: 0 passed; 2 timed out; 1 any other failure.
 set -euo pipefail
 
 binaries=$(realpath "${1:?usage: scripts/lab-move.sh BINARIES [file|nfs|iscsi] [STEP...]}")
@@ -15,7 +15,7 @@ profile=${HOLDFAST_LAB_PROFILE:-fast}
 root=/run/holdfast-lab/$id
 hosts="lab1 lab2 lab3"
 lab() { "$binaries/holdfast-lab" "$@" --id "$id"; }
-# on HOST COMMAND...: the command line, as if typed there.
+# on HOST COMMAND...: runs a holdfast command on that host.
 on() { ip netns exec "hfl-$id-$1" "$binaries/holdfast" "${@:2}" --run-directory "$root/$1/run"; }
 status() { on "$1" status --json 2>/dev/null || true; }
 place() { status "$1" | sed -n '/"statefile" : {/,/^  }/s/^    "path" : "\(.*\)",*/\1/p'; }
@@ -23,16 +23,16 @@ is_on() { status "$1" | grep -q "^  \"poolState\" : \"active\"" && status "$1" |
 all_on() { for host in $hosts; do is_on "$host" && [ "$(place "$host")" = "$1" ] || return 1; done; }
 together() { all_on "$(place lab1)"; }
 each_on() { for host in $hosts; do is_on "$host" || return 1; done; }
-# Every machine's process, as this machine counts: it is the same one as long as the machine ran on.
+# Prints the PID of every VM, as seen from this machine. An unchanged PID shows that the VM kept running.
 processes() { cat "$(grep cgroup2 /proc/self/mounts | head -1 | cut -d' ' -f2)/holdfast-lab-$id"/*/guests/vm-*/cgroup.procs | sort; }
 machines() { [ "$(on lab1 vm list --json 2>/dev/null | grep -c '"state" : "running"')" = 3 ]; }
-# fail WORDS [STATUS]: 2 where something only came too late.
+# fail WORDS [STATUS]: use status 2 for a timeout.
 fail() {
     echo "lab-move: $1" >&2
     for host in $hosts; do on "$host" status >&2 || true; done
     exit "${2:-1}"
 }
-# within SECONDS COMMAND...: waits until it succeeds, and keeps how long that took.
+# within SECONDS COMMAND...: waits until it succeeds, and records how long that took.
 within() {
     local limit=$1 began=$SECONDS
     shift
@@ -44,7 +44,7 @@ within() {
 }
 move() { on lab1 statefile move "$@" --yes --config "$root/lab1/holdfast.toml" --by lab-move; }
 
-# The place where the pool is not.
+# Prints the statefile that the pool is not using.
 other() { [ "$(place lab1)" = "$second" ] && echo "$first" || echo "$second"; }
 
 there_and_back() {
@@ -69,7 +69,7 @@ refusals() {
     within 5 all_on "$here"
 }
 
-# said WORDS LOG PID: waits until the command has said these words.
+# said WORDS LOG PID: waits until the command has printed these words.
 said() {
     until grep -q "$1" "$2"; do
         kill -0 "$3" 2>/dev/null || grep -q "$1" "$2" || { cat "$2"; fail "the command ended before it said '$1'"; }
@@ -77,7 +77,7 @@ said() {
     done
 }
 
-# cut_off WORDS: the command is killed when it says that it begins this step.
+# cut_off WORDS: kills the command when it announces this step.
 cut_off() {
     local target before log=$root/move.log pid
     target=$(other)
@@ -87,11 +87,11 @@ cut_off() {
     move "$target" >"$log" 2>&1 &
     pid=$!
     said "$1" "$log" "$pid"
-    # The command itself, below this shell and 'ip'.
+    # Kill the command itself, which runs below this shell and 'ip'.
     pkill -KILL -P "$pid" 2>/dev/null || true
     kill -KILL "$pid" 2>/dev/null || true
     wait "$pid" 2>/dev/null || true
-    # What it had asked for shows by then.
+    # Wait for its last request to take effect.
     sleep 3
     within 180 together
     echo "the pool is whole again after $took s, on $(place lab1)"
@@ -170,7 +170,7 @@ within 90 each_on
 first=$(place lab1)
 case $kind in
 file)
-    # Each host has a path of its own to the lab's disks: a move needs one that is the same for all.
+    # Each host has its own path to the lab's disks, but a move needs a path that all hosts share.
     first=$root/disks/first-statefile
     second=$root/disks/second-statefile
     move "$second"

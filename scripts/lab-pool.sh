@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# What an operator does with a pool, in a lab of three hosts: lists, a promise that is broken and kept again, backup, hooks,
-# shutdown inside a machine, high availability off for a while and on again, a host that cannot be armed, a host that
-# reboots in maintenance while the pool has a promise to keep.
+# Tests operator tasks in a lab of three hosts: lists, losing and regaining failure tolerance, backup, hooks,
+# a shutdown inside a VM, and turning high availability off and on. It also covers a host that cannot be
+# armed, and a host that reboots in maintenance while the pool must tolerate a failure.
 #
 # usage: scripts/lab-pool.sh BINARIES [STEP...]      (root; without steps: all)
 #
-# Exit status: 0 all is as it has to be; 1 a machine ran twice, or the checker cannot tell; 2 anything else, which a busy
+# Exit status: 0 passed; 1 a VM ran twice, or the checker cannot decide; 2 any other failure, which a busy
 # machine can cause.
 set -euo pipefail
 
@@ -14,7 +14,7 @@ shift
 id=${HOLDFAST_LAB_ID:-pool}
 folder=/run/holdfast-lab/$id
 lab() { "$binaries/holdfast-lab" "$@" --id "$id"; }
-# on HOST COMMAND...: the command line, as if typed there.
+# on HOST COMMAND...: runs a holdfast command on that host.
 on() { "$binaries/holdfast" "${@:2}" --run-directory "$folder/$1/run"; }
 fail() {
     echo "lab-pool: $1" >&2
@@ -33,14 +33,14 @@ within() {
     done
     took=$((SECONDS - began))
 }
-# state MACHINE: as the list says it.
+# state VM: prints the state that 'vm list' shows.
 state() { on lab1 vm list --color never | awk -v name="$1" '$1 == name { print $2 }'; }
 place() { on lab1 vm list --color never | awk -v name="$1" '$1 == name { print $3 }'; }
 runs() { [ "$(state "$1")" = running ]; }
 is_off() { [ "$(state "$1")" = off ]; }
 pool_is() { { on lab1 status --json || true; } | grep -q "^  \"poolState\" : \"$1\""; }
 all_run() { runs vm-db && runs vm-web && runs vm-batch; }
-# guest MACHINE: its process, as this machine counts.
+# guest VM: prints its PID, as seen from this machine.
 guest() {
     local pid
     for pid in $(cat "$(grep cgroup2 /proc/self/mounts | head -1 | cut -d' ' -f2)/holdfast-lab-$id"/*/guests/"$1"*/cgroup.procs); do
@@ -58,7 +58,7 @@ lists() {
     "$binaries/holdfast" plan --from "$folder/pool.json" --failures 1 --explain
 }
 
-# told EVENT HOST: how often the host has told it.
+# told EVENT HOST: how often the host has logged the event.
 told() { { on "$2" events --last 2000 --json || true; } | grep -c "\"name\" *: *\"$1\"" || true; }
 has_told() { [ "$(told "$1" "$2")" -ge "$3" ]; }
 
@@ -150,7 +150,7 @@ arming() {
     if on lab1 pool ha-enable; then fail "lab3 is not heard, and nobody said so"; fi
     lab fault restore-network lab3
     within 30 on lab1 pool ha-enable --check
-    # Somebody else holds the watchdog of lab2: the pool must not stay half armed.
+    # Another process holds the watchdog of lab2: the pool must not stay half armed.
     touch "$folder/held"
     ( exec 9>"$folder/lab2/dev/watchdog"; while [ -e "$folder/held" ]; do printf . >&9; sleep 0.5; done; printf V >&9 ) &
     sleep 1
@@ -168,7 +168,7 @@ arming() {
     within 30 all_run
 }
 
-# With the promise of one failure in force: a host in maintenance is that one.
+# The pool must tolerate one failure, and a host in maintenance counts as that failure.
 maintenance() {
     on lab1 pool set ha-host-failures-to-tolerate=1
     within 30 on lab1 pool status
@@ -176,7 +176,7 @@ maintenance() {
     broken=$(told over-committed lab1)
     on lab1 host maintenance on lab2 --dry-run
     on lab1 host maintenance on lab2 --until-left 90
-    # What comes and goes within 5 s is not told.
+    # A condition that lasts less than 5 s is not reported.
     sleep 8
     on lab1 pool status || fail "the pool was to keep what is left of its promise"
     [ "$(told over-committed lab1)" = "$broken" ] || fail "a maintenance that was let through over-committed the pool"
@@ -198,7 +198,7 @@ maintenance() {
     on lab1 pool set ha-host-failures-to-tolerate=none
 }
 
-# ending: whatever ended the steps, the checker has the last word.
+# ending: runs the checker, however the steps ended. Its verdict takes precedence.
 ending() {
     local status=$?
     rm -f "$folder/held"

@@ -1,12 +1,13 @@
 #!/usr/bin/env bash
-# Ordinary mistakes in holdfast.toml, each followed by a restart of the daemon with guests running, in a lab of two hosts:
-# the old run goes on and says why, no host is reset, and the restart takes place once the file is mended. Then ports that
-# do not exist, which say nothing of a network, and a clean leave, which raises no alarm.
+# Tests common mistakes in holdfast.toml in a lab of two hosts. After each one, a daemon restart is requested
+# while guests run. The old daemon must keep running and report why, no host may be reset, and the restart
+# must happen once the file is fixed. It also checks that a missing port is no evidence about a network, and
+# that a clean leave raises no alarm.
 #
 # usage: scripts/lab-typos.sh BINARIES [STEP...]      (root; without steps: all)
 #
-# Exit status: 0 all is as it has to be; 1 a host was reset, or something else was wrong; 2 something did not come in time,
-# which a busy machine can cause.
+# Exit status: 0 passed; 1 a host was reset, or another check failed; 2 timed out, which a busy machine can
+# cause.
 set -euo pipefail
 
 binaries=$(realpath "${1:?usage: scripts/lab-typos.sh BINARIES [STEP...]}")
@@ -34,11 +35,11 @@ restart_waits() { status | grep -q '"code" : "restart-waits"'; }
 boot() { cat "$folder/lab1/boot_id"; }
 run_of() { status | sed -n 's/^ *"nonce" : "\([^"]*\).*/\1/p' | head -n 1; }
 has_new_run() { is_well && [ "$(run_of)" != "$former" ]; }
-# the daemon itself, and not the look of a newer run
+# Signals the daemon itself, not the process that checks the configuration for the next run.
 restart() { kill -HUP "$(pgrep -fx "[^ ]*holdfastd --config $toml")"; }
 check_config() { ip netns exec "hfl-$id-lab1" "$binaries/holdfastd" --config "$toml" --check-config 2>&1; }
 
-# typo WHAT EDIT WORDS: `sed EDIT` spoils the file; WORDS have to be told of it.
+# typo WHAT EDIT WORDS: breaks the file with `sed EDIT`, and expects WORDS in the report.
 typo() {
     local told before
     within 60 is_well
@@ -51,7 +52,7 @@ typo() {
     restart
     within 20 restart_waits
     status | grep -q -- "$3" || fail "$1: status does not say '$3'"
-    # Longer than the watchdog's time-out, had it made way.
+    # Wait longer than the watchdog timeout, which would expire if the daemon had exited.
     sleep 6
     [ "$(boot)" = "$before" ] || fail "$1: the host was reset"
     [ "$(run_of)" = "$former" ] || fail "$1: the old run does not go on"
@@ -108,7 +109,8 @@ ports() {
     echo "a port that does not exist: warned of, and nobody was fenced for it"
 }
 
-# A host that has nothing to guard yet does not start with such a port, says so, and starts once the file is mended.
+# A host with nothing to guard yet refuses to start with such a port and reports why. It starts once the file
+# is fixed.
 fresh_start() {
     within 60 is_well
     cp "$toml" "$folder/good.toml"
@@ -127,7 +129,7 @@ fresh_start() {
 leave() {
     within 60 is_well
     on lab1 host leave --stop-machines --wait 60 --by lab-typos
-    # Longer than Ts: a statefile that was lost would be told by now.
+    # Wait longer than Ts, so that a lost statefile would have been reported.
     sleep 8
     if has_event storage-lost; then fail "a clean leave raises an alarm about the statefile"; fi
     echo "a clean leave raises no alarm"

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# Runs the units under a really booted systemd: two hosts in containers (systemd-nspawn), whose watchdogs and sysrq are
-# the lab's, so that nothing can reset this machine. Start, crash, upgrades, a journal that stands still, a reboot.
+# Tests the units under a booted systemd on two container hosts (systemd-nspawn): start, crash, upgrades, a
+# stalled journal and a reboot. The lab emulates watchdog and sysrq, so nothing can reset this machine.
 #
 # usage: scripts/systemd-test.sh BINARIES      (root)
 #   BINARIES   the folder with the release build
@@ -29,7 +29,7 @@ groups=$(awk '$3 == "cgroup2" {print $2; exit}' /proc/self/mounts)
 group=$groups/holdfast-lab-$id
 named=$(awk '$3 == "cgroup" && $4 ~ /name=systemd/ {print $2; exit}' /proc/self/mounts)
 
-# --- making and ending
+# --- setup and cleanup
 
 # clean_up [KEEP]: ends everything; with an argument the folder stays, for looking at its logs.
 clean_up() {
@@ -43,7 +43,7 @@ clean_up() {
     [ -n "${1:-}" ] || rm -rf --one-file-system "$work"
 }
 
-# The shell's own words about what it ended are no news.
+# Hides the shell's messages about killed jobs.
 at_exit() {
     exec 2>/dev/null
     clean_up "${KEEP:-}"
@@ -59,8 +59,8 @@ make_base() {
     mv "$base.new" "$base"
 }
 
-# finish_base ROOT: debootstrap may fetch all and then give up: it calls dpkg with nothing to install where what must come
-# before the others is there already (seen with systemd 252.39). The rest is installed here from what it fetched.
+# finish_base ROOT: installs the remaining packages if debootstrap fetched them and then failed. It calls dpkg
+# with no packages when the pre-dependencies are already installed (seen with systemd 252.39).
 finish_base() {
     local root=$1 packages status=0 real
     [ -f "$root/debootstrap/base" ] && [ -f "$root/debootstrap/debpaths" ] || return 1
@@ -78,7 +78,7 @@ finish_base() {
     return "$status"
 }
 
-# make_host NUMBER: a root of its own with the installed product, its libraries and its configuration.
+# make_host NUMBER: creates a root file system with Holdfast, its libraries and its configuration.
 make_host() {
     local host=lab$1 peer=lab$((3 - $1)) root=$work/lab$1/root
     mkdir -p "$work/$host/dev" "$work/$host/log"
@@ -97,7 +97,7 @@ make_host() {
     cat >"$root/etc/holdfast/holdfast.toml" <<TOML
 [host]
 name = "$host"
-# A container shows its machine's own; the lab's is renewed by each boot.
+# A container shows the boot id of its machine. This file changes with each boot of the container.
 boot-id-file = "/run/boot_id"
 [pool]
 key-file = "/etc/holdfast/pool.key"
@@ -125,8 +125,8 @@ TOML
     done
 }
 
-# start_hardware HOST: its watchdog and sysrq, whose expiry kills the host's cgroup and nothing else. The watchdog of lab2
-# cannot be stopped once it counts.
+# start_hardware HOST: starts its watchdog and sysrq, which kill only the host's cgroup. The watchdog of lab2
+# cannot be stopped once it is armed.
 start_hardware() {
     ([ "$1" != lab2 ] || echo nowayout; exec tail -f /dev/null --pid=$$) |
         "$binaries/holdfast-lab-host" hardware "$work" "$1" >"$work/$1/log/hardware.log" 2>&1 &
@@ -155,7 +155,7 @@ boot() {
         echo "$status" >"$work/$host/end"
     ) >/dev/null 2>&1 &
     for _ in $(seq 600); do
-        # It ends with 1 when a unit failed, which is none of ours here.
+        # It exits with 1 if any unit failed. Those units are not Holdfast's.
         case $(inside "$host" systemctl is-system-running 2>/dev/null || true) in running | degraded) return 0 ;; esac
         sleep 0.1
     done
@@ -215,7 +215,7 @@ crash_restart() {
     [ ! -e "$work/lab1/end" ] && is_member lab1
 }
 
-# machine HOST NAME: the process id of a machine's program there; nothing where it does not run.
+# machine HOST NAME: prints the PID of the VM on that host, or nothing if it does not run there.
 machine() { inside "$1" pgrep -f "^/bin/sleep 100000$2\$" | head -n 1; }
 runs_on() { [ -n "$(machine "$1" "$2")" ]; }
 # vm_state NAME: what the pool has on record.
@@ -241,7 +241,7 @@ units_are_clean() {
     done
 }
 
-# An update by package: new files under a running daemon, then a restart, with a machine running.
+# A package upgrade: replaces the files of a running daemon, then restarts it while a VM runs.
 upgrade() {
     local number epoch round guest
     number=$(status_of lab1 | grep -A3 '"incarnation"' | grep number)
@@ -263,7 +263,7 @@ upgrade() {
     status_of lab1 | grep -q '"wasInherited" : true' && [ ! -e "$work/lab1/end" ]
 }
 
-# told GROUP WORDS COMMAND...: whether a command on lab1 says these words to a nobody who is in this group.
+# told GROUP WORDS COMMAND...: whether the command prints WORDS on lab1 when run as user nobody in GROUP.
 told() {
     local group=$1 words=$2 text
     shift 2
@@ -277,10 +277,10 @@ group_may_look() {
         told nogroup 'run it again with sudo' holdfast status
 }
 
-# spell PROFILE: writes the profile so into the configuration of lab1.
+# spell PROFILE: sets the profile in the configuration of lab1.
 spell() { sed -i "s/^profile = .*/profile = \"$1\"/" "$work/lab1/root/etc/holdfast/holdfast.toml"; }
 
-# With a mistake in the configuration, or all units at once: the machine runs on, and so does a daemon.
+# Restarts with a broken configuration, then restarts all units at once. The VM and a daemon keep running.
 restart_is_careful() {
     local pid guest
     guest=$(machine lab1 1)
@@ -292,13 +292,14 @@ restart_is_careful() {
     inside lab1 systemctl show -p StatusText holdfastd | grep -q 'the restart waits' || return 1
     spell default
     within 20 restarted "$pid" || { echo "  the restart does not go on"; return 1; }
-    # The one that leaves the pool refuses, so this does not succeed as a whole.
+    # The unit that leaves the pool refuses a restart, so the command as a whole fails.
     inside lab1 systemctl restart 'holdfast*' 2>/dev/null || true
     within 20 is_member lab1 && [ "$(machine lab1 1)" = "$guest" ]
 }
 restarted() { is_member lab1 && [ "$(inside lab1 systemctl show -p MainPID --value holdfastd)" != "$1" ]; }
 
-# Three starts beside a daemon that runs, then a crash: no row of crashes, so no fence.
+# Three manual starts beside a running daemon and one crash are not repeated crashes, so the host is not
+# fenced.
 starts_by_hand() {
     for _ in 1 2 3; do
         ! inside lab1 holdfastd >/dev/null 2>&1 || return 1
@@ -306,7 +307,7 @@ starts_by_hand() {
     crash_restart
 }
 
-# An operator who gives a waiting restart up, and then mends the configuration: nobody would start the newer run.
+# An operator cancels a pending restart, then fixes the file. The daemon must stay: nothing would restart it.
 restart_taken_back() {
     spell defualt
     inside lab1 systemctl --no-block restart holdfastd
@@ -318,7 +319,7 @@ restart_taken_back() {
     is_member lab1 && runs_on lab1 1 && ! grep -q "event reset" "$work/lab1/log/hardware.log"
 }
 
-# Last: a host that cannot leave, for its manager is gone, fences itself, and its machine runs elsewhere.
+# Runs last. A host that cannot leave because its manager is gone fences itself, and its VM starts elsewhere.
 leave_or_fence() {
     inside lab1 systemctl stop holdfast-manager || return 1
     inside lab1 holdfast host leave --stop-machines --wait 5 --or-fence --by systemd-test || true
@@ -357,7 +358,7 @@ reboot_leaves() {
     local events
     events=$(inside lab1 journalctl -u holdfastd --no-pager -o cat)
     grep -qE 'lab2 incarnation [0-9]+ \(left' <<<"$events" || { grep lab2 <<<"$events" | tail -n 4; return 1; }
-    # Its machine was stopped before it left, and is nobody's to restart.
+    # Its VM was stopped before it left, so no host may restart the VM.
     is_off web2 || { echo "  web2 is $(vm_state web2)"; return 1; }
     ! runs_on lab1 2 || { echo "  web2 was restarted on lab1"; return 1; }
     boot lab2

@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# Proves fencing on real kernels: hosts that are virtual machines, and units under a really booted systemd.
+# Tests fencing on real kernels, with hosts that are VMs, and tests the units under a booted systemd.
 #
 # usage: scripts/test-vm.sh BINARIES [--short]      (make test-vm; root)
-#   --short   one pool with softdog: a crashed daemon, sysrq, the watchdog alone; what CI runs, in some minutes
+#   --short   one pool with softdog: a crashed daemon, sysrq, the watchdog alone; CI runs it in minutes
 #
-# Prints a table of trial, expected, seen and seconds. Exit status: 0 all as expected; 1 something was not. With --short
-# also 2: something was late, twice; 75: it cannot be tried here, for the reason on the last line.
+# Prints a table of trial, expected, seen and seconds. Exit status: 0 passed; 1 failed. With --short also: 2
+# timed out twice; 75 the test cannot run here, and the last line says why.
 set -uo pipefail
 cd "$(dirname "$0")/.."
 . scripts/steps.sh
@@ -14,10 +14,10 @@ binaries=${1:?usage: scripts/test-vm.sh BINARIES [--short]}
 lab=$binaries/holdfast-lab
 [ -x "$lab" ] || { echo "test-vm: no $lab; run 'make build' first" >&2; exit 2; }
 
-# An emulated machine takes seconds to start a program: its watchdog has to wait for that.
+# An emulated host takes seconds to start a program, so its watchdog needs a longer timeout.
 slow=(--profile conservative)
 
-# cannot REASON: ends with the word that this machine cannot try it.
+# cannot REASON: reports that the test cannot run on this machine, and exits.
 cannot() { echo "test-vm: $1"; exit 75; }
 
 short() {
@@ -26,7 +26,7 @@ short() {
     told=$(scripts/install-vm-deps.sh --short 2>&1) || cannot "${told##*$'\n'}"
     once_more_if_late timeout --kill-after=15 420 \
         "$lab" vm "${slow[@]}" --id vmshort --trial daemon-killed --trial sysrq --trial watchdog-only || status=$?
-    # Ended by 'timeout'; a machine that ran twice is told before that, with status 1.
+    # Status 124 comes from 'timeout'. A VM that ran twice is reported earlier, with status 1.
     [ "$status" -ne 124 ] || cannot "this computer emulates machines too slowly: not done within 7 minutes"
     return "$status"
 }

@@ -1,11 +1,11 @@
 #!/usr/bin/env bash
-# Runs a command as an ordinary user, for the tests of what needs no root.
+# Runs a command as an ordinary user, to test the features that do not need root.
 #
 # usage: scripts/without-root.sh COMMAND [ARGUMENT...]
 #
-# As root: in a mount namespace of its own with a /dev/fuse that everybody may open (as Debian's udev makes it;
-# containers often keep it to root), as nobody, without a capability but those that the setuid fusermount3 needs.
-# As anybody else: just runs the command.
+# For root, it runs the command as user nobody, with only the capabilities that the setuid fusermount3 needs.
+# A private mount namespace provides a /dev/fuse that everybody may open. Debian's udev allows that too, but
+# containers often do not. For any other user, it just runs the command.
 set -euo pipefail
 
 if [ "$(id -u)" -ne 0 ]; then exec "$@"; fi
