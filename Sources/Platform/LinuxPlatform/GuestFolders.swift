@@ -14,7 +14,7 @@ extension DriverSettings {
                 try? files.createDirectory(atPath: group, withIntermediateDirectories: false)
             }
             guard files.fileExists(atPath: group + "/cgroup.procs") else {
-                throw .unusable("guest-cgroup = \(group) is no cgroup v2 directory; \(hint)")
+                throw .unusable("guest-cgroup = \(group) is not a cgroup v2 directory; \(hint)")
             }
         }
         do {

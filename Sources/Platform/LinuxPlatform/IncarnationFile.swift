@@ -43,7 +43,7 @@ package struct IncarnationFile: Sendable {
         guard let boot = pairs["boot"].flatMap({ UInt128($0, radix: 16) }),
             let number = pairs["number"].flatMap({ UInt32($0) }),
             let mark = pairs["mark"].flatMap({ IncarnationFile.mark($0) })
-        else { throw .damaged(path: file.path, why: "boot, number or mark is missing or has no meaning") }
+        else { throw .damaged(path: file.path, why: "boot, number or mark is missing or invalid") }
         let record = PersistedIncarnation(boot: BootID(boot), number: IncarnationNumber(number), mark: mark)
         guard let host = pairs["host"], let pool = pairs["pool"] else { return (record, nil) }
         return (record, IncarnationBinding(host: host, pool: pool, hardware: pairs["hardware"]))

@@ -117,9 +117,9 @@ package enum OwnFileError: Error, Hashable, Sendable, CustomStringConvertible {
             "\(error); this host acts as if its last incarnation had been admitted; check the disk and the permissions"
         case .damaged(let path, let why):
             "\(path) is damaged: \(why); this host acts as if its last incarnation had been admitted; check the disk; "
-                + "the next start writes the file anew"
+                + "the next start rewrites the file"
         case .cannotWrite(let error, let path):
-            "\(path) was not written: \(error); the old content stands and this host does not join until it can be "
+            "\(path) was not written: \(error); the old content remains and this host does not join until it can be "
                 + "written; check the disk's space and permissions"
         }
     }

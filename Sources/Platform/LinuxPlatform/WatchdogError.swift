@@ -29,9 +29,9 @@ package enum WatchdogError: Error, Hashable, Sendable, CustomStringConvertible {
                 + "load the watchdog's driver or set fencing.watchdog to its device"
         case .busy(let path):
             "watchdog \(path) is held by another process (EBUSY); this host cannot be armed and does not join; "
-                + "'holdfast watchdog info' tells who"
+                + "'holdfast watchdog info' names the process"
         case .noWatchdog(let error):
-            "\(error): this is no watchdog device; set fencing.watchdog to one"
+            "\(error): this is not a watchdog device; set fencing.watchdog to one"
         case .closingDisarms(let path, let identity):
             "watchdog \(path) (\(identity)) disarms itself when its file is closed: a crash of the daemon would leave "
                 + "this host unguarded; load its driver with nowayout=1, or use a driver with magic close"
@@ -49,7 +49,7 @@ package enum WatchdogError: Error, Hashable, Sendable, CustomStringConvertible {
         case .timeoutRefused(let error, let seconds):
             "\(error): the timeout of \(seconds) s was refused; choose another timing profile or another driver"
         case .notInherited(let error):
-            "\(error): the descriptor kept by systemd is not the watchdog; it was closed and is opened anew"
+            "\(error): the descriptor kept by systemd is not the watchdog; it was closed and will be reopened"
         case .cannotDisarm(let error):
             "\(error): this watchdog cannot be stopped any more (nowayout); it is fed for as long as this host runs"
         }

@@ -93,22 +93,22 @@ package struct ISCSIError: TransportTrouble, Hashable {
         case .loginRefused(let words):
             "the target refused the login (\(words))"
         case .redirected(let place):
-            "it sends logins to \(place); name that portal in the address, for writes that are under way must be "
-                + "known by their portal"
+            "it sends logins to \(place); name that portal in the address, for writes in flight must be "
+                + "tracked per portal"
         case .noUnit:
             "there is no logical unit \(address.lun); map the statefile's LUN to \(initiatorName) under that number"
         case .notADisk(let type):
-            "logical unit \(address.lun) is a device of type \(type) and no disk"
+            "logical unit \(address.lun) is a device of type \(type) and not a disk"
         case .otherUnit(let expected, let found):
-            "logical unit \(address.lun) is another one than before (was \(expected), is \(found)): it is not used; "
+            "logical unit \(address.lun) has changed its identity (was \(expected), is \(found)): it is not used; "
                 + "map the right LUN to every portal"
         case .unusableBlocks(let bytes, let count):
             "logical unit \(address.lun) has \(count) blocks of \(bytes) bytes; a statefile needs blocks of 512 or "
-                + "4096, and those that it was formatted with"
+                + "4096, of the same size as when it was formatted"
         case .writeProtected:
             "logical unit \(address.lun) is write-protected; map it for writing"
         case .reserved:
-            "logical unit \(address.lun) is reserved by somebody; it must belong to the pool alone"
+            "logical unit \(address.lun) is reserved by another initiator; it must belong to the pool alone"
         case .check(let step, let sense):
             "\(step): the unit answers with an error (\(sense)); look at the array's log"
         case .noMemory:

@@ -50,12 +50,12 @@ extension CHAPSecrets {
         } catch {
             throw CHAPFileError(path: path, problem: "cannot be read (\(error.name))")
         }
-        guard status.kind == .regular else { throw CHAPFileError(path: path, problem: "is no regular file") }
+        guard status.kind == .regular else { throw CHAPFileError(path: path, problem: "is not a regular file") }
         guard status.permissions & 0o077 == 0 else {
             throw CHAPFileError(
                 path: path,
                 problem:
-                    "has mode \(String(status.permissions & 0o7777, radix: 8)): others than its owner can read it;"
+                    "has mode \(String(status.permissions & 0o7777, radix: 8)): other users can read it;"
                     + " run 'chmod 600' on it"
             )
         }

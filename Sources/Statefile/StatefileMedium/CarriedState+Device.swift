@@ -23,15 +23,15 @@ package enum CarryingTrouble: Error, Hashable, Sendable, CustomStringConvertible
     package var description: String {
         switch self {
         case .slot(let host, let cause):
-            "the slot of \(host) cannot be read (\(cause)); 'holdfast statefile check' tells more"
+            "the slot of \(host) cannot be read (\(cause)); 'holdfast statefile check' shows details"
         case .ballot(let host):
-            "\(host) has no readable ballot record; 'holdfast statefile check' tells more"
+            "\(host) has no readable ballot record; 'holdfast statefile check' shows details"
         case .poolRecord(let host):
-            "no copy of the pool record of \(host) can be read; restart holdfast-manager there, which writes it anew"
+            "no copy of the pool record of \(host) can be read; restart holdfast-manager there, which rewrites it"
         case .differs:
             "what was read back differs from what was written; check the storage, or use another place"
         case .noRoomForNote:
-            "it has no room to say where its pool goes (blocks of 512 bytes, or 54 to 60 hosts); switch high"
+            "it has no room to record the new address (blocks of 512 bytes, or 54 to 60 hosts); switch high"
                 + " availability off, stop every daemon, format the new place and name it in each configuration"
         case .formerWrites(let obstacle):
             "this host cannot stop using it for a move yet: \(obstacle)"

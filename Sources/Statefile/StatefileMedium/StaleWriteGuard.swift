@@ -37,7 +37,7 @@ package struct StaleWriteGuard: ~Copyable, Sendable {
         package var description: String {
             switch self {
             case .noLockFile(let error):
-                "\(error): the lock that tells this daemon from a former one cannot be made; the host does not join"
+                "\(error): the lock that detects a former daemon cannot be created; the host does not join"
             case .lockTaken(let path):
                 "\(path) is locked: the former daemon process still hangs in an I/O, or another daemon runs; "
                     + "the host joins when it is gone"
@@ -45,10 +45,10 @@ package struct StaleWriteGuard: ~Copyable, Sendable {
                 "writes of this host's former lives may still land until \(until) of this boot's clock "
                     + "(statefile.late-write-wait); the host joins then"
             case .path(let path, let until):
-                "writes of this host's former lives may still land by way of \(path), which was not reached since this "
+                "writes of this host's former lives may still land through \(path), which was not reached since this "
                     + "daemon started; the host joins when it is reached"
                     + (until.map { ", or at \($0) of this boot's clock (statefile.late-write-wait)" }
-                        ?? "; where that way is gone for good, set statefile.late-write-wait to the longest time for "
+                        ?? "; if that path is gone for good, set statefile.late-write-wait to the longest time for "
                         + "which the storage may hold a write back")
             }
         }

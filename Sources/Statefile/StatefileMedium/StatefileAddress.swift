@@ -79,29 +79,29 @@ package enum StatefileAddressError: Error, Equatable, Sendable, CustomStringConv
     /// What is wrong, without a subject, and what to write instead.
     package var description: String {
         switch self {
-        case .empty: "is empty; it is \(StatefileAddress.forms)"
-        case .unknownScheme(let scheme): "begins with '\(scheme)://'; it is \(StatefileAddress.forms)"
+        case .empty: "is empty; use \(StatefileAddress.forms)"
+        case .unknownScheme(let scheme): "begins with '\(scheme)://'; use \(StatefileAddress.forms)"
         case .holdsSecret:
             "holds a secret (user%secret@): everybody on this host can read command lines; write the user alone, "
                 + "and the secret in a file of mode 600 (statefile.chap-file, --chap-file)"
         case .notAnAddress(let name):
-            "names '\(name)', which is no IP address: looking a name up may take longer than any deadline; "
+            "names '\(name)', which is not an IP address: looking a name up may take longer than any deadline; "
                 + "give the address, IPv6 in brackets"
         case .tooManyPortals(let count): "has \(count) portals; at most \(ISCSIAddress.portalLimit) are used"
         case .doublePortal(let portal): "names the portal \(portal) twice"
         case .badTarget(let target):
             "has '\(target)' as its target; a target's name begins with 'iqn.', 'eui.' or 'naa.' and has at most 223 "
-                + "characters; it is iscsi://portal/target/lun"
+                + "characters; use iscsi://portal/target/lun"
         case .badLUN(let text):
-            "has '\(text)' as its LUN; it is a number from 0 to \(ISCSIAddress.largestLUN)"
+            "has '\(text)' as its LUN; use a number from 0 to \(ISCSIAddress.largestLUN)"
         case .badUser:
             "has an empty user name, or one with characters other than letters, digits and . _ - + :"
-        case .noFolder(let text): "has no folder ('\(text)'); it is nfs://server/folder"
+        case .noFolder(let text): "has no folder ('\(text)'); use nfs://server/folder"
         case .unknownOption(let name):
             "has the option '\(name)'; the options are version, nfsport, mountport, uid and gid"
         case .badOption(let name, let value, let allowed): "has \(name)=\(value); \(name) is \(allowed)"
         case .versionFour(let version):
-            "asks for NFS version \(version): with the libnfs of Debian 12 (4.0.0) version 4 carries no write of 4096 "
+            "asks for NFS version \(version): with the libnfs of Debian 12 (4.0.0) version 4 cannot write 4096 "
                 + "bytes, and a lease that was lost once is never taken again; leave it out, or say version=3"
         }
     }

@@ -34,17 +34,17 @@ package enum StatefileProblem: Hashable, Sendable, CustomStringConvertible {
     package var description: String {
         switch self {
         case .slot(let host, let cause):
-            "the slot of \(host) is not readable (\(cause)): the others take it as no news until \(host) writes again"
+            "the slot of \(host) is not readable (\(cause)): peers treat it as unchanged until \(host) writes again"
         case .ballot(let host, let subBlock, let cause):
-            "ballot sub-block \(subBlock) of \(host) is not readable (\(cause)): its other sub-blocks carry it"
+            "ballot sub-block \(subBlock) of \(host) is not readable (\(cause)): its other sub-blocks are used"
         case .noBallot(let host):
             "\(host) has no readable ballot record: no view can be decided; stop all daemons and format "
-                + "the statefile anew"
+                + "the statefile again"
         case .contradictingViews(let epoch, let host, let other):
             "\(host) and \(other) hold different views of epoch \(epoch): the statefile was restored or copied "
-                + "while in use; stop all daemons and format it anew"
+                + "while in use; stop all daemons and format it again"
         case .poolRecord(let host, let copy, let cause):
-            "pool-record copy \(copy) of \(host) is not readable (\(cause)): its other copies carry it"
+            "pool-record copy \(copy) of \(host) is not readable (\(cause)): its other copies are used"
         case .noPoolRecords(let bytes):
             "\(bytes) bytes leave no room for pool records: VMs cannot be protected; use a larger device"
         case .cached:

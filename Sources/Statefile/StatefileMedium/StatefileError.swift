@@ -54,7 +54,7 @@ package enum StatefileError: Error, Equatable, Sendable, CustomStringConvertible
             "statefile: reading \(count) bytes at \(offset): \(error); check the path with 'multipath -ll' or 'dmesg'"
         case .shortRead(let path, let offset, let expected, let got):
             "statefile \(path): reading at \(offset) gave \(got) of \(expected) bytes: it became shorter; "
-                + "give it its size back or format anew"
+                + "restore its size or format it again"
         case .writeFailed(let error, let offset, let count):
             "statefile: writing \(count) bytes at \(offset): \(error); check the path with 'multipath -ll' or 'dmesg'"
         case .shortWrite(let path, let offset, let expected, let got):
@@ -63,7 +63,7 @@ package enum StatefileError: Error, Equatable, Sendable, CustomStringConvertible
         case .header(let error, let path):
             "statefile \(path): \(error)"
         case .otherGeneration(let path):
-            "statefile \(path): it was formatted anew, or the path leads to another statefile, since this daemon "
+            "statefile \(path): it was reformatted, or the path leads to another statefile, since this daemon "
                 + "started; it is not used; restart the daemon on every host if that is what you want"
         case .geometry(let error, let path):
             "statefile \(path): \(error)"
@@ -82,7 +82,7 @@ package enum StatefileError: Error, Equatable, Sendable, CustomStringConvertible
             "statefile \(path): a former daemon process of this host is still there, or another daemon runs; nothing "
                 + "is opened before it is gone"
         case .closed(let path):
-            "statefile \(path): it is not open; it is opened anew before the next round"
+            "statefile \(path): it is not open; it will be reopened before the next round"
         }
     }
 

@@ -89,7 +89,7 @@ package enum NFSError: Error, Hashable, Sendable, CustomStringConvertible {
                 + "; check the cable and switch to \(place.server), and that its NFS server runs"
         case .disconnected(let place, let step, let words):
             "statefile \(place): \(step): the connection failed (\(words))" + NFSError.fate(step)
-                + "; check that the NFS server runs and that no firewall is between"
+                + "; check that the NFS server runs and that no firewall blocks it"
         case .noService(let place, let service):
             "statefile \(place): the portmapper of \(place.server) knows no \(service) service for NFS version 3 over "
                 + "TCP; turn version 3 on, or give nfsport= and mountport="
@@ -106,15 +106,15 @@ package enum NFSError: Error, Hashable, Sendable, CustomStringConvertible {
                 + "export the folder with 'sync'"
         case .shortRead(let place, let step, let offset, let expected, let got):
             "statefile \(place): \(step) at \(offset) gave \(got) of \(expected) bytes: it became shorter; "
-                + "restore nothing while daemons run; format it anew"
+                + "restore nothing while daemons run; format it again"
         case .shortWrite(let place, let step, let expected, let got):
             "statefile \(place): \(step) took \(got) of \(expected) bytes: the record is torn; "
                 + "check the server's free space and quota"
         case .replaced(let place, let name):
-            "statefile \(place): \(name) was removed or replaced while it was open; it is opened anew; "
-                + "a statefile is never to be moved, copied or restored while daemons run"
+            "statefile \(place): \(name) was removed or replaced while it was open; it will be reopened; "
+                + "a statefile must never be moved, copied or restored while daemons run"
         case .restless(let place, let name):
-            "statefile \(place): the folder \(name) changed each time it was read; it is read again; where that lasts"
+            "statefile \(place): the folder \(name) changed each time it was read; it is read again; if that persists"
                 + " and the server is nfs-ganesha, set Dir_Chunk = 0 in its MDCACHE block and restart it"
         case .tooManyFiles(let place, let name):
             "statefile \(place): the folder \(name) holds more files than a statefile can have; "
@@ -123,7 +123,7 @@ package enum NFSError: Error, Hashable, Sendable, CustomStringConvertible {
             "statefile \(place): this run has no file of its own in \(folder) at the moment, so nothing was written; "
                 + "it is made at the next round"
         case .closed(let place):
-            "statefile \(place): the connection was given up; it is opened anew"
+            "statefile \(place): the connection was given up; it will be reopened"
         }
     }
 

@@ -73,12 +73,12 @@ package struct NFSStatus: BitwiseCopyable, Hashable, Sendable, CustomStringConve
         case .noSpace: "the server's disk is full: make room on it"
         case .quota: "the quota of the folder's owner is used up: raise it"
         case .stale, .badHandle:
-            "the file was removed, replaced or no longer exported; it is opened anew; where that fails, check "
+            "the file was removed, replaced or no longer exported; it will be reopened; if that fails, check "
                 + "the server's exports"
         case .noSuchName: "the statefile is not there: check the path, or format it"
         case .notAFolder, .isAFolder: "a file is where a folder should be, or the reverse: check the path"
         case .tryLater:
-            "the server cannot do this yet, as for some 90 s after its start: try again in two minutes; where that "
+            "the server cannot do this yet, as for some 90 s after its start: try again in two minutes; if that "
                 + "lasts, check its log"
         case .inputOutput, .serverFault: "the server's own disk fails: check its log"
         default: "check the server's log"

@@ -129,7 +129,7 @@ struct RunWriter: Sendable {
             return nil
         }
         guard generation == nil || generation == header.generation else {
-            obstacle = "the statefile was formatted anew since this process started"
+            obstacle = "the statefile was reformatted since this process started"
             return nil
         }
         generation = header.generation
@@ -187,7 +187,7 @@ struct RunWriter: Sendable {
             return false
         case .giveUp:
             obstacle =
-                "no file of row \(current.row) in \(folder.name) holds a whole record: format the statefile anew"
+                "no file of row \(current.row) in \(folder.name) holds a whole record: format the statefile again"
             return false
         }
         return true

@@ -123,7 +123,7 @@ struct Spoiled: Sendable, CustomTestStringConvertible {
         Spoiled(
             #"path = "/srv/statefile""#,
             #"url = "iscsi://array/iqn.a/1""#,
-            "statefile.url = \"iscsi://array/iqn.a/1\": names 'array', which is no IP address"
+            "statefile.url = \"iscsi://array/iqn.a/1\": names 'array', which is not an IP address"
         ),
         Spoiled(
             #"path = "/srv/statefile""#,
