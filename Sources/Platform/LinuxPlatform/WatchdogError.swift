@@ -8,20 +8,20 @@ package enum WatchdogError: Error, Hashable, Sendable, CustomStringConvertible {
     case noWatchdog(SystemError)
     /// Closing it would disarm it: no MAGICCLOSE, and *nowayout* is not set.
     case closingDisarms(path: String, identity: String)
-    /// The kernel's software watchdog, and the configuration does not allow it.
+    /// The device is the kernel's software watchdog, which the configuration does not allow.
     case softdogNotAllowed(path: String)
     /// A parameter of its module keeps it from resetting the host in time.
     case resetsNothing(path: String, limit: WatchdogLimit)
-    /// The driver says beforehand that it does not take this timeout.
+    /// The timeout is outside the driver's known range.
     case timeoutOutOfRange(path: String, identity: String, seconds: Int32, least: Int32, most: Int32)
     /// The timeout cannot be set or read back.
     case timeoutRefused(SystemError, seconds: Int32)
-    /// An inherited descriptor is not what it was said to be.
+    /// An inherited descriptor is not the watchdog.
     case notInherited(SystemError)
     /// The kernel does not stop it (*nowayout*), or the magic character could not be written.
     case cannotDisarm(SystemError)
 
-    /// The sentence, with the next step.
+    /// The message, with the next step.
     package var description: String {
         switch self {
         case .cannotOpen(let error):
@@ -29,9 +29,9 @@ package enum WatchdogError: Error, Hashable, Sendable, CustomStringConvertible {
                 + "load the watchdog's driver or set fencing.watchdog to its device"
         case .busy(let path):
             "watchdog \(path) is held by another process (EBUSY); this host cannot be armed and does not join; "
-                + "'holdfast watchdog info' tells who"
+                + "'holdfast watchdog info' names the process"
         case .noWatchdog(let error):
-            "\(error): this is no watchdog device; set fencing.watchdog to one"
+            "\(error): this is not a watchdog device; set fencing.watchdog to one"
         case .closingDisarms(let path, let identity):
             "watchdog \(path) (\(identity)) disarms itself when its file is closed: a crash of the daemon would leave "
                 + "this host unguarded; load its driver with nowayout=1, or use a driver with magic close"
@@ -49,7 +49,7 @@ package enum WatchdogError: Error, Hashable, Sendable, CustomStringConvertible {
         case .timeoutRefused(let error, let seconds):
             "\(error): the timeout of \(seconds) s was refused; choose another timing profile or another driver"
         case .notInherited(let error):
-            "\(error): the descriptor kept by systemd is not the watchdog; it was closed and is opened anew"
+            "\(error): the descriptor kept by systemd is not the watchdog; it was closed and will be reopened"
         case .cannotDisarm(let error):
             "\(error): this watchdog cannot be stopped any more (nowayout); it is fed for as long as this host runs"
         }

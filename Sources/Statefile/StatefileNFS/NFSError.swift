@@ -1,29 +1,22 @@
 package import PoolModel
 package import StatefileMedium
 
-/// What this host was doing when the server failed it.
+/// The operation during which an NFS error occurred.
 package enum NFSStep: Hashable, Sendable, CustomStringConvertible {
     /// Asking the portmapper for a service's port.
     case askingPortmapper
-    /// Connecting to a service.
     case connecting(service: String, port: UInt16)
-    /// Mounting the folder.
     case mounting
-    /// Asking what the server can do.
+    /// Querying the server's transfer limits.
     case askingLimits
-    /// Looking a name up.
     case lookingUp(String)
-    /// Listing a folder.
     case listing(String)
-    /// Reading a file.
     case reading(String)
-    /// Writing a file.
     case writing(String)
     /// Making a file or folder.
     case making(String)
     /// Giving a file its final name.
     case renaming(String)
-    /// Removing a file.
     case removing(String)
 
     /// `writing statefile`.
@@ -52,13 +45,13 @@ package enum NFSStep: Hashable, Sendable, CustomStringConvertible {
     }
 }
 
-/// What went wrong with a statefile on NFS; each says doing what, to what, and what to do next.
+/// An NFS statefile error, whose message says what failed and what to do.
 package enum NFSError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The server is given by a name.
     case notAnAddress(NFSAddress)
     /// No answer came before the deadline; the connection was given up.
     case timedOut(NFSAddress, NFSStep, after: TimeSpan)
-    /// The connection failed, with the C library's words.
+    /// The connection failed, with the C library's message.
     case disconnected(NFSAddress, NFSStep, words: String)
     /// The portmapper answered that the service does not run.
     case noService(NFSAddress, service: String)
@@ -85,7 +78,7 @@ package enum NFSError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The session was given up by an earlier error.
     case closed(NFSAddress)
 
-    /// The sentence, with the next step.
+    /// The message, with the next step.
     package var description: String {
         switch self {
         case .notAnAddress(let place):
@@ -96,7 +89,7 @@ package enum NFSError: Error, Hashable, Sendable, CustomStringConvertible {
                 + "; check the cable and switch to \(place.server), and that its NFS server runs"
         case .disconnected(let place, let step, let words):
             "statefile \(place): \(step): the connection failed (\(words))" + NFSError.fate(step)
-                + "; check that the NFS server runs and that no firewall is between"
+                + "; check that the NFS server runs and that no firewall blocks it"
         case .noService(let place, let service):
             "statefile \(place): the portmapper of \(place.server) knows no \(service) service for NFS version 3 over "
                 + "TCP; turn version 3 on, or give nfsport= and mountport="
@@ -113,15 +106,15 @@ package enum NFSError: Error, Hashable, Sendable, CustomStringConvertible {
                 + "export the folder with 'sync'"
         case .shortRead(let place, let step, let offset, let expected, let got):
             "statefile \(place): \(step) at \(offset) gave \(got) of \(expected) bytes: it became shorter; "
-                + "restore nothing while daemons run; format it anew"
+                + "restore nothing while daemons run; format it again"
         case .shortWrite(let place, let step, let expected, let got):
             "statefile \(place): \(step) took \(got) of \(expected) bytes: the record is torn; "
                 + "check the server's free space and quota"
         case .replaced(let place, let name):
-            "statefile \(place): \(name) was removed or replaced while it was open; it is opened anew; "
-                + "a statefile is never to be moved, copied or restored while daemons run"
+            "statefile \(place): \(name) was removed or replaced while it was open; it will be reopened; "
+                + "a statefile must never be moved, copied or restored while daemons run"
         case .restless(let place, let name):
-            "statefile \(place): the folder \(name) changed each time it was read; it is read again; where that lasts"
+            "statefile \(place): the folder \(name) changed each time it was read; it is read again; if that persists"
                 + " and the server is nfs-ganesha, set Dir_Chunk = 0 in its MDCACHE block and restart it"
         case .tooManyFiles(let place, let name):
             "statefile \(place): the folder \(name) holds more files than a statefile can have; "
@@ -130,7 +123,7 @@ package enum NFSError: Error, Hashable, Sendable, CustomStringConvertible {
             "statefile \(place): this run has no file of its own in \(folder) at the moment, so nothing was written; "
                 + "it is made at the next round"
         case .closed(let place):
-            "statefile \(place): the connection was given up; it is opened anew"
+            "statefile \(place): the connection was given up; it will be reopened"
         }
     }
 
@@ -153,7 +146,6 @@ package enum NFSError: Error, Hashable, Sendable, CustomStringConvertible {
 }
 
 extension NFSError: TransportTrouble {
-    /// Of what sort it is.
     package var sort: TransportTroubleSort {
         switch self {
         case .timedOut, .disconnected, .noService, .noOwnFile, .closed: .unreachable

@@ -3,7 +3,6 @@ package struct NFSStatus: BitwiseCopyable, Hashable, Sendable, CustomStringConve
     /// The number in the answer.
     package let code: UInt32
 
-    /// The status with this number.
     package init(_ code: UInt32) { self.code = code }
 
     /// NFS3_OK.
@@ -74,19 +73,19 @@ package struct NFSStatus: BitwiseCopyable, Hashable, Sendable, CustomStringConve
         case .noSpace: "the server's disk is full: make room on it"
         case .quota: "the quota of the folder's owner is used up: raise it"
         case .stale, .badHandle:
-            "the file was removed, replaced or no longer exported; it is opened anew; where that fails, check "
+            "the file was removed, replaced or no longer exported; it will be reopened; if that fails, check "
                 + "the server's exports"
         case .noSuchName: "the statefile is not there: check the path, or format it"
         case .notAFolder, .isAFolder: "a file is where a folder should be, or the reverse: check the path"
         case .tryLater:
-            "the server cannot do this yet, as for some 90 s after its start: try again in two minutes; where that "
+            "the server cannot do this yet, as for some 90 s after its start: try again in two minutes; if that "
                 + "lasts, check its log"
         case .inputOutput, .serverFault: "the server's own disk fails: check its log"
         default: "check the server's log"
         }
     }
 
-    /// Whether access or place is wrong, and not the medium.
+    /// Whether the cause is a wrong permission or location rather than a failing medium.
     var isRefusal: Bool {
         switch self {
         case .notOwner, .noPermission, .readOnly, .noSuchName, .notAFolder, .isAFolder: true
@@ -94,9 +93,9 @@ package struct NFSStatus: BitwiseCopyable, Hashable, Sendable, CustomStringConve
         }
     }
 
-    /// Whether a write that was answered so may have been carried out in part.
+    /// Whether a write with this status may have landed in part.
     ///
-    /// The others are found before any byte is written.
+    /// The server detects the other errors before it writes anything.
     var mayBePartial: Bool {
         switch self {
         case .notOwner, .noPermission, .readOnly, .stale, .badHandle, .noSuchName, .exists, .notAFolder,
