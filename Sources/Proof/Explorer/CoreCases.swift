@@ -1,6 +1,6 @@
 /// The searches of the core: D at its exact bound, D one tick below, and each deliberate mistake.
 package enum CoreCases {
-    /// Those that are through in seconds.
+    /// The searches that finish in seconds.
     package static var quick: [ExplorerCase] {
         tables([(2, 2), (2, 3), (3, 2), (3, 3), (4, 3)], "no voucher, literal", expects: literal)
             + tables([(2, 2)], "voucher", expects: calm)
@@ -10,7 +10,7 @@ package enum CoreCases {
             ] + slips + repeats
     }
 
-    /// Those that take minutes and gigabytes.
+    /// The searches that need minutes and gigabytes.
     package static var long: [ExplorerCase] {
         tables([(2, 3), (3, 2)], "voucher", expects: calm)
             + tables([(2, 2)], "voucher, late writes", expects: late)
@@ -22,7 +22,7 @@ package enum CoreCases {
 
     // MARK: What may happen
 
-    /// Every move literally; the certifier and the victim alone.
+    /// A plan without reductions, with only the certifier and the victim.
     private static func literal(_ plan: CorePlan) -> CorePlan {
         var plan = plan
         plan.hasVoucher = false
@@ -63,7 +63,7 @@ package enum CoreCases {
         return plan
     }
 
-    /// For each (G, W): exhausted at the bound, violated one tick below it.
+    /// Makes two cases per (G, W): a clean one at the bound, and a violated one a tick below it.
     private static func tables(
         _ sizes: [(Int, Int)],
         _ name: String,
@@ -85,18 +85,20 @@ package enum CoreCases {
 
     // MARK: Mistakes
 
-    /// D = G + W, where a stop before the feed asks for G + 2W - 2: less, from W = 3 on.
+    /// A plan with D = G + W, which is too short for W >= 3.
+    ///
+    /// A stall before the feed requires G + 2W - 2.
     package static func h1(grace: Int, watchdog: Int) -> CorePlan {
         calm(CorePlan(grace: grace, watchdog: watchdog, bound: grace + watchdog))
     }
 
-    /// The base of the slips: (2, 2) at its exact bound, with everything that the slip needs.
+    /// The plan with G = W = 2 and D at its exact bound, with the options that `slips` need.
     package static func base(for slips: CoreSlips) -> CorePlan {
         let plan = CorePlan(grace: 2, watchdog: 2, bound: CorePlan.leastBound(grace: 2, watchdog: 2))
         if slips.contains(.literalEvidence) {
             var literal = plan
             literal.hasVoucher = false
-            // The read has to be as old as D less the last tick at which the slot may stand still.
+            // The read must be as old as D minus the last tick at which the slot may stop changing.
             literal.longestRead = 4
             return literal
         }
@@ -104,7 +106,7 @@ package enum CoreCases {
         return slips.contains(.startIsNoPromise) ? restarts(plan) : calm(plan)
     }
 
-    /// Each mistake that only a complete search is sure to find (model-check.md (c)), by name.
+    /// The mistakes that only an exhaustive search is sure to find.
     package static let mistakes: [(name: String, slips: CoreSlips)] = [
         ("grant dated at receipt", .grantDatedAtReceipt),
         ("certificate from a read issued earlier, literal E", [.readIssuedEarlier, .literalEvidence]),
@@ -126,7 +128,7 @@ package enum CoreCases {
         ]
     }
 
-    /// Changes that a complete search shows to be without harm in the core.
+    /// Changes that an exhaustive search shows to be harmless in the core.
     private static var harmless: [ExplorerCase] {
         let plan = base(for: [])
         return [
@@ -141,7 +143,7 @@ package enum CoreCases {
 
     // MARK: Writes that land twice
 
-    /// H4, and what closes it.
+    /// The cases for protocol hole H4 and its fixes.
     package static var repeats: [ExplorerCase] {
         var plan = base(for: [])
         plan.hasVoucher = false
@@ -154,7 +156,7 @@ package enum CoreCases {
         closed.victimReadsViews = true
         var gaps = once
         gaps.countsGaps = true
-        // Ts for the gap, and as long as the victim may have kept still before it.
+        // Ts for the gap, plus the longest time that the victim may have been silent before it.
         let margin = gaps.storageTimeout + gaps.grace - 1
         return [
             ExplorerCase("H4: a write lands twice", once, expected: .violated),

@@ -1,7 +1,7 @@
 import LivesetEngine
 package import PoolModel
 
-/// What a search goes through.
+/// The model to search.
 package enum SearchPlan: Hashable, Sendable {
     /// The rules for leases, vouches and certificates.
     case core(CorePlan)
@@ -13,9 +13,8 @@ package enum SearchPlan: Hashable, Sendable {
 package struct ExplorerCase: Hashable, Sendable {
     /// What it shows, in a few words.
     package var name: String
-    /// What is searched.
     package var plan: SearchPlan
-    /// How it has to end: a search that must find something shows that the others are not blind.
+    /// The expected result; cases that expect a violation prove that the search can find one.
     package var expected: SearchEnd
 
     /// A search of the core.
@@ -38,35 +37,32 @@ package struct ExplorerCase: Hashable, Sendable {
     }
 }
 
-/// What one case gave.
+/// The result of one case.
 package struct ExplorerRow: Sendable {
-    /// The case.
     package var tried: ExplorerCase
-    /// What was found.
     package var report: SearchReport
     /// How long it took.
     package var time: Duration
 
-    /// Whether it ended as it has to.
     package var isAsExpected: Bool { report.end == tried.expected }
 }
 
-/// What all cases gave.
+/// The results of all cases.
 package struct ExplorerReport: Sendable {
-    /// One row a case.
+    /// One row per case.
     package var rows: [ExplorerRow]
 
-    /// A promise is broken, or a search that has to find something did not.
+    /// A promise is broken, or a search missed an expected violation.
     package var isBroken: Bool { rows.contains { $0.report.end != .cut && !$0.isAsExpected } }
-    /// The searches that the time or the memory ended before they had seen everything, or begun.
+    /// The searches that were cut short or never started, for lack of time or memory.
     package var unfinished: [ExplorerCase] { rows.filter { $0.report.end == .cut }.map(\.tried) }
 }
 
 /// Runs searches, one after the other.
 package enum Explorer {
-    /// Searches each case until it is through or `limit` is over for all of them.
+    /// Runs all cases within a total time of `limit`.
     ///
-    /// Tells each row as it comes; `watch` sees now and then how far the present search has come.
+    /// Reports each row when it is ready. Calls `watch` periodically with the progress of the current search.
     package static func run(
         _ cases: [ExplorerCase],
         mutation: Mutation = Mutation(),

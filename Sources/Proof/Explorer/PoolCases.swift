@@ -1,12 +1,12 @@
 /// The searches of whole engines.
 package enum PoolCases {
-    /// Those that are through in seconds.
+    /// The searches that finish in seconds.
     package static var quick: [ExplorerCase] {
         cases(hosts: 2, deviations: 1) + cases(hosts: 3, deviations: 1)
             + [ExplorerCase(PoolPlan(hosts: 2, start: .whole, deviations: 2))]
     }
 
-    /// Those that take minutes; the largest come last.
+    /// The searches that take minutes; the largest come last.
     package static var long: [ExplorerCase] {
         (cases(hosts: 2, deviations: 2) + cases(hosts: 3, deviations: 2)).filter { !quick.contains($0) }
     }

@@ -3,9 +3,9 @@ import PoolModel
 #if HOLDFAST_MUTANTS
     package import LivesetEngine
 
-    /// Deliberate breakages of the engine (docs/MUTANTS.md) against the bounded search of whole engines.
+    /// Runs the bounded search of whole engines against mutants (docs/MUTANTS.md).
     package enum PoolMutants {
-        /// Those that the quick searches are known to find.
+        /// The mutants that the quick searches are known to find.
         package static let known: [Mutant] = [
             .slotChangeNoNews, .tombstoneOfAnotherLife, .grantOutsideView, .ballotsUnread,
             .higherBallotIgnored, .adoptedUnpublished,

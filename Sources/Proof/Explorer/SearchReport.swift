@@ -10,16 +10,15 @@ package enum SearchEnd: String, Hashable, Sendable {
 
 /// What a search found, or has found so far.
 package struct SearchReport: Sendable {
-    /// How it ended.
     package var end = SearchEnd.exhausted
-    /// How many different states were met.
+    /// The number of distinct states visited.
     package var states = 0
     /// How many transitions were taken.
     package var transitions = 0
-    /// How many transitions the farthest state is away from the start; to the violation, where there is one.
+    /// The number of transitions from the start to the violation, or otherwise to the farthest state.
     package var depth = 0
     /// How many bytes the states took.
     package var bytes = 0
-    /// The way to a violation, in words.
+    /// The steps that lead to a violation, as text.
     package var path: [String] = []
 }

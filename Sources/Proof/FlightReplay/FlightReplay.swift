@@ -3,9 +3,9 @@ import FoundationEssentials
 import LivesetEngine
 import PoolModel
 
-/// Plays a field recording with the engine of this program, and shows each step and what was decided.
+/// Replays a flight recording with this program's engine and shows each step and decision.
 package enum FlightReplay {
-    /// What came of a replay.
+    /// The result of a replay.
     package struct Outcome: Sendable, Equatable {
         /// Steps that were played.
         package var stepCount = 0
@@ -13,14 +13,14 @@ package enum FlightReplay {
         package var orderingCount = 0
         /// Steps that this program's engine decides differently.
         package var differentCount = 0
-        /// Segments that are damaged, missing, or do not go on from the one before them.
+        /// Segments that are damaged, missing, or inconsistent with the previous one.
         package var brokenCount = 0
 
         /// Whether everything was played, and decided as it was recorded.
         package var isFaithful: Bool { differentCount == 0 && brokenCount == 0 }
     }
 
-    /// Whether the file begins as a recording does, so that one command can serve scenarios as well.
+    /// Whether the file starts like a recording; this lets one command accept scenarios too.
     package static func isRecording(_ file: String) -> Bool {
         guard let content = try? Data(contentsOf: URL(filePath: file), options: .mappedIfSafe) else {
             return false
@@ -49,7 +49,7 @@ package enum FlightReplay {
             let isThere = FileManager.default.fileExists(atPath: file)
             throw .unreadable(
                 path: file,
-                reason: isThere ? "it is no file that this user may read" : "there is no such file"
+                reason: isThere ? "it is not a file that this user may read" : "there is no such file"
             )
         }
         do throws(FlightDamage) {

@@ -3,17 +3,17 @@ import JournalLog
 import LivesetEngine
 import PoolModel
 
-/// One order in words.
+/// The description of one order.
 struct OrderSentence {
-    /// The sentence.
     let text: String
-    /// A decision, not the routine of a host that lives on.
+    /// Whether the order is a decision rather than routine work.
     let decides: Bool
 }
 
 extension StepSentence {
-    /// What the engine ordered; `status` is its state after the step, `formerGround` what carried the lease
-    /// before.
+    /// Describes the engine's orders.
+    ///
+    /// `status` is its state after the step. `formerGround` is the basis of the lease before the step.
     func of(
         _ orders: Orders,
         _ status: EngineStatus,

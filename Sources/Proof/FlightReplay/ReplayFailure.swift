@@ -4,10 +4,9 @@ package import FlightFormat
 package enum ReplayFailure: Error, Sendable, CustomStringConvertible {
     /// The file cannot be read.
     case unreadable(path: String, reason: String)
-    /// It is no recording that this program can play.
+    /// The file is not a recording that this program can replay.
     case damaged(path: String, FlightDamage)
 
-    /// The sentence.
     package var description: String {
         switch self {
         case .unreadable(let path, let reason): "\(path) cannot be read: \(reason)"

@@ -1,6 +1,6 @@
 import FoundationEssentials
 
-/// The first line of a replay for programs.
+/// The first line of the JSON output.
 struct ReplayHead: Encodable {
     let host: String
     let hosts: [String]
@@ -12,7 +12,7 @@ struct ReplayHead: Encodable {
     let damage: String?
 }
 
-/// One step of a replay for programs.
+/// One step in the JSON output.
 struct ReplayLine: Encodable {
     let atMilliseconds: Int
     let bootNanoseconds: Int64
@@ -22,17 +22,17 @@ struct ReplayLine: Encodable {
     let decides: Bool
     let verdict: String
 
-    /// A value as one line.
+    /// Encodes a value as one line of JSON.
     static func json(_ value: some Encodable) -> String {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        // Numbers, truths and texts: there is nothing that could not be encoded.
+        // Encoding cannot fail: the values are numbers, Booleans and strings.
         guard let data = try? encoder.encode(value) else { return "{}" }
         return String(decoding: data, as: UTF8.self)
     }
 }
 
-/// The last line of a replay for programs.
+/// The last line of the JSON output.
 struct ReplayEnd: Encodable {
     let steps: Int
     let different: Int

@@ -1,20 +1,20 @@
 package import PoolModel
 
-/// What of a recording is shown, and how.
+/// Selects the part of a recording to show and the output format.
 package struct ReplayOptions: Sendable, Equatable {
-    /// From where on, counted from the recording's beginning; negative from its end; nil for all.
+    /// The first offset to show; negative values count from the end, and nil means no limit.
     package var from: TimeSpan?
-    /// Up to where, in the same way.
+    /// The last offset to show, counted like `from`.
     package var to: TimeSpan?
     /// Leave out steps that decided nothing.
     package var decisionsOnly = false
-    /// One JSON object a line instead of text.
+    /// Print one JSON object per line instead of text.
     package var json = false
 
-    /// Everything, as text.
+    /// Shows everything, as text.
     package init() {}
 
-    /// A place in a recording as people write it: `90s`, `1.5min`, `-30s`; nil for anything else.
+    /// Parses an offset such as `90s`, `1.5min` or `-30s`; returns nil for anything else.
     package static func place(_ text: String) -> TimeSpan? {
         let isNegative = text.hasPrefix("-")
         let rest = isNegative ? text.dropFirst() : text[...]

@@ -4,7 +4,7 @@ import JournalLog
 import LivesetEngine
 import PoolModel
 
-/// One recording on its way through the engine.
+/// The state of one replay.
 struct ReplayRun {
     private let file: FlightFile
     private let options: ReplayOptions
@@ -64,7 +64,7 @@ struct ReplayRun {
             "recorded by Holdfast \(head.product): \(file.segments.count) segments, \(span);"
                 + " times count from its first step, \(ReplayTime.wall(wall(of: beginning)))"
         )
-        if let damage = file.damage { show("! \(damage); only what is whole is played") }
+        if let damage = file.damage { show("! \(damage); only the intact part is replayed") }
     }
 
     func showEnd(_ show: (String) -> Void) {
@@ -108,7 +108,7 @@ struct ReplayRun {
         ended = (segment.number, player.stateHash())
     }
 
-    /// Says where a segment does not go on from the one before it.
+    /// Starts a segment and reports if it does not continue the previous one.
     private mutating func begin(
         _ segment: FlightSegment,
         state: UInt64,
@@ -131,7 +131,7 @@ struct ReplayRun {
             outcome.brokenCount += 1
             note(
                 segment.begunAt,
-                "! segment \(segment.number) begins with another state than the one before it ends with here",
+                "! segment \(segment.number) does not begin with the state in which the previous one ended",
                 show
             )
         }
@@ -148,7 +148,7 @@ struct ReplayRun {
         if !player.orders.list.isEmpty { outcome.orderingCount += 1 }
         if step.verdict == .different { outcome.differentCount += 1 }
         let now = step.entry.now
-        // The sentences follow every step, shown or not: what changed is told against the one before.
+        // Describe hidden steps too, because each description lists changes since the previous step.
         let words = sentences.of(step.entry.step, step.answer, now: now)
         guard window.contains(now) else { return }
         let status = player.engine.status(now: now)

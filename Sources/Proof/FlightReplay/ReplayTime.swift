@@ -3,7 +3,7 @@ import PoolModel
 
 /// Instants as a replay shows them.
 enum ReplayTime {
-    /// As wide as an offset.
+    /// Blank padding as wide as an offset.
     static let margin = String(repeating: " ", count: 14)
 
     /// Seconds with three decimals since the beginning, in a column: `+     12.345 s`.
@@ -15,7 +15,7 @@ enum ReplayTime {
         return sign + String(repeating: " ", count: max(0, margin.count - 1 - text.count)) + text
     }
 
-    /// A point of the time of day in UTC: `2026-03-01 12:00:01.250Z`.
+    /// Formats a wall-clock time in UTC: `2026-03-01 12:00:01.250Z`.
     static func wall(_ nanoseconds: Int64) -> String {
         let date = Date(timeIntervalSince1970: Double(nanoseconds / 1_000_000) / 1000)
         let style = Date.ISO8601FormatStyle(dateTimeSeparator: .space, includingFractionalSeconds: true)

@@ -3,7 +3,7 @@ import JournalLog
 import LivesetEngine
 import PoolModel
 
-/// Puts recorded steps into words; told against what came before.
+/// Describes recorded steps relative to the preceding ones.
 struct StepSentence {
     let own: HostIndex
     private let hostNames: [String]
@@ -17,7 +17,6 @@ struct StepSentence {
         fingerprints = Array(repeating: 0, count: head.hostNames.count)
     }
 
-    /// A host's name.
     func name(_ host: HostIndex) -> String {
         host.row < hostNames.count ? hostNames[host.row] : host.description
     }
@@ -45,7 +44,7 @@ struct StepSentence {
         )
     }
 
-    /// What the engine was when a recording begins.
+    /// Describes the engine's state at the start of a recording.
     func restored(_ status: EngineStatus) -> String {
         let lease =
             status.leaseGround == .none
@@ -65,7 +64,7 @@ struct StepSentence {
 
     // MARK: steps
 
-    /// What the engine was told.
+    /// Describes the input of one engine step.
     mutating func of(_ step: FlightStep, _ answer: RequestAnswer?, now: MonotonicInstant) -> String {
         switch step {
         case .begin: return "the daemon's run begins"
@@ -73,7 +72,7 @@ struct StepSentence {
         case .heartbeat(let heartbeat): return of(heartbeat)
         case .round(let round): return of(round, now: now)
         case .links(let allUp):
-            return allUp ? "links: all well" : "links: a carrier or witness is missing"
+            return allUp ? "links: all well" : "links: a carrier or ping target is missing"
         case .guests(let running): return running ? "guests run here" : "no guest runs here"
         case .guestsStopped(let proven):
             return proven

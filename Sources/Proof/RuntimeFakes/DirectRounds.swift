@@ -38,12 +38,12 @@ public final class DirectExchange {
 /// The engine loop's side of a `DirectExchange`.
 public struct DirectRounds: RoundPort {
     private let exchange: DirectExchange
-    /// The side of `exchange`.
+    /// Creates a port for `exchange`.
     public init(_ exchange: DirectExchange) { self.exchange = exchange }
-    /// Hands the request over.
+    /// Submits the request.
     public mutating func start(_ request: RoundRequest) { exchange.start(request) }
-    /// The result that has ended.
+    /// Returns the result of the completed round, if any.
     public mutating func completed() -> RoundResult? { exchange.completed() }
-    /// Gives it back.
+    /// Releases the result.
     public mutating func release() { exchange.release() }
 }

@@ -4,13 +4,13 @@ import Synchronization
 
 /// The time of a simulated world: moves only when a test moves it.
 public final class FakeTime {
-    /// The present instant.
+    /// The current instant.
     public var now: MonotonicInstant
 
-    /// A time that starts so long after boot.
+    /// Creates a time that begins at `start` after boot.
     public init(_ start: TimeSpan = .seconds(1000)) { now = MonotonicInstant(nanoseconds: 0) + start }
 
-    /// Moves the time on.
+    /// Advances the time.
     public func advance(_ span: TimeSpan) { now = now + span }
 }
 
@@ -19,7 +19,7 @@ public struct FakeClock: HostClock {
     private let time: FakeTime
     /// The clock of `time`.
     public init(_ time: FakeTime) { self.time = time }
-    /// The present instant.
+    /// The current instant.
     public func now() -> MonotonicInstant { time.now }
 }
 
@@ -28,7 +28,7 @@ public final class CountingWaker: LoopWaker {
     private let wakes = Atomic<Int>(0)
     /// A waker that was not called yet.
     public init() {}
-    /// Counts.
+    /// Counts the call.
     public func wake() { wakes.add(1, ordering: .relaxed) }
     /// How often it was called.
     public var count: Int { wakes.load(ordering: .relaxed) }

@@ -2,9 +2,9 @@ public import LivesetEngine
 public import NodeRuntime
 public import PoolModel
 
-/// What a fake watchdog and a fake trigger did, and how they shall behave.
+/// The shared state of a fake watchdog and a fake trigger: recorded calls and configured faults.
 ///
-/// As strict as a device: not fed for its timeout once armed, it counts as having reset the host.
+/// Like a real device, it counts as having reset the host if it is armed and not fed within its timeout.
 public final class FencingHardware {
     let time: FakeTime
     /// Whether the device is open.
@@ -36,7 +36,7 @@ public final class FencingHardware {
     /// Hardware whose clock is `time`.
     public init(_ time: FakeTime) { self.time = time }
 
-    /// The device stood still for so long, as it does while its host sleeps.
+    /// Pauses the countdown for `length`, as happens while the host is suspended.
     public func sleep(_ length: TimeSpan) { lastFeed = lastFeed.map { $0 + length } }
 
     /// Whether the countdown has run out.
@@ -88,14 +88,14 @@ public struct FakeTrigger: FirePort {
     /// The trigger of `hardware`.
     public init(_ hardware: FencingHardware) { self.hardware = hardware }
 
-    /// Counts.
+    /// Records the call.
     public mutating func fire(guestsStopped: Bool) {
         hardware.fireCount += 1
         hardware.guestsWereStopped = guestsStopped
         if hardware.firedAt == nil { hardware.firedAt = hardware.time.now }
     }
 
-    /// Notes when.
+    /// Records the time of the first call.
     public mutating func reboot() {
         if hardware.rebootedAt == nil { hardware.rebootedAt = hardware.time.now }
     }

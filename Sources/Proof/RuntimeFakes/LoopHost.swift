@@ -9,15 +9,15 @@ import StatefileLayout
 public final class LoopHost<Authenticator: MessageAuthenticator & ~Copyable> {
     /// The host's row.
     public let own: HostIndex
-    /// What the engine loop shares.
+    /// The engine loop's shared state.
     public let engineLink: EngineLink
-    /// What the fence loop shares.
+    /// The fence loop's shared state.
     public let fenceLink: FenceLink
     /// Its watchdog and trigger.
     public let hardware: FencingHardware
-    /// What its engine was told; nil where nothing is recorded.
+    /// The recording of the engine's inputs; nil if recording is off.
     public let flight: FlightRing?
-    /// Whether it takes turns.
+    /// Whether `turn` runs the loops.
     public var runs = true
     /// Announcements that were taken from the ring.
     public private(set) var announcementCount = 0
@@ -86,10 +86,10 @@ public final class LoopHost<Authenticator: MessageAuthenticator & ~Copyable> {
 
     /// What the storage loop counted.
     public var statefileStatistics: StatefileStatistics { statefileLoop.statistics }
-    /// What the engine thinks, as of its last publication.
+    /// The status that the engine published last.
     public var status: EngineStatus? { engineLink.status.read() }
 
-    /// One turn of everything, in the order in which the threads of a quiet host would run.
+    /// Runs one turn of each loop, in the order in which an idle host's threads would run.
     public func turn() {
         guard runs else { return }
         _ = engineLoop.turn()
@@ -101,7 +101,7 @@ public final class LoopHost<Authenticator: MessageAuthenticator & ~Copyable> {
             announcementCount += 1
             lastAnnouncement = announcement
         }
-        // Each turn: the real thread is woken by every command and every first lease.
+        // Run this on every turn, because every command and every first lease wakes the real thread.
         nextFenceTurn = fenceLoop.turn()
         if fenceLink.isGuestStopOrdered, !hasToldStop {
             hasToldStop = true

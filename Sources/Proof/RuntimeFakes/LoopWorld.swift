@@ -14,8 +14,7 @@ public final class LoopWorld<Authenticator: MessageAuthenticator & ~Copyable> {
     /// The hosts, by row.
     public private(set) var hosts: [LoopHost<Authenticator>] = []
 
-    /// A pool of `hostCount` hosts that all start now, over `networkCount` networks; each with a flight
-    /// recorder of `flightBytes` bytes.
+    /// Creates a pool whose hosts all start now, each with a flight recorder of `flightBytes` bytes.
     public init(
         hostCount: Int,
         networkCount: Int = 2,
@@ -57,7 +56,7 @@ public final class LoopWorld<Authenticator: MessageAuthenticator & ~Copyable> {
         }
     }
 
-    /// Lets every host take turns for so long, one each `step`.
+    /// Runs every host for `span`, with one turn per `step`.
     public func run(for span: TimeSpan, step: TimeSpan = .milliseconds(10)) {
         let end = time.now + span
         while time.now < end {

@@ -13,11 +13,13 @@ public final class MemoryDisk {
     public var isLost = false
     /// Whether writes end in the middle of a block, and fail.
     public var tearsWrites = false
-    /// How long each I/O takes; moves `time` on.
+    /// How far each I/O advances `time`.
     public var latency = TimeSpan.zero
-    /// The time that latency moves; nil: none.
+    /// The time that `latency` advances, if any.
     public var time: FakeTime?
-    /// Every I/O in order, while wanted: `o` own slot read, `w` slot, `b` ballot, `s` slots, `l` ballots.
+    /// A log of every I/O, unless nil.
+    ///
+    /// The letters are `o` own slot read, `w` slot write, `b` ballot write, `s` slots read, `l` ballots read.
     public var journal: String?
 
     /// A formatted statefile for hosts with these names.
@@ -56,16 +58,16 @@ public final class MemoryDisk {
     }
 }
 
-/// One host's way to a `MemoryDisk`.
+/// One host's path to a `MemoryDisk`.
 public struct MemoryStatefile: StatefilePort {
     private let disk: MemoryDisk
     private let own: HostIndex
     /// Own sub-blocks that count as unsettled.
     public var unsettledSubBlocks: UInt8 = 0
-    /// Whether former lives are settled.
+    /// Whether writes of former lives can no longer land.
     public var isSettled = true
 
-    /// The way of host `own`.
+    /// Creates the path of host `own`.
     public init(_ disk: MemoryDisk, own: HostIndex, unsettledSubBlocks: UInt8 = 0) {
         self.disk = disk
         self.own = own
@@ -75,7 +77,7 @@ public struct MemoryStatefile: StatefilePort {
     /// Nothing to prepare.
     public mutating func prepareRound(now: MonotonicInstant) {}
 
-    /// Writes the own slot.
+    /// Writes the host's slot.
     public mutating func writeSlot(_ record: borrowing AlignedBuffer, byteCount: Int) -> WriteOutcome {
         write(record, byteCount, at: disk.header.geometry.slot(of: own), step: "w")
     }
@@ -89,7 +91,7 @@ public struct MemoryStatefile: StatefilePort {
         write(record, byteCount, at: disk.header.geometry.ballot(of: own, subBlock: subBlock), step: "b")
     }
 
-    /// Reads the own slot.
+    /// Reads the host's slot.
     public mutating func readOwnSlot(into record: inout AlignedBuffer, byteCount: Int) -> Bool {
         read(disk.header.geometry.slot(of: own), into: &record, byteCount, step: "o")
     }
@@ -104,7 +106,7 @@ public struct MemoryStatefile: StatefilePort {
         read(disk.header.geometry.ballotArea, into: &area, byteCount, step: "l")
     }
 
-    /// As the test says.
+    /// Returns `isSettled`, which the test sets.
     public mutating func formerLivesSettled(now: MonotonicInstant) -> Bool { isSettled }
 
     private func write(

@@ -1,8 +1,9 @@
 public import NodeRuntime
 public import PoolModel
 
-/// A network between simulated hosts: bounded queues, made once, so that carrying a datagram allocates
-/// nothing.
+/// A network between simulated hosts.
+///
+/// Its queues are bounded and preallocated, so sending a datagram allocates nothing.
 public final class MemoryNetwork {
     /// How many networks there are.
     public let networkCount: Int
@@ -23,7 +24,7 @@ public final class MemoryNetwork {
     /// Datagrams that found a full queue.
     public private(set) var dropped = 0
 
-    /// Networks for so many hosts.
+    /// Creates `networkCount` networks between `hostCount` hosts.
     public init(hostCount: Int, networkCount: Int) {
         self.networkCount = networkCount
         let capacity = MemoryNetwork.queueCapacity
@@ -39,7 +40,7 @@ public final class MemoryNetwork {
     /// How many datagrams wait for `host`.
     public func waiting(for host: HostIndex) -> Int { queues[host.row].count }
 
-    /// Carries one datagram; also from nobody, for garbage.
+    /// Queues one datagram; pass a nil sender to inject garbage.
     public func carry(_ bytes: Span<UInt8>, from sender: HostIndex?, to host: HostIndex, over network: Int) {
         if let sender, isCut(sender, host) { return }
         guard queues[host.row].count < MemoryNetwork.queueCapacity, bytes.count <= MemoryNetwork.datagramBytes
@@ -70,7 +71,7 @@ public final class MemoryNetwork {
         )
     }
 
-    /// Throws away what waits for a host that has stopped.
+    /// Discards the datagrams queued for a stopped host.
     public func clear(_ host: HostIndex) { queues[host.row].count = 0 }
 }
 
@@ -78,7 +79,7 @@ public final class MemoryNetwork {
 public struct MemoryTransport: HeartbeatTransport {
     private let network: MemoryNetwork
     private let own: HostIndex
-    /// The end of host `own`.
+    /// Creates the endpoint of host `own`.
     public init(_ network: MemoryNetwork, own: HostIndex) {
         self.network = network
         self.own = own

@@ -1,10 +1,10 @@
 public import ByteFormat
 
-/// A message code for tests: keyed, order-dependent, fast, not secret.
+/// A message authentication code for tests: keyed, order-dependent and fast, but not secure.
 public struct SumAuthenticator: MessageAuthenticator {
     private let key: UInt64
     private let previous: UInt64?
-    /// The authenticator with this key, and with another one that is valid besides.
+    /// Creates an authenticator that signs with `key` and also accepts `previous`.
     public init(key: UInt64, previous: UInt64? = nil) {
         self.key = key
         self.previous = previous
@@ -15,7 +15,7 @@ public struct SumAuthenticator: MessageAuthenticator {
         SumAuthenticator.code(of: message, key: key)
     }
 
-    /// Which key makes `code`.
+    /// Returns the key that produced `code`, if any.
     public mutating func key(making code: MessageCode, of message: Span<UInt8>) -> AuthenticationKey? {
         if SumAuthenticator.code(of: message, key: key).isEqualInConstantTime(to: code) { return .current }
         guard let previous else { return nil }

@@ -1,23 +1,23 @@
 import PoolModel
 
-/// How one host's boot clock runs: it starts anew with each boot and has its own rate.
+/// The parameters of a host's boot clock, which restarts with each boot and has its own rate.
 struct ClockCourse: BitwiseCopyable, Sendable {
-    /// When the host booted, in nanoseconds of the world.
+    /// When the host booted, in simulated nanoseconds.
     var bootedAt: Int64 = 0
     /// What the clock showed then.
     var offset: Int64 = 0
-    /// By how many millionths it runs fast, between -500 and 500.
+    /// The drift, from -500 to 500; a positive value runs fast.
     var partsPerMillion: Int64 = 0
-    /// How long it stands still from `bootedAt` on: the host is virtual, and was paused.
+    /// How long the clock is stopped after `bootedAt`, because the host is virtual and was paused.
     var standsFor: Int64 = 0
 
-    /// What the clock shows at `time` of the world.
+    /// The clock's reading at the simulated `time`.
     func reading(at time: Int64) -> MonotonicInstant {
         let passed = max(0, time - bootedAt - standsFor)
         return MonotonicInstant(nanoseconds: offset + passed + passed * partsPerMillion / 1_000_000)
     }
 
-    /// Goes on from what it shows at `time`, at another rate.
+    /// Changes the rate at `time` without a jump in the reading.
     mutating func changeRate(to rate: Int64, at time: Int64) {
         offset = reading(at: time).nanoseconds
         standsFor = max(0, bootedAt + standsFor - time)
@@ -25,7 +25,7 @@ struct ClockCourse: BitwiseCopyable, Sendable {
         partsPerMillion = rate
     }
 
-    /// Stands still for so long from `time` on.
+    /// Stops the clock for `length`, starting at `time`.
     mutating func stand(for length: Int64, at time: Int64) {
         changeRate(to: partsPerMillion, at: time)
         standsFor = max(standsFor, length)
@@ -36,7 +36,7 @@ struct ClockCourse: BitwiseCopyable, Sendable {
         span.nanoseconds - span.nanoseconds * partsPerMillion / (1_000_000 + partsPerMillion) + 1
     }
 
-    /// When this clock will show `instant`, in nanoseconds of the world.
+    /// When this clock will show `instant`, in simulated nanoseconds.
     func worldTime(of instant: MonotonicInstant) -> Int64 {
         bootedAt + standsFor + worldLength(of: TimeSpan(nanoseconds: instant.nanoseconds - offset))
     }
@@ -45,12 +45,10 @@ struct ClockCourse: BitwiseCopyable, Sendable {
 /// The boot clock of one host, as its daemon's loops read it.
 final class BootClock {
     private let time: WorldTime
-    /// How it runs.
     var course = ClockCourse()
 
     init(_ time: WorldTime) { self.time = time }
 
-    /// What it shows.
     var now: MonotonicInstant { course.reading(at: time.nanoseconds) }
 }
 

@@ -5,12 +5,12 @@ import PoolModel
 import RuntimeFakes
 import StatefileLayout
 
-/// One run of a host's daemon: the shipped loops with their links, and where its threads stand.
+/// One run of a host's daemon: the production loops, their links and the state of their threads.
 final class DaemonRun {
     let shared: RunSharedState
     /// The newest protocol feature level that it speaks ([VIEW-7]).
     let featureLevel: UInt16
-    /// The times that it was started with; the host's configuration may say others by now.
+    /// The timing at startup; the host's configuration may have changed since.
     let timing: Timing
     let engineLink: EngineLink
     let fenceLink: FenceLink
@@ -25,16 +25,16 @@ final class DaemonRun {
     var engine = ThreadStanding()
     var fence = ThreadStanding()
     var storage = StorageStanding()
-    /// The engine stands between two orders of one step.
+    /// The engine is stopped between two orders of one step.
     var isStoppedAtOrder = false
-    /// The fence loop has looked and not acted yet.
+    /// The fence loop has checked the lease but has not acted yet.
     var hasLooked = false
-    /// When it looked last, and the lease that it saw.
+    /// When it last checked, and the lease that it saw.
     var lookedAt = MonotonicInstant.distantPast
     var leaseSeen: MonotonicInstant?
-    /// The latch of the fence loop that the trace has.
+    /// The latch reason that is already in the trace.
     var notedFence: SelfFenceReason?
-    /// It stands still until another host writes a ballot record.
+    /// It is frozen until another host writes a ballot record.
     var awaitsRival = false
 
     /// What the persister is writing.
@@ -114,7 +114,7 @@ final class DaemonRun {
         if case .until(let end) = fenceLink.lease { end } else { nil }
     }
 
-    /// Whether any of these threads stands still.
+    /// Whether any of these threads is frozen.
     func isFrozen(_ threads: HostThreads, at time: Int64) -> Bool {
         if threads.contains(.engine), engine.frozenUntil > time { return true }
         if threads.contains(.storage), storage.frozenUntil > time { return true }
@@ -122,30 +122,30 @@ final class DaemonRun {
     }
 }
 
-/// Where the thread of a loop stands.
+/// The scheduling state of a loop's thread.
 struct ThreadStanding: BitwiseCopyable, Sendable {
-    /// When its next turn is due, in nanoseconds of the world; that event is in the queue.
+    /// When its next turn is due, in simulated nanoseconds; that event is in the queue.
     var dueAt: Int64?
-    /// A turn came due while it stood still.
+    /// A turn came due while it was frozen.
     var isDue = false
-    /// Until when it stands still, in nanoseconds of the world.
+    /// Until when it is frozen, in simulated nanoseconds.
     var frozenUntil: Int64 = 0
 }
 
-/// Where the storage thread stands.
+/// The scheduling state of the storage thread.
 struct StorageStanding: BitwiseCopyable, Sendable {
-    /// The step of the round under way.
+    /// The step of the round in flight.
     var step = StatefileStep.end
     /// The step is decided and its I/O not issued yet.
     var hasStepInHand = false
-    /// The I/O that is under way, in the world's pool.
+    /// The I/O that is in flight, in the world's pool.
     var current: Int?
-    /// A round was handed over while it stood still.
+    /// A round was requested while it was frozen.
     var isDue = false
-    /// An answer came while it stood still: whether the I/O had succeeded.
+    /// Whether the I/O succeeded, if it completed while the thread was frozen.
     var waitingAnswer: Bool?
-    /// The deadline came while it stood still.
+    /// The deadline came while it was frozen.
     var hasWaitingDeadline = false
-    /// Until when it stands still, in nanoseconds of the world.
+    /// Until when it is frozen, in simulated nanoseconds.
     var frozenUntil: Int64 = 0
 }

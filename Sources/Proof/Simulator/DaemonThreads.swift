@@ -10,7 +10,7 @@ struct DaemonThreads: OptionSet, BitwiseCopyable, Sendable {
     static let bridge = DaemonThreads(rawValue: 8)
     static let persister = DaemonThreads(rawValue: 16)
     static let guestStopper = DaemonThreads(rawValue: 32)
-    /// Each of them, more urgent ones first.
+    /// All threads, in order of priority.
     static let each: [DaemonThreads] = [.fence, .engine, .storage, .persister, .guestStopper, .bridge]
 }
 
@@ -20,7 +20,7 @@ final class WokenThreads: Sendable {
 
     func insert(_ threads: DaemonThreads) { bits.bitwiseOr(threads.rawValue, ordering: .relaxed) }
 
-    /// Takes all of them.
+    /// Returns the woken threads and clears the set.
     func takeAll() -> DaemonThreads {
         guard bits.load(ordering: .relaxed) != 0 else { return [] }
         return DaemonThreads(rawValue: bits.exchange(0, ordering: .relaxed))

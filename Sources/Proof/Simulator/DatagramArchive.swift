@@ -1,7 +1,9 @@
 import ByteFormat
 import PoolModel
 
-/// Datagrams that somebody recorded: some of each host, of all its lives, younger ones more often.
+/// Datagrams recorded for replay attacks.
+///
+/// It keeps a sample from all lives of each host and favours recent datagrams.
 final class DatagramArchive {
     private static let placesPerHost = 16
     private let room: Int
@@ -14,14 +16,14 @@ final class DatagramArchive {
         counts = Array(repeating: 0, count: hostCount * DatagramArchive.placesPerHost)
     }
 
-    /// Records a datagram of `sender` in a place of chance.
+    /// Records a datagram of `sender` in a random entry.
     func record(_ datagram: Span<UInt8>, of sender: HostIndex, _ random: inout SeededRandom) {
         let place = sender.row * DatagramArchive.placesPerHost + random.below(DatagramArchive.placesPerHost)
         bytes.copy(datagram, to: place * room)
         counts[place] = datagram.count
     }
 
-    /// Lends a recorded datagram of `sender`; nil when the place that chance chose is empty.
+    /// Lends a random recorded datagram of `sender`; returns nil if the chosen entry is empty.
     func withRecorded<Result>(
         of sender: HostIndex,
         _ random: inout SeededRandom,

@@ -2,17 +2,17 @@ import ByteFormat
 import NodeRuntime
 import PoolModel
 
-/// The bytes of all datagrams under way; places are used again.
+/// The bytes of all datagrams in flight; entries are reused.
 final class DatagramPool {
     private struct Facts: BitwiseCopyable {
         var byteCount = 0
         var network = 0
         var addressOwner: HostIndex?
-        /// Sent by the daemon that it says, unchanged and for the first time.
+        /// The datagram comes from its stated sender and is neither altered nor replayed.
         var isGenuine = false
     }
 
-    /// The most bytes of one datagram.
+    /// The maximum size of a datagram, in bytes.
     let room: Int
     private var arena: AlignedBuffer
     private var facts: [Facts] = []
@@ -55,7 +55,7 @@ final class DatagramPool {
         arena.withBytes(in: place * room..<place * room + facts[place].byteCount, body)
     }
 
-    /// Changes one byte of a datagram on its way.
+    /// Changes one byte of a datagram in flight.
     func change(byte index: Int, of place: Int, by bits: UInt8) {
         facts[place].isGenuine = false
         guard facts[place].byteCount > 0 else { return }
@@ -63,14 +63,14 @@ final class DatagramPool {
         arena.withMutableBytes(in: offset..<offset + 1) { bytes in bytes[0] ^= bits }
     }
 
-    /// Cuts a datagram on its way, or makes it longer by what lies behind it.
+    /// Truncates a datagram in flight, or extends it with the bytes that follow it.
     func setLength(of place: Int, to byteCount: Int) {
         precondition(byteCount <= room, "a datagram of the world has room in its place")
         facts[place].isGenuine = false
         facts[place].byteCount = byteCount
     }
 
-    /// Hands a datagram to its receiver; its place is free.
+    /// Delivers a datagram and frees its entry.
     func take(_ place: Int, into bytes: inout MutableSpan<UInt8>) -> ReceivedDatagram {
         let facts = facts[place]
         let start = place * room
@@ -83,6 +83,6 @@ final class DatagramPool {
         )
     }
 
-    /// Nobody receives this datagram.
+    /// Discards a datagram and frees its entry.
     func drop(_ place: Int) { free.append(place) }
 }

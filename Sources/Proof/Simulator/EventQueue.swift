@@ -2,7 +2,7 @@
 enum EventKind: UInt8, BitwiseCopyable, Sendable {
     /// The engine loop's next turn, unless it took one meanwhile.
     case engineTurn
-    /// A datagram arrives; item: its place.
+    /// A datagram arrives; item: its index in the datagram pool.
     case deliver
     /// An I/O reaches the disk; item: I/O.
     case ioReachesDisk
@@ -12,9 +12,9 @@ enum EventKind: UInt8, BitwiseCopyable, Sendable {
     case roundDeadline
     /// The fence loop's next turn, unless it took one meanwhile.
     case fenceTurn
-    /// The watchdog's time may be over.
+    /// The watchdog may have timed out.
     case watchdogExpires
-    /// A woken thread runs; item: which.
+    /// A woken thread runs; item: the thread.
     case threadRuns
     /// A host's kernel is up.
     case boots
@@ -24,19 +24,19 @@ enum EventKind: UInt8, BitwiseCopyable, Sendable {
     case thaws
     /// A write to the host's own file is done.
     case persistDone
-    /// The persister tells of a write that failed.
+    /// The persister reports a failed write.
     case persistFailed
     /// The guests of a self-fencing host are stopped, or could not be.
     case guestsStopped
     /// The state of the links reaches the daemon.
     case linksSeen
-    /// The manager of a host looks around.
+    /// A host's manager takes a turn.
     case managerLooks
     /// An order to start a guest arrives; item: order.
     case startOrderArrives
     /// A torn write is completed; item: I/O.
     case tearMends
-    /// A test's own act; item: index of its closure.
+    /// A test's closure runs; item: its index.
     case script
 }
 
@@ -44,15 +44,13 @@ enum EventKind: UInt8, BitwiseCopyable, Sendable {
 struct WorldEvent: BitwiseCopyable, Sendable {
     /// Nanoseconds since the start of the world.
     var time: Int64
-    /// Tells apart what happens at the same instant: first scheduled, first done.
+    /// Orders events at the same instant: the first one scheduled runs first.
     var order: UInt64
     /// Index or payload, by kind.
     var item: Int32
     /// The daemon run that it is meant for; entries of earlier runs are dropped.
     var run: UInt32
-    /// What happens.
     var kind: EventKind
-    /// To whom.
     var host: UInt8
 
     func isBefore(_ other: WorldEvent) -> Bool {
@@ -60,7 +58,7 @@ struct WorldEvent: BitwiseCopyable, Sendable {
     }
 }
 
-/// The future of the world: a binary heap of values, earliest first.
+/// The pending events, in a binary heap with the earliest first.
 struct EventQueue: Sendable {
     private var heap: [WorldEvent] = []
     private var scheduled: UInt64 = 0
@@ -70,7 +68,6 @@ struct EventQueue: Sendable {
     /// When the next event is due; nil when nothing is left to happen.
     var nextTime: Int64? { heap.first?.time }
 
-    /// Puts an event into the future.
     mutating func schedule(_ kind: EventKind, at time: Int64, host: Int = 0, run: UInt32 = 0, item: Int = 0) {
         scheduled += 1
         let event = WorldEvent(

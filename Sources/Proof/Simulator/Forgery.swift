@@ -1,20 +1,20 @@
-/// What is wrong with a datagram that no daemon of the pool sent like this.
+/// The kinds of forged datagrams.
 package enum Forgery: UInt8, CaseIterable, BitwiseCopyable, Sendable {
     /// Well formed, of the pool's generation, made with another key.
     case wrongKey
-    /// As the pool's hosts send it, of another generation.
+    /// A valid heartbeat from another pool generation.
     case otherGeneration
     /// An authentic heartbeat of one host, from the address of another.
     case otherAddress
     /// An authentic heartbeat that says the receiver sent it.
     case ownSender
-    /// It says that a row sent it that the host table does not have.
+    /// A heartbeat whose sender is not in the host table.
     case unknownSender
-    /// A newer version's, which present hosts must not read.
+    /// A datagram in a newer format, which current hosts must not read.
     case newerFormat
     /// The first half of an authentic heartbeat.
     case cutShort
-    /// An authentic heartbeat with more bytes behind it.
+    /// An authentic heartbeat with trailing bytes.
     case tooLong
     /// Random bytes.
     case garbage
@@ -22,10 +22,10 @@ package enum Forgery: UInt8, CaseIterable, BitwiseCopyable, Sendable {
 
 /// How late a watchdog resets its host, within what its driver promises.
 package enum WatchdogLateness: UInt8, CaseIterable, BitwiseCopyable, Sendable {
-    /// At any moment within the promise; every feed draws anew.
+    /// After a random delay within the promise, drawn at every feed.
     case byChance
-    /// When its time is over.
+    /// Exactly at the timeout.
     case none
-    /// As late as the driver may be.
+    /// After the longest delay that the driver allows.
     case full
 }

@@ -11,23 +11,23 @@ package enum ResetCause: UInt8, BitwiseCopyable, Sendable {
     case person
 }
 
-/// One thing that happened in a world, small enough to keep by the thousand.
+/// One event in the trace, small enough to store thousands.
 package enum Happening: BitwiseCopyable, Sendable {
     /// The kernel is up.
     case booted
     /// The host lost power.
     case poweredOff
-    /// The host was reset and boots anew.
+    /// The host was reset and boots again.
     case reset(ResetCause)
     /// The daemon started; a new run.
     case daemonStarted
     /// The daemon crashed.
     case daemonCrashed
-    /// Threads of the daemon stand still for so long.
+    /// Threads of the daemon are frozen for the given time.
     case frozen(HostThreads, TimeSpan)
     /// They run again.
     case thawed
-    /// A fault began or ended; the text is one of the world's own words.
+    /// A fault began or ended.
     case fault(FaultWord, HostIndex?)
     /// The run works under this number.
     case started(IncarnationNumber, resumed: Bool)
@@ -41,13 +41,13 @@ package enum Happening: BitwiseCopyable, Sendable {
     case ballotLost(Epoch)
     /// A host was certified dead.
     case certified(DeathCertificate)
-    /// A peer is heard no more.
+    /// A peer is no longer heard.
     case peerUnheard(HostIndex)
     /// A peer is heard again.
     case peerHeard(HostIndex)
-    /// A peer's slot stands still.
+    /// A peer's slot has stopped changing.
     case peerSlotStale(HostIndex)
-    /// A peer's slot moves again.
+    /// A peer's slot changes again.
     case peerSlotFresh(HostIndex)
     /// No good round for Ts.
     case storageLost
@@ -61,11 +61,11 @@ package enum Happening: BitwiseCopyable, Sendable {
     case holdChanged(Bool)
     /// The published netOK changed.
     case netOKChanged(Bool)
-    /// It acts as master, or no longer.
+    /// The host starts or stops acting as master.
     case mastership(Bool, Epoch)
     /// It waits to join.
     case waitingToJoin(JoinObstacle, HostSet)
-    /// It is to stop itself.
+    /// The host must fence itself.
     case selfFence(SelfFenceReason)
     /// The figures behind a self-fence, as announced.
     case selfFenceFigures(SelfFenceReason, Epoch, heard: HostSet, members: HostSet)
@@ -81,25 +81,25 @@ package enum Happening: BitwiseCopyable, Sendable {
     case disarmed(DisarmPermit.Ground)
     /// The own file was written.
     case persisted(PersistedIncarnation, succeeded: Bool)
-    /// Another life, of this number, writes its row.
+    /// Another life with this number writes the host's row.
     case otherLife(IncarnationNumber)
     /// A clone of it gets power.
     case cloned(reachesOnlyStorage: Bool)
     /// A clone of it is switched off.
     case cloneRemoved
-    /// The end of its former life does not count: the pool ended with it.
+    /// The end of the former life does not count towards a hold-out, because the whole pool went down.
     case formerEndForgiven
-    /// It was held out and joins, for no member lives.
+    /// The host joins despite its hold-out, because no member is alive.
     case holdOutGaveWay
     /// The statefile is not, or no longer, what the pool wrote.
     case readBackMismatch(StatefileDoubt)
     /// The read-back timeout is too long.
     case watchdogRefused
-    /// A master ordered a guest to this host.
+    /// A master issued a start order for a guest.
     case guestOrdered(guest: Int, to: HostIndex, Epoch)
     /// A guest started here.
     case guestStarted(guest: Int)
-    /// An order was refused here.
+    /// This host refused a start order.
     case guestRefused(guest: Int)
     /// A ballot record landed on the disk.
     case ballotLanded(subBlock: Int, Epoch, BallotNumber, BallotNumber, decided: Epoch)
@@ -118,7 +118,7 @@ package enum Happening: BitwiseCopyable, Sendable {
 }
 
 extension Happening {
-    /// As Swift prints it, without the names of modules, and a boot id by its first digits.
+    /// Swift's default description, without module names and with a shortened boot id.
     var words: String {
         if case .persisted(let record, let succeeded) = self {
             let boot = String(UInt64(truncatingIfNeeded: record.boot.rawValue) % 10_000)
@@ -132,7 +132,7 @@ extension Happening {
     }
 }
 
-/// What befell a part of the world.
+/// A fault or repair in one part of the world.
 package enum FaultWord: UInt8, BitwiseCopyable, Sendable {
     /// A storage path stalls: I/O hangs.
     case storageStalls
@@ -154,21 +154,21 @@ package enum FaultWord: UInt8, BitwiseCopyable, Sendable {
     case sysrqBroken
     /// Sysrq works again.
     case sysrqMended
-    /// The slot on disk was spoilt.
+    /// The slot on disk was corrupted.
     case slotSpoilt
-    /// Everything was mended.
+    /// Everything was repaired.
     case healed
     /// The next write to the own file fails.
     case persistFails
     /// The watchdog device is refused.
     case watchdogFails
-    /// The watchdog device takes no food, or does again.
+    /// Feeds of the watchdog device start or stop failing.
     case feedsFail
     /// The own file cannot be read.
     case ownFileSpoilt
-    /// Datagrams of one direction wait on their way.
+    /// Datagrams in one direction are queued in the link.
     case linkClogged
-    /// They arrive at once.
+    /// The queued datagrams all arrive at once.
     case linkUnclogged
     /// Datagrams of one direction are damaged.
     case datagramsCorrupted
@@ -184,7 +184,7 @@ package enum FaultWord: UInt8, BitwiseCopyable, Sendable {
     case writeFails
     /// The next read fails.
     case readFails
-    /// An old ballot sub-block was spoilt.
+    /// An old ballot sub-block was corrupted.
     case ballotSpoilt
     /// The own file is gone.
     case ownFileLost
@@ -196,19 +196,14 @@ package enum FaultWord: UInt8, BitwiseCopyable, Sendable {
     case statefileUnited
 }
 
-/// Which threads of a host's daemon stand still.
+/// Which threads of a host's daemon are frozen.
 package struct HostThreads: OptionSet, BitwiseCopyable, Sendable {
-    /// One bit a thread.
     package let rawValue: UInt8
-    /// The threads with these bits.
     package init(rawValue: UInt8) { self.rawValue = rawValue }
-    /// The engine's.
     package static let engine = HostThreads(rawValue: 1)
-    /// The storage worker's.
     package static let storage = HostThreads(rawValue: 2)
-    /// The fence loop's.
     package static let fence = HostThreads(rawValue: 4)
-    /// All: the host is stopped, its clock and its watchdog are not.
+    /// The whole host is frozen, but its clock and watchdog keep running.
     package static let all: HostThreads = [.engine, .storage, .fence]
 }
 
@@ -216,16 +211,14 @@ package struct HostThreads: OptionSet, BitwiseCopyable, Sendable {
 package struct TraceEntry: BitwiseCopyable, Sendable, CustomStringConvertible {
     /// Since the start of the world.
     package let time: TimeSpan
-    /// On which host.
     package let host: HostIndex
-    /// What.
     package let what: Happening
 
     /// One line: `12.345 s #1 certified(...)`.
     package var description: String { "\(time) \(host) \(what.words)" }
 }
 
-/// What happened, in order: all that matters, and of chatter what settings ask for.
+/// All significant events in order, plus routine traffic (chatter) if the settings ask for it.
 package struct Trace: Sendable {
     /// The entries, oldest first; the oldest half is dropped when there are too many.
     package private(set) var entries: [TraceEntry] = []
@@ -234,7 +227,7 @@ package struct Trace: Sendable {
     /// The hash of the entries that were dropped.
     private var dropped: UInt64 = 0xCBF2_9CE4_8422_2325
 
-    /// A hash of everything that happened: two worlds with the same one went the same way.
+    /// A hash of all events; two worlds with the same hash behaved identically.
     package var fingerprint: UInt64 { Trace.hash(entries[...], after: dropped) }
 
     private static func hash(_ entries: ArraySlice<TraceEntry>, after start: UInt64) -> UInt64 {
@@ -253,7 +246,7 @@ package struct Trace: Sendable {
         entries.append(TraceEntry(time: TimeSpan(nanoseconds: time), host: host, what: what))
     }
 
-    /// The last `count` entries, one a line.
+    /// The last `count` entries, one per line.
     package func tail(_ count: Int = 60) -> String {
         entries.suffix(count).map(\.description).joined(separator: "\n")
     }

@@ -1,6 +1,6 @@
 import PoolModel
 
-/// What the oracles know of the evidence that one run of a host can have in hand.
+/// The evidence that one daemon run can have, as the oracles track it.
 struct HostEvidence: BitwiseCopyable, Sendable {
     /// The run's nonce, as its heartbeats show it.
     private var nonce = RunNonce.none
@@ -8,7 +8,7 @@ struct HostEvidence: BitwiseCopyable, Sendable {
     private var sent = InlineArray<256, MonotonicInstant>(repeating: .distantPast)
     /// Issue time of the newest own heartbeat that another host answered with a grant or an all-lost echo.
     private(set) var newestPromise = MonotonicInstant.distantPast
-    /// It acted as master when it was stopped: what it does when it goes on, it has decided already.
+    /// The host was acting as master when it froze, so it executes its pending decision when it resumes.
     var actsInHand = false
 
     mutating func note(_ run: RunNonce, _ sequence: UInt64, at now: MonotonicInstant) {
@@ -16,7 +16,7 @@ struct HostEvidence: BitwiseCopyable, Sendable {
         sent[Int(sequence % 256)] = now
     }
 
-    /// Another host has composed this echo; later than that it cannot arrive as anything newer.
+    /// Records an echo when a peer composes it; a late arrival cannot make it any newer.
     mutating func take(_ echo: Echo) {
         guard echo.nonce == nonce else { return }
         newestPromise = max(newestPromise, sent[Int(echo.sequence % 256)])

@@ -1,13 +1,13 @@
 import LivesetEngine
 package import PoolModel
 
-/// A fault that strikes a host between two of its own acts, while the world goes on.
+/// A fault injected between two actions of a host, while the rest of the world keeps running.
 package struct Interruption: Sendable {
-    /// The act that it strikes before.
+    /// The action that the fault precedes.
     package enum Moment: Sendable, Equatable {
         /// A heartbeat is composed and not sent yet.
         case send
-        /// A round is composed and not handed over yet.
+        /// A round is composed and not submitted yet.
         case round
         /// A round that writes a ballot record of phase 1 or phase 2.
         case ballotWrite
@@ -27,30 +27,28 @@ package struct Interruption: Sendable {
         case adoption
     }
 
-    /// What strikes.
+    /// The fault to inject.
     package enum Act: Sendable, Equatable {
-        /// The whole host stops for so long.
+        /// The whole host stops for the given time.
         case freeze(TimeSpan)
-        /// The whole host stops until another one writes a ballot record, for so long at most.
+        /// The whole host stalls until another host writes a ballot record, or until this timeout.
         case awaitRival(TimeSpan)
         /// The daemon crashes.
         case crashDaemon
         /// The host loses power.
         case powerOff
-        /// Its storage path hangs; the host itself goes on.
+        /// Its storage path hangs; the host itself continues.
         case stallStorage
         /// Its storage path hangs as soon as the next slot write is acknowledged: the reads after it fail.
         case stallAfterSlot
     }
 
-    /// Before what.
     package var moment: Moment
-    /// What.
     package var act: Act
-    /// How many such moments pass unharmed first.
+    /// The number of matching moments to skip first.
     package var passing: Int
 
-    /// The fault `act` before the next `moment`, after `passing` of them.
+    /// Injects `act` before `moment`, after skipping `passing` such moments.
     package init(before moment: Moment, _ act: Act, passing: Int = 0) {
         self.moment = moment
         self.act = act

@@ -1,8 +1,9 @@
 import ByteFormat
 import RuntimeFakes
 
-/// Takes records under any key that a host of the world was ever given: what is on the disk, whoever can
-/// read it.
+/// Accepts records signed with any key that a host ever had.
+///
+/// The world uses it to see what is on disk, regardless of which hosts can read it.
 struct KeyRing: MessageAuthenticator {
     private var keys: [UInt64]
 

@@ -1,13 +1,13 @@
 import PoolModel
 
-/// A datagram in a link that holds everything.
+/// A datagram queued in a clogged link.
 struct WaitingDatagram: BitwiseCopyable, Sendable {
     var datagram: Int
     var sender: HostIndex
     var receiver: HostIndex
 }
 
-/// The next datagrams of a link lose some bits.
+/// A pending corruption of the next datagrams on a link.
 struct Corruption: BitwiseCopyable, Sendable {
     var sender: Int
     var receiver: Int
@@ -16,15 +16,15 @@ struct Corruption: BitwiseCopyable, Sendable {
 
 /// The heartbeat networks: which directions work.
 struct NetworkFabric: Sendable {
-    /// Per network and sender: to whom its datagrams do not get.
+    /// The unreachable receivers, per network and sender.
     private var cut: [[HostSet]]
-    /// Per sender: to whom its datagrams wait on their way.
+    /// The receivers behind a clogged link, per sender.
     var clogged: [HostSet]
-    /// What waits there, oldest first.
+    /// The datagrams queued in clogged links, oldest first.
     var waiting: [WaitingDatagram] = []
     /// Links whose next datagrams are damaged.
     var corrupting: [Corruption] = []
-    /// What fills the hosts' sockets.
+    /// The send buffers of the hosts' sockets.
     var buffers: SendBuffers
 
     init(hostCount: Int, networkCount: Int, seed: UInt64) {
@@ -39,7 +39,7 @@ struct NetworkFabric: Sendable {
         cut[network][sender.row].contains(receiver)
     }
 
-    /// To whom the datagrams of `sender` get over no network.
+    /// The hosts that `sender` cannot reach over any network.
     func unreachable(from sender: HostIndex) -> HostSet {
         cut.reduce(HostSet(bits: .max)) { $0.intersection($1[sender.row]) }
     }
@@ -57,7 +57,7 @@ struct NetworkFabric: Sendable {
         }
     }
 
-    /// Cuts or mends everything between `host` and all others on one network.
+    /// Cuts or repairs everything between `host` and all others on one network.
     mutating func setCut(_ network: Int, at host: HostIndex, _ isCut: Bool) {
         for row in cut[network].indices where row != host.row {
             setCut(network, from: host, to: HostIndex(row), isCut)

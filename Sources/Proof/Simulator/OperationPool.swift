@@ -1,7 +1,7 @@
 import ByteFormat
 import PoolModel
 
-/// One I/O of a host's storage thread, from its issue until it can do nothing any more.
+/// One I/O of a host's storage thread, from its issue until it can no longer have an effect.
 struct StorageOperation: BitwiseCopyable, Sendable {
     enum Kind: UInt8, BitwiseCopyable, Sendable {
         case ballotWrite, slotWrite, slotRead, ballotRead
@@ -16,7 +16,7 @@ struct StorageOperation: BitwiseCopyable, Sendable {
     var subBlock: UInt8 = 0
     /// How many bytes it writes.
     var byteCount = 0
-    /// It reached the medium; only its answer is under way.
+    /// It reached the medium; only its answer is in flight.
     var hasLanded = false
     /// It hangs in the path of its host.
     var isHeld = false
@@ -33,8 +33,9 @@ struct StorageOperation: BitwiseCopyable, Sendable {
     var mayLand: Bool { isInUse && isWrite && !hasLanded }
 }
 
-/// All I/O under way, with the bytes of the writes; places are used again, lowest first, so that walking it
-/// stays short.
+/// All I/O in flight, with the data of the writes.
+///
+/// The lowest free entry is reused first, which keeps scans short.
 final class OperationPool {
     private(set) var operations: [StorageOperation] = []
     private let recordBytes: Int
@@ -52,7 +53,7 @@ final class OperationPool {
 
     var indices: Range<Int> { operations.indices }
 
-    /// A place for an I/O.
+    /// Adds an I/O and returns its index.
     func add(_ operation: StorageOperation) -> Int {
         for index in operations.indices where !operations[index].isInUse {
             operations[index] = operation
@@ -67,7 +68,7 @@ final class OperationPool {
         return operations.count - 1
     }
 
-    /// The bytes that a write carries: taken when it is issued, whatever becomes of the writer's buffer.
+    /// Copies a write's data when it is issued, so later changes to the writer's buffer have no effect.
     func setRecord(of index: Int, _ record: borrowing AlignedBuffer, byteCount: Int) {
         operations[index].byteCount = byteCount
         arena.copy(0..<byteCount, of: record, to: index * recordBytes)
@@ -82,7 +83,7 @@ final class OperationPool {
         arena.copy(0..<byteCount, of: record, to: other * recordBytes)
     }
 
-    /// Brings bytes of a write to the medium: those of `part` of its record.
+    /// Writes the range `part` of the I/O's record to the medium.
     func land(_ index: Int, _ part: Range<Int>, on disk: SharedDisk) {
         let start = index * recordBytes
         disk.write(
@@ -92,6 +93,6 @@ final class OperationPool {
         )
     }
 
-    /// The I/O can do nothing any more.
+    /// Frees the entry of an I/O that can no longer have an effect.
     func remove(_ index: Int) { operations[index].isInUse = false }
 }

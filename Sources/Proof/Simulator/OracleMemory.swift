@@ -1,25 +1,25 @@
 import PoolModel
 
-/// What the oracles remember of the world as a whole; what they know of one host stands in `SimulatedHost`.
+/// The oracles' global state; their per-host state is in `SimulatedHost`.
 struct OracleMemory: Sendable {
     /// The first view seen for each epoch ([SAFE-3]).
     var views: [View?] = []
     /// Per row: the highest number that any host certified dead or left out of its liveset (I2).
     var certifiedUpTo: [IncarnationNumber]
-    /// The highest epoch whose view stands, or stood, as decided on the disk (I5).
+    /// The highest epoch whose view was ever on disk as decided (I5).
     var published = Epoch.zero
     /// Per row: what its newest ballot record said last (I6).
     var newestBallot: [BallotMark]
-    /// Per row: somebody else took the newest ballot record back, and it was not written again.
+    /// Per row: the newest ballot record was rolled back externally and has not been rewritten.
     var isBallotLost: [Bool]
     /// Per row: the number under which the stop of its guests was proved in this boot.
     var guestsProvenStopped: [IncarnationNumber]
-    /// How many fences the present phase allows, and has had ([LIVE-2]).
+    /// The numbers of allowed and of actual fences in the current phase ([LIVE-2]).
     var fencesAllowed: Int?
     var fencesCounted = 0
-    /// Per row: an operator answered for its death with his word alone.
+    /// Per row: an operator declared the host dead without proof.
     var claimedDead: [Bool]
-    /// What the host under test says, as the oracles read it.
+    /// The decoded heartbeat that the oracles are checking.
     var heartbeat = Heartbeat(sender: HostIndex(0), incarnation: .none)
 
     init(hostCount: Int) {
@@ -31,7 +31,7 @@ struct OracleMemory: Sendable {
     }
 }
 
-/// How far a host's ballot block has come.
+/// The progress of a host's ballot block.
 struct BallotMark: BitwiseCopyable, Comparable, Sendable {
     var decided = Epoch.zero
     var instance = Epoch.zero

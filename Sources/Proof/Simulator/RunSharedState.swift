@@ -1,9 +1,9 @@
 import NodeRuntime
 import PoolModel
 
-/// What the ports of one daemon run and the world share: what is under way between the loops and the host.
+/// The state that the world shares with the ports of one daemon run.
 final class RunSharedState {
-    /// How far the round between engine loop and storage loop has come.
+    /// The progress of a round between the engine loop and the storage loop.
     enum RoundProgress: BitwiseCopyable { case idle, waiting, underWay, ended }
 
     let woken = WokenThreads()
@@ -30,7 +30,7 @@ final class RunSharedState {
     func takeDatagram() -> Int? { inbox.popFirst() }
 }
 
-/// A queue of datagrams; a socket's buffer holds so many.
+/// A socket's receive buffer, which holds up to `limit` datagrams.
 struct DatagramQueue: Sendable {
     static let limit = 256
     private var places: [Int] = []

@@ -1,8 +1,9 @@
 package import PoolModel
 
-/// The one source of chance in a simulated world: xoshiro256**, seeded by SplitMix64.
+/// The only source of randomness in a simulated world: xoshiro256**, seeded by SplitMix64.
 ///
-/// The same seed gives the same world on every machine, so a failure is told by its seed alone.
+/// The same seed gives the same world on every machine, so the seed is enough to reproduce a failure.
+///
 /// Source: Blackman and Vigna, "Scrambled linear pseudorandom number generators" (2018).
 package struct SeededRandom: BitwiseCopyable, Sendable {
     private var a: UInt64
@@ -10,7 +11,6 @@ package struct SeededRandom: BitwiseCopyable, Sendable {
     private var c: UInt64
     private var d: UInt64
 
-    /// The sequence that belongs to `seed`.
     package init(seed: UInt64) {
         var state = seed
         func splitMix() -> UInt64 {
@@ -49,7 +49,7 @@ package struct SeededRandom: BitwiseCopyable, Sendable {
     /// True once in `count` times on average; never when `count` is 0.
     package mutating func oneIn(_ count: Int) -> Bool { count > 0 && below(count) == 0 }
 
-    /// A length between the two, ends included.
+    /// A random duration between the two bounds, inclusive.
     package mutating func span(_ shortest: TimeSpan, _ longest: TimeSpan) -> TimeSpan {
         guard longest > shortest else { return shortest }
         return TimeSpan(

@@ -1,11 +1,11 @@
 import NodeRuntime
 import PoolModel
 
-/// What waits in the kernel of each host for peers that do not answer, and fills its sockets (`SendRoom`).
+/// Models the datagrams that a kernel queues for unresponsive peers, which fill its sockets (`SendRoom`).
 ///
-/// Linux still knows the hardware address of a host that lost its power for up to 50 s: what is sent there is
-/// lost. Then it asks for the address three times, a second apart. What is sent meanwhile waits, and is
-/// dropped when nobody answered; the next datagram has it ask anew.
+/// Linux caches the hardware address of a powered-off host for up to 50 s, and datagrams to it are lost.
+/// Linux then tries to resolve the address three times, one second apart. It queues datagrams meanwhile and
+/// drops them if there is no answer. The next datagram restarts the resolution.
 struct SendBuffers: Sendable {
     private struct Wait: BitwiseCopyable, Sendable {
         var bytes = 0
@@ -14,14 +14,16 @@ struct SendBuffers: Sendable {
         var knownUntil: Int64 = 0
     }
 
-    /// How long the kernel asks.
+    /// The duration of an address resolution.
     private static let asking = TimeSpan.seconds(3)
-    /// How long it knows an address that nobody confirms: 15 to 45 s since the last answer (half to one and a
-    /// half of base_reachable_time), some of which are over by then, and 8 s of doubt.
+    /// How long the kernel caches an unconfirmed address.
+    ///
+    /// That is the remainder of 15 to 45 s since the last answer (0.5 to 1.5 times base_reachable_time), plus
+    /// 8 s of probing.
     private static let knowing = TimeSpan.seconds(3)...TimeSpan.seconds(50)
 
     private let hostCount: Int
-    /// Of its own, so that the rest of a world does not depend on it.
+    /// A separate generator, so that this model does not affect the rest of the world.
     private var random: SeededRandom
     /// Per network, sender and receiver.
     private var waits: [Wait]
@@ -35,7 +37,7 @@ struct SendBuffers: Sendable {
         sockets = Array(repeating: Wait(end: .max), count: networkCount * hostCount)
     }
 
-    /// Whether the socket takes no datagram now, whoever it is for.
+    /// Whether the socket currently refuses datagrams for all receivers.
     mutating func isFull(_ network: Int, of sender: HostIndex, room: Int, at time: Int64) -> Bool {
         let socket = network * hostCount + sender.row
         if sockets[socket].end <= time { drop(socket, at: time) }
@@ -68,13 +70,13 @@ struct SendBuffers: Sendable {
             sockets[socket].end = min(sockets[socket].end, waits[place].end)
         }
         let charge = SendBuffers.charge(for: byteCount)
-        // Beyond its limit the oldest makes room.
+        // At the per-receiver limit, the new datagram replaces the oldest one.
         guard waits[place].bytes + charge <= SendRoom.ofOneReceiver else { return }
         waits[place].bytes += charge
         sockets[socket].bytes += charge
     }
 
-    /// Nobody answered: what waited for it is gone.
+    /// Drops the datagrams whose address resolution has timed out.
     private mutating func drop(_ socket: Int, at time: Int64) {
         sockets[socket] = Wait(end: .max)
         for place in socket * hostCount..<(socket + 1) * hostCount where waits[place].bytes > 0 {
@@ -87,7 +89,7 @@ struct SendBuffers: Sendable {
         }
     }
 
-    /// What the kernel counts for a datagram: a block of a power of two, and 256 bytes for its own notes.
+    /// The memory that the kernel charges for a datagram: a power of two plus 256 bytes of metadata.
     ///
     /// Measured on Linux 6.18: 832 for 200 bytes, 1,280 for 600, 2,304 for 900 and for 1,472.
     private static func charge(for byteCount: Int) -> Int {

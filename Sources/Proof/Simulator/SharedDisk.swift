@@ -3,12 +3,12 @@ import PoolModel
 import RuntimeFakes
 import StatefileLayout
 
-/// The statefile as it stands on the medium, byte for byte.
+/// The exact bytes of the statefile on the medium.
 final class SharedDisk {
     let codec: StatefileCodec
     private var medium: AlignedBuffer
     private var reader: KeyRing
-    /// What a reader makes of each ballot sub-block; nil is torn, blank or foreign.
+    /// The decoded ballot sub-blocks; nil means torn, blank or foreign.
     private var subBlocks: [BallotRecord?] = []
     /// The newest record of each row, as a reader sees it.
     private(set) var newest: [BallotReading] = []
@@ -31,7 +31,7 @@ final class SharedDisk {
         }
     }
 
-    /// A copy of another medium as it stands now; from then on each goes its own way.
+    /// Creates an independent copy of another medium.
     init(copyOf other: SharedDisk) {
         codec = other.codec
         reader = other.reader
@@ -40,7 +40,7 @@ final class SharedDisk {
         medium.copy(0..<codec.geometry.usedBytes, of: other.medium, to: 0)
     }
 
-    /// Everything becomes what stands on another medium.
+    /// Overwrites this medium with the contents of another.
     func becomeLike(_ other: SharedDisk) {
         medium.copy(0..<codec.geometry.usedBytes, of: other.medium, to: 0)
         (subBlocks, newest) = (other.subBlocks, other.newest)
@@ -53,7 +53,7 @@ final class SharedDisk {
         _ largestD: TimeSpan
     ) -> StatefileHeader {
         do {
-            // As small as it can be: the world has no pool records.
+            // Use the smallest possible statefile, because the world has no pool records.
             let large = try StatefileGeometry(
                 deviceBytes: 1 << 40,
                 hostCount: hostCount,
@@ -100,40 +100,35 @@ final class SharedDisk {
         medium.copy(range, of: source, to: offset)
     }
 
-    /// All slots, or all ballot sub-blocks, as they stand now.
+    /// Reads all slots or all ballot sub-blocks.
     func read(_ kind: StorageOperation.Kind, into area: inout AlignedBuffer) {
         let place = kind == .slotRead ? codec.geometry.slotArea : codec.geometry.ballotArea
         area.copy(place, of: medium, to: 0)
     }
 
-    /// One slot, as it stands now.
     func readSlot(of host: HostIndex, into record: inout AlignedBuffer) {
         record.copy(codec.geometry.slot(of: host), of: medium, to: 0)
     }
 
-    /// The bytes of `range` become others, whatever they were.
+    /// Corrupts every byte in `range`.
     func spoil(_ range: Range<Int>, with bits: UInt8) {
         medium.withMutableBytes(in: range) { bytes in
             for index in bytes.indices { bytes[index] ^= bits | 1 }
         }
     }
 
-    /// What stands in a slot now.
     func slotBytes(of host: HostIndex) -> [UInt8] {
         medium.withBytes(in: codec.geometry.slot(of: host)) { bytes in bytes.indices.map { bytes[$0] } }
     }
 
-    /// A slot holds these bytes from now on.
     func write(_ bytes: [UInt8], toSlotOf host: HostIndex) {
         medium.copy(bytes.span, to: codec.geometry.slot(of: host).lowerBound)
     }
 
-    /// A slot holds this record from now on.
     func write(_ slot: Slot) {
         write(codec.geometry.slot(of: slot.owner)) { codec.encode(slot, into: &$0, authenticator: &$1) }
     }
 
-    /// A ballot sub-block holds this record from now on.
     func write(_ ballot: BallotRecord, subBlock: Int) {
         write(codec.geometry.ballot(of: ballot.owner, subBlock: subBlock)) {
             codec.encode(ballot, subBlock: subBlock, into: &$0, authenticator: &$1)
@@ -151,10 +146,10 @@ final class SharedDisk {
 
     // MARK: What a reader sees
 
-    /// From now on a reader takes records under this key as well.
+    /// Also accepts records signed with this key from now on.
     func add(key: UInt64) { reader.add(key) }
 
-    /// The slot of `host`, and why a reader would not take it.
+    /// Returns the slot of `host` and the reason, if any, why a reader would reject it.
     func slot(of host: HostIndex) -> (slot: Slot, rejection: RecordRejection?) {
         var slot = Slot(emptyFor: host)
         let rejection = medium.withBytes(in: codec.geometry.slot(of: host)) { bytes in
@@ -163,7 +158,7 @@ final class SharedDisk {
         return (slot, rejection)
     }
 
-    /// The bytes of a ballot sub-block have changed; returns what a reader makes of them.
+    /// Decodes a ballot sub-block after its bytes have changed.
     @discardableResult
     func ballotChanged(of host: HostIndex, subBlock: Int) -> BallotRecord? {
         var record = BallotRecord(formattedFor: host)

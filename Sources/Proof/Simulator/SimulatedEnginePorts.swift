@@ -12,8 +12,8 @@ struct SimulatedClock: HostClock {
 /// The heartbeat networks of a world, as one host's engine loop sees them.
 @safe
 struct SimulatedTransport: HeartbeatTransport {
-    // A world owns its hosts, each host its run, and the run its ports: what these name outlives them.
-    // Counted references took a twentieth of a swarm's time.
+    // The world owns its hosts, a host owns its run, and the run owns its ports, so these references stay
+    // valid. Reference counting took 5 % of a swarm's time.
     unowned(unsafe) let world: World
     unowned(unsafe) let host: SimulatedHost
     let shared: RunSharedState
@@ -44,7 +44,7 @@ struct SimulatedLinks: LinkPort {
     }
 }
 
-/// The way of rounds between the two loops of one host.
+/// Passes rounds between a host's engine loop and storage loop.
 @safe
 struct SimulatedRounds: RoundPort {
     unowned(unsafe) let world: World
@@ -61,7 +61,7 @@ struct SimulatedRounds: RoundPort {
     }
 }
 
-/// The daemon's own sink, watched: the oracles see each order in the moment in which it is carried out.
+/// Wraps the daemon's sink so that the oracles see each order as it is executed.
 @safe
 struct SimulatedSink: OrderSink {
     unowned(unsafe) let world: World

@@ -5,8 +5,8 @@ import PoolModel
 /// The watchdog device of a simulated host, as its fence loop sees it.
 @safe
 struct SimulatedWatchdogPort: WatchdogPort {
-    // A world owns its hosts, each host its run, and the run its ports: what these name outlives them.
-    // Counted references took a twentieth of a swarm's time.
+    // The world owns its hosts, a host owns its run, and the run owns its ports, so these references stay
+    // valid. Reference counting took 5 % of a swarm's time.
     unowned(unsafe) let world: World
     unowned(unsafe) let host: SimulatedHost
     let shared: RunSharedState
@@ -33,6 +33,6 @@ struct SimulatedTrigger: FirePort {
     /// The world resets the host when the fence loop's turn is over; a broken sysrq does nothing.
     mutating func fire(guestsStopped: Bool) { if unsafe !host.sysrqBroken { shared.hasFired = true } }
 
-    /// The worst that an orderly reboot can do is to hang for ever, so that is what it does here.
+    /// Models the worst case of an orderly reboot: it hangs forever.
     mutating func reboot() {}
 }

@@ -3,21 +3,21 @@ import PoolModel
 
 /// What a storage path does to the I/O of its host.
 enum PathState: UInt8, BitwiseCopyable, Sendable {
-    /// Answers.
+    /// I/O completes normally.
     case healthy
-    /// Hangs: what is sent waits, what was done is not acknowledged.
+    /// New I/O waits, and completed I/O is not acknowledged.
     case stalled
-    /// Answers with an error, nothing lands.
+    /// I/O fails and no write lands.
     case erroring
 }
 
-/// What others can rely on that a host's slot says.
+/// The slot contents that other hosts can rely on.
 struct AcknowledgedSlot: BitwiseCopyable, Sendable {
     var vouches = PerHost<IncarnationNumber>(repeating: .none)
     var ballotInstance = Epoch.zero
 }
 
-/// What becomes of the next I/O of a host.
+/// The faults to inject into a host's next I/O.
 struct NextIO: BitwiseCopyable, Sendable {
     var tearsWrite = false
     var failsWrite = false
@@ -29,7 +29,7 @@ struct SimulatedWatchdog: BitwiseCopyable, Sendable {
     var isArmed = false
     /// W, as it was set.
     var timeout = TimeSpan.zero
-    /// When its time is over, in nanoseconds of the world.
+    /// When it times out, in simulated nanoseconds.
     var deadline: Int64 = 0
     /// When it really resets: the deadline and the driver's delay.
     var firesAt: Int64 = 0
@@ -39,10 +39,10 @@ struct SimulatedWatchdog: BitwiseCopyable, Sendable {
     var epoch: UInt32 = 0
 }
 
-/// Everything of one host but its daemon; only the world touches it.
+/// A host's state apart from its daemon; only the world accesses it.
 final class SimulatedHost {
     let index: HostIndex
-    /// Which machine of the world it is: its row, or above all rows for a clone.
+    /// The machine's index in the world: its row, or an index above all rows for a clone.
     let place: Int
     /// For a clone: nothing reaches it over the network, and nothing gets out.
     var reachesOnlyStorage = false
@@ -52,19 +52,19 @@ final class SimulatedHost {
     var hasPower = false
     var isUp = false
     var boot = BootID.none
-    /// Grows with each start and end of a daemon and each loss of power; tells stale events apart.
+    /// Identifies stale events; it increases with each daemon start, daemon exit and power loss.
     var runNumber: UInt32 = 0
     /// The daemon that runs here, frozen or not.
     var run: DaemonRun?
     var watchdog = SimulatedWatchdog()
     var path = PathState.healthy
-    /// Where its path leads, when that is not the statefile but a copy of it.
+    /// The copy of the statefile that this host sees instead of the original, if any.
     var copy: SharedDisk?
     /// The path hangs once the next slot write is acknowledged.
     var stallsAfterSlot = false
     /// I/O that hangs in the path.
     var held: [Int] = []
-    /// Own file; survives everything but its loss.
+    /// The own file, which survives crashes and reboots.
     var file: PersistedIncarnation?
     /// The file was written on this machine, not copied to it.
     var isFileOwn = true
@@ -75,12 +75,12 @@ final class SimulatedHost {
     var feedsFail = false
     var hasNoWayOut = false
     var lateness = WatchdogLateness.byChance
-    /// What the device makes of any timeout.
+    /// The timeout that the device uses regardless of the requested one.
     var watchdogReadBack: TimeSpan?
     var sysrqBroken = false
-    /// What becomes of the next I/O that reaches the disk.
+    /// The faults for the next I/O that reaches the disk.
     var nextIO = NextIO()
-    /// The key under which its next daemon run signs, and the other one that it takes.
+    /// The signing key of the next daemon run, and a second key that it accepts.
     var key = World.keyAtStart
     var previousKey: UInt64?
     var provesGuestStop = true
@@ -107,7 +107,7 @@ final class SimulatedHost {
     var isActing = false
     /// Issue time of the newest good round of this run, on its own clock.
     var lastGoodRound = MonotonicInstant.distantPast
-    /// What its newest slot that is on the disk for certain says, of this run.
+    /// The newest acknowledged slot of this run.
     var acknowledged = AcknowledgedSlot()
     var lastSlotSequence: UInt64 = 0
     /// The number whose tombstone it issued.
@@ -142,13 +142,13 @@ final class SimulatedHost {
         set { bootClock.course = newValue }
     }
 
-    /// The times by which its daemon lives.
+    /// The timing that its daemon uses.
     var timing: Timing { run?.timing ?? settings.timing }
 
     /// Whether a daemon runs here, frozen or not.
     var daemonRuns: Bool { run != nil }
 
-    /// Whether any of these threads of its daemon stands still.
+    /// Whether any of these threads of its daemon is frozen.
     func isFrozen(_ threads: HostThreads) -> Bool {
         run?.isFrozen(threads, at: time.nanoseconds) ?? false
     }

@@ -1,7 +1,7 @@
 import LivesetEngine
 import PoolModel
 
-/// What an engine says of itself, kept in the trace and checked.
+/// Traces and checks an engine's announcements.
 extension World {
     func hear(_ announcement: Announcement, from host: SimulatedHost) {
         switch announcement {

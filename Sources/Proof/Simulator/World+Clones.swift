@@ -2,10 +2,10 @@ package import PoolModel
 
 /// Machines that were given the name of a host: a cloned disk, a copied configuration, a restored image.
 extension World {
-    /// A machine starts under the name of `host`, which may live.
+    /// Starts a machine under the name of `host`, which may still be running.
     ///
-    /// It has the host's own file where its disk was cloned. Without a network it reaches the statefile
-    /// alone; with one it has the host's address, and each datagram finds its way to one of the two.
+    /// With a cloned disk, it has the host's own file. Without a network, it reaches only the statefile. With
+    /// a network, it shares the host's address, and each datagram reaches one of the two.
     package func startClone(of host: Int, withFile: Bool = true, reachesOnlyStorage: Bool = false) {
         guard hosts.count + clones.count < Int(UInt8.max) else { return }
         let original = hosts[host]
@@ -25,7 +25,7 @@ extension World {
         givePower(clone)
     }
 
-    /// Somebody finds the clones of these hosts and switches them off for good.
+    /// Powers off the clones of these hosts permanently.
     package func removeClones(of hosts: HostSet = HostSet(bits: .max)) {
         for clone in clones where clone.hasPower && hosts.contains(clone.index) {
             losePower(clone)
@@ -38,7 +38,7 @@ extension World {
         clones.contains { $0.index.row == host && $0.hasPower }
     }
 
-    /// The machine at this place.
+    /// The host or clone with this index.
     func machine(_ place: UInt8) -> SimulatedHost {
         Int(place) < hosts.count ? hosts[Int(place)] : clones[Int(place) - hosts.count]
     }
@@ -57,7 +57,7 @@ extension World {
         return nil
     }
 
-    /// To which machine a datagram for this host comes: with two of one address, chance decides.
+    /// The machine that receives a datagram for this host; the choice is random if two share the address.
     func owner(ofAddressOf host: SimulatedHost) -> SimulatedHost {
         for clone in clones where clone.index == host.index && clone.isUp && !clone.reachesOnlyStorage {
             if !host.isUp || random.oneIn(2) { return clone }

@@ -1,15 +1,14 @@
 package import PoolModel
 
-/// A statefile that is restored from a snapshot, and one of which hosts see different copies ([COPY-1],
-/// [COPY-2]).
+/// Restores of the statefile, and hosts that see different copies of it ([COPY-1], [COPY-2]).
 extension World {
     /// The medium that this host's path leads to.
     func disk(of host: SimulatedHost) -> SharedDisk { host.copy ?? disk }
 
-    /// Somebody takes a snapshot of the statefile.
+    /// Takes a snapshot of the statefile.
     package func copyStatefile() { snapshot = SharedDisk(copyOf: disk) }
 
-    /// Somebody restores the newest snapshot, while the pool runs or not.
+    /// Restores the newest snapshot, whether or not the pool is running.
     package func restoreStatefile() {
         guard let snapshot, let first = hosts.first else { return }
         disk.becomeLike(snapshot)

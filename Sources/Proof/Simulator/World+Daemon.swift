@@ -2,7 +2,7 @@ import LivesetEngine
 import NodeRuntime
 import PoolModel
 
-/// The daemon of a host: its life, and the ordinary threads beside its loops.
+/// The lifecycle of a host's daemon, and its helper threads.
 extension World {
     /// A new run of the daemon.
     func daemonStarts(_ host: SimulatedHost) {
@@ -38,10 +38,10 @@ extension World {
         }
     }
 
-    /// Whether the watchdog counts only because it cannot be stopped (docs/decisions/0061).
+    /// Whether the watchdog is running only because it cannot be stopped (docs/decisions/0061).
     ///
-    /// systemd keeps it under another name then; a device that nobody holds is opened where this host is no
-    /// member that could resume.
+    /// In that case systemd stores the descriptor under another name. If no process holds the device, the
+    /// daemon opens it, unless this host is a member that could resume.
     private func takesOverDisarmed(_ host: SimulatedHost) -> Bool {
         guard host.watchdog.isArmed, host.hasNoWayOut else { return false }
         if host.descriptorKept { return host.wasDisarmed }
@@ -50,7 +50,7 @@ extension World {
         return file.boot != host.boot || file.mark != .held
     }
 
-    /// The daemon is gone; the kernel, the guests and the armed watchdog are not.
+    /// Ends the daemon; the kernel, the guests and an armed watchdog keep running.
     func daemonEnds(_ host: SimulatedHost) {
         guard let run = host.run else { return }
         leaveOperationsBehind(host, run)
@@ -66,18 +66,18 @@ extension World {
 
     // MARK: Bridge
 
-    /// Takes what the engine loop tells and answers.
+    /// Drains the engine loop's announcements and answers.
     func listen(_ run: DaemonRun) {
         while run.engineLink.announcements.pop() != nil {}
         while let answer = run.engineLink.answers.pop() { run.lastAnswer = answer }
     }
 
-    /// The engine is told whether guests run here.
+    /// Reports to the engine whether guests run on the host.
     func tellGuests(_ host: SimulatedHost) {
         host.run?.engineLink.post(.guestsObserved(running: host.guests != 0), by: .bridge)
     }
 
-    /// What the daemon sees of its carriers changes.
+    /// Updates the carrier state that the daemon sees.
     func seeLinks(_ host: SimulatedHost) {
         guard let shared = host.run?.shared else { return }
         shared.carriersUp = host.linksUp
@@ -109,7 +109,7 @@ extension World {
             if record.mark == .spent { noteSpent(host, record.number) }
             return answerPersist(host, run, record, succeeded: true)
         }
-        // The daemon waits before it tells, so that a full disk is not asked a thousand times a second.
+        // The daemon delays the report, so that it does not retry a full disk in a tight loop.
         queue.schedule(
             .persistFailed,
             at: time + 1_000_000_000,
@@ -134,7 +134,7 @@ extension World {
         persistNext(host, run)
     }
 
-    /// What was being written when the daemon or the power went: it may be on the medium or not.
+    /// Decides randomly whether a write interrupted by a crash or power loss reached the medium.
     private func settlePersists(_ host: SimulatedHost, _ run: DaemonRun) {
         guard let record = run.persisting, random.oneIn(2) else { return }
         writeFile(of: host, record)

@@ -1,6 +1,6 @@
 package import PoolModel
 
-/// Faults of the shared disk and of the ways to it, in words.
+/// Faults of the shared disk and of the paths to it.
 extension World {
     // MARK: Paths
 
@@ -22,8 +22,9 @@ extension World {
     /// The array is back for every host at once.
     package func healAllStorage() { for host in hosts { setPath(host, .healthy) } }
 
-    /// The host's session with the target is lost: the I/O under way gets no answer, its write may land
-    /// later, the next one goes over a new session.
+    /// Drops the host's session with the target.
+    ///
+    /// The I/O in flight gets no answer, and a write may still land later. The next I/O uses a new session.
     package func loseSession(of host: Int) {
         note(.fault(.sessionLost, nil), on: hosts[host])
         abandonCurrent(of: hosts[host])

@@ -1,9 +1,9 @@
 import LivesetEngine
 import PoolModel
 
-/// Claims against the evidence that the world saw itself, which is sharper than what their owners say of it.
+/// Checks the hosts' claims against what the world observed, which is more exact than their own reports.
 extension World {
-    /// A heartbeat left `host`, `oracle.heartbeat`: what it shows of itself, and what it promises to others.
+    /// Records the identity and the promises in `oracle.heartbeat`, which `host` has just sent.
     func noteEvidence(of host: SimulatedHost, at now: MonotonicInstant) {
         host.evidence.note(oracle.heartbeat.incarnation.nonce, oracle.heartbeat.sequence, at: now)
         for row in 0..<settings.hostCount {
@@ -14,7 +14,7 @@ extension World {
         }
     }
 
-    /// [DEAD-1]: the read that a certificate rests on was issued at or after E + D ([TIME-2]).
+    /// [DEAD-1]: the read that a death certificate rests on was issued at or after E + D ([TIME-2]).
     func checkRead(behind certificate: DeathCertificate, of observer: SimulatedHost) {
         guard certificate.clause == .leaseExpiry, let result = observer.run?.shared.result else { return }
         let due = certificate.evidenceFrom + certificate.bound
@@ -36,7 +36,7 @@ extension World {
         }
     }
 
-    /// [VIEW-6]: a master acts only while a lease by storage carries it.
+    /// [VIEW-6]: a master acts only while it has a storage lease.
     func checkCarriedMaster(_ host: SimulatedHost, at now: MonotonicInstant) {
         guard host.isActing, now > host.lastGoodRound + host.timing.grace else { return }
         broken("VIEW-6", "\(host.index) acts as master without a lease by storage")

@@ -2,10 +2,10 @@ package import LivesetEngine
 import NodeRuntime
 package import PoolModel
 
-/// Faults of whole hosts and daemons, and what operators do, in words; those of networks, disk and devices
-/// stand in files of their own.
+/// Faults of hosts and daemons, and operator actions.
 ///
-/// Each takes effect at once and stays until it is mended, where it can be.
+/// Each fault takes effect at once and lasts until it is repaired, if it can be. Network, disk and device
+/// faults have their own files.
 extension World {
     // MARK: Power and daemon
 
@@ -18,37 +18,37 @@ extension World {
     /// A person resets the host; it boots under a new boot id.
     package func reboot(_ host: Int) { reset(hosts[host], .person) }
 
-    /// The daemon crashes and is started again soon; kernel, guests and watchdog go on.
+    /// The daemon crashes and is started again soon; kernel, guests and watchdog keep running.
     package func crashDaemon(_ host: Int) { crash(hosts[host]) }
 
     /// A person restarts the daemon (maintenance is over, or an upgrade).
     package func restartDaemon(_ host: Int) { restart(hosts[host]) }
 
-    /// Threads of the daemon stand still for so long; clock, guests and watchdog go on.
+    /// Threads of the daemon are frozen for the given time; clock, guests and watchdog keep running.
     package func freeze(_ host: Int, for length: TimeSpan, _ threads: HostThreads = .all) {
         standStill(hosts[host], for: length, threads)
     }
 
-    /// The host sleeps for so long, and its clock counts on: a suspend.
+    /// Suspends the host for `length`; its clock keeps counting.
     package func suspend(_ host: Int, for length: TimeSpan) {
         sleep(hosts[host], for: length, clockCounts: true)
     }
 
-    /// The host stands still for so long and never learns of it: a virtual one that is paused.
+    /// Pauses a virtual host for `length`; its clock stops, so it never notices.
     ///
-    /// No host may do that for long: a lease assumes that its clock counts.
+    /// A long pause is not allowed, because a lease assumes that the clock keeps counting.
     package func pause(_ host: Int, for length: TimeSpan) {
         sleep(hosts[host], for: length, clockCounts: false)
     }
 
-    /// A fault that waits for the host to be between two of its own acts.
+    /// Schedules a fault between two actions of the host.
     package func interrupt(_ host: Int, _ interruption: Interruption) {
         hosts[host].triggers.append(interruption)
     }
 
     // MARK: Everything
 
-    /// Mends every path, link and device, ends every freeze to come, and gives power back.
+    /// Repairs every path, link and device, cancels pending freezes, and restores power.
     package func healEverything() {
         removeClones()
         for host in hosts {
@@ -68,14 +68,14 @@ extension World {
         if let first = hosts.first { note(.fault(.healed, nil), on: first) }
     }
 
-    /// Who left cleanly comes back when a person starts the daemon again.
+    /// Restarts the daemons of the hosts that left cleanly.
     package func restartLeft() {
         for host in hosts where host.phase == .left { restart(host) }
     }
 
     // MARK: Operators
 
-    /// An operator asks something of a host's engine; nil when no daemon runs there or it stands still.
+    /// Sends an operator request to a host's engine; returns nil if the daemon is down or frozen.
     @discardableResult
     package func request(_ request: OperatorRequest, of host: Int) -> RequestAnswer? {
         let host = hosts[host]
@@ -83,14 +83,14 @@ extension World {
         run.lastTicket += 1
         let input = EngineInput.requested(request, ticket: run.lastTicket)
         guard run.engineLink.post(input, by: .bridge) else { return nil }
-        // He waits for the answer.
+        // The operator waits for the answer.
         runNow([.engine, .bridge], of: host)
         settle(host)
         guard let answer = run.lastAnswer, answer.ticket == run.lastTicket else { return nil }
         return answer.answer
     }
 
-    /// The pool's key is changed on this host: from its next daemon run on it signs with one and takes both.
+    /// Sets the keys for the host's next daemon run, which signs with `current` and accepts both.
     package func setKeys(_ host: Int, current: UInt64, previous: UInt64?) {
         (hosts[host].key, hosts[host].previousKey) = (current, previous)
         disk.add(key: current)

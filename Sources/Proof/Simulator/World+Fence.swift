@@ -4,7 +4,7 @@ import PoolModel
 
 /// The watchdog device of a host ([TIME-1], [LEASE-2], [SAFE-4]).
 extension World {
-    /// Opening arms the device and feeds it, whoever opened it.
+    /// Opens the device, which always arms and feeds it.
     func openDevice(of host: SimulatedHost, _ shared: RunSharedState, timeout: TimeSpan) -> WatchdogOutcome {
         if host.watchdogFails {
             note(.watchdogOpened(false), on: host)

@@ -2,7 +2,7 @@ import HeartbeatWire
 import PoolModel
 import RuntimeFakes
 
-/// What somebody without the pool's key does to its networks.
+/// Network attacks by someone who lacks the pool's key.
 extension World {
     /// Sends a recorded datagram of `sender` once more; false when there is none.
     func replay(of sender: HostIndex, to receiver: HostIndex) -> Bool {
@@ -15,7 +15,7 @@ extension World {
         return true
     }
 
-    /// Sends `receiver` a datagram that no daemon of the pool sent like this.
+    /// Sends a forged datagram to `receiver`.
     func forge(_ forgery: Forgery, as sender: HostIndex, to receiver: HostIndex) {
         var address: HostIndex? = sender
         let datagram: Int
@@ -50,7 +50,7 @@ extension World {
         queue.schedule(.deliver, at: arrivalTime(), host: receiver.row, item: datagram)
     }
 
-    /// The worst that a forger could say: that `sender`, in a life to come, has fenced itself.
+    /// Composes the most harmful forgery: a claim that a future life of `sender` has fenced itself.
     private func compose(as sender: HostIndex, codec: HeartbeatCodec, key: UInt64) -> Int {
         var heartbeat = Heartbeat(sender: sender, incarnation: .none)
         heartbeat.incarnation = Incarnation(

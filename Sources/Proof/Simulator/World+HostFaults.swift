@@ -1,10 +1,10 @@
 package import PoolModel
 
-/// Faults of a host's devices, in words.
+/// Faults of a host's devices.
 extension World {
     // MARK: Sysrq and watchdog
 
-    /// Sysrq does nothing on this host: a self-fence then takes the watchdog's time.
+    /// Disables sysrq on this host, so a self-fence has to wait for the watchdog.
     package func breakSysrq(_ host: Int) {
         hosts[host].sysrqBroken = true
         note(.fault(.sysrqBroken, nil), on: hosts[host])
@@ -16,19 +16,19 @@ extension World {
         note(.fault(.sysrqMended, nil), on: hosts[host])
     }
 
-    /// The watchdog device of this host cannot be opened, or can be again.
+    /// Sets whether opening this host's watchdog fails.
     package func failWatchdog(_ host: Int, _ fails: Bool = true) {
         hosts[host].watchdogFails = fails
         note(.fault(.watchdogFails, nil), on: hosts[host])
     }
 
-    /// The watchdog device of this host takes no food, or does again; its countdown goes on.
+    /// Sets whether feeding this host's watchdog fails; the countdown continues.
     package func failFeeds(_ host: Int, _ fails: Bool = true) {
         hosts[host].feedsFail = fails
         note(.fault(.feedsFail, nil), on: hosts[host])
     }
 
-    /// The watchdog device of this host takes another timeout than it is asked for.
+    /// Makes this host's watchdog use `timeout` instead of the requested one.
     package func setWatchdogReadBack(_ host: Int, _ timeout: TimeSpan?) {
         hosts[host].watchdogReadBack = timeout
     }
@@ -49,7 +49,7 @@ extension World {
         note(.fault(.persistFails, nil), on: hosts[host])
     }
 
-    /// Every write of this host's own file fails, or none any more: a full disk.
+    /// Sets whether every write of this host's own file fails, as on a full disk.
     package func failPersists(_ host: Int, _ fail: Bool = true) {
         hosts[host].persistsFail = fail
         note(.fault(.persistFails, nil), on: hosts[host])
@@ -69,7 +69,7 @@ extension World {
 
     // MARK: Clock
 
-    /// The clock of this host runs fast by so many millionths from now on, -500 to 500, until it boots anew.
+    /// Sets the drift of this host's clock, from -500 to 500 ppm, until its next boot.
     package func setClockRate(of host: Int, partsPerMillion: Int) {
         precondition(abs(partsPerMillion) <= 500, "clock rates are within 500 ppm of the truth")
         hosts[host].clock.changeRate(to: Int64(partsPerMillion), at: time)
@@ -77,7 +77,7 @@ extension World {
 
     // MARK: Guests
 
-    /// Puts unprotected guests onto a host, or stops them: what the daemon is told about guests.
+    /// Starts unprotected guests on a host, or stops its guests, and notifies the daemon.
     package func setGuests(_ host: Int, running: Bool) {
         guard hosts[host].isUp else { return }
         hosts[host].guests = running ? hosts[host].guests | (1 << 63) : 0
@@ -90,6 +90,6 @@ extension World {
     /// Whether this host can prove that its guests are stopped (cgroup.kill).
     package func setGuestStopProof(_ host: Int, _ proves: Bool) { hosts[host].provesGuestStop = proves }
 
-    /// The last self-fences of this host count no more ([FAULT-8]).
+    /// Resets this host's count of consecutive self-fences ([FAULT-8]).
     package func forgetSelfFences(_ host: Int) { hosts[host].selfFencesInRow = 0 }
 }

@@ -1,14 +1,14 @@
 import PoolModel
 import StatefileLayout
 
-/// What becomes of I/O whose issuer no longer waits, and of the paths it hangs in.
+/// Abandoned I/O and stalled storage paths.
 extension World {
-    /// Nobody waits for this I/O any more; a write may land later, within `latestLanding` of when it can.
+    /// Abandons an I/O; a write may still land, up to `latestLanding` after its path allows it.
     func abandon(_ index: Int) {
         let operation = operations[index]
         operations[index].isAbandoned = true
         if !operation.mayLand {
-            // An answer that is still in the queue, or held, frees its place when it arrives.
+            // A queued or held answer frees its entry when it arrives.
             if operation.isHeld { release(held: index) }
         }
     }
@@ -18,10 +18,10 @@ extension World {
         operations.remove(index)
     }
 
-    /// A daemon is gone: all its I/O is nobody's now.
+    /// Abandons all I/O of a daemon that has ended.
     func leaveOperationsBehind(_ host: SimulatedHost, _ run: DaemonRun) {
         if run.storage.waitingAnswer != nil, let answered = run.storage.current {
-            // Its answer came and was not taken: nothing of it is under way any more.
+            // The answer arrived but was not consumed, so the I/O is no longer in flight.
             operations.remove(answered)
         }
         for index in operations.indices {
@@ -60,7 +60,7 @@ extension World {
         for index in waiting { resume(index, host) }
     }
 
-    /// An I/O that hung in the path goes on, in any order with the others.
+    /// An I/O that hung in the path continues, in any order with the others.
     private func resume(_ index: Int, _ host: SimulatedHost) {
         let operation = operations[index]
         operations[index].isHeld = false
@@ -85,7 +85,7 @@ extension World {
         queue.schedule(kind, at: time + latency.nanoseconds, host: host.place, item: index)
     }
 
-    /// The I/O under way gets no answer any more; its thread learns that at once, or when it thaws.
+    /// The I/O in flight gets no answer any more; its thread learns that at once, or when it thaws.
     func abandonCurrent(of host: SimulatedHost) {
         guard let run = host.run, run.storage.current != nil, run.storage.waitingAnswer == nil else { return }
         if run.storage.frozenUntil > time {
@@ -97,20 +97,20 @@ extension World {
 
     // MARK: The medium
 
-    /// The bytes of a slot become others.
+    /// Corrupts a slot.
     func spoil(_ host: SimulatedHost, _ verdict: SlotReading.Verdict) {
         let place = disk.codec.geometry.slot(of: host.index)
         let bits = UInt8(truncatingIfNeeded: random.next())
         switch verdict {
         case .valid: break
-        // Last words and what follows: the checksum is wrong from then on.
+        // Damage at the last words invalidates the checksum.
         case .torn: disk.spoil(place.lowerBound + 200..<place.lowerBound + 208, with: bits)
-        // The magic: no slot at all.
+        // Damage to the magic number makes the block unrecognisable.
         case .foreign: disk.spoil(place.lowerBound..<place.lowerBound + 4, with: bits)
         }
     }
 
-    /// The bytes of a ballot sub-block that does not hold the newest record become others.
+    /// Corrupts a ballot sub-block that does not hold the newest record.
     func spoilOldSubBlock(_ host: SimulatedHost) {
         let newest = Int(disk.newest[host.index.row].newestSubBlock)
         let subBlock =

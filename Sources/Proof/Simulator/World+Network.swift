@@ -53,7 +53,7 @@ extension World {
         return time + delay.nanoseconds
     }
 
-    // MARK: What befalls datagrams
+    // MARK: Datagram faults
 
     /// One to three bytes change.
     private func corrupt(_ datagram: Int) {
@@ -111,7 +111,7 @@ extension World {
 
     // MARK: Receiving
 
-    /// A datagram arrives at a host, whatever that host is by now.
+    /// Delivers a datagram to the machine that now has the host's address.
     func deliver(_ datagram: Int, to host: SimulatedHost) {
         let host = owner(ofAddressOf: host)
         guard let shared = host.run?.shared, !shared.inbox.isFull else { return datagrams.drop(datagram) }

@@ -1,6 +1,8 @@
 import PoolModel
 
-/// Faults of the heartbeat networks, in words. What names no network is about all of them.
+/// Faults of the heartbeat networks.
+///
+/// A method without a network parameter affects all networks.
 extension World {
     // MARK: Cables and switches
 
@@ -119,7 +121,7 @@ extension World {
         healLink(from: other, to: one)
     }
 
-    /// Datagrams from one host to another wait on their way from now on; none is lost.
+    /// Queues all further datagrams from one host to another; none is lost.
     package func clogLink(from sender: Int, to receiver: Int) {
         fabric.clogged[sender].insert(HostIndex(receiver))
         note(.fault(.linkClogged, HostIndex(receiver)), on: hosts[sender])
@@ -131,7 +133,7 @@ extension World {
         release(from: HostIndex(sender), to: HostIndex(receiver))
     }
 
-    /// Everything to and from this host waits on its way.
+    /// Queues all datagrams to and from this host.
     package func clogNetwork(of host: Int) {
         for peer in 0..<settings.hostCount where peer != host {
             clogLink(from: host, to: peer)
@@ -139,7 +141,7 @@ extension World {
         }
     }
 
-    /// Everything that waits on its way to and from this host arrives at once.
+    /// Delivers all queued datagrams to and from this host at once.
     package func unclogNetwork(of host: Int) {
         for peer in 0..<settings.hostCount where peer != host {
             unclogLink(from: host, to: peer)
@@ -152,7 +154,7 @@ extension World {
     /// Changes how the network treats every datagram from now on: loss, delay, damage, forgery, replay.
     package func changeNetwork(_ change: (inout NetworkManners) -> Void) { change(&settings.network) }
 
-    /// The next `count` datagrams from one host to another lose a few bits on their way.
+    /// Corrupts the next `count` datagrams from one host to another.
     package func corruptDatagrams(from sender: Int, to receiver: Int, count: Int = 1) {
         fabric.corrupting.append(Corruption(sender: sender, receiver: receiver, count: count))
         note(.fault(.datagramsCorrupted, HostIndex(receiver)), on: hosts[sender])
@@ -164,7 +166,7 @@ extension World {
         note(.fault(.datagramForged, HostIndex(sender)), on: hosts[receiver])
     }
 
-    /// Somebody sends `receiver` datagrams once more that `sender` sent before, also in former lives.
+    /// Replays earlier datagrams of `sender` to `receiver`, including those of former lives.
     ///
     /// False when none was recorded yet.
     @discardableResult

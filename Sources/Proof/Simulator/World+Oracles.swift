@@ -2,11 +2,11 @@ import LivesetEngine
 import NodeRuntime
 import PoolModel
 
-/// What is checked after each step: the promises of section 1 and the invariants of model-check.md (d).
+/// Checks the promises of docs/PROTOCOL.md, section 1, and their supporting invariants after each step.
 extension World {
     // MARK: SAFE-1
 
-    /// `observer` believes that every number of `host` up to `number` is dead.
+    /// Checks the belief of `observer` that every incarnation of `host` up to `number` is dead.
     private func checkDead(
         _ host: HostIndex,
         upTo number: IncarnationNumber,
@@ -35,7 +35,7 @@ extension World {
         )
     }
 
-    /// [SAFE-3], I4: for each epoch one view, whoever adopts it or writes it down as decided.
+    /// [SAFE-3], I4: all hosts adopt or record the same view for an epoch.
     func checkHistory(_ view: borrowing View, told host: SimulatedHost) {
         let epoch = Int(view.epoch.rawValue)
         while oracle.views.count <= epoch { oracle.views.append(nil) }
@@ -59,7 +59,7 @@ extension World {
         if view.epoch < host.view.epoch { broken("SAFE-3", "\(host.index) went back to view \(epoch)") }
         for row in 0..<settings.hostCount {
             let entry = view.entries[HostIndex(row)]
-            // An admitted number says that all lower ones are dead, an absent row says so of its number too.
+            // An admitted number implies that all lower ones are dead. An absent row includes its own.
             let dead =
                 entry.standing == .absent
                 ? entry.number : IncarnationNumber(max(entry.number.rawValue, 1) - 1)
@@ -123,8 +123,10 @@ extension World {
         }
     }
 
-    /// [JOIN-1]: *held* is in the own file before; [LEASE-2]: in a boot that has held a lease, opening feeds,
-    /// so it needs a current lease in hand.
+    /// Checks the conditions for opening the watchdog.
+    ///
+    /// [JOIN-1]: the own file already says *held*. [LEASE-2]: opening feeds, so a boot that has held a lease
+    /// needs a current one.
     func checkOpening(_ host: SimulatedHost) {
         let says = host.file
         let isHeld = says?.boot == host.boot && says?.number == host.number && says?.mark == .held
@@ -140,7 +142,7 @@ extension World {
         }
     }
 
-    /// The engine permits a disarm: whether the ground is true.
+    /// Checks that the reason for a disarm permit is true.
     func checkDisarm(_ host: SimulatedHost, _ permit: DisarmPermit) {
         host.run?.shared.permits += 1
         switch permit.ground {
@@ -163,7 +165,7 @@ extension World {
         if host.guests == 0 { host.dangerous = nil }
     }
 
-    /// The device is disarmed: only ever by a permit of the engine.
+    /// Checks that the engine permitted the disarm.
     func checkDisarmed(_ host: SimulatedHost, _ shared: RunSharedState) {
         shared.permits -= 1
         if shared.permits < 0 { broken("SAFE-4", "\(host.index) disarms its watchdog without a permit") }
@@ -171,7 +173,7 @@ extension World {
 
     // MARK: SAFE-2
 
-    /// [VIEW-6]: the view stands in the own ballot block of whoever acts under it.
+    /// [VIEW-6]: a host acts under a view only if that view is in its own ballot block.
     func checkActing(_ host: SimulatedHost, _ epoch: Epoch) {
         if disk(of: host).newest[host.index.row].newest.decided.epoch < epoch {
             broken("VIEW-6", "\(host.index) acts in view \(epoch), which is not in its own ballot block")
@@ -207,7 +209,7 @@ extension World {
 
     // MARK: Forgetting
 
-    /// What a daemon run knew is gone with it.
+    /// Clears the oracle state of a daemon run that has ended.
     func forgetRun(_ host: SimulatedHost) {
         host.isActing = false
         host.view = .zero
@@ -223,7 +225,7 @@ extension World {
         oracle.guestsProvenStopped[host.index.row] = .none
     }
 
-    /// What a boot could do is over with it.
+    /// Clears the oracle state of a boot that has ended.
     func forgetBoot(_ host: SimulatedHost) {
         host.dangerous = nil
         oracle.claimedDead[host.index.row] = false

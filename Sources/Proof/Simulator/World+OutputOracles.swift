@@ -1,12 +1,11 @@
 import LivesetEngine
 import PoolModel
 
-/// What is checked of everything that a host sends and writes: order of effects, invariants I4, I6 and I8 of
-/// model-check.md (d).
+/// Checks everything that a host sends and writes: the order of effects and invariants I4, I6 and I8.
 extension World {
     // MARK: Heartbeats
 
-    /// Checks what `host` sends: `oracle.heartbeat`, read where it stands, for it is large.
+    /// Checks the heartbeat that `host` sends; `oracle.heartbeat` is large, so it is read in place.
     func checkSend(_ host: SimulatedHost) {
         host.number = oracle.heartbeat.incarnation.number
         checkNumber(host, oracle.heartbeat.incarnation.number)
@@ -37,7 +36,7 @@ extension World {
         }
     }
 
-    /// I4 and [VIEW-2a]: what is told is the one view of its epoch, and stands on the disk.
+    /// I4 and [VIEW-2a]: a view that is sent is the only view of its epoch and is on disk.
     private func checkTold(_ view: borrowing View, by host: SimulatedHost) {
         let epoch = view.epoch
         checkHistory(view, told: host)
@@ -68,7 +67,7 @@ extension World {
         if ballot.record.owner != host.index {
             broken("VIEW-1", "\(host.index) writes the ballot of another host")
         }
-        // A record that says what stands there already is no ballot.
+        // A record that repeats what is already on disk is not a new ballot.
         let isPhase =
             ballot.record.instance > ballot.record.decided.epoch && ballot.record.mbal != .none
             && BallotMark(ballot.record) > oracle.newestBallot[host.index.row]
@@ -88,7 +87,7 @@ extension World {
 
     /// [DEAD-2]: a tombstone is issued only when no guest runs and the own file says *spent*.
     private func checkTombstone(_ host: SimulatedHost, _ number: IncarnationNumber) {
-        // Once written it stands; in a disabled pool guests may be started after it.
+        // Check only the first write: in a disabled pool, guests may start after the tombstone.
         guard host.tombstone != number else { return }
         host.tombstone = number
         if host.guests != 0 { broken("DEAD-2", "\(host.index) issues a tombstone while guests run") }
@@ -137,8 +136,7 @@ extension World {
         }
     }
 
-    /// I6: what a host promised, accepted and decided never goes back on the disk, but where somebody else
-    /// took it back.
+    /// I6: a host's ballot state on disk never regresses, unless it was rolled back externally.
     func checkBallotOnDisk(of host: HostIndex) {
         let mark = BallotMark(disk(of: hosts[host.row]).newest[host.row].newest)
         if mark < oracle.newestBallot[host.row] {
@@ -149,7 +147,7 @@ extension World {
             )
         }
         oracle.newestBallot[host.row] = mark
-        // On a copy it is not yet where all look.
+        // A record written to a copy is still missing from the shared statefile.
         oracle.isBallotLost[host.row] = hosts[host.row].copy != nil
     }
 }

@@ -27,7 +27,7 @@ extension World {
         daemonStarts(host)
     }
 
-    /// All that volatile memory held is gone.
+    /// Discards the host's volatile state.
     private func goDark(_ host: SimulatedHost) {
         daemonEnds(host)
         host.runNumber &+= 1
@@ -60,7 +60,7 @@ extension World {
         scheduleBoot(host)
     }
 
-    // MARK: Standing still
+    // MARK: Freezes
 
     func standStill(_ host: SimulatedHost, for length: TimeSpan, _ threads: HostThreads) {
         guard let run = host.run else { return }
@@ -73,7 +73,7 @@ extension World {
         queue.schedule(.thaws, at: end, host: host.place, run: host.runNumber)
     }
 
-    /// Everything of the host stands still for so long, its watchdog and its guests too.
+    /// Suspends the whole host for `length`, including its watchdog and guests.
     func sleep(_ host: SimulatedHost, for length: TimeSpan, clockCounts: Bool) {
         guard host.isUp else { return }
         if host.watchdog.isArmed {
@@ -84,7 +84,7 @@ extension World {
         standStill(host, for: length, .all)
     }
 
-    /// A freeze is over: what may run does, in an order that chance decides.
+    /// Ends a freeze and runs the runnable threads in random order.
     func thaw(_ host: SimulatedHost) {
         guard let run = host.run else { return }
         run.awaitsRival = false
@@ -105,7 +105,7 @@ extension World {
         return true
     }
 
-    /// A ballot record of `rival` landed: who waits for that goes on, at a moment of chance within a round.
+    /// Resumes the hosts that wait for a ballot record of `rival`, at a random time within one round.
     func wakeRivals(of rival: SimulatedHost) {
         for host in hosts where host.index != rival.index {
             guard let run = host.run, run.awaitsRival else { continue }
@@ -120,7 +120,7 @@ extension World {
 
     // MARK: Interruptions
 
-    /// Whether a fault strikes before the order that the engine loop has at hand; carries it out if so.
+    /// Injects a fault if one is due before the engine loop's next order, and returns whether it did.
     func strikeOrder(_ host: SimulatedHost, _ run: DaemonRun) -> Bool {
         for index in host.triggers.indices {
             let isMeant = run.engineLoop.withOrderAtHand { order, orders in

@@ -3,7 +3,7 @@ package import LivesetEngine
 package import NodeRuntime
 package import PoolModel
 
-/// What a test may ask of a world.
+/// Queries for tests.
 extension World {
     /// Whether the host's kernel runs.
     package func isUp(_ host: Int) -> Bool { hosts[host].isUp }
@@ -53,7 +53,7 @@ extension World {
     /// Whether the host counts itself storage-lost.
     package func isStorageLost(_ host: Int) -> Bool { hosts[host].isStorageLost }
 
-    /// Whether the host's watchdog counts.
+    /// Whether the host's watchdog is counting down.
     package func isArmed(_ host: Int) -> Bool { hosts[host].watchdog.isArmed }
 
     /// How long the host's lease lasts from now on; zero when it has none.
@@ -71,16 +71,16 @@ extension World {
     /// What the host's own file says.
     package func file(of host: Int) -> PersistedIncarnation? { hosts[host].file }
 
-    /// The slot of the host as it stands on the disk.
+    /// The slot of the host on the disk.
     package func slotOnDisk(of host: Int) -> Slot { disk.slot(of: HostIndex(host)).slot }
 
-    /// The newest ballot record of the host as it stands on the disk.
+    /// The newest ballot record of the host on the disk.
     package func ballotOnDisk(of host: Int) -> BallotRecord { disk.newest[host].newest }
 
-    /// Everything that the host's engine thinks; nil when no daemon runs.
+    /// The status of the host's engine; nil when no daemon runs.
     package func status(of host: Int) -> EngineStatus? { hosts[host].run?.engineLoop.status() }
 
-    /// What became of the datagrams that this run of the host's daemon received; nil when none runs.
+    /// The datagram counters of the host's current daemon run; nil when none runs.
     package func heartbeatCounters(of host: Int) -> HeartbeatCounters? {
         hosts[host].run?.engineLoop.currentStatistics().heartbeats
     }
@@ -97,8 +97,9 @@ extension World {
         }
     }
 
-    /// Whether the powered hosts agree on one view with just `expected` as members, nobody else in doubt, and
-    /// one of them acts as master.
+    /// Whether the powered hosts agree on one view whose members are exactly `expected`.
+    ///
+    /// One of them must act as master, and no other host may be in doubt.
     package func agrees(on expected: HostSet) -> Bool {
         var epoch: Epoch?
         for index in expected {
@@ -112,13 +113,13 @@ extension World {
         return expected.contains(HostIndex(master)) && hosts[master].view.master == HostIndex(master)
     }
 
-    /// Whether every host of the pool is in and one of them leads ([LIVE-1]).
+    /// Whether every host is a member with working storage, and one is master ([LIVE-1]).
     package var isWhole: Bool { agrees(on: all) && !hosts.contains { $0.isStorageLost } }
 
-    /// Lets time pass until the pool is whole; false when it is not by then.
+    /// Runs until the pool is whole; false when it is not by then.
     @discardableResult
     package func runUntilWhole(atMost limit: TimeSpan) -> Bool {
-        // Asked ten times a simulated second, not after every event: it walks all hosts.
+        // The check scans all hosts, so it runs ten times per simulated second, not after every event.
         let end = time + limit.nanoseconds
         while violation == nil, time < end {
             if isWhole { return true }
@@ -144,7 +145,7 @@ extension World {
         !entries(on: host, where: matches).isEmpty
     }
 
-    /// One line a host: where it stands.
+    /// One status line per host.
     var standings: String {
         hosts.map { host in
             let power =

@@ -1,7 +1,7 @@
 package import LivesetEngine
 import NodeRuntime
 
-/// Which clauses the runs of this world passed.
+/// Clause coverage of this world.
 extension World {
     /// Every clause that any host's engine, fence loop or manager has passed so far.
     package var reached: ClauseSet {
@@ -12,6 +12,6 @@ extension World {
         return set
     }
 
-    /// A run ends: what it passed stays known.
+    /// Keeps the clause coverage of a run that is ending.
     func keepReached(of run: DaemonRun) { passed.formUnion(run.engineLoop.status().reached) }
 }

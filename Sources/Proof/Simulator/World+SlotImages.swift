@@ -1,15 +1,14 @@
 package import PoolModel
 
-/// What stood in a host's slot on the disk at one moment, byte for byte.
+/// A byte-exact snapshot of a host's slot.
 package struct SlotImage: Sendable {
-    /// Whose slot.
     package let host: HostIndex
     let bytes: [UInt8]
 }
 
-/// Slots that go back: what a path does that executes a write again, long after it was done (hole H4).
+/// Slots that revert because a path repeats a write long after it completed (protocol hole H4).
 extension World {
-    /// What stands in a host's slot on the disk now.
+    /// Takes a snapshot of a host's slot on disk.
     package func slotImage(of host: Int) -> SlotImage {
         SlotImage(host: HostIndex(host), bytes: disk.slotBytes(of: HostIndex(host)))
     }

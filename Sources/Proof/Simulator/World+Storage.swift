@@ -6,7 +6,7 @@ import PoolModel
 extension World {
     // MARK: Rounds
 
-    /// The engine loop hands a round over; the storage loop must be idle.
+    /// Submits a round from the engine loop; the storage loop must be idle.
     func handOver(_ request: RoundRequest, of host: SimulatedHost, _ shared: RunSharedState) {
         guard shared.round == .idle else {
             return broken("ORDERS", "startRound while a round is under way on \(host.index)")
@@ -70,7 +70,9 @@ extension World {
         }
     }
 
-    /// Takes no time: what it finds was there before the round, and the round's own steps take theirs.
+    /// Reads the host's own slot in zero time.
+    ///
+    /// The content predates the round, and the other steps model the latency.
     private func readOwnSlot(_ host: SimulatedHost, _ run: DaemonRun) -> StatefileStep {
         guard host.path == .healthy else { return run.round.didRead(false, into: run.shared.result) }
         run.round.withReadArea { record, _ in disk(of: host).readSlot(of: host.index, into: &record) }
@@ -187,7 +189,7 @@ extension World {
         return host.nextIO.failsWrite || host.nextIO.tearsWrite
     }
 
-    /// A write that nobody waits for takes its time.
+    /// Delays an abandoned write by a random time.
     private func delay(_ index: Int) {
         operations[index].isDelayed = true
         let delay = random.span(.zero, settings.storage.latestLanding)
@@ -250,7 +252,7 @@ extension World {
         queue.schedule(.ioReachesDisk, at: time + delay.nanoseconds, host: Int(copy.machine), item: place)
     }
 
-    /// A read takes what stands on the medium now, if anyone still waits for it.
+    /// Reads the medium now, unless the read was abandoned.
     private func sample(_ index: Int, _ host: SimulatedHost) {
         operations[index].hasLanded = true
         guard let run = host.run, run.storage.current == index, !operations[index].isAbandoned else { return }
@@ -266,7 +268,7 @@ extension World {
         let operation = operations[index]
         let host = machine(operation.machine)
         guard let run = host.run, run.storage.current == index, !operation.isAbandoned else {
-            // An error was under way, or the answer to something done: it can land no more.
+            // The I/O has failed or is already done, so it can no longer land.
             return operations.remove(index)
         }
         if host.path == .stalled { return hold(index, host) }

@@ -1,4 +1,4 @@
-/// What is so in a world, whatever its hosts believe; for those who report on it truthfully.
+/// The actual state of the world, regardless of what its hosts believe.
 extension World {
     /// Whether the host has power, booting or up: what a fence agent would see.
     package func hasPower(_ host: Int) -> Bool { hosts[host].hasPower }

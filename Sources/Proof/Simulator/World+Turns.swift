@@ -2,10 +2,12 @@ import LivesetEngine
 import NodeRuntime
 import PoolModel
 
-/// The threads of the daemons: each takes a turn when it is woken, or when the instant is due that its last
-/// turn returned. A thread that stands still takes it when it thaws.
+/// Schedules the daemons' threads.
+///
+/// A thread takes a turn when it is woken or when the deadline from its last turn is due. A frozen thread
+/// takes the turn when it thaws.
 extension World {
-    /// Lets the woken threads of `host` run until none is left, or at their moments where waking takes time.
+    /// Runs the woken threads of `host` until none is left, or schedules them if waking takes time.
     func settle(_ host: SimulatedHost) {
         while violation == nil, let run = host.run {
             let woken = run.shared.woken.takeAll()
@@ -51,7 +53,7 @@ extension World {
         engineTurn(host)
     }
 
-    /// One turn of the engine loop, or as much of it as nothing stops.
+    /// Runs one turn of the engine loop, until it ends or a fault stops it.
     func engineTurn(_ host: SimulatedHost) {
         guard let run = host.run else { return }
         if run.engine.frozenUntil > time {
@@ -63,9 +65,9 @@ extension World {
         schedule(.engineTurn, &run.engine, at: next, of: host)
     }
 
-    /// A turn, act by act: before each order a fault may strike.
+    /// Runs a turn order by order, so that a fault can be injected before each.
     ///
-    /// Nil when it stopped on the way.
+    /// Returns nil if the turn was interrupted.
     private func carefulTurn(_ host: SimulatedHost, _ run: DaemonRun) -> MonotonicInstant? {
         run.shared.ordersAreLate = run.isStoppedAtOrder
         var mayStrike = !run.isStoppedAtOrder
@@ -100,7 +102,7 @@ extension World {
         fenceTurn(host)
     }
 
-    /// One turn of the fence loop, or its first half when something stops it between look and act.
+    /// Runs one turn of the fence loop; a fault may stop it between the lease check and the action.
     func fenceTurn(_ host: SimulatedHost) {
         guard let run = host.run else { return }
         if run.fence.frozenUntil > time {
@@ -131,7 +133,7 @@ extension World {
         fenceTurn(host)
     }
 
-    /// What the fence loop found by itself.
+    /// Records a self-fence that the fence loop started by itself.
     private func noteLatch(_ host: SimulatedHost, _ run: DaemonRun) {
         guard let reason = run.fenceLink.fenceReason else {
             run.notedFence = nil

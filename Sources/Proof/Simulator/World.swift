@@ -4,14 +4,12 @@ package import PoolModel
 import RuntimeFakes
 import StatefileLayout
 
-/// A pool of hosts whose daemons' loops, the shipped ones, run over a simulated disk, network, watchdog and
-/// clock.
+/// A pool of hosts that run the production daemon loops over a simulated disk, network, watchdog and clock.
 ///
-/// One seed decides everything, and time passes only in `run`. Faults are methods with names in words
-/// (World+Faults.swift). What the engines claim is checked after every step (World+Oracles.swift), and the
-/// first claim that does not hold stops the world: see `violation` and `report`.
+/// One seed determines everything, and time passes only in `run`. Each fault is a method
+/// (World+Faults.swift). Oracles check the engines' claims after every step (World+Oracles.swift). The first
+/// false claim stops the world: see `violation` and `report`.
 package final class World {
-    /// What the world was made of.
     package internal(set) var settings: WorldSettings
     /// What happened so far.
     package internal(set) var trace = Trace()
@@ -21,10 +19,10 @@ package final class World {
     var random: SeededRandom
     var queue = EventQueue()
     let hosts: [SimulatedHost]
-    /// Machines that run under the name of a host that is another one (World+Clones.swift).
+    /// Extra machines that run under the name of an existing host (World+Clones.swift).
     var clones: [SimulatedHost] = []
     let disk: SharedDisk
-    /// The statefile as it once was.
+    /// The newest snapshot of the statefile.
     var snapshot: SharedDisk?
     let operations: OperationPool
     var fabric: NetworkFabric
@@ -34,7 +32,7 @@ package final class World {
     var oracle: OracleMemory
     var guests: GuestBook
     var scripts: [@Sendable (World) -> Void] = []
-    /// The clauses that ended runs and the world's own parts have passed; see `reached`.
+    /// The clauses reached by finished runs and by the world's own components; see `reached`.
     var passed = ClauseSet()
     /// Every death certificate that any host issued.
     package internal(set) var certificates: [DeathCertificate] = []
@@ -46,12 +44,11 @@ package final class World {
     /// How many events were carried out.
     package private(set) var eventCount = 0
 
-    /// A calm world of `hosts` hosts, which all get power at its start.
+    /// Creates a fault-free world whose hosts all power on at the start.
     package convenience init(seed: UInt64, hosts: Int, timing: Timing = Timing(.fast)) {
         self.init(WorldSettings(seed: seed, hosts: hosts, timing: timing))
     }
 
-    /// The world that `settings` describe.
     package init(_ settings: WorldSettings) {
         self.settings = settings
         random = SeededRandom(seed: settings.seed)
@@ -99,7 +96,7 @@ package final class World {
     /// The key that all hosts of the pool have at its start.
     package static let keyAtStart: UInt64 = 0x5EED
 
-    /// What makes and checks the message codes of a host's daemon.
+    /// The authenticator with the host's keys.
     func authenticator(of host: SimulatedHost) -> SumAuthenticator {
         SumAuthenticator(key: host.key, previous: host.previousKey)
     }
@@ -116,19 +113,19 @@ package final class World {
     /// The pool's hosts.
     package var all: HostSet { HostSet(first: settings.hostCount) }
 
-    /// Changes what a host's engine is told at its next start: policy, weight, limits.
+    /// Changes the settings for the next start of a host's engine: policy, weight, limits.
     package func configure(_ host: Int, _ change: (inout EngineSettings) -> Void) {
         change(&hosts[host].settings)
     }
 
-    /// Lets time pass, until `length` is over or a promise is broken.
+    /// Runs until `length` is over or a promise is broken.
     package func run(for length: TimeSpan) {
         let end = time + length.nanoseconds
         while violation == nil, let event = queue.next(upTo: end) { carryOut(event) }
         if violation == nil { time = end }
     }
 
-    /// Lets time pass until `condition` holds, asked after every event; false when `limit` was over first.
+    /// Runs until `condition` holds, checking after every event; returns false on timeout.
     @discardableResult
     package func run(atMost limit: TimeSpan, until condition: (World) -> Bool) -> Bool {
         if condition(self) { return true }
@@ -141,7 +138,7 @@ package final class World {
         return false
     }
 
-    /// Has `act` done so long after the world's start, or at once when that is past.
+    /// Schedules `act` for `instant` after the world's start, or for now if that is in the past.
     package func at(_ instant: TimeSpan, do act: @escaping @Sendable (World) -> Void) {
         scripts.append(act)
         queue.schedule(.script, at: max(time, instant.nanoseconds), item: scripts.count - 1)
@@ -168,7 +165,7 @@ package final class World {
         settle(host)
     }
 
-    /// Events that belong to one run of a host's daemon or to one life of its power.
+    /// Handles an event that belongs to one daemon run or one power cycle of a host.
     private func carryOut(_ event: WorldEvent, on host: SimulatedHost) {
         switch event.kind {
         case .boots: kernelIsUp(host)
@@ -189,7 +186,7 @@ package final class World {
         }
     }
 
-    /// Keeps what happened on a host; what a clone of it does is told by `World+Clones.swift` alone.
+    /// Adds a host's event to the trace; only `World+Clones.swift` logs events of clones.
     func note(_ what: Happening, on host: SimulatedHost) {
         guard host.place < settings.hostCount else { return }
         trace.note(what, on: host.index, at: time)

@@ -1,13 +1,13 @@
 package import LivesetEngine
 package import SimulatorScenarios
 
-/// Which clauses random seeds reached, and which ones directed templates.
+/// The clause coverage of random seeds and of directed templates.
 package struct CoverageTable: Sendable {
     /// Runs of swarm seeds.
     package var seeds: ClauseCoverage
     /// Runs of templates.
     package private(set) var templates = ClauseCoverage()
-    /// What went wrong in templates, which hold for the engine as it is.
+    /// The failures of templates; a correct engine has none.
     package private(set) var failures: [String] = []
 
     /// What `seeds` reached, and no template yet.
@@ -31,7 +31,7 @@ package struct CoverageTable: Sendable {
     /// How many clauses were reached, in percent, rounded down.
     package var percent: Int { 100 * (Clause.allCases.count - unreached.count) / Clause.allCases.count }
 
-    /// One line a clause: how many seeds and templates reached it; the unreached first, then the rarest.
+    /// Lists how many seeds and templates reached each clause, least covered first.
     package var text: String {
         func key(_ clause: Clause) -> (Int, Int, UInt8) {
             let seeds = seeds.count(of: clause)

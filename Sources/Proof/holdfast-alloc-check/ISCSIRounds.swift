@@ -47,7 +47,7 @@ struct ISCSIRounds: ~Copyable {
         request.readsBallots = false
     }
 
-    /// A round as most are: one slot written, all slots read.
+    /// Runs a typical round, which writes one slot and reads all slots.
     mutating func turn() -> Bool {
         request.id += 1
         request.slot?.sequence = request.id

@@ -5,17 +5,18 @@ import NodeRuntime
 import PoolModel
 import RuntimeFakes
 
-/// Fails when the daemon's loops allocate in steady state: the gate behind "nothing allocates once it runs".
+/// Fails if the daemon's loops allocate memory in steady state.
 ///
-/// Three hosts form a pool in memory, run for a warm-up, and then for minutes of simulated time: heartbeats
-/// over two networks, rounds, feeds, status publications, the flight recorder with the smallest ring there
-/// is, so that segments end and begin, and, as a second scene, the loss of the whole statefile and its
-/// return. The third scene uses the real ports of Linux instead. To be built with `-c release`: a debug build
-/// allocates where the optimiser would not.
+/// Three hosts form a pool in memory, warm up, and then run for minutes of simulated time. The first scene
+/// covers heartbeats over two networks, rounds, feeds, status publications and the flight recorder. The
+/// recorder has the smallest ring, so its segments rotate. In the second scene the statefile is lost and
+/// returns. The third scene uses the real Linux ports. Build with `-c release`, because a debug build makes
+/// allocations that the optimiser removes.
 ///
-/// Exit status: 0 no allocation, 1 some, 2 a scene could not be played or the counting does not work.
-/// `--trap` ends at the first allocation, for a debugger. `--iscsi URL` counts those of rounds over iSCSI
-/// instead, on a unit of zeros that it formats; libiscsi makes some, so that is a figure and no gate.
+/// Exit status: 0 no allocation, 1 some, 2 a scene could not run or the counting does not work.
+///
+/// `--trap` stops at the first allocation, for a debugger. `--iscsi URL` formats a zeroed logical unit and
+/// counts the allocations of rounds over iSCSI instead. libiscsi allocates, so that count is only reported.
 @main
 struct AllocationCheck {
     static func main() {

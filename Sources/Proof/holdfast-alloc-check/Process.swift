@@ -1,7 +1,7 @@
 import FoundationEssentials
 import Glibc
 
-/// Ends the program with a status, after everything printed has left it.
+/// Flushes all output and exits with `status`.
 func exitProgram(_ status: Int32) -> Never {
     fflush(nil)
     exit(status)

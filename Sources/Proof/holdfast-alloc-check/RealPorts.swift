@@ -23,7 +23,7 @@ struct RealPorts: ~Copyable {
     private var received = 0
     private var buffer = AlignedBuffer(minimumByteCount: 4096)
 
-    /// Makes them; the statefile is a new file in `directory`.
+    /// Creates the ports; the statefile is a new file in `directory`.
     init(key: PoolKey, directory: String) throws {
         let waker = try Waker()
         let poller = try Poller(waker: waker)
@@ -79,7 +79,7 @@ struct RealPorts: ~Copyable {
         return try UDPTransport([NetworkEndpoint(name: address, bind: bind, peers: [:])])
     }
 
-    /// One use of everything: a datagram there, a look at the links, a wake, a round.
+    /// Uses each port once: sends a datagram, checks the links, wakes the poller and runs a round.
     mutating func turn() -> Bool {
         buffer.withBytes(in: 0..<600) { bytes in _ = left.send(bytes, to: RealPorts.peer, over: 0) }
         waker.wake()

@@ -10,31 +10,31 @@ struct Exhaust: ParsableCommand {
         abstract: "Search all interleavings within bounds: of the rules for leases, and of whole engines.",
         discussion: """
             The rules for leases, vouches and certificates are searched completely, with D at its exact bound, and one \
-            tick below it, where something has to be found. Pools of two and of three whole engines are searched with \
-            a bounded number of deviations. docs/EXHAUSTIVE.md tells what is left out.
+            tick below it, where a violation must be found. Pools of two and of three whole engines are searched with \
+            a bounded number of deviations. docs/EXHAUSTIVE.md lists what is left out.
 
             EXAMPLES:
               holdfast-sim exhaust --quick
               holdfast-sim exhaust --minutes 20 --json
 
             EXIT STATUS:
-              0  everything within the bounds was seen, and ended as it has to
-              1  a promise is broken, or a search that has to find something did not
+              0  all searches finished with the expected result
+              1  a promise is broken, or a search missed an expected violation
               2  wrong arguments
-              3  cut by time or memory; what was seen was clean
+              3  out of time or memory; no violation was found so far
             """
     )
 
-    @Flag(help: "Take the small bounds: seconds instead of minutes.")
+    @Flag(help: "Use the small bounds: seconds instead of minutes.")
     var quick = false
 
     @Option(help: "Only the searches whose name or bounds contain this, such as '3 whole engines'.")
     var only: String?
 
-    @Option(help: "End after so many minutes.")
+    @Option(help: "Stop after this many minutes.")
     var minutes: Double?
 
-    @Option(help: "The most memory for known states, in MiB.")
+    @Option(help: "The memory limit for visited states, in MiB.")
     var memory = 5120
 
     @Flag(help: "Print JSON for programs.")
@@ -46,8 +46,8 @@ struct Exhaust: ParsableCommand {
     #endif
 
     func validate() throws {
-        if let minutes, minutes <= 0 { throw ValidationError("--minutes is more than 0") }
-        if memory < 16 { throw ValidationError("--memory is at least 16 MiB") }
+        if let minutes, minutes <= 0 { throw ValidationError("--minutes must be more than 0") }
+        if memory < 16 { throw ValidationError("--memory must be at least 16 MiB") }
     }
 
     func run() throws {
@@ -114,7 +114,7 @@ struct Exhaust: ParsableCommand {
     }
 }
 
-/// Shows on a terminal how far the present search has come.
+/// Shows the progress of the current search on a terminal.
 private final class Ticker {
     private let isShown: Bool
     private let began = ContinuousClock.now

@@ -1,6 +1,6 @@
 import ArgumentParser
 
-/// What of a seed's trace is hashed, so that two builds can be held against each other.
+/// The part of a seed's trace that is hashed to compare two builds.
 enum HashedTrace: String, ExpressibleByArgument, CaseIterable {
     /// Faults, decisions, and what hosts see of each other.
     case events

@@ -7,7 +7,7 @@ struct HoldfastSim: ParsableCommand {
         commandName: "holdfast-sim",
         abstract: "Plays faults against simulated pools and checks every promise.",
         discussion: """
-            A scenario is a text that a person can read: how many hosts, what befalls them and when, and what has to \
+            A scenario is a readable text file that lists the hosts, the faults with their times, and what must \
             follow. A swarm draws scenarios from seeds; one that breaks a promise is written to a file, which plays \
             the same on every machine.
 

@@ -4,9 +4,9 @@ import SimulatorScenarios
 /// Plays the fault matrix and prints our outcome beside xhad's.
 struct Matrix: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Play the fault matrix, hold it against its bars, and print our outcome beside xhad's.",
+        abstract: "Play the fault matrix, check its limits, and print our outcome beside xhad's.",
         discussion: """
-            Bars (LIVE-2): a single fault stops one host at most; the whole array alone, or the whole network alone, \
+            Limits (LIVE-2): a single fault stops one host at most; the whole array alone, or the whole network alone, \
             stops none.
 
             EXAMPLES:
@@ -24,7 +24,7 @@ struct Matrix: ParsableCommand {
     @Flag(help: "Print the document docs/MATRIX.md.")
     var markdown = false
 
-    /// A row for programs.
+    /// A row of the JSON output.
     private struct Row: Encodable {
         let name: String
         let hosts: Int

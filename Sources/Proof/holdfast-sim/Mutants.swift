@@ -8,7 +8,7 @@ struct Mutants: ParsableCommand {
     static let configuration = CommandConfiguration(
         abstract: "Break the protocol on purpose, one clause at a time: each break has to be caught.",
         discussion: """
-            Without options each mutant meets the run that is known to catch it (docs/MUTANTS.md). This needs a build \
+            Without options each mutant gets the run that is known to catch it (docs/MUTANTS.md). This needs a build \
             with the mutants in it, which is for tests only: scripts/mutants.sh makes one and runs this.
 
             EXAMPLES:
@@ -20,16 +20,16 @@ struct Mutants: ParsableCommand {
     @Option(help: "Only these mutants, by name.")
     var only: [String] = []
 
-    @Flag(help: "Look for a catcher anew instead of trying the known one.")
+    @Flag(help: "Search for a run that catches each mutant instead of using the known one.")
     var search = false
 
-    @Option(help: "How long to look for each.")
+    @Option(help: "How long to search per mutant.")
     var seconds = 120
 
     @Option(help: "How many seeds of each template and of the swarm to try.")
     var seeds: UInt64 = 50
 
-    @Option(help: "Only this template; tells the end of the trace of what is caught, or of the last run.")
+    @Option(help: "Use only this template; print the end of the trace of the failing or last run.")
     var with: String?
 
     @Flag(help: "Print the table of docs/MUTANTS.md.")
@@ -92,7 +92,7 @@ struct Mutants: ParsableCommand {
     extension MutantHunt.Result {
         private var seconds: String { "\((length / .milliseconds(10)).rounded() / 100)" }
 
-        /// For people.
+        /// The result as a line of text.
         var line: String {
             guard let catcher else { return "SURVIVED \(mutant.rawValue) (\(runs) runs, \(seconds) s)" }
             let how = failure.map { "\(runs) runs, \(seconds) s: \($0)" } ?? "see docs/MUTANTS.md"

@@ -14,7 +14,7 @@ struct NumberRange: ExpressibleByArgument {
         }
         let first = UInt64(argument[..<dots.lowerBound])
         let last = UInt64(argument[dots.upperBound...])
-        // A range that cannot be counted is a slip of the finger, and never played to its end.
+        // A range too large to count must be a typo and would never finish.
         guard let first, let last, first <= last, last - first < UInt64(Int.max) else { return nil }
         numbers = first...last
     }

@@ -6,9 +6,9 @@ import SimulatorProof
 struct PlayTemplates: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "templates",
-        abstract: "Play the directed scenarios in which one clause matters each; a seed plays a variant.",
+        abstract: "Play the directed scenarios that each test one clause; each seed plays a variant.",
         discussion: """
-            Every template holds for the engine as it is, whatever the seed. They reach the clauses that random \
+            Every template passes on the unmodified engine with any seed. They reach the clauses that random \
             faults seldom reach, and catch the mutants (docs/MUTANTS.md).
 
             EXAMPLES:
@@ -18,16 +18,16 @@ struct PlayTemplates: ParsableCommand {
             """
     )
 
-    @Option(help: "The seeds that each template is played with, as A..B or one alone.")
+    @Option(help: "The seeds that each template is played with, as A..B or a single number.")
     var seeds = NumberRange(1...2)
 
     @Option(help: "Only the template of this name.")
     var only: String?
 
-    @Flag(help: "Tell the end of the trace of each run.")
+    @Flag(help: "Print the end of the trace of each run.")
     var trace = false
 
-    @Flag(help: "Say which templates there are, and play none.")
+    @Flag(help: "List the templates without playing them.")
     var list = false
 
     func validate() throws {

@@ -2,9 +2,9 @@ import ArgumentParser
 import FlightReplay
 import PoolModel
 
-/// How much of a field recording `replay` shows.
+/// The options that select how much of a flight recording `replay` shows.
 struct ReplayFlight: ParsableArguments {
-    // A place that counts from the end begins with a dash.
+    // An offset from the end begins with a dash.
     @Option(
         parsing: .unconditional,
         help: ArgumentHelp(
@@ -23,7 +23,7 @@ struct ReplayFlight: ParsableArguments {
     @Flag(help: "Recordings: leave out steps that decided nothing.")
     var decisionsOnly = false
 
-    @Flag(help: "Recordings: print one JSON object a line for programs.")
+    @Flag(help: "Recordings: print one JSON object per line.")
     var json = false
 
     /// Whether any of these was given.
@@ -42,10 +42,10 @@ struct ReplayFlight: ParsableArguments {
     private func place(_ text: String?, _ name: String) throws -> TimeSpan? {
         guard let text else { return nil }
         if let place = ReplayOptions.place(text) { return place }
-        throw ValidationError("\(name) \(text) is no time such as 90s, 1.5min or -30s")
+        throw ValidationError("\(name) \(text) is not a time such as 90s, 1.5min or -30s")
     }
 
-    /// Plays the recording; whether this program decides as the recorded one did.
+    /// Replays the recording and returns whether this program makes the recorded decisions.
     func play(_ file: String) throws -> Bool {
         try FlightReplay.print(file: file, options: options()).isFaithful
     }

@@ -2,7 +2,7 @@ import ArgumentParser
 import PoolModel
 import SimulatorScenarios
 
-/// Plays scenarios and says whether all that they expect came true.
+/// Plays scenarios and reports whether their expectations hold.
 struct RunScenarios: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "run",
@@ -25,16 +25,16 @@ struct RunScenarios: ParsableCommand {
     @Flag(help: "Print the decisions of each run.")
     var trace = false
 
-    @Flag(help: "Write the golden traces anew instead of comparing them.")
+    @Flag(help: "Rewrite the golden traces instead of comparing them.")
     var updateGolden = false
 
-    @Flag(help: "Only say what did not hold.")
+    @Flag(help: "Print only failures.")
     var quiet = false
 
     @Flag(help: "Print JSON for programs instead of text for people.")
     var json = false
 
-    /// A run for programs.
+    /// A run in the JSON output.
     private struct Run: Encodable {
         let file: String
         let title: String
@@ -52,7 +52,7 @@ struct RunScenarios: ParsableCommand {
     }
 
     func run() throws {
-        // All are read first: a slip in the last one is told before the others are played.
+        // Parse all files first, so that a mistake in any of them is reported at once.
         let scenarios = try files.map { try ScenarioFile(path: $0) }
         var runs: [Run] = []
         for file in scenarios {
@@ -70,7 +70,7 @@ struct RunScenarios: ParsableCommand {
         if failed > 0 { throw SimExit.broken }
     }
 
-    /// What did not hold, the golden trace included; or writes that anew.
+    /// Returns the failures, including a golden trace mismatch, unless the golden trace is being updated.
     private func objections(_ file: ScenarioFile, _ playback: Playback) throws -> [String] {
         guard playback.holds else { return playback.failures.map(\.reason) }
         if updateGolden {

@@ -1,9 +1,8 @@
 import FoundationEssentials
 import SimulatorScenarios
 
-/// A scenario and the files that it lives in: the text, and beside it the golden trace.
+/// A scenario with its text file and the golden trace beside it.
 struct ScenarioFile {
-    /// What a scenario's file is called.
     static let suffix = ".scenario"
 
     let path: String
@@ -22,7 +21,6 @@ struct ScenarioFile {
         }
     }
 
-    /// Where the golden trace stands.
     var goldenPath: String { path.hasSuffix(Self.suffix) ? path.dropLast(9) + ".golden" : path + ".golden" }
 
     /// The golden trace; nil when there is none.
@@ -63,17 +61,17 @@ struct ScenarioFile {
         }
     }
 
-    /// Why there is no text at a path.
+    /// Explains why the file at `path` cannot be read.
     private static func obstacle(_ path: String) -> String {
         var isFolder = false
         guard FileManager.default.fileExists(atPath: path, isDirectory: &isFolder) else {
             return "there is no file \(path)"
         }
         if isFolder { return "\(path) is a folder; name files in it, such as \(path)/*\(suffix)" }
-        return "\(path) cannot be read: this user may not, or it is no UTF-8 text"
+        return "\(path) cannot be read: permission is denied, or it is not UTF-8 text"
     }
 
-    /// Ends the command where a folder to write to is missing, before hours of work are lost for it.
+    /// Fails early if an output folder is missing, so that hours of work are not lost.
     static func mustBeFolder(_ path: String, option: String) throws(SimExit) {
         var isFolder = false
         guard FileManager.default.fileExists(atPath: path, isDirectory: &isFolder), isFolder else {

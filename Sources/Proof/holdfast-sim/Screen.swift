@@ -1,7 +1,7 @@
 import FoundationEssentials
 import Glibc
 
-/// Text for people; on a terminal a verdict at the beginning of a line has its colour.
+/// Prints text, and colours a verdict at the start of a line on a terminal.
 enum Screen {
     private static let isColoured: Bool = {
         let environment = ProcessInfo.processInfo.environment

@@ -17,10 +17,10 @@ struct Shrink: ParsableCommand {
     @Argument(help: "The scenario's file.", completion: .file(extensions: ["scenario"]))
     var file: String
 
-    @Option(help: "How many runs to spend at most.")
+    @Option(help: "The maximum number of runs.")
     var runs = 2000
 
-    @Option(help: "With how many seeds each candidate is tried.")
+    @Option(help: "The number of seeds to try per candidate.")
     var seeds = 2
 
     @Option(name: .shortAndLong, help: "Where to write the result.", completion: .file())

@@ -1,10 +1,10 @@
 import Glibc
 
-/// How a command ends when not all held.
+/// The ways in which a command can fail.
 enum SimExit: Error {
-    /// A promise or an expectation did not hold; all about it was said.
+    /// A promise or an expectation failed; the details are already printed.
     case broken
-    /// The arguments or a file make no sense; the sentence says what is wrong.
+    /// The arguments or a file are invalid; the message says why.
     case usage(String)
 
     /// The table for help texts.
@@ -13,10 +13,10 @@ enum SimExit: Error {
           0  all held
           1  a promise or an expectation did not hold
           2  wrong arguments, or a file that cannot be read, understood or written
-          3  'exhaust' only: cut by time or memory; what was seen was clean
+          3  'exhaust' only: out of time or memory; no violation was found so far
         """
 
-    /// Says the sentence on standard error and ends the program.
+    /// Prints the message on standard error and exits.
     func leave() -> Never {
         fflush(nil)
         switch self {

@@ -2,7 +2,7 @@ import FoundationEssentials
 import SimulatorProof
 import SimulatorScenarios
 
-/// What a swarm came to.
+/// The result of a swarm.
 struct SwarmReport {
     /// A seed that broke a promise.
     struct Failure {
@@ -11,7 +11,7 @@ struct SwarmReport {
         let scenario: Scenario
     }
 
-    /// The same for programs.
+    /// The JSON form of the report.
     private struct Document: Encodable {
         struct Found: Encodable {
             let seed: UInt64
@@ -29,7 +29,7 @@ struct SwarmReport {
         let restartedVMs: Int
         let fences: [String: Int]
         let certificates: [String: Int]
-        /// These two with `--coverage` only.
+        /// These two fields are set only with `--coverage`.
         let unreachedClauses: [String]?
         let failedTemplates: [String]?
     }
@@ -38,9 +38,9 @@ struct SwarmReport {
     let tally: Tally
     let seconds: Double
     let failures: [Failure]
-    /// The hash of each seed's trace, where it was asked for.
+    /// The hash of each seed's trace, if requested.
     let hashes: [(seed: UInt64, hash: UInt64)]
-    /// Which clauses were reached; nil where nobody asked.
+    /// The clause coverage, if requested.
     var coverage: CoverageTable?
 
     /// Whether no promise broke and, where that was asked, every clause was reached.
@@ -50,7 +50,6 @@ struct SwarmReport {
 
     private var rate: Double { tally.poolHours / max(seconds, 0.001) }
 
-    /// For people.
     var text: String {
         func list(_ counts: [(String, Int)]) -> String {
             counts.map { "\($0.0) \($0.1)" }.joined(separator: ", ")
@@ -62,12 +61,11 @@ struct SwarmReport {
             views          \(tally.views)
             fences         \(list(tally.fencesInWords.map { ($0.reason, $0.count) }))
             certificates   \(list(tally.certificatesInWords.map { ($0.clause, $0.count) }))
-            VMs       \(tally.restarts) restarted
+            VMs            \(tally.restarts) restarted
 
             """
     }
 
-    /// For programs.
     var json: String {
         get throws {
             let document = Document(
@@ -94,7 +92,7 @@ struct SwarmReport {
 }
 
 extension Double {
-    /// With so many decimals.
+    /// Formats the number with `decimals` decimal places.
     func shown(_ decimals: Int) -> String {
         var factor = 1.0
         for _ in 0..<decimals { factor *= 10 }

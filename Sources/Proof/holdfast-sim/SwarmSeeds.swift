@@ -10,9 +10,9 @@ struct SwarmSeeds: ParsableCommand {
         commandName: "swarm",
         abstract: "Play random faults by seed; write a scenario file for each seed that breaks a promise.",
         discussion: """
-            A seed decides everything: how many hosts of the range, the times where the profile is 'mixed', \
-            the manners of its world, and every fault with its instant. Phases of faults take turns with a \
-            mended, calm pool, which has to become whole each time, with every machine running (LIVE-1).
+            A seed decides everything: the host count within the range, the timing if the profile is 'mixed', \
+            the world's settings, and every fault with its time. After each phase of faults, the pool is \
+            repaired and must recover completely, with every VM running (LIVE-1).
 
             EXAMPLES:
               holdfast-sim swarm --seeds 1..200 --hosts 2..5
@@ -22,30 +22,30 @@ struct SwarmSeeds: ParsableCommand {
             """
     )
 
-    @Option(help: "The seeds, as A..B or one alone.")
+    @Option(help: "The seeds, as A..B or a single number.")
     var seeds = NumberRange(1...100)
 
-    @Option(help: "How many hosts; the seed decides where it is a range.")
+    @Option(help: "The number of hosts, or a range from which the seed chooses.")
     var hosts = NumberRange(2...5)
 
-    @Option(help: "Simulated hours a seed; without it one phase of faults, 90 s with fast times.")
+    @Option(help: "Simulated hours per seed. The default is one phase of faults, 90 s with fast timing.")
     var hours: Double?
 
     @Option(help: "How many seeds are played at the same time.")
     var jobs = min(64, max(1, Int(sysconf(Int32(_SC_NPROCESSORS_ONLN)))))
 
-    @Option(help: "The times: fast, default, conservative, or mixed: the seed decides.")
+    @Option(help: "The timing profile: fast, default, conservative, or mixed (chosen by the seed).")
     var profile = SwarmSeeds.mixed
 
     @Option(help: "The folder for the scenarios of seeds that break a promise.", completion: .directory)
     var found = "."
 
-    @Flag(help: "Go on after a seed that breaks a promise.")
+    @Flag(help: "Continue after a seed that breaks a promise.")
     var keepGoing = false
 
     @Flag(
         help:
-            "Say which clauses of docs/PROTOCOL.md were reached, by the seeds and by templates; all must be."
+            "Report which clauses of docs/PROTOCOL.md the seeds and templates reach; fail if any is missed."
     )
     var coverage = false
 
@@ -58,7 +58,7 @@ struct SwarmSeeds: ParsableCommand {
     @Flag(help: "Print JSON for programs instead of text for people.")
     var json = false
 
-    /// The seed decides: half of them have the times of fast, a quarter each the others'.
+    /// The profile chosen by seed: half of the seeds use `fast`, and a quarter use each other profile.
     static let mixed = "mixed"
 
     func validate() throws {

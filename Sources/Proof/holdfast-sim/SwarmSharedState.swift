@@ -3,8 +3,9 @@ import Glibc
 import SimulatorScenarios
 import Synchronization
 
-/// Hands seeds out to workers and gathers what they found; each worker plays one seed at a time in a world of
-/// its own.
+/// Distributes seeds to workers and collects their results.
+///
+/// Each worker plays one seed at a time in its own world.
 final class SwarmSharedState: Sendable {
     private struct State {
         var next: UInt64?
@@ -34,7 +35,7 @@ final class SwarmSharedState: Sendable {
         state = Mutex(State(next: seeds.lowerBound, lastShown: began))
     }
 
-    /// Plays all seeds on so many threads; returns when they are done, or a promise broke.
+    /// Plays all seeds on `jobs` threads; returns when they are done or a promise breaks.
     func work(jobs: Int, _ scenario: @Sendable (UInt64) -> Scenario) {
         DispatchQueue.concurrentPerform(iterations: jobs) { _ in
             while let seed = takeSeed() {

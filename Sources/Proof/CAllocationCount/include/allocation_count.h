@@ -1,4 +1,4 @@
-/* Counts the heap allocations of this program by standing in front of malloc and its relatives. */
+/* Counts the heap allocations of this program by interposing malloc and related functions. */
 #pragma once
 #include <stdint.h>
 
@@ -7,6 +7,6 @@
 uint64_t allocation_count(void);
 /* How many bytes were asked for. */
 uint64_t allocation_bytes(void);
-/* Ends the program at the next allocation of this thread, with a core at the place: for finding it in a
+/* Ends the program at the next allocation of this thread, with a core dump that locates it in a
    debugger. */
 void allocation_trap(int on);

@@ -1,10 +1,10 @@
-/// A state of the core in three words.
+/// A core state, packed into three words.
 struct CoreKey: BitwiseCopyable, Hashable {
     var first: UInt64 = 0
     var second: UInt64 = 0
     var third: UInt64 = 0
 
-    /// Spreads the three words over one.
+    /// A hash of the three words.
     var mixed: UInt64 {
         var hash = first &* 0x9E37_79B9_7F4A_7C15
         hash = (hash ^ (hash >> 32) ^ second) &* 0xBF58_476D_1CE4_E5B9
@@ -21,7 +21,7 @@ struct CoreKey: BitwiseCopyable, Hashable {
 
     private init() {}
 
-    /// The state that it stands for.
+    /// The unpacked state.
     var state: CoreState {
         var state = CoreState()
         var unpacker = Unpacker(key: self)

@@ -1,8 +1,8 @@
-// Equal situations are equal states: what decides nothing any more is forgotten, contents are named anew.
+// Maps equivalent situations to one state: clears irrelevant fields and renumbers the slot contents.
 extension CoreModel {
     func canonical(_ state: CoreState) -> CoreState {
         var state = state
-        // Who has a feed in hand, or will never feed again, gains nothing from a lease any more.
+        // A lease no longer helps a victim that has a pending feed or will never feed again.
         if plan.isReduced, state.check > 0 || state.isLatched == 1 { state.lease = 0 }
         if state.lease == 0 { forgetProofs(&state) }
         forgetTerms(&state)
@@ -15,8 +15,9 @@ extension CoreModel {
         return state
     }
 
-    /// A lease that is over is not renewed: what could renew it is gone, and what the victim or a voucher of
-    /// the old epoch still writes could only make the certifier wait longer.
+    /// Drops all proofs, because an expired lease is never renewed.
+    ///
+    /// Further writes by the victim, or by a voucher in the old epoch, could only delay the certifier.
     private func forgetProofs(_ state: inout CoreState) {
         (state.round, state.roundHasLanded, state.write) = (0, 0, CoreState.none)
         state.grant = 0
@@ -29,21 +30,22 @@ extension CoreModel {
         if state.voucherLate.showsRemoval == 0 { state.voucherLate = .nothing }
     }
 
-    /// A term of E that lies before the first sight of the victim's slot never decides: that sight only
-    /// grows.
+    /// Drops the terms of E that precede the first sight of the victim's slot.
+    ///
+    /// They never matter, because that instant only moves forward.
     private func forgetTerms(_ state: inout CoreState) {
         let oldest = UInt8(plan.oldest)
         if state.ownPromise >= state.seenAge { state.ownPromise = oldest }
         if state.departure > state.seenAge { state.departure = oldest + 1 }
-        // A slot that tells of the promise late states it too young: to forget it is bolder, and no less
-        // safe.
+        // A slot that reports the promise late understates its age. Dropping the promise only lets the
+        // certifier act sooner, so it hides no violation.
         if plan.isReduced, state.promise >= state.seenAge, state.pendingGrant == 0 { state.promise = oldest }
         if state.gapEnd >= state.seenAge { state.gapEnd = oldest }
         // The voucher's term is at most G after the first sight of its slot.
         if state.voucherSeenAge >= state.seenAge + UInt8(plan.grace) { state.voucherSeenAge = oldest }
     }
 
-    /// What only an option of the plan looks at.
+    /// Clears the fields that only a disabled option of the plan reads.
     private func forgetUnused(_ state: inout CoreState) {
         if !plan.pathMayRepeatWrites { state.removal = min(state.removal, 1) }
         if !plan.countsGaps { (state.lastRead, state.gapEnd) = (0, UInt8(plan.oldest)) }
@@ -52,12 +54,12 @@ extension CoreModel {
 
     private func forgetVoucher(_ state: inout CoreState) {
         if state.voucherAdopted == 1 {
-            // It never grants again, unless a check is under way that came before (H12).
+            // The voucher never grants again, unless an earlier check is still pending (H12).
             if state.pendingGrant == 0 { (state.heard, state.hasGranted) = (UInt8(plan.grace), 0) }
             (state.good, state.isVouchOnDisk, state.inQuarantine) = (0, 0, 0)
         }
         if state.departure > 0 {
-            // The term of E is known and stays: nothing that the voucher writes matters any more.
+            // The term of E is final, so later writes of the voucher do not matter.
             (state.voucherRound, state.voucherRoundHasLanded) = (0, 0)
             (state.voucherWrite, state.voucherLate) = (.nothing, .nothing)
             state.voucherDisk = VoucherContent(rank: 0, showsRemoval: 1)
@@ -78,8 +80,10 @@ extension CoreModel {
         if state.voucherNewest.showsRemoval == 0 { state.voucherNewest = .nothing }
     }
 
-    /// Names the contents of the old epoch in the order of the fields, for they are alike but for being
-    /// different, and those of the new epoch after them, in the order of writing.
+    /// Renumbers the contents of the voucher's slot.
+    ///
+    /// Contents of the old epoch come first, in field order, because only their identity matters. Contents of
+    /// the new epoch follow in write order.
     private func nameVoucherContents(_ state: inout CoreState) {
         var names = ContentNames()
         names.nameOld(&state.voucherDisk)
@@ -101,7 +105,7 @@ extension CoreModel {
         names.nameNew(&state.voucherNewest)
     }
 
-    /// In the order of the fields: the disk holds content 0.
+    /// Renumbers the contents of the victim's slot in field order, so the disk holds content 0.
     private func nameVictimContents(_ state: inout CoreState) {
         var names = ContentNames()
         state.disk = names.name(state.disk)
@@ -120,7 +124,7 @@ private struct ContentNames {
     private var count: UInt8 = 0
     private var newRanks: UInt8 = 0
 
-    /// The name of what was called `old`, in the order of asking.
+    /// Returns the new name for `old`; names are assigned in call order.
     mutating func name(_ old: UInt8) -> UInt8 {
         guard old != CoreState.none else { return old }
         let place = UInt64(old) * 4

@@ -8,7 +8,7 @@ extension CoreModel {
         var after = state
         if state.read == 0 {
             after.read = 1
-            // A read that is issued before it takes anything is only older.
+            // Issuing a read before it samples a slot only makes the read older.
             guard plan.isReduced else { return add(.issuesRead, after) }
         }
         if state.sample == CoreState.none {
@@ -34,7 +34,7 @@ extension CoreModel {
         }
     }
 
-    /// A read that has taken both slots certifies the sooner, the sooner it completes.
+    /// Completes a fully sampled read at once in a reduced search, because that certifies earliest.
     private mutating func sampled(_ move: CoreMove, _ state: CoreState) {
         let hasVoucher = state.voucherSample.exists || state.departure > 0
         if plan.isReduced, state.sample != CoreState.none, hasVoucher {
@@ -51,7 +51,7 @@ extension CoreModel {
         take(memory, into: &after)
         add(.certifierAdopts, after)
         guard plan.certifierGrants, state.lease > 0 else { return }
-        // Dated by the newest heartbeat: an older one would only give a shorter lease.
+        // The grant uses the newest heartbeat. An older one would only give a shorter lease.
         after = state
         after.ownPromise = 0
         after.grant = 1

@@ -7,8 +7,8 @@ extension CoreModel {
         moveFence(state)
         moveRound(state)
         guard state.lease > 0, state.grant > 0 else { return }
-        // Dated by the sending of the heartbeat that it echoes; an older grant in flight beside the newest
-        // one would only give a shorter lease, so the newest is all that is kept.
+        // A grant is dated by the send time of the heartbeat that it echoes. Only the newest grant in flight
+        // is kept, because an older one would give a shorter lease.
         var after = state
         let age = plan.slips.contains(.grantDatedAtReceipt) ? 0 : Int(state.grant) - 1
         after.grant = 0
@@ -21,9 +21,9 @@ extension CoreModel {
         guard state.isLatched == 0 else { return }
         var after = state
         if state.check == 0 {
-            // The later the check that a stop follows, the longer lives the victim.
+            // The victim lives longest when the stall follows the last possible check.
             guard !plan.isReduced || plan.stopsBeforeFeed && state.lease == 1 else { return }
-            // A check that fails only ends the feeding, which nothing takes back: no violation comes of it.
+            // A failed check ends the feeding permanently, so it cannot cause a violation.
             guard fence.turn(leaseLeft: Int(state.lease), stop: 0).feeds else { return }
             after.check = 1
             add(.check, after)
@@ -33,8 +33,8 @@ extension CoreModel {
         let turn = fence.turn(leaseLeft: 1, stop: Int(state.check) - 1)
         after.check = 0
         if turn.feeds { after.dog = UInt8(plan.watchdog) }
-        // What the loop fires in its second look fails here, so that the feed stands; but it never feeds
-        // again, unless a later lease came meanwhile.
+        // The reset that the loop fires after its second check fails here, so the feed takes effect. The loop
+        // never feeds again, unless the lease was renewed meanwhile.
         if turn.latches, state.lease == 0 { after.isLatched = 1 }
         add(.feed, after)
     }
@@ -77,7 +77,7 @@ extension CoreModel {
             var after = state
             after.disk = state.write
             after.roundHasLanded = 1
-            // The sooner the round completes, the sooner has the victim its lease.
+            // Completing the round at once gives the victim its lease earliest.
             if plan.isReduced, !readsRemoval(state) { completeRound(&after) }
             landed(.writeLands, after)
         }
@@ -95,7 +95,7 @@ extension CoreModel {
         }
     }
 
-    /// One write that may land again is kept, whichever.
+    /// Records a landed write; the model keeps one arbitrary write that may land again.
     private mutating func landed(_ move: CoreMove, _ state: CoreState) {
         add(move, state)
         guard plan.repeats != .never else { return }

@@ -16,14 +16,14 @@ extension CoreModel {
             var after = state
             after.heard = age
             after.hasGranted = 0
-            // To hear now and to grant later is to hear later, for a heartbeat may be late.
+            // Receiving now and granting later is equivalent to receiving a delayed heartbeat.
             if plan.isReduced { moveGrant(after) } else { add(.hears, after) }
         }
     }
 
     private mutating func moveGrant(_ state: CoreState) {
         if state.pendingGrant > 0 {
-            // H12: the check is old, the sequence is new, the date is the check's.
+            // H12: the grant combines a new sequence with the time of an old check.
             guard state.heard < UInt8(plan.grace), state.hasGranted == 0 else { return }
             var after = state
             promise(&after)
@@ -43,7 +43,7 @@ extension CoreModel {
         add(.grants, after)
     }
 
-    /// Composed: from here on the content stands, whenever it arrives.
+    /// Composes a grant, whose content is then fixed no matter when it arrives.
     private func promise(_ state: inout CoreState) {
         state.hasGranted = 1
         state.promise = 0
@@ -83,7 +83,7 @@ extension CoreModel {
             add(.voucherRestarts, after)
         }
         if state.inQuarantine == 1 {
-            // What had not landed by now never does.
+            // A write that has not landed by now never lands.
             var after = state
             after.inQuarantine = 0
             after.voucherLate = .nothing
@@ -103,9 +103,8 @@ extension CoreModel {
     private mutating func moveVoucherRound(_ state: CoreState) {
         var after = state
         if state.voucherRound == 0 {
-            // Without the lease, a slot of the old epoch could only make the certifier wait longer. One of
-            // the new epoch is written, in a reduced search, when the certifier's read takes it: then its
-            // age is exact.
+            // Without the lease, a slot of the old epoch could only delay the certifier. A reduced search
+            // writes a slot of the new epoch just when the certifier reads it, so its age is exact.
             guard state.voucherAdopted == 0 ? state.lease > 0 : !plan.isReduced else { return }
             after.voucherRound = 1
             after.voucherRoundHasLanded = 0
@@ -125,7 +124,7 @@ extension CoreModel {
         if state.voucherRoundHasLanded == 0 {
             after.voucherDisk = state.voucherWrite
             after.voucherRoundHasLanded = 1
-            // The sooner the round completes, the sooner may the voucher grant.
+            // Completing the round at once lets the voucher grant earliest.
             if plan.isReduced { completeVoucherRound(&after) }
             add(.voucherWriteLands, after)
         } else {

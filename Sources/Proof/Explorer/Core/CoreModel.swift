@@ -1,28 +1,28 @@
 import LivesetEngine
 import PoolModel
 
-/// The moves of the core: who may do what in a state, and what follows.
+/// The transitions of the core model.
 ///
-/// What a rule decides is asked of the shipped deciders (`CoreDeciders`, `FenceDecisions`); this only knows
-/// what can happen to messages, I/O and programs. Reductions, each of which loses no violation, are told
-/// where they are made.
+/// The production deciders (`CoreDeciders`, `FenceDecisions`) apply the rules. This type only models what can
+/// happen to messages, I/O and programs. No reduction hides a violation; each is explained where it is made.
 struct CoreModel {
     let plan: CorePlan
     let fence: FenceDecisions
     var deciders: CoreDeciders
     let timing: Timing
-    /// The states that follow, refilled by each `expand`.
+    /// The successor states, refilled by each `expand`.
     var next: [(move: CoreMove, state: CoreState)] = []
-    /// The expanded state has a move that is a certificate: the victim lives, so the promise is broken.
+    /// Whether the expanded state allows a death certificate while the victim is still alive.
     var isViolated = false
 
     /// The length of a tick.
     ///
-    /// The milliseconds of grant ages and the stretch for clock errors stay far below
-    /// it.
+    /// The millisecond resolution of grant ages and the allowance for clock errors are much smaller.
     static let tick = TimeSpan.seconds(1)
     static let now = MonotonicInstant(nanoseconds: 1_000_000_000_000)
-    /// Less than a tick and more than G times the stretch: in whole ticks, comparisons are exact.
+    /// A margin that makes comparisons of whole ticks exact.
+    ///
+    /// It is less than a tick and more than G times the allowance for clock errors.
     private static let sliver = TimeSpan.milliseconds(20)
 
     init(_ plan: CorePlan) {
@@ -31,7 +31,7 @@ struct CoreModel {
         precondition(plan.oldest <= 15, "D + G + 1 is at most 15 ticks")
         precondition(plan.storageTimeout <= plan.grace, "Ts is at most G")
         self.plan = plan
-        // `Timing` refuses nothing by itself, only `check` does: a search may count in any ticks.
+        // Only `Timing.check` validates times, so a search may use any number of ticks.
         var timing = Timing(.fast)
         timing.grace = CoreModel.tick * plan.grace
         timing.watchdog = CoreModel.tick * plan.watchdog
@@ -51,7 +51,7 @@ struct CoreModel {
         )
     }
 
-    /// The start: everybody has just done a good round, everybody has seen it, nobody has promised anything.
+    /// The initial state: all hosts have just completed and seen a good round, and no promise exists.
     var start: CoreState {
         var state = CoreState()
         state.lease = UInt8(plan.grace)
@@ -62,8 +62,7 @@ struct CoreModel {
         state.gapEnd = UInt8(plan.oldest)
         state.voucherDisk.rank = 0
         state.voucherSeen.rank = 0
-        // The sooner the certifier adopts, the sooner may it certify; what it promises itself, it promises
-        // before.
+        // Adopting at once lets the certifier certify earliest. Its own promises must precede the adoption.
         if plan.isReduced, !plan.certifierGrants, !plan.victimReadsViews { state.removal = 1 }
         return canonical(state)
     }
@@ -84,7 +83,7 @@ struct CoreModel {
 
     mutating func add(_ move: CoreMove, _ state: CoreState) { next.append((move, canonical(state))) }
 
-    /// A tick passes; a victim that its watchdog resets in it leaves the search.
+    /// Advances one tick; the branch ends if the watchdog resets the victim during it.
     private mutating func pass(_ state: CoreState) {
         guard state.dog > 1 else { return }
         var state = state
@@ -107,25 +106,25 @@ struct CoreModel {
         grow(&state.good, to: plan.storageTimeout)
         grow(&state.lastRead, to: plan.storageTimeout + 1)
         expire(&state)
-        // Feeding is never worse for a victim that wants to live: a reduced search feeds at every tick.
+        // Feeding never shortens the victim's life, so a reduced search feeds at every tick.
         if plan.isReduced, state.lease > 0, state.isLatched == 0, state.check == 0 {
             state.dog = UInt8(plan.watchdog)
         }
         add(.tick, state)
     }
 
-    /// A field that holds an age up to `limit`.
+    /// Increments an age, up to `limit`.
     private func grow(_ field: inout UInt8, to limit: Int) { field = min(field + 1, UInt8(limit)) }
 
-    /// A field that holds 0 or 1 + an age.
+    /// Increments a field that holds 1 + an age, unless it is 0.
     private func grow(_ field: inout UInt8) {
         if field > 0 { grow(&field, to: plan.oldest + 1) }
     }
 
-    /// What has grown too old to matter is given up.
+    /// Drops everything that is too old to matter.
     private func expire(_ state: inout CoreState) {
         let grace = UInt8(plan.grace)
-        // A round whose write is older than G gives no lease, a grant of an older heartbeat neither.
+        // Neither a write nor an echoed heartbeat gives a lease once it is older than G.
         if state.round > grace { giveUpRound(&state) }
         if state.voucherRound > UInt8(plan.storageTimeout) { giveUpVoucherRound(&state) }
         if state.grant > grace {

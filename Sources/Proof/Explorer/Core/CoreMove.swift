@@ -33,11 +33,11 @@ enum CoreMove: UInt8, BitwiseCopyable, Sendable, CaseIterable {
     case readCompletes
     case certifierAdopts
 
-    /// What happens, in words; `state` is the state after it.
+    /// Describes the move; `state` is the state after it.
     func words(_ state: CoreState) -> String {
         switch self {
         case .tick: "a tick passes"
-        case .check: "B's fence loop looks at the clock: the lease holds, \(state.lease) ticks are left"
+        case .check: "B's fence loop reads the clock: the lease holds, \(state.lease) ticks are left"
         case .feed: "B feeds its watchdog: it resets B in \(state.dog) ticks"
         case .startsWrite: "B issues the write of its slot (content \(state.write))"
         case .writeLands: "B's write lands"

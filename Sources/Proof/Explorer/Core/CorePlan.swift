@@ -8,12 +8,10 @@ package enum WriteRepeats: UInt8, Hashable, Sendable, CaseIterable {
     case always
 }
 
-/// A deliberate mistake in the core, to show that the search finds it (model-check.md (c)).
+/// A deliberate mistake in the core, to show that the search finds it.
 package struct CoreSlips: OptionSet, Hashable, Sendable {
-    /// The bits.
     package let rawValue: UInt16
 
-    /// The slips with these bits.
     package init(rawValue: UInt16) { self.rawValue = rawValue }
 
     /// The victim dates a grant by when it arrives, not by when it sent what the grant echoes ([TIME-2]).
@@ -22,7 +20,7 @@ package struct CoreSlips: OptionSet, Hashable, Sendable {
     package static let grantDatedWhenSent = CoreSlips(rawValue: 1 << 1)
     /// A certificate counts a read by its completion, not by its issue ([DEAD-1]).
     package static let readIssuedEarlier = CoreSlips(rawValue: 1 << 2)
-    /// The literal E of the first draft: the certifier's own sight of the victim's slot and nothing else.
+    /// E is only the certifier's own sight of the victim's slot, as in the first draft of the protocol.
     package static let literalEvidence = CoreSlips(rawValue: 1 << 3)
     /// A voucher grants although its own storage is lost ([LEASE-M]).
     package static let grantWithoutStorage = CoreSlips(rawValue: 1 << 4)
@@ -42,7 +40,7 @@ package struct CoreSlips: OptionSet, Hashable, Sendable {
 
 /// One search of the core of leases, vouches and certificates: its times in ticks, and what may happen.
 package struct CorePlan: Hashable, Sendable {
-    /// G: how long a proof carries a lease.
+    /// G: how long a lease lasts after its proof.
     package var grace: Int
     /// W: how long a feed lasts.
     package var watchdog: Int
@@ -50,7 +48,7 @@ package struct CorePlan: Hashable, Sendable {
     package var bound: Int
     /// Ts of the voucher; G is the most that the rules allow.
     package var storageTimeout: Int
-    /// After so many ticks a read of the certifier has failed.
+    /// The timeout of the certifier's reads, in ticks.
     package var longestRead = 2
     /// The voucher may hear, vouch and grant.
     package var hasVoucher = true
@@ -64,20 +62,22 @@ package struct CorePlan: Hashable, Sendable {
     package var repeats = WriteRepeats.never
     /// The setting `pathMayRepeatWrites`: E is not before the certifier learnt of the removal.
     package var pathMayRepeatWrites = false
-    /// A round of the victim is no good one once the removal is published ([LEASE-S]); else it ignores views.
+    /// The victim's rounds stop counting once the removal is published ([LEASE-S]).
+    ///
+    /// If false, the victim ignores views.
     package var victimReadsViews = false
     /// E counts the end of the certifier's last gap over Ts; D has to cover Ts then.
     package var countsGaps = false
     /// The victim may stop between the check of its lease and the feed.
     package var stopsBeforeFeed = true
-    /// Leaves out what a bolder move makes superfluous (docs/EXHAUSTIVE.md gives the reason for each);
-    /// otherwise every move is taken literally.
+    /// Skips moves that another move dominates.
+    ///
+    /// docs/EXHAUSTIVE.md justifies each reduction. If false, the search explores every move.
     package var isReduced = true
     /// Deliberate mistakes.
     package var slips: CoreSlips = []
 
-    /// The plan with these times, in which everything may happen that the protocol allows for without
-    /// settings.
+    /// Creates a plan that allows every fault that the protocol tolerates with default settings.
     package init(grace: Int, watchdog: Int, bound: Int) {
         self.grace = grace
         self.watchdog = watchdog
@@ -85,10 +85,10 @@ package struct CorePlan: Hashable, Sendable {
         storageTimeout = grace
     }
 
-    /// The least D that is enough in whole ticks.
+    /// The smallest safe D, in whole ticks.
     ///
-    /// The last check that passes is at G - 1, the stop after it lasts W - 1 at most, the feed W: dead at G
-    /// + 2W - 2. Without a stop between check and feed: G + W - 1. Where gaps count, Ts comes on top.
+    /// The last successful check is at G - 1. The stall after it lasts at most W - 1, and the feed lasts W.
+    /// The victim is therefore dead at G + 2W - 2, or at G + W - 1 without the stall. Add Ts if gaps count.
     package static func leastBound(grace: Int, watchdog: Int, stopsBeforeFeed: Bool = true) -> Int {
         stopsBeforeFeed ? grace + 2 * watchdog - 2 : grace + watchdog - 1
     }
@@ -107,6 +107,6 @@ package struct CorePlan: Hashable, Sendable {
         return plan
     }
 
-    /// Ages above this decide nothing any more: the longest sum that a certificate compares.
+    /// The largest age that matters: the longest sum that a death certificate compares.
     var oldest: Int { bound + max(grace, longestRead) + 1 }
 }

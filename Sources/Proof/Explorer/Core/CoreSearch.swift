@@ -2,8 +2,7 @@ import PoolModel
 
 /// Complete breadth-first search of the core.
 package enum CoreSearch {
-    /// Searches until everything was seen, a promise is broken, or `isOver` says so; it is asked now and
-    /// then.
+    /// Searches until all states are visited, a promise is broken, or a periodic `isOver` returns true.
     package static func run(
         _ plan: CorePlan,
         memoryLimit: Int = 5 << 30,
@@ -40,7 +39,7 @@ package enum CoreSearch {
         return report
     }
 
-    /// Tells a path: between two states, the move that leads from the one to the other.
+    /// Describes the moves between consecutive states of a path.
     private static func words(_ path: [CoreKey], _ model: inout CoreModel) -> [String] {
         var lines: [String] = []
         var tick = 0
@@ -54,7 +53,7 @@ package enum CoreSearch {
         let state = last.state
         lines.append(
             "t=\(tick)  P's read completes and certifies B dead, whose watchdog resets it only \(state.dog) ticks later"
-                + (state.check > 0 ? ", and who has a feed in hand" : "")
+                + (state.check > 0 ? ", and who has a feed pending" : "")
         )
         return lines
     }

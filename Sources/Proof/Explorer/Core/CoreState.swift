@@ -1,4 +1,4 @@
-/// One content of the voucher's slot, as far as it matters.
+/// The relevant part of one version of the voucher's slot.
 struct VoucherContent: BitwiseCopyable, Equatable {
     /// The order of writing among the contents of one state; `CoreState.none` for no content.
     var rank = CoreState.none
@@ -6,7 +6,7 @@ struct VoucherContent: BitwiseCopyable, Equatable {
     var showsRemoval: UInt8 = 0
     /// It shows the vouch.
     var vouches: UInt8 = 0
-    /// The age that it states of the newest promise; 0 while it shows the old epoch.
+    /// The age of the newest promise according to the slot; 0 while it shows the old epoch.
     var age: UInt8 = 0
 
     var exists: Bool { rank != CoreState.none }
@@ -15,22 +15,22 @@ struct VoucherContent: BitwiseCopyable, Equatable {
 
 /// The state of the core: victim, voucher, certifier, the disk between them and what is in flight.
 ///
-/// All times are relative: ages, or ticks that are left. Contents of slots are known by identity only; the
-/// numbers that stand for them are given anew in each state, so that equal situations are equal states.
+/// All times are relative: ages or remaining ticks. Slot contents have only an identity. They are renumbered
+/// in each state, so that equivalent situations give equal states.
 struct CoreState: BitwiseCopyable {
     /// No content, nothing in flight.
     static let none: UInt8 = 7
 
     // The victim
-    /// Ticks until the lease ends; 0: it is over for good.
+    /// Ticks until the lease ends; 0: it is over permanently.
     var lease: UInt8 = 0
-    /// Ticks until the watchdog resets it; at least 1, for a dead victim ends the search of its branch.
+    /// Ticks until the watchdog resets it; at least 1, because a branch ends when the victim dies.
     var dog: UInt8 = 0
     /// 0, or 1 + the age of a check that passed and whose feed is still to come.
     var check: UInt8 = 0
     /// The fence loop has latched: it never feeds again.
     var isLatched: UInt8 = 0
-    /// 0, or 1 + the age of the write that the round under way issued.
+    /// 0, or 1 + the age of the write that the round in flight issued.
     var round: UInt8 = 0
     /// That write is on the disk.
     var roundHasLanded: UInt8 = 0
@@ -44,13 +44,13 @@ struct CoreState: BitwiseCopyable {
     var twin = CoreState.none
 
     // The voucher
-    /// Age of the newest heartbeat of the victim that it received, by when that was sent; G for none.
+    /// Ticks since the victim sent the newest heartbeat that the voucher received; G for none.
     var heard: UInt8 = 0
     /// It granted that heartbeat.
     var hasGranted: UInt8 = 0
     /// Age of its newest good round; Ts: its storage is lost.
     var good: UInt8 = 0
-    /// The newest slot that is on the disk for certain vouches.
+    /// Its newest acknowledged slot contains the vouch.
     var isVouchOnDisk: UInt8 = 0
     /// It has adopted the removal.
     var voucherAdopted: UInt8 = 0
@@ -58,7 +58,7 @@ struct CoreState: BitwiseCopyable {
     var promise: UInt8 = 0
     /// Writes of its former life may still land.
     var inQuarantine: UInt8 = 0
-    /// 0, or 1 + the age of the write that its round under way issued.
+    /// 0, or 1 + the age of the write that its round in flight issued.
     var voucherRound: UInt8 = 0
     /// That write is on the disk.
     var voucherRoundHasLanded: UInt8 = 0
@@ -70,19 +70,19 @@ struct CoreState: BitwiseCopyable {
     var voucherSample = VoucherContent()
     var voucherWrite = VoucherContent()
     var voucherLate = VoucherContent()
-    /// The content that the certifier saw last; its age is of no matter.
+    /// The content that the certifier saw last; its age is ignored.
     var voucherSeen = VoucherContent()
     /// The newest content of the new epoch that the certifier saw.
     var voucherNewest = VoucherContent()
 
     // Between the voucher or certifier and the victim
-    /// 0, or 1 + the age of the newest grant in flight, by the sending of what it echoes.
+    /// 0, or 1 + the age of the heartbeat that the newest grant in flight echoes.
     var grant: UInt8 = 0
 
     // The certifier
-    /// Age of its first sight of the victim's slot as it now stands.
+    /// Ticks since it first saw the current content of the victim's slot.
     var seenAge: UInt8 = 0
-    /// Age of its first sight of the voucher's slot as it now stands.
+    /// Ticks since it first saw the current content of the voucher's slot.
     var voucherSeenAge: UInt8 = 0
     /// 0, or 1 + the age of the voucher's term of E.
     var departure: UInt8 = 0
@@ -90,7 +90,7 @@ struct CoreState: BitwiseCopyable {
     var ownPromise: UInt8 = 0
     /// 0, or 1 + how long ago it adopted the removal.
     var removal: UInt8 = 0
-    /// 0, or 1 + the age of the read under way.
+    /// 0, or 1 + the age of the read in flight.
     var read: UInt8 = 0
     /// Age of its newest completed read, and of the end of its last gap.
     var lastRead: UInt8 = 0
@@ -103,7 +103,7 @@ protocol CoreFieldVisitor {
 }
 
 extension CoreState {
-    /// Every field once, in a fixed order.
+    /// Visits every field once, in a fixed order.
     mutating func visit(_ visitor: inout some CoreFieldVisitor) {
         visitVictim(&visitor)
         visitVoucher(&visitor)

@@ -2,12 +2,11 @@ import LivesetEngine
 import NodeRuntime
 import PoolModel
 
-/// What the shipped fence loop does in one turn, asked once for each lease and each stop that a search can
-/// meet.
+/// Precomputed turns of the production fence loop, for each lease and stall that a search can reach.
 ///
-/// The loop reads the lease word, then the clock, compares, feeds, and reads the clock again. Between check
-/// and feed it reads nothing, so that a turn which is carried out in the instant of its feed, with the
-/// readings of both instants, is the turn of a loop that stood still between them.
+/// The loop reads the lease word, then the clock, compares, feeds, and reads the clock again. It reads
+/// nothing between check and feed. A stall there can therefore be modelled by running the whole turn at the
+/// time of the feed, with the clock readings of both instants.
 struct FenceDecisions {
     /// What one turn did.
     struct Turn: BitwiseCopyable, Equatable {
@@ -20,8 +19,7 @@ struct FenceDecisions {
     private let turns: [Turn]
     private let longestStop: Int
 
-    /// The decisions of a loop with these times, for leases up to `longestLease` ticks and stops up to
-    /// `longestStop`.
+    /// Computes the turns for leases up to `longestLease` ticks and stalls up to `longestStop` ticks.
     init(timing: Timing, tick: TimeSpan, longestLease: Int, longestStop: Int) {
         self.longestStop = longestStop
         turns = (0...longestLease).flatMap { left in
@@ -31,11 +29,10 @@ struct FenceDecisions {
         }
     }
 
-    /// The turn whose check finds `leaseLeft` ticks of lease, and which stands still for `stop` ticks after
-    /// it.
+    /// The turn that finds `leaseLeft` ticks of lease and then stalls for `stop` ticks.
     func turn(leaseLeft: Int, stop: Int) -> Turn { turns[leaseLeft * (longestStop + 1) + stop] }
 
-    /// Runs one turn of the shipped loop.
+    /// Runs one turn of the production loop.
     static func turn(_ timing: Timing, leaseLeft: TimeSpan, stop: TimeSpan) -> Turn {
         let waker = NoWaker()
         let link = FenceLink(fence: waker, engine: waker, guestStopper: waker)
@@ -59,7 +56,7 @@ struct FenceDecisions {
     }
 }
 
-/// What the ports of one scripted turn read and note.
+/// The inputs and recorded outputs of one scripted turn.
 private final class FenceScript {
     private let readings: [MonotonicInstant]
     private var next = 0
@@ -67,7 +64,7 @@ private final class FenceScript {
 
     init(readings: [MonotonicInstant]) { self.readings = readings }
 
-    /// The next reading; the last one stays.
+    /// Returns the next clock reading; the last one repeats.
     func read() -> MonotonicInstant {
         let reading = readings[min(next, readings.count - 1)]
         next += 1

@@ -1,10 +1,12 @@
-/// Every state that a search has met, in the order of the first meeting: the queue of a breadth-first
-/// search, and for each state where it came from.
+/// All discovered states and their parents, in order of discovery.
+///
+/// It is also the queue of the breadth-first search.
 struct StateStore {
     private(set) var keys: [CoreKey] = []
     private var parents: [UInt32] = []
-    /// Open addressing: 1 + the place of a key in the low half, a tag of its hash in the high half; 0 for
-    /// empty.
+    /// An open-addressing hash table.
+    ///
+    /// An entry has 1 + the key's index in its low half and a hash tag in its high half. 0 is empty.
     private var table: [UInt64]
     private var mask: Int
 
@@ -18,7 +20,7 @@ struct StateStore {
     /// How many bytes it holds.
     var bytes: Int { keys.capacity * 24 + parents.capacity * 4 + table.capacity * 8 }
 
-    /// Takes a state in; false when it was known.
+    /// Adds a state; returns false if it was already known.
     mutating func insert(_ key: CoreKey, from parent: Int) -> Bool {
         let hash = key.mixed
         let tag = hash & ~0xFFFF_FFFF

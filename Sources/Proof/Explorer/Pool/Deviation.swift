@@ -1,19 +1,19 @@
 import PoolModel
 
-/// One thing that goes otherwise than well; each counts against the bound of a search.
+/// One departure from fault-free behaviour; each counts against the bound of a search.
 enum Deviation: Hashable, Sendable {
     // Network
     /// One heartbeat is lost.
     case heartbeatLost(HostIndex, to: HostIndex)
-    /// The first host's heartbeats reach the second one no more.
+    /// The first host's heartbeats no longer reach the second.
     case linkCut(HostIndex, to: HostIndex)
     /// The first host's heartbeats take two steps more to the second one from now on.
     case linkSlow(HostIndex, to: HostIndex)
-    /// The host's network cable is out: nothing comes or goes, and it sees that.
+    /// The host's network cable is unplugged, and the host sees the loss of carrier.
     case cableOut(HostIndex)
-    /// Nobody reaches anybody any more, and no cable tells why.
+    /// All traffic is lost, but every carrier stays up.
     case networkLost
-    /// All links and cables are whole again.
+    /// All links and cables work again.
     case networkMended
 
     // Storage
@@ -33,7 +33,7 @@ enum Deviation: Hashable, Sendable {
     case pathLost(HostIndex)
     /// Every host loses its path to the disk.
     case arrayLost
-    /// Every path is whole again.
+    /// Every storage path works again.
     case pathsMended
 
     // Hosts
@@ -41,13 +41,13 @@ enum Deviation: Hashable, Sendable {
     case powerLost(HostIndex)
     /// The host boots, as a new life.
     case boots(HostIndex)
-    /// The daemon crashes and starts anew, in the same boot.
+    /// The daemon crashes and restarts, in the same boot.
     case daemonCrashes(HostIndex)
-    /// The engine stands still for so many steps; the fence loop goes on.
+    /// The engine stalls for `steps` steps; the fence loop keeps running.
     case engineStalls(HostIndex, steps: Int)
-    /// The whole host stands still for so many steps, with a checked lease and a feed in hand.
+    /// The whole host stalls for `steps` steps between the lease check and the feed.
     case hostStalls(HostIndex, steps: Int)
-    /// A host that fences itself cannot stop its VMs nor reset itself: only its watchdog does.
+    /// A self-fencing host can neither stop its VMs nor reset itself; only its watchdog resets it.
     case resetFails(HostIndex)
     /// The watchdog cannot be opened.
     case watchdogFails(HostIndex)
@@ -55,10 +55,10 @@ enum Deviation: Hashable, Sendable {
     case fileFails(HostIndex)
 
     // Operators
-    /// The first host is asked to have the second one fenced.
+    /// An operator asks the host `by` to have the first host fenced.
     case askedOut(HostIndex, by: HostIndex)
 
-    /// What happens, in words.
+    /// A description for traces.
     var words: String {
         switch self {
         case .heartbeatLost(let from, let to): "a heartbeat from \(from) to \(to) is lost"
@@ -66,7 +66,7 @@ enum Deviation: Hashable, Sendable {
         case .linkSlow(let from, let to): "the link from \(from) to \(to) takes two steps more"
         case .cableOut(let host): "\(host) loses its network cable"
         case .networkLost: "the network is lost"
-        case .networkMended: "the network is whole again"
+        case .networkMended: "the network works again"
         case .writeFails(let host): "the writes of \(host) fail"
         case .writeLate(let host): "the writes of \(host) are given up, and land two steps later"
         case .answerLost(let host): "the writes of \(host) land, and their answer is lost"
@@ -75,12 +75,12 @@ enum Deviation: Hashable, Sendable {
         case .roundWaits(let host): "the round of \(host) begins after those of the others"
         case .pathLost(let host): "\(host) loses its path to the disk"
         case .arrayLost: "every host loses its path to the disk"
-        case .pathsMended: "all paths to the disk are whole again"
+        case .pathsMended: "all paths to the disk work again"
         case .powerLost(let host): "\(host) loses its power"
         case .boots(let host): "\(host) boots"
-        case .daemonCrashes(let host): "the daemon of \(host) crashes and starts anew"
-        case .engineStalls(let host, let steps): "the engine of \(host) stands still for \(steps) steps"
-        case .hostStalls(let host, let steps): "\(host) stands still for \(steps) steps, a feed in hand"
+        case .daemonCrashes(let host): "the daemon of \(host) crashes and restarts"
+        case .engineStalls(let host, let steps): "the engine of \(host) stalls for \(steps) steps"
+        case .hostStalls(let host, let steps): "\(host) stalls for \(steps) steps before a feed"
         case .resetFails(let host): "\(host) can neither stop its VMs nor reset itself"
         case .watchdogFails(let host): "the watchdog of \(host) cannot be opened"
         case .fileFails(let host): "the own file of \(host) cannot be written"
@@ -89,14 +89,13 @@ enum Deviation: Hashable, Sendable {
     }
 }
 
-/// What goes otherwise than well in one step: the answers to the questions that the world asks on its way.
+/// The deviations chosen for one step.
 ///
-/// Wherever something can go wrong the world asks `pick` for one of the deviations that are possible there;
-/// nil says that all goes well. A search plays the same step again and again, `next` in between, until it has
-/// seen every combination of answers with at most `budget` deviations.
+/// The world calls `pick` wherever something can go wrong; nil means no deviation. A search repeats the step
+/// and calls `next` in between, until it has tried every combination of at most `budget` deviations.
 struct Script: Sendable {
     private struct Answer: BitwiseCopyable {
-        /// 0 for well, else 1 + the place of the deviation.
+        /// 0 for no deviation, otherwise 1 + its index.
         var chosen: UInt8
         let count: UInt8
     }
@@ -106,7 +105,7 @@ struct Script: Sendable {
     /// How many deviations this step may still have.
     private(set) var budget: Int
 
-    /// The script in which all goes well, at first.
+    /// Creates a script whose first combination has no deviations.
     init(budget: Int) { self.budget = budget }
 
     /// One of `options`, or none of them.
@@ -123,7 +122,7 @@ struct Script: Sendable {
         return options[Int(answer.chosen) - 1]
     }
 
-    /// Begins again with the same answers, for a step that is told anew.
+    /// Restarts with the same answers, to replay the step for a trace.
     mutating func rewind() {
         budget += answers[..<place].count { $0.chosen > 0 }
         place = 0

@@ -1,8 +1,8 @@
 import PoolModel
 
-/// A heartbeat on its way.
+/// A heartbeat in flight.
 struct Mail: Sendable {
-    /// The heartbeat, made once for all that get it.
+    /// A heartbeat that all its receivers share.
     final class Letter: Sendable {
         let heartbeat: Heartbeat
         init(_ heartbeat: Heartbeat) { self.heartbeat = heartbeat }
@@ -12,7 +12,7 @@ struct Mail: Sendable {
     let arrivesAt: MonotonicInstant
 }
 
-/// A round that an engine handed over.
+/// A round that an engine requested.
 final class RoundOrder: Sendable {
     let request: RoundRequest
     let issuedAt: MonotonicInstant
@@ -23,7 +23,7 @@ final class RoundOrder: Sendable {
     }
 }
 
-/// How far a round has come.
+/// The progress of a round.
 struct RoundUnderWay: Sendable {
     /// What the round has read.
     struct Sight: Sendable {
@@ -35,9 +35,9 @@ struct RoundUnderWay: Sendable {
         let endsAt: MonotonicInstant
     }
     let order: RoundOrder
-    /// How its writes ended; nil before.
+    /// The outcome of its writes; nil until they end.
     var written: WriteOutcome?
-    /// What it has read; nil before.
+    /// The result of its reads; nil until they end.
     var sight: Sight?
 }
 

@@ -1,9 +1,9 @@
 import LivesetEngine
 import PoolModel
 
-// What strikes the whole pool, and what strikes one host, at the beginning of a step.
+// Faults of the pool or of one host, injected at the start of a step.
 extension Pool {
-    /// Two steps later: after newer ones.
+    /// A delay of two steps, which lets newer writes and heartbeats overtake.
     static var late: TimeSpan { PoolTimes.step * 2 }
 
     func strikePool() {
@@ -71,7 +71,7 @@ extension Pool {
         guard host.thinks else { return [.powerLost(row)] }
         var faults: [Deviation] = [
             .powerLost(row), .daemonCrashes(row), .engineStalls(row, steps: 3),
-            // One that ends in the moment before the watchdog resets the host, and one that does not end.
+            // The first stall ends just before the watchdog resets the host. The second outlasts it.
             .hostStalls(row, steps: 2), .hostStalls(row, steps: 20),
         ]
         if !host.pathIsLost { faults.append(.pathLost(row)) }
@@ -95,7 +95,7 @@ extension Pool {
         startRun(row)
     }
 
-    /// The host stands still after its fence loop has looked at the clock and before it feeds.
+    /// Stalls the host after its fence loop has read the clock and before it feeds.
     private func stall(_ row: Int, steps: Int) {
         let host = state.hosts[row]
         state.hosts[row].standsUntil = now + PoolTimes.step * steps

@@ -1,19 +1,19 @@
 import LivesetEngine
 import PoolModel
 
-// What is checked in each step: the promises of docs/PROTOCOL.md and what they rest on.
+// Checks the promises of docs/PROTOCOL.md and their supporting invariants in each step.
 extension Pool {
     // MARK: SAFE-1
 
-    /// `witness` believes that every number of `host` up to `number` is dead.
+    /// Checks the belief of host `witness` that every incarnation of `host` up to `number` is dead.
     func checkDead(_ host: HostIndex, upTo number: IncarnationNumber, says witness: HostIndex) {
         guard number != .none else { return }
         state.hosts[host.row].deadUpTo = max(state.hosts[host.row].deadUpTo, number)
         guard let alive = state.hosts[host.row].dangerous, alive <= number else { return }
-        broken("SAFE-1", "\(witness) takes \(host) number \(number) for dead, which may still run VMs")
+        broken("SAFE-1", "\(witness) considers \(host) number \(number) dead, but it may still run VMs")
     }
 
-    /// A view says of each row which numbers are dead.
+    /// Checks an adopted view, which implies for each row which incarnations are dead.
     func checkAdoption(_ view: View, by row: Int) {
         checkHistory(view, says: row)
         if view.epoch < state.hosts[row].adopted {
@@ -22,7 +22,7 @@ extension Pool {
         state.hosts[row].adopted = view.epoch
         for other in state.hosts.indices where other != row {
             let entry = view.entries[HostIndex(other)]
-            // An admitted number says that all lower ones are dead, an absent row says so of its number too.
+            // An admitted number implies that all lower ones are dead. An absent row includes its own.
             let isAbsent = entry.standing == .absent
             let dead = isAbsent ? entry.number : IncarnationNumber(max(entry.number.rawValue, 1) - 1)
             checkDead(HostIndex(other), upTo: dead, says: HostIndex(row))
@@ -31,7 +31,7 @@ extension Pool {
 
     // MARK: SAFE-2
 
-    /// Two hosts whose programs would act as master in this instant; one that stands still counts.
+    /// Checks that at most one host would act as master now, including stalled hosts.
     func checkMasters() {
         var first: HostIndex?
         for host in state.hosts where host.isActing && host.firesAt == nil {
@@ -41,7 +41,7 @@ extension Pool {
         }
     }
 
-    /// [VIEW-6]: the view stands in the own ballot block of whoever acts under it.
+    /// [VIEW-6]: a host acts under a view only if that view is in its own ballot block.
     func checkActing(_ row: Int, _ epoch: Epoch) {
         guard state.ballots[row].newest.decided.epoch < epoch else { return }
         broken("VIEW-6", "\(HostIndex(row)) acts in view \(epoch), which is not in its own ballot block")
@@ -49,18 +49,18 @@ extension Pool {
 
     // MARK: SAFE-3
 
-    /// For each epoch one view, whoever adopts, tells or decides it; adopted and told once it is on the disk.
+    /// Checks that each epoch has one view, which is on disk before any host adopts or sends it.
     private func checkHistory(_ view: View, says row: Int) {
         let epoch = Int(view.epoch.rawValue)
-        // Views are learnt in any order; the place of one that nobody spoke of holds the one of *format*.
+        // Views arrive in any order. An epoch not seen yet holds the initial view of *format*.
         while state.views.count <= epoch { state.views.append(.zero) }
         if state.views[epoch].epoch != view.epoch {
             state.views[epoch] = view
         } else if state.views[epoch] != view {
-            broken("SAFE-3", "\(HostIndex(row)) has another view \(epoch) than others have")
+            broken("SAFE-3", "\(HostIndex(row)) disagrees with other hosts on view \(epoch)")
         }
         if view.epoch > state.published {
-            broken("VIEW-2a", "\(HostIndex(row)) uses view \(epoch), which stands on no disk")
+            broken("VIEW-2a", "\(HostIndex(row)) uses view \(epoch), which is not on disk")
         }
     }
 
@@ -82,7 +82,7 @@ extension Pool {
 
     // MARK: SAFE-4
 
-    /// A lease: with an armed watchdog, no longer than G, and not for a number that is taken for dead.
+    /// Checks that a lease has an armed watchdog, is at most G long, and is not for a dead incarnation.
     func checkRenewal(_ row: Int, until end: MonotonicInstant) {
         let host = state.hosts[row]
         if host.resetsAt == nil {
@@ -90,7 +90,7 @@ extension Pool {
         }
         if end > now + PoolTimes.timing.grace { broken("TIME-2", "\(host.row) has a lease beyond now + G") }
         if host.number <= host.deadUpTo {
-            broken("SAFE-1", "\(host.row) renews the lease of number \(host.number), which is taken for dead")
+            broken("SAFE-1", "\(host.row) renews the lease of number \(host.number), already declared dead")
         }
     }
 
@@ -111,7 +111,7 @@ extension Pool {
         }
     }
 
-    /// Whether the ground of a permit is true.
+    /// Checks that the reason for a disarm permit is true.
     func checkDisarm(_ row: Int, _ permit: DisarmPermit) {
         let host = state.hosts[row]
         let adopted = state.views.isEmpty ? View.zero : state.views[Int(host.adopted.rawValue)]
@@ -123,13 +123,13 @@ extension Pool {
             case .neverAdopted: host.dangerous != host.number
             case .unguarded: false
             }
-        if !isTrue { broken("SAFE-4", "\(host.row) disarms its watchdog as \(permit.ground), and is not") }
+        if !isTrue { broken("SAFE-4", "\(host.row) disarms its watchdog on false ground \(permit.ground)") }
         state.hosts[row].dangerous = nil
     }
 
     // MARK: LIVE-2
 
-    /// Only one thing went wrong: it stops at most one host.
+    /// Checks that a single fault stops at most one host.
     func checkSingleFault() {
         guard state.stopped.count > 1 else { return }
         broken("LIVE-2", "a single fault stopped \(state.stopped.count) hosts: \(state.stopped)")
@@ -137,7 +137,7 @@ extension Pool {
 
     // MARK: what hosts say
 
-    /// [LEASE-M]: grants go to members; [VIEW-2a]: a view is told once it is on the disk.
+    /// [LEASE-M]: grants go only to members; [VIEW-2a]: a view is sent only after it is on disk.
     func checkHeartbeat(_ row: Int, _ heartbeat: Heartbeat) {
         if heartbeat.phase.isTombstone { checkTombstone(row, heartbeat.incarnation.number) }
         if let view = heartbeat.view { checkHistory(view, says: row) }
@@ -145,11 +145,11 @@ extension Pool {
         for peer in state.hosts where heartbeat.echoes[peer.row].kind == .grant {
             let number = heartbeat.echoes[peer.row].number
             guard !state.views[adopted].includes(peer.row, number) else { continue }
-            broken("LEASE-M", "\(HostIndex(row)) grants to \(peer.row), which is no member of its view")
+            broken("LEASE-M", "\(HostIndex(row)) grants to \(peer.row), which is not in its view")
         }
     }
 
-    /// [DEAD-2]: a tombstone is issued when no machine runs any more, and the file says *spent*.
+    /// [DEAD-2]: a tombstone requires that no VM runs and that the own file says *spent*.
     private func checkTombstone(_ row: Int, _ number: IncarnationNumber) {
         let host = state.hosts[row]
         if host.hasGuests { broken("DEAD-2", "\(host.row) issues a tombstone while VMs run") }

@@ -1,9 +1,9 @@
 import LivesetEngine
 import PoolModel
 
-// Carries an engine's orders out, in their order.
+// Executes an engine's orders in sequence.
 extension Pool {
-    /// Carries out what the last step of a host's engine ordered; gives what its shell reports back.
+    /// Executes the orders of the engine's last step and returns the shell's answers.
     func carryOut(_ row: Int) -> [Answer] {
         var answers: [Answer] = []
         for index in orders[row].list.indices where state.hosts[row].hasPower {
@@ -29,7 +29,7 @@ extension Pool {
         return answers
     }
 
-    /// True when the first machine may start.
+    /// Renews the lease; returns true when the first VM may start.
     private func renewLease(_ row: Int, until end: MonotonicInstant) -> Bool {
         guard state.hosts[row].firesAt == nil else { return false }
         checkRenewal(row, until: end)
@@ -90,7 +90,7 @@ extension Pool {
             tell("\(host) certifies \(certificate.host) dead (\(certificate.clause))")
             checkDead(certificate.host, upTo: certificate.number, says: host)
         case .mastershipChanged(let acting, let epoch):
-            tell("\(host) \(acting ? "acts" : "acts no more") as master of view \(epoch)")
+            tell("\(host) \(acting ? "acts" : "no longer acts") as master of view \(epoch)")
             state.hosts[row].isActing = acting
             if acting { checkActing(row, epoch) }
         case .livingOnVouches: tell("\(host) lives on vouches")

@@ -1,7 +1,7 @@
 import LivesetEngine
 import PoolModel
 
-// Rounds of the statefile: in each part of a step every host that has one writes, then every one reads.
+// Statefile rounds. In each part of a step, all hosts with a round write first and then read.
 extension Pool {
     /// The `number`th round of each host in this step.
     func doRounds(_ number: Int) {
@@ -50,7 +50,7 @@ extension Pool {
         guard host.runs, let round = host.round, let written = round.written, round.sight == nil else {
             return
         }
-        // Its time is over when a write was given up.
+        // An abandoned write means that the round has timed out.
         let fails = host.pathIsLost || written == .unknown
         let deviation = fails ? nil : pick([.readFails(host.row), .roundHeld(host.row)])
         let sight = RoundUnderWay.Sight(
@@ -63,7 +63,7 @@ extension Pool {
         state.hosts[row].round?.sight = sight
     }
 
-    /// The engine gets what its round gave.
+    /// Delivers the result of a round to the engine.
     private func endRound(_ row: Int) {
         let host = state.hosts[row]
         guard host.thinks, let round = host.round, let written = round.written, let sight = round.sight,
@@ -108,7 +108,7 @@ extension Pool {
     private func land(_ request: RoundRequest, of host: HostIndex) {
         if let ballot = request.ballot { land(ballot, of: host) }
         guard let slot = request.slot else { return }
-        // A sequence stands for one content: it tells a changed block as well as a hash of the bytes does.
+        // A sequence identifies one content, so it detects a changed block as well as a hash does.
         state.slots[host.row] = SlotReading(verdict: .valid, fingerprint: slot.sequence, slot: slot)
     }
 

@@ -1,11 +1,11 @@
 import LivesetEngine
 import PoolModel
 
-// One step: each host does everything once, in the order of the moments, except for what deviates.
+// In one step, each host acts once at each `Moment`, unless a deviation prevents it.
 extension Pool {
-    /// Lets a step pass.
+    /// Advances the pool by one step.
     ///
-    /// What deviates is asked of `script`, which has the answers afterwards.
+    /// `script` chooses the deviations and records the choices.
     func advance(_ script: inout Script) {
         self.script = script
         state.step += 1
@@ -37,7 +37,7 @@ extension Pool {
         }
     }
 
-    /// A host or an engine that stood still goes on, with what it had in hand.
+    /// Resumes a stalled host or engine, which then finishes its pending action.
     private func goOn(_ row: Int) {
         if let end = state.hosts[row].engineStandsUntil, now >= end {
             state.hosts[row].engineStandsUntil = nil
@@ -62,7 +62,7 @@ extension Pool {
         }
     }
 
-    /// What comes while an engine stands still waits for it.
+    /// Whether a heartbeat can be delivered now; it waits while the receiver's engine is stalled.
     private func isDue(_ mail: Mail) -> Bool { mail.arrivesAt <= now && state.hosts[mail.to.row].thinks }
 
     // MARK: engines
@@ -116,7 +116,7 @@ extension Pool {
         feed(row, leaseLeft: host.lease - now, stop: .zero)
     }
 
-    /// The fence loop feeds, or does not, on a look that was `stop` ago.
+    /// Lets the fence loop act on a lease check that it made `stop` ago.
     private func feed(_ row: Int, leaseLeft: TimeSpan, stop: TimeSpan) {
         guard state.hosts[row].isOpen, state.hosts[row].firesAt == nil else { return }
         let turn = fenceTurn(leaseLeft: max(leaseLeft, .zero), stop: stop)
@@ -135,7 +135,7 @@ extension Pool {
     /// The fence loop never feeds again.
     func latch(_ row: Int, firesAt: MonotonicInstant) {
         guard state.hosts[row].firesAt == nil else { return }
-        tell("\(HostIndex(row)) feeds its watchdog no more")
+        tell("\(HostIndex(row)) stops feeding its watchdog")
         state.hosts[row].firesAt = firesAt
         if pick([.resetFails(HostIndex(row))]) != nil { state.hosts[row].resetFails = true }
     }

@@ -1,9 +1,9 @@
 import LivesetEngine
 import PoolModel
 
-/// A pool of real engines over a minimal world, which can be put back to any state that it was in.
+/// A pool of real engines in a minimal world that can be restored to any earlier state.
 final class Pool {
-    /// What the engine of one run is made of, which never changes.
+    /// The immutable inputs from which a run's engine is created.
     final class Birth: Sendable {
         let settings: EngineSettings
         let start: EngineStart
@@ -27,7 +27,7 @@ final class Pool {
         }
     }
 
-    /// A state to which the pool can be put back.
+    /// A snapshot of the pool.
     struct Image {
         fileprivate struct Run {
             let birth: Birth
@@ -39,13 +39,13 @@ final class Pool {
 
     var state: PoolState
     var runs: [Run?]
-    /// What goes otherwise than well in the step under way.
+    /// The deviations of the current step.
     var script = Script(budget: 0)
     /// The first broken promise.
     private(set) var violation: String?
-    /// What happens, in words; nil while nobody listens.
+    /// The log of events; nil while tracing is off.
     var trace: [String]?
-    /// The clauses that engines passed which are no more.
+    /// The clauses that discarded engines reached.
     private var formerlyReached = ClauseSet()
 
     /// How much later than promised every watchdog resets.
@@ -82,7 +82,7 @@ final class Pool {
 
     // MARK: states
 
-    /// The present state, between two steps.
+    /// Takes a snapshot between two steps.
     func image() -> Image {
         let images = runs.map { run -> Image.Run? in
             guard let run else { return nil }
@@ -93,7 +93,6 @@ final class Pool {
         return Image(state: state, runs: images)
     }
 
-    /// Puts the pool back to a state that it was in.
     func restore(_ image: Image) {
         (state, violation) = (image.state, nil)
         for (row, former) in image.runs.enumerated() {
@@ -108,11 +107,11 @@ final class Pool {
             guard let run = runs[row] else { continue }
             words.beginPuttingBack(former.words)
             run.engine.code(in: &words)
-            precondition(words.isPutBackWhole, "what was taken out of an engine goes back into it")
+            precondition(words.isPutBackWhole, "an engine's saved state is restored completely")
         }
     }
 
-    /// The hash by which a search knows the present state again, however long ago it was.
+    /// A hash of the current state that does not depend on absolute time.
     func fingerprint() -> UInt64 {
         words.beginHashing(
             from: StateOrigin(now: now, horizon: PoolTimes.horizon, rowCount: state.hosts.count)
@@ -172,20 +171,20 @@ final class Pool {
 
     // MARK: what the steps share
 
-    /// One of the things that can go wrong here, or none of them.
+    /// Chooses one of the possible deviations, or none.
     func pick(_ options: @autoclosure () -> [Deviation]) -> Deviation? {
         guard let deviation = script.pick(options()) else { return nil }
         tell("*** \(deviation.words)")
         return deviation
     }
 
-    /// Notes what happens, if somebody listens.
+    /// Logs an event if tracing is on.
     func tell(_ what: @autoclosure () -> String) {
         guard trace != nil else { return }
         trace?.append("step \(state.step) + \(state.moment): \(what())")
     }
 
-    /// Notes a broken promise; the first one counts.
+    /// Records a broken promise; only the first is kept.
     func broken(_ promise: String, _ what: String) {
         if violation == nil { violation = "\(promise): \(what)" }
     }
@@ -195,7 +194,7 @@ final class Pool {
         let stop: TimeSpan
     }
 
-    /// What the shipped fence loop does in a turn that finds so much lease and stands still before it feeds.
+    /// The fence loop's decision when it finds `leaseLeft` and then stalls for `stop` before the feed.
     func fenceTurn(leaseLeft: TimeSpan, stop: TimeSpan) -> FenceDecisions.Turn {
         let question = TurnQuestion(leaseLeft: leaseLeft, stop: stop)
         if let known = turns[question] { return known }

@@ -1,8 +1,7 @@
 import LivesetEngine
 import PoolModel
 
-/// One host of a searched pool, all but its engine: hardware, own file, storage and fence loop, and what the
-/// oracles know of it.
+/// A host's state apart from its engine: hardware, own file, storage loop, fence loop and oracle data.
 struct PoolHost: Sendable {
     let row: HostIndex
 
@@ -18,7 +17,7 @@ struct PoolHost: Sendable {
     /// When the watchdog resets it; nil while that is not armed.
     var resetsAt: MonotonicInstant?
 
-    // The present run of its daemon
+    // The current run of its daemon
     /// Counts the runs; stands for the run's nonce.
     var run: UInt64 = 0
     var round: RoundUnderWay?
@@ -26,13 +25,13 @@ struct PoolHost: Sendable {
     var isOpen = false
     /// The lease word; `distantPast` before the first lease of the run.
     var lease = MonotonicInstant.distantPast
-    /// The fence loop has latched and never feeds again; it resets the host then.
+    /// When the latched fence loop resets the host; it never feeds again.
     var firesAt: MonotonicInstant?
-    /// The engine stands still until then.
+    /// The engine is frozen until then.
     var engineStandsUntil: MonotonicInstant?
-    /// Every program stands still until then.
+    /// Every program is frozen until then.
     var standsUntil: MonotonicInstant?
-    /// When the fence loop of a standing host looked at its lease; the feed is in its hand.
+    /// When the fence loop of a stalled host checked its lease; the feed is still pending.
     var checkedAt: MonotonicInstant?
 
     // What the oracles know
@@ -42,9 +41,9 @@ struct PoolHost: Sendable {
     var dangerous: IncarnationNumber?
     /// VMs run here.
     var hasGuests = false
-    /// No machine is ever started here.
+    /// No VM is ever started here.
     var isIdle = false
-    /// The highest number that some host takes for dead.
+    /// The highest incarnation number that any host considers dead.
     var deadUpTo = IncarnationNumber.none
     var adopted = Epoch.zero
     var isActing = false
@@ -57,7 +56,7 @@ struct PoolHost: Sendable {
     /// Whether its engine runs.
     var thinks: Bool { runs && engineStandsUntil == nil }
 
-    /// The daemon is gone; the device stays as it is.
+    /// Ends the daemon's run and leaves the watchdog device unchanged.
     mutating func endRun() {
         (round, isOpen, lease, firesAt) = (nil, false, .distantPast, nil)
         (engineStandsUntil, standsUntil, checkedAt) = (nil, nil, nil)
@@ -73,7 +72,7 @@ struct PoolHost: Sendable {
 }
 
 extension PoolHost: StateCodable {
-    /// Everything but the row, which is its place.
+    /// Codes every field except the row, which follows from the host's position.
     mutating func code(in coder: inout StateCoder) {
         coder.code(&hasPower)
         coder.code(&boot)

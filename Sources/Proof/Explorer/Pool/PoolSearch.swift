@@ -3,35 +3,32 @@ import PoolModel
 
 /// One bounded search of whole engines.
 package struct PoolPlan: Hashable, Sendable {
-    /// How many hosts.
     package var hosts: Int
-    /// Where it begins.
     package var start: PoolStart
-    /// How many deviations a run may have, in whatever steps.
+    /// The maximum number of deviations in a run, across all steps.
     package var deviations: Int
-    /// How much later than promised every watchdog resets: a world that breaks its promise, for the test that
-    /// the oracles notice.
+    /// How much later than promised every watchdog resets.
+    ///
+    /// A test sets this to check that the oracles notice.
     var watchdogLateness = TimeSpan.zero
 
-    /// The plan with these bounds.
     package init(hosts: Int, start: PoolStart, deviations: Int) {
         (self.hosts, self.start, self.deviations) = (hosts, start, deviations)
     }
 }
 
-/// Depth-first search of everything that a pool can come to with a bounded number of deviations.
+/// Depth-first search of all states that a pool can reach with a bounded number of deviations.
 ///
-/// From each state it tries every combination of deviations that the next step can have, as long as the bound
-/// allows one, and follows each run until it comes to a known state. The steps are not bounded: instants are
-/// hashed as ages, so a pool that has recovered is the pool from before, and one that has changed for good
-/// comes to rest.
+/// From each state it tries every combination of deviations within the bound, and follows each run to a known
+/// state. The number of steps needs no bound, because instants are hashed as ages. A recovered pool has the
+/// same hash as before the fault, and a permanently changed pool reaches a steady state.
 struct PoolSearch {
-    /// A state from which not all ways have been gone.
+    /// A state with unexplored branches.
     private struct Node {
         let image: Pool.Image
-        /// The way that is gone next.
+        /// The branch to explore next.
         var script: Script
-        /// The way that led here from the node below.
+        /// The branch that led here from the parent node.
         let arrival: Script
         var isDone = false
     }
@@ -39,19 +36,18 @@ struct PoolSearch {
     private let plan: PoolPlan
     private let pool: Pool
     private let start: Pool.Image
-    /// Per known state, the most deviations that were left when it was met.
+    /// The largest remaining deviation budget with which each state was visited.
     private var known: [UInt64: UInt8] = [:]
     private var trail: [Node] = []
-    /// How many steps the run under way is beyond the last node.
+    /// The number of steps since the last node.
     private var beyond = 0
     private var report = SearchReport()
     /// The clauses that the engines have passed.
     var reached: ClauseSet { pool.reached }
 
-    /// Whether the start has come about.
+    /// Whether the pool reached the start state.
     private let isPrepared: Bool
 
-    /// A search that has not begun.
     init(_ plan: PoolPlan, mutation: Mutation = Mutation()) {
         precondition((1...8).contains(plan.hosts), "a pool that is searched has 1 to 8 hosts")
         self.plan = plan
@@ -61,15 +57,14 @@ struct PoolSearch {
         start = pool.image()
     }
 
-    /// Searches until everything within the bound was seen or a promise is broken; `isOver` is asked now and
-    /// then whether to end before.
+    /// Searches until all states are visited, a promise is broken, or a periodic `isOver` returns true.
     mutating func run(memoryLimit: Int = 5 << 30, isOver: (SearchReport) -> Bool = { _ in false })
         -> SearchReport
     {
         guard isPrepared else {
-            // A promise broke, or the pool stands still, where nothing at all went wrong.
+            // The pool broke a promise or made no progress, even without a fault.
             report.end = .violated
-            report.path = [pool.violation ?? "the start does not come about"]
+            report.path = [pool.violation ?? "the pool does not reach the start state"]
             return report
         }
         let calm = Script(budget: plan.deviations)
@@ -105,7 +100,7 @@ struct PoolSearch {
         return report
     }
 
-    /// Nothing can deviate any more: there is one way on, until a known state.
+    /// Follows the only remaining branch to a known state, once the deviation budget is used up.
     private mutating func follow() {
         repeat {
             beyond += 1
@@ -115,7 +110,7 @@ struct PoolSearch {
         beyond = 0
     }
 
-    /// Plays one step; gives the script with all answers.
+    /// Runs one step and returns the script with all answers.
     private mutating func take(_ script: Script) -> Script {
         var script = script
         pool.advance(&script)
@@ -125,7 +120,7 @@ struct PoolSearch {
         return script
     }
 
-    /// Whether the present state was not met yet with so many deviations left.
+    /// Whether the current state has not yet been visited with at least `left` deviations remaining.
     private mutating func isNews(left: Int) -> Bool {
         let hash = pool.fingerprint()
         if let before = known[hash], before >= left { return false }
@@ -135,7 +130,7 @@ struct PoolSearch {
         return true
     }
 
-    /// Goes the way to the violation again and tells it.
+    /// Replays the path to the violation and returns its trace.
     private func retell(_ ways: [Script]) -> [String] {
         let violation = pool.violation
         pool.restore(start)

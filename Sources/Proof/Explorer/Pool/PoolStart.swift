@@ -3,26 +3,26 @@ import PoolModel
 
 /// Where a search of whole engines begins.
 package enum PoolStart: String, Hashable, Sendable, CaseIterable {
-    /// Every host is a member and runs VMs, and has done so for long.
+    /// Every host has been a member and has run VMs for a long time.
     case whole
     /// The last host lost its path to the disk and lives on vouches.
     case vouched
     /// Every path is lost, and the pool lives on all-lost echoes.
     case allLost = "all-lost"
-    /// The last host runs no machine and is asked to leave.
+    /// The last host runs no VM and is asked to leave.
     case leaving
     /// The last host lost its power, was removed and certified dead, has booted, and asks to be let in.
     case joining
     /// The statefile is freshly formatted, and every host boots.
     case forming
 
-    /// Longer than every age that a rule compares: what was before is forgotten.
+    /// Enough steps to exceed every age that a rule compares, so earlier events no longer matter.
     private static let calm = 20
 
-    /// Whether a pool of so many hosts can come there: one of two that loses its storage is not vouched for.
+    /// Whether a pool of this size can reach the state; a pool of two has no vouching.
     package func exists(hosts: Int) -> Bool { self != .vouched || hosts > 2 }
 
-    /// Brings a fresh pool there; false when it does not come about, which is a defect.
+    /// Brings a new pool to this state; returns false if that fails, which is a bug.
     func prepare(_ pool: Pool) -> Bool {
         let last = pool.state.hosts.count - 1
         pool.state.hosts[last].isIdle = self == .leaving
@@ -63,7 +63,7 @@ package enum PoolStart: String, Hashable, Sendable, CaseIterable {
 }
 
 extension Pool {
-    /// Lets steps pass in which all goes well.
+    /// Runs steps without deviations.
     func pass(steps: Int) {
         for _ in 0..<steps {
             var script = Script(budget: 0)
@@ -71,7 +71,7 @@ extension Pool {
         }
     }
 
-    /// Lets them pass until `isThere`; false when it never is.
+    /// Runs steps without deviations until `isThere` holds; returns false if it never does.
     fileprivate func run(until isThere: (PoolState) -> Bool) -> Bool {
         for _ in 0..<100 {
             if isThere(state) { return violation == nil }

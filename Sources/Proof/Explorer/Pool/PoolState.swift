@@ -1,6 +1,6 @@
 import PoolModel
 
-/// Everything of a searched pool but its engines: hosts, disk, network, and what the oracles remember.
+/// A pool's state apart from its engines: hosts, disk, network and oracle data.
 struct PoolState: Sendable {
     // The present
     var step = 0
@@ -10,7 +10,7 @@ struct PoolState: Sendable {
 
     // The disk
     var slots: [SlotReading]
-    /// `ballotSubBlocks` a row.
+    /// `ballotSubBlocks` records per row.
     var subBlocks: [BallotRecord]
     /// The newest of each row's sub-blocks.
     var ballots: [BallotReading]
@@ -18,14 +18,14 @@ struct PoolState: Sendable {
 
     // The network
     var mails: [Mail] = []
-    /// One bit a direction.
+    /// One bit per direction.
     var cutLinks: UInt64 = 0
     var slowLinks: UInt64 = 0
 
     // What the oracles remember
-    /// Per epoch, the view that was adopted, told or decided in it.
+    /// The view that was adopted, sent or decided in each epoch.
     var views: [View] = []
-    /// The newest view that stands on the disk as decided.
+    /// The newest view that is on the disk as decided.
     var published = Epoch.zero
     /// The hosts that stopped, by whatever cause.
     var stopped = HostSet()
@@ -59,7 +59,9 @@ struct PoolState: Sendable {
 }
 
 extension PoolState {
-    /// Everything but the time, which a hash looks back from, and `ballots`, which follow from `subBlocks`.
+    /// Encodes the state, except the time and `ballots`.
+    ///
+    /// Hashes are relative to the time, and `ballots` follows from `subBlocks`.
     func takeOut(into coder: inout StateCoder) {
         for host in hosts { coder.takeOut(host) }
         for slot in slots { coder.takeOut(slot) }

@@ -21,11 +21,12 @@ enum PoolTimes {
         return timing
     }()
 
-    /// How long *enabling* may take: short, so that `horizon` is.
+    /// The timeout for *enabling*, kept short so that `horizon` is short.
     static let enableTimeout = TimeSpan.seconds(30)
 
-    /// No rule compares an age with more: the longest are D and [JOIN-4]'s 3 Tn + 4r; the waiver of
-    /// [LEASE-M] (a) is 30 s.
+    /// An upper bound for every age that a rule compares.
+    ///
+    /// The longest are D and [JOIN-4]'s 3 Tn + 4r. The waiver of [LEASE-M] (a) is 30 s.
     static let horizon = TimeSpan.seconds(34)
 
     /// When step 0 begins on every host's clock: long after its boot.
@@ -43,13 +44,13 @@ enum Moment {
     static let dawn = TimeSpan.zero
     /// The heartbeats of the step before arrive.
     static let post = TimeSpan.milliseconds(200)
-    /// Fence loops look at their leases, engines tick.
+    /// Fence loops check their leases, and engines tick.
     static let turn = TimeSpan.milliseconds(400)
     /// The storage loops write, in their `number`th round of the step.
     static func write(_ number: Int) -> TimeSpan { .milliseconds(600 + 400 * number) }
     /// They read, and their rounds end.
     static func read(_ number: Int) -> TimeSpan { .milliseconds(800 + 400 * number) }
-    /// Fence loops look once more: a lease that ends in the next step is looked at as late as can be.
+    /// Fence loops check again, as late as possible for a lease that ends in the next step.
     static let dusk = TimeSpan.milliseconds(1800)
 
     /// How many rounds a host can do in a step; a ballot takes two steps.

@@ -1,14 +1,14 @@
 #if HOLDFAST_MUTANTS
-    /// Who is known to catch a mutant.
+    /// The run that is known to catch a mutant.
     package enum Catcher: Equatable, Sendable {
         /// A variant of a template.
         case template(String, seed: UInt64)
         /// A swarm seed.
         case swarm(hosts: Int, seed: UInt64)
-        /// Nobody, for it changes nothing that matters; docs/MUTANTS.md proves it under the mutant's name.
+        /// No run, because the mutant is equivalent; docs/MUTANTS.md proves this under the mutant's name.
         case equivalent
 
-        /// As the table writes it.
+        /// The text for the table in docs/MUTANTS.md.
         package var words: String {
             switch self {
             case .template(let name, let seed): "`\(name)` \(seed)"

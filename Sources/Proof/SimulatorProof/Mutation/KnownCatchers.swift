@@ -2,7 +2,7 @@
     package import LivesetEngine
 
     extension Mutant {
-        /// Who caught it when it was looked for last; `holdfast-sim mutants --search` finds it again.
+        /// The run that caught this mutant in the last search; `holdfast-sim mutants --search` repeats it.
         package var catcher: Catcher {
             switch self {
             case .deadAfterGraceAndHalfW: .template("feed-in-hand", seed: 1)

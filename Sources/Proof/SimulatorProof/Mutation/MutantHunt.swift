@@ -5,11 +5,10 @@ import PoolModel
 
     /// Looks for a run in which a mutant breaks a promise.
     package enum MutantHunt {
-        /// What came of one mutant.
+        /// The result for one mutant.
         package struct Result: Sendable {
-            /// The mutant.
             package let mutant: Mutant
-            /// Who caught it, or that it is proved equivalent; nil when it survived.
+            /// The run that caught it, or `equivalent`; nil if it survived.
             package let catcher: Catcher?
             /// The promise that broke, `[ORACLE] sentence`; nil when nothing ran or nothing broke.
             package let failure: String?
@@ -24,10 +23,10 @@ import PoolModel
             }
         }
 
-        /// How many other seeds of its template are tried when the known one catches a mutant no more.
+        /// How many other seeds of the template to try when the known seed no longer catches a mutant.
         private static let otherSeeds: UInt64 = 60
 
-        /// Runs the known catcher of `mutant`; where that has shifted, other seeds of the same template.
+        /// Runs the known catcher of `mutant`, then other seeds of the same template if it misses.
         package static func recheck(_ mutant: Mutant) -> Result {
             let clock = ContinuousClock()
             let start = clock.now

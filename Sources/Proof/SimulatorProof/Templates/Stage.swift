@@ -2,15 +2,15 @@ package import LivesetEngine
 package import PoolModel
 package import Simulator
 
-/// Where a template plays: makes worlds, and keeps the first thing that went wrong in them.
+/// The context of a template run, which creates worlds and records their first failure.
 package final class Stage {
-    /// The seed of every world and of all chance in the template.
+    /// The seed of every world and of all random choices in the template.
     package let seed: UInt64
-    /// Chance of the template itself: each seed plays another variant.
+    /// The template's own random generator, which gives each seed a different variant.
     package var chance: SeededRandom
     /// What went wrong, `[ORACLE] sentence`; nil while all is well.
     package private(set) var failure: String?
-    /// The trace's end, where something went wrong and the stage was asked to keep it.
+    /// The end of the trace after a failure, if a report was requested.
     package private(set) var report: String?
     /// How much time passed in the worlds.
     package private(set) var simulated = TimeSpan.zero
@@ -52,7 +52,7 @@ package final class Stage {
         return world
     }
 
-    /// A pool that is whole, netOK everywhere, older than D; nil when it does not become so.
+    /// Runs a new pool until it is whole, netOK everywhere and older than D; returns nil on failure.
     package func pool(
         hosts: Int,
         _ choice: TimingChoice = .fast,
@@ -67,7 +67,7 @@ package final class Stage {
         return keeps(world) ? world : nil
     }
 
-    /// Whether no promise was broken so far; keeps the one that was.
+    /// Returns whether all promises have held, and records the violation otherwise.
     @discardableResult
     package func keeps(_ world: World) -> Bool {
         guard let violation = world.violation else { return true }
@@ -75,15 +75,15 @@ package final class Stage {
         return false
     }
 
-    /// Whether `condition` holds and no promise was broken; keeps the sentence when it does not.
+    /// Returns whether `condition` and all promises hold; records `sentence` if the condition is false.
     @discardableResult
     package func expect(_ condition: Bool, _ sentence: String, in world: World) -> Bool {
         guard keeps(world) else { return false }
-        if !condition { fail("[OUTCOME] not so: \(sentence), at \(world.now), seed \(seed)", world) }
+        if !condition { fail("[OUTCOME] not true: \(sentence), at \(world.now), seed \(seed)", world) }
         return condition
     }
 
-    /// Mends everything; the pool has to become whole again ([LIVE-1]).
+    /// Repairs everything; the pool has to become whole again ([LIVE-1]).
     package func mend(_ world: World) {
         guard keeps(world) else { return }
         world.healEverything()
@@ -91,7 +91,7 @@ package final class Stage {
         world.restartLeft()
         let isWhole = world.runUntilWhole(atMost: world.convergenceBound)
         guard keeps(world), !isWhole else { return }
-        fail("[LIVE-1] the mended pool is not whole after \(world.convergenceBound), seed \(seed)", world)
+        fail("[LIVE-1] the repaired pool is not whole after \(world.convergenceBound), seed \(seed)", world)
     }
 
     private func fail(_ sentence: String, _ world: World) {

@@ -2,7 +2,7 @@ import LivesetEngine
 import PoolModel
 import Simulator
 
-/// Situations in which ballots meet, hang, tear and land late ([VIEW-1] to [VIEW-3]).
+/// Situations in which ballots compete, hang, tear and land late ([VIEW-1] to [VIEW-3]).
 extension Template {
     static let ballots: [Template] = [
         Template("duel", "several hosts propose different views at once ([SAFE-3])") { stage in
@@ -99,7 +99,7 @@ extension Template {
             for step in 0..<4 {
                 world.interrupt(0, Interruption(before: .publication, .stallStorage))
                 world.request(.moveMaster(HostIndex((step + 1) % 2)), of: 0)
-                // The other host does not step in, and tells nothing.
+                // The other host neither takes over nor sends anything.
                 world.freeze(1, for: .seconds(1.8), .engine)
                 world.run(for: .seconds(0.8))
                 world.healStorage(of: 0)
@@ -153,7 +153,7 @@ extension Template {
                     Interruption(before: .ballotWrite, .awaitRival(.seconds(4)), passing: passing)
                 )
             }
-            // They do not hear each other, so what they propose differs; both come to it at about one time.
+            // They cannot hear each other, so they propose different views at about the same time.
             for host in 0..<2 {
                 world.cutLinks(between: host, and: 2)
                 world.request(.confirmOff(HostIndex(host)), of: 2)
@@ -165,7 +165,7 @@ extension Template {
         },
     ]
 
-    /// Hosts propose and stop at their ballots; what they want changes meanwhile.
+    /// Makes hosts stall during their ballots while their proposals change.
     private static func fight(_ world: World, _ stage: Stage) {
         let hosts = world.settings.hostCount
         for host in 0..<hosts {

@@ -2,7 +2,7 @@ import LivesetEngine
 import PoolModel
 import Simulator
 
-/// Situations in which a certificate must wait ([DEAD-1]): the victim lives as long as it can.
+/// Situations in which a death certificate must wait ([DEAD-1]): the victim lives as long as it can.
 extension Template {
     static let certificates: [Template] = [
         Template(
@@ -37,7 +37,7 @@ extension Template {
             guard let world = stage.pool(hosts: 2) else { return }
             let timing = world.settings.timing
             var fenced = false
-            // Whether the engine or the fence loop wakes first is chance, and the engine sees the end too.
+            // Either the engine or the fence loop may wake first, and both notice the expired lease.
             for _ in 0..<10 where !fenced {
                 isolate(1, world)
                 stopBeforeFeed(1, world, for: timing.feedPeriod + .milliseconds(200))

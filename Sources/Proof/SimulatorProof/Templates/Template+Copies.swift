@@ -13,7 +13,7 @@ extension Template {
             let aside = HostSet(first: 1 + stage.chance.below(hosts - 1))
             world.divideStatefile(aside)
             world.run(for: stage.chance.span(.seconds(8), .seconds(30)))
-            stage.expect(world.fenceCount == 0, "nobody fences for two copies", in: world)
+            stage.expect(world.fenceCount == 0, "two copies cause no fence", in: world)
             stage.expect(world.certificates.isEmpty, "nobody is certified dead", in: world)
             for host in 0..<hosts {
                 let isAside = aside.contains(HostIndex(host))
@@ -30,7 +30,7 @@ extension Template {
         },
         Template(
             "divided-and-struck",
-            "daemons crash, hosts stand still and I/O fails while there are two copies"
+            "daemons crash, hosts stall and I/O fails while there are two copies"
         ) {
             stage in
             let hosts = 2 + stage.chance.below(4)
@@ -46,7 +46,7 @@ extension Template {
         },
         Template(
             "divided-then-deaf",
-            "a host sees another copy of the statefile; later it and the others hear each other no more"
+            "a host sees another copy of the statefile; later it and the others no longer hear each other"
         ) { stage in
             let hosts = 2 + stage.chance.below(3)
             guard let world = stage.pool(hosts: hosts) else { return }
@@ -56,8 +56,7 @@ extension Template {
             world.run(for: stage.chance.span(timing.storageTimeout * 2, timing.storageTimeout * 8))
             stage.expect(world.fenceCount == 0, "nobody fences while they hear each other", in: world)
             world.silenceNetwork(of: last)
-            // Not so long that one of them boots and forms a pool of its own on its copy: nothing can tell
-            // it.
+            // Stop before a host reboots and forms its own pool on its copy, which cannot be detected.
             world.run(for: timing.certainlyDead + .seconds(1))
             stage.mend(world)
         },
@@ -78,9 +77,9 @@ extension Template {
                 stage.mend(world)
                 let fences = world.fenceCount
                 world.restoreStatefile()
-                // Whoever knows better has to live long enough to write it down.
+                // A host with the newer state must live long enough to write it back.
                 world.run(for: world.settings.timing.storageTimeout + stage.chance.span(.zero, .seconds(2)))
-                stage.expect(world.fenceCount == fences, "nobody fences for a snapshot", in: world)
+                stage.expect(world.fenceCount == fences, "a restore causes no fence", in: world)
             }
             stage.mend(world)
         },
@@ -101,22 +100,23 @@ extension Template {
             let epoch = world.view(of: 0).epoch
             world.restoreStatefile()
             world.run(for: .seconds(stage.chance.oneIn(2) ? 2 : 20))
-            stage.expect(world.fenceCount == 0, "nobody fences for a snapshot", in: world)
+            stage.expect(world.fenceCount == 0, "a restore causes no fence", in: world)
             stage.expect(
                 world.ballotOnDisk(of: 0).decided.epoch == epoch,
                 "the newest view is back",
                 in: world
             )
             let isTold = world.saw { if case .readBackMismatch(.wentBack) = $0 { true } else { false } }
-            stage.expect(isTold, "somebody tells that the statefile went back", in: world)
+            stage.expect(isTold, "a host reports that the statefile went back", in: world)
             for host in 0..<hosts - 1 { world.powerOff(host) }
             world.run(for: .seconds(1))
             stage.mend(world)
         },
     ]
 
-    /// A fault that keeps nobody from hearing the others for as long as Tn: then nothing would tell of the
-    /// copies.
+    /// Injects a fault that interrupts heartbeats for less than Tn.
+    ///
+    /// Without heartbeats, the hosts could not detect the copies.
     private static func strike(_ host: Int, _ world: World, _ stage: Stage) {
         switch stage.chance.below(7) {
         case 0: world.crashDaemon(host)

@@ -5,11 +5,11 @@ import Simulator
 /// Pools that are disabled and enabled again while their VMs run ([JOIN-3], docs/decisions/0039).
 extension Template {
     static let disabled: [Template] = [
-        Template("enabled-anew", "a pool is enabled while its machines run; the first try may time out") {
+        Template("enabled-anew", "a pool is enabled while its VMs run; the first try may time out") {
             stage in
             guard let world = stage.disabledPool() else { return }
             let number = world.number(of: 1)
-            // Without its watchdog the host is no member, and the pool does not become active.
+            // Without its watchdog the host is not a member, and the pool does not become active.
             let fails = stage.chance.oneIn(2)
             if fails {
                 world.failWatchdog(1)
@@ -24,10 +24,10 @@ extension Template {
             enable(world)
             let isWhole = world.runUntilWhole(atMost: .seconds(60))
             stage.expect(isWhole, "the pool is active again", in: world)
-            stage.expect(world.number(of: 1) == number, "the host with machines keeps its number", in: world)
+            stage.expect(world.number(of: 1) == number, "the host with VMs keeps its number", in: world)
             stage.expect(world.fenceCount == 0, "nobody fences", in: world)
         },
-        Template("enabled-and-gone", "a host with machines is cut off before its watchdog is open") { stage in
+        Template("enabled-and-gone", "a host with VMs is cut off before its watchdog is open") { stage in
             guard let world = stage.disabledPool() else { return }
             world.failWatchdog(1)
             enable(world)
@@ -35,13 +35,13 @@ extension Template {
             guard stage.expect(isTried, "the pool tries to become active", in: world) else { return }
             isolate(1, world)
             world.run(for: world.settings.timing.certainlyDead * 3)
-            stage.expect(!world.isCertified(1), "nobody counts its machines as lost", in: world)
+            stage.expect(!world.isCertified(1), "nobody counts its VMs as lost", in: world)
             world.healEverything()
             world.run(for: .seconds(20))
             world.setGuests(1, running: false)
             stage.mend(world)
         },
-        Template("disabled-and-forgotten", "a disabled host with machines no longer knows its number (0039)")
+        Template("disabled-and-forgotten", "a disabled host with VMs no longer knows its number (0039)")
         {
             stage in
             guard let world = stage.disabledPool() else { return }
@@ -52,7 +52,7 @@ extension Template {
             world.run(for: .seconds(30))
             stage.expect(
                 world.obstacle(of: 1) == .guestsFromBefore,
-                "its machines have to stop first",
+                "its VMs have to stop first",
                 in: world
             )
             world.setGuests(1, running: false)

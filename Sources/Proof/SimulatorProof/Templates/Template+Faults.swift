@@ -2,7 +2,7 @@ import LivesetEngine
 import PoolModel
 import Simulator
 
-/// Situations in which hosts fall silent or part, and the wrong judgement costs a host too many (section 6).
+/// Silent hosts and partitions, where a wrong decision fences an extra host (docs/PROTOCOL.md, section 6).
 extension Template {
     static let faults: [Template] = [
         Template(
@@ -64,23 +64,23 @@ extension Template {
             let victim = stage.chance.below(hosts)
             world.cutNetwork(of: victim)
             world.run(for: world.settings.timing.certainlyDead + .seconds(9))
-            stage.expect(world.fenced == HostSet(HostIndex(victim)), "that host goes, no other", in: world)
+            stage.expect(world.fenced == HostSet(HostIndex(victim)), "only that host is fenced", in: world)
             stage.mend(world)
         },
-        Template("tie-break", "two hosts part, and the setting says tie-break ([FAULT-3])") { stage in
+        Template("tie-break", "two hosts split, and the setting says tie-break ([FAULT-3])") { stage in
             guard let world = stage.pool(hosts: 2, configure: { $0.onEvenPartition = .tieBreak }) else {
                 return
             }
             world.cutLinks(between: 0, and: 1)
             world.run(for: .seconds(30))
-            stage.expect(world.fenced.count == 1, "one of them goes", in: world)
+            stage.expect(world.fenced.count == 1, "one of them is fenced", in: world)
             stage.mend(world)
         },
-        Template("halves", "four hosts part into two pairs ([FAULT-2])") { stage in
+        Template("halves", "four hosts split into two pairs ([FAULT-2])") { stage in
             guard let world = stage.pool(hosts: 4) else { return }
             for left in [0, 1] { for right in [2, 3] { world.cutLinks(between: left, and: right) } }
             world.run(for: .seconds(30))
-            stage.expect(world.fenced == world.rows(2, 3), "one pair goes", in: world)
+            stage.expect(world.fenced == world.rows(2, 3), "one pair is fenced", in: world)
             stage.mend(world)
         },
         Template("flapping-links", "links come and go before anything settles ([FAULT-2])") { stage in
@@ -106,7 +106,7 @@ extension Template {
             world.run(for: .seconds(10))
             stage.mend(world)
         },
-        Template("parted-and-vouched", "hosts part while one of them lives on vouches ([FAULT-2])") { stage in
+        Template("parted-and-vouched", "hosts split while one lives on vouches ([FAULT-2])") { stage in
             guard let world = stage.pool(hosts: 4) else { return }
             world.cutStorage(of: 3)
             world.run(for: .seconds(8))
@@ -153,7 +153,7 @@ extension Template {
             world.run(for: .seconds(15))
             stage.expect(world.fenceCount == 0, "it is kept before the limit", in: world)
             world.run(for: .seconds(30))
-            stage.expect(world.fenced == world.rows(2), "it goes at the limit", in: world)
+            stage.expect(world.fenced == world.rows(2), "it is fenced at the limit", in: world)
             stage.mend(world)
         },
         Template("asked-of-one", "an operator asks one host to have another one fenced ([FAULT-6])") {

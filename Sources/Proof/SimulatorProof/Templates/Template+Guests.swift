@@ -2,12 +2,12 @@ import LivesetEngine
 import PoolModel
 import Simulator
 
-/// Situations in which VMs are ordered while masters change ([ACT-1] to [ACT-3]).
+/// Situations in which start orders are issued while masters change ([ACT-1] to [ACT-3]).
 extension Template {
     static let guests: [Template] = [
         Template(
             "late-orders",
-            "start orders are late; masters stop with orders in hand and are replaced (H16)"
+            "start orders are late; masters stop with pending orders and are replaced (H16)"
         ) {
             stage in
             let hosts = 3
@@ -23,7 +23,7 @@ extension Template {
             }
             stage.keeps(world)
         },
-        Template("orders-while-moving", "the master is moved again and again while machines are started") {
+        Template("orders-while-moving", "the master is moved again and again while VMs are started") {
             stage in
             guard let world = stage.pool(hosts: 3, .fast, { $0.hosts.guests = 6 }) else { return }
             for step in 0..<8 {

@@ -2,7 +2,7 @@ import LivesetEngine
 import PoolModel
 import Simulator
 
-/// Situations in which a lease must end, or must not begin (section 5).
+/// Situations in which a lease must end, or must not begin (docs/PROTOCOL.md, section 5).
 extension Template {
     static let leases: [Template] = [
         Template("crash-loop", "the daemon of a host that is cut off crashes again and again (H8)") { stage in
@@ -24,7 +24,7 @@ extension Template {
         },
         Template(
             "crash-and-stop",
-            "a daemon crashes; the next run does not start before the watchdog is over"
+            "a daemon crashes; the next run does not start before the watchdog expires"
         ) {
             stage in
             let pool = stage.pool(hosts: 3) {
@@ -82,11 +82,11 @@ extension Template {
             let isUnknown = world.members(of: 0) == world.rows(0)
             isolate(0, world)
             world.run(for: world.settings.timing.certainlyDead * 3)
-            if isUnknown { stage.expect(world.fenceCount(of: 0) == 1, "the first host ends", in: world) }
+            if isUnknown { stage.expect(world.fenceCount(of: 0) == 1, "the first host is fenced", in: world) }
         },
         Template(
             "alone-after-restart",
-            "as alone-unpublished, and the daemon crashes with the write under way"
+            "as alone-unpublished, and the daemon crashes with the write in flight"
         ) {
             stage in
             let keeps = stage.chance.oneIn(2)
@@ -126,7 +126,7 @@ extension Template {
             world.powerOn(2)
             let epoch = world.view(of: 0).epoch
             world.run(atMost: .seconds(40)) { $0.slotOnDisk(of: 0).ballotInstance > epoch }
-            // The ballot that lets host 2 in puts host 1 out as well.
+            // The ballot that admits host 2 also removes host 1.
             world.request(.fence(HostIndex(1)), of: 0)
             world.interrupt(0, Interruption(before: .publication, .stallStorage))
             world.cutStorage(of: 1)
@@ -177,7 +177,7 @@ extension Template {
             stage.expect(world.fenceCount == 0, "nobody fences", in: world)
             stage.mend(world)
         },
-        Template("late-proof", "a host stops until its lease is over; then the proofs come that waited") {
+        Template("late-proof", "a host stops until its lease is over; then the delayed proofs arrive") {
             stage in
             let pool = stage.pool(hosts: 3) { $0.storage.latency = .seconds(0.05)...TimeSpan.seconds(0.1) }
             guard let world = pool else { return }

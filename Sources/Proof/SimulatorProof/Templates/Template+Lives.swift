@@ -37,7 +37,7 @@ extension Template {
             world.run(for: .seconds(20))
             stage.keeps(world)
         },
-        Template("old-slot", "a slot of an earlier life stands on the disk again (H6)") { stage in
+        Template("old-slot", "a slot of an earlier life reappears on the disk (H6)") { stage in
             guard let world = stage.pool(hosts: 3) else { return }
             let old = world.slotImage(of: 1)
             world.reboot(1)
@@ -76,7 +76,7 @@ extension Template {
             world.run(atMost: .seconds(30)) { $0.phase(of: 2) == .joining }
             world.failNextPersist(2)
             world.run(for: .seconds(40))
-            stage.expect(world.runUntilWhole(atMost: .seconds(60)), "it comes in all the same", in: world)
+            stage.expect(world.runUntilWhole(atMost: .seconds(60)), "it joins anyway", in: world)
         },
         Template("file-unreadable", "the own file cannot be read after a crash, or after a boot ([INC-1])") {
             stage in
@@ -132,7 +132,7 @@ extension Template {
             world.run(for: .seconds(10))
             stage.mend(world)
         },
-        Template("read-back", "the watchdog takes another W than it is asked for ([LEASE-G], [JOIN-1])") {
+        Template("read-back", "the watchdog uses a W other than the requested one ([LEASE-G], [JOIN-1])") {
             stage in
             guard let world = stage.pool(hosts: 3) else { return }
             world.powerOff(2)

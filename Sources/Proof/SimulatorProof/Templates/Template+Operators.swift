@@ -20,7 +20,7 @@ extension Template {
             world.failPersists(1)
             world.request(.leave, of: 1)
             world.run(for: .seconds(10))
-            // Its lease ends as if it had not asked: a later run could go on under the number.
+            // Its lease expires as if it had not asked to leave, because a later run could reuse the number.
             stage.expect(world.slotOnDisk(of: 1).phase != .left, "no record, no tombstone", in: world)
             world.failPersists(1, false)
             stage.mend(world)
@@ -41,13 +41,13 @@ extension Template {
             if stage.chance.oneIn(2) {
                 world.healEverything()
             } else {
-                // Nobody starts the daemons anew: the disabled ones take new numbers by themselves.
+                // The daemons are not restarted: disabled daemons take new numbers by themselves.
                 for host in 0..<3 { world.powerOn(host) }
                 world.healAllStorage()
             }
             world.run(for: .seconds(20))
             for host in 0..<3 { world.request(.enable, of: host) }
-            stage.expect(world.runUntilWhole(atMost: .seconds(90)), "it is enabled anew", in: world)
+            stage.expect(world.runUntilWhole(atMost: .seconds(90)), "it is enabled again", in: world)
         },
         Template("enabling-fails", "a host dies while the pool is enabled for the first time ([JOIN-3])") {
             stage in
@@ -80,7 +80,7 @@ extension Template {
             world.cutStorage(of: 2)
             let disarms = world.run(atMost: .seconds(20)) { $0.phase(of: 2) == .disabled }
             stage.expect(disarms, "the host without storage disarms", in: world)
-            // Nobody is left then who could decide without it.
+            // After these reboots, no host is left that could decide without it.
             if stage.chance.oneIn(2) { for host in 0..<2 { world.reboot(host) } }
             world.failPersists(1, false)
             world.run(for: .seconds(20))
@@ -110,7 +110,7 @@ extension Template {
             world.powerOn(1)
             stage.mend(world)
         },
-        Template("unguarded-unheard", "a host that can tell nobody is asked to disarm ([LEAVE-2], 0030)") {
+        Template("unguarded-unheard", "a host that reaches nobody is asked to disarm ([LEAVE-2], 0030)") {
             stage in
             guard let world = stage.pool(hosts: 3) else { return }
             isolate(1, world)
@@ -182,7 +182,8 @@ extension Template {
             world.powerOff(1)
             world.powerOn(2)
             if reboots {
-                // The members join anew, cut off from each other: a new boot certifies, and does not serve.
+                // The members rejoin, cut off from each other. A new boot certifies the old life dead, but
+                // that does not allow host 2 to form.
                 for host in 0..<2 { world.cutLinks(between: host, and: 2) }
                 world.cutLinks(between: 0, and: 1)
                 world.cutStorage(of: 1)
@@ -194,7 +195,7 @@ extension Template {
             world.powerOff(0)
             world.powerOff(1)
             world.run(for: .seconds(1))
-            // A host that is certified already is not certified again, by whatever clause.
+            // No clause certifies a host that is already certified.
             if reboots || stage.chance.oneIn(2) {
                 world.request(.forceForm, of: 2)
             } else {
@@ -216,7 +217,7 @@ extension Template {
         },
         Template(
             "no-statefile",
-            "a host starts without the statefile, or with writes of a former life under way"
+            "a host starts without the statefile, or with writes of a former life in flight"
         ) {
             stage in
             let pool = stage.pool(hosts: 3) {

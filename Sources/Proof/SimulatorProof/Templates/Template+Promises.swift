@@ -13,7 +13,7 @@ extension Template {
         },
         Template(
             "hidden-vouch",
-            "one voucher cannot write, another stands still, while the victim is put out (H2)"
+            "one voucher cannot write, another stalls, while the victim is removed (H2)"
         ) {
             stage in
             guard let world = vouched(stage) else { return }
@@ -97,7 +97,7 @@ extension Template {
                 world.cutStorage(of: host)
             }
             world.run(for: world.settings.timing.certainlyDead * 2)
-            stage.expect(world.fenced == world.rows(1, 2), "the two end", in: world)
+            stage.expect(world.fenced == world.rows(1, 2), "both are fenced", in: world)
             stage.mend(world)
         },
         Template("late-grants", "datagrams are late while hosts live on vouches ([TIME-2])") { stage in
@@ -125,7 +125,7 @@ extension Template {
             stage.expect(world.fenceCount == 0, "both live on the vouches of the rest", in: world)
             stage.mend(world)
         },
-        Template("late-check", "a voucher stops for almost W and goes on with a request in hand (H12)") {
+        Template("late-check", "a voucher stops for almost W and resumes with a pending request (H12)") {
             stage in
             guard let world = stage.pool(hosts: 3 + stage.chance.below(2)) else { return }
             let stop = world.settings.timing.watchdog - .milliseconds(60)
@@ -169,7 +169,7 @@ extension Template {
         return stage.expect(lives, "the host without storage lives on vouches", in: world) ? world : nil
     }
 
-    /// An operator has `victim` put out; then nobody can reach it any more.
+    /// Removes `victim` by operator request and then makes it unreachable.
     private static func remove(_ victim: Int, by host: Int, _ world: World) {
         world.request(.fence(HostIndex(victim)), of: host)
         world.run(atMost: .seconds(20)) { !$0.members(of: host).contains(HostIndex(victim)) }

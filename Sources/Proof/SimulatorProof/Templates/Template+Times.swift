@@ -2,8 +2,7 @@ import LivesetEngine
 import PoolModel
 import Simulator
 
-/// Situations in which a host's times change with its daemon, or its clock counts what the host slept
-/// ([TIME-1], [LEASE-G]).
+/// Situations in which a daemon restarts with new timing, or a host is suspended ([TIME-1], [LEASE-G]).
 extension Template {
     static let times: [Template] = [
         Template(
@@ -15,7 +14,7 @@ extension Template {
                 ($0.hosts.keepsDescriptor, $0.hosts.provesGuestStop) = (true, false)
             }
             guard let world = pool else { return }
-            // The others start after the victim, so they know it with its new D alone.
+            // The others start after the victim, so they know only its new D.
             for host in [1, 0, 2] { restart(host, with: .fast, world) }
             guard stage.expect(world.isWhole && world.fenceCount == 0, "all go on", in: world) else { return }
             world.breakSysrq(1)
@@ -35,7 +34,7 @@ extension Template {
                 $0.timing = Timing(.fast)
             }
             guard let world = pool else { return }
-            // Who saw the victim join knows the pool's largest D for it; this one does not any more.
+            // A host that saw the victim join assumes the pool's largest D for it. A restart forgets that.
             restart(0, with: .fast, world)
             world.breakSysrq(1)
             world.setWatchdogLateness(1, .full)

@@ -2,11 +2,10 @@ import LivesetEngine
 import PoolModel
 import Simulator
 
-/// Situations in which a run finds less, or other things, than its former life left ([INC-2], [INC-3],
-/// [FAULT-8]).
+/// Situations in which the state of a former life is missing or changed ([INC-2], [INC-3], [FAULT-8]).
 extension Template {
     static let twins: [Template] = [
-        Template("own-file-gone", "a member's own file is gone when its daemon starts anew") { stage in
+        Template("own-file-gone", "a member's own file is gone when its daemon restarts") { stage in
             let pool = stage.pool(hosts: 3) {
                 $0.hosts.guests = 3
                 $0.hosts.keepsDescriptor = true
@@ -18,7 +17,7 @@ extension Template {
             stage.keeps(world)
             stage.mend(world)
         },
-        Template("clone", "a clone starts beside its original, whose daemon stands still for a while") {
+        Template("clone", "a clone starts beside its original, whose daemon stalls for a while") {
             stage in
             let pool = stage.pool(hosts: 3) { $0.hosts.guests = 3 }
             guard let world = pool else { return }
@@ -30,10 +29,10 @@ extension Template {
             world.run(for: stage.chance.span(.seconds(2), .seconds(7)))
             world.freeze(1, for: world.settings.timing.watchdog * 3 / 4)
             world.run(for: world.settings.timing.certainlyDead * 2)
-            stage.expect(world.fenceCount == 0, "the original is left in peace", in: world)
+            stage.expect(world.fenceCount == 0, "the original is not fenced", in: world)
             stage.mend(world)
         },
-        Template("old-sequences", "a daemon starts anew after an hour, and cannot read its own slot") {
+        Template("old-sequences", "a daemon restarts after an hour, and cannot read its own slot") {
             stage in
             let pool = stage.pool(hosts: 3) { $0.hosts.keepsDescriptor = true }
             guard let world = pool else { return }

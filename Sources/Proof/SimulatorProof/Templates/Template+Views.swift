@@ -5,7 +5,7 @@ import Simulator
 /// Situations in which masters change, and hosts leave and come back ([VIEW-4] to [VIEW-6], [JOIN-1]).
 extension Template {
     static let views: [Template] = [
-        Template("three-masters", "an old master stands still, one never acted, a third takes over (H7)") {
+        Template("three-masters", "an old master stalls, one never acted, a third takes over (H7)") {
             stage in
             guard let world = stage.pool(hosts: 4) else { return }
             guard let first = world.actingMaster else { return }
@@ -20,7 +20,7 @@ extension Template {
             stage.expect(world.actingMaster != nil, "somebody acts as master", in: world)
             stage.mend(world)
         },
-        Template("act-in-hand", "a master that cannot see the next view stops with an act in hand (H7)") {
+        Template("act-in-hand", "a master that cannot see the next view stops with a pending action (H7)") {
             stage in
             guard let world = stage.pool(hosts: 3), world.actingMaster == 0 else { return }
             let timing = world.settings.timing
@@ -28,7 +28,7 @@ extension Template {
             world.breakSysrq(0)
             world.silenceNetwork(of: 0)
             world.request(.fence(HostIndex(0)), of: 1)
-            // The slots of the others go back, so that no flag and no epoch shows; then its last good round.
+            // Revert the other slots to hide the flag and the epoch until the master's last good round.
             let old = [world.slotImage(of: 1), world.slotImage(of: 2)]
             for _ in 0..<200 {
                 for write in old { world.writeAgain(write) }
@@ -121,7 +121,7 @@ extension Template {
             stage.keeps(world)
             stage.mend(world)
         },
-        Template("removed-and-well", "a host that is well learns of a view without it ([VIEW-5])") { stage in
+        Template("removed-and-well", "a healthy host learns of a view without it ([VIEW-5])") { stage in
             guard let world = stage.pool(hosts: 3) else { return }
             let victim = 1 + stage.chance.below(2)
             world.request(.fence(HostIndex(victim)), of: 0)
@@ -141,7 +141,7 @@ extension Template {
             world.powerOff(0)
             world.run(atMost: .seconds(40)) { $0.agrees(on: $0.rows(1, 2)) }
             world.breakSysrq(2)
-            // Host 0 waits, for nobody hears it, until host 2 is removed.
+            // No host hears host 0, so it waits until host 2 is removed.
             world.cutNetwork(of: 0)
             world.powerOn(0)
             world.run(atMost: .seconds(20)) { $0.obstacle(of: 0) == .notHeard }
@@ -156,7 +156,7 @@ extension Template {
             stage.expect(world.agrees(on: world.rows(0, 1)), "the two go on without the third", in: world)
             stage.mend(world)
         },
-        Template("frozen-joiner", "a joiner stands still when it is let in, is removed, and comes back (H5)")
+        Template("frozen-joiner", "a joiner stalls when it is let in, is removed, and comes back (H5)")
         { stage in
             guard let world = stage.pool(hosts: 3) else { return }
             world.powerOff(2)
@@ -172,7 +172,7 @@ extension Template {
             let now = world.view(of: 0).entries[HostIndex(2)].number
             stage.expect(now > first, "it is in under a higher number", in: world)
         },
-        Template("removed-while-joining", "a joiner stands still while it is let in and removed again (H5)") {
+        Template("removed-while-joining", "a joiner stalls while it is let in and removed again (H5)") {
             stage in
             guard let world = stage.pool(hosts: 3) else { return }
             world.powerOff(2)

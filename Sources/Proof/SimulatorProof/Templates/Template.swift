@@ -1,10 +1,10 @@
 package import LivesetEngine
 package import PoolModel
 
-/// A directed scenario: a situation in which one clause matters, played in another variant by each seed.
+/// A directed scenario that exercises one clause; each seed plays a different variant.
 ///
-/// It holds for the engine as it is, whatever the seed. A mutant is caught when it does not hold for that; a
-/// clause is reached when a run passes it.
+/// A template passes with every seed on the unmodified engine. It catches a mutant if it fails with that
+/// mutant. A clause is reached when a run executes it.
 package struct Template: Sendable {
     /// Its name, as commands and lists use it.
     package let name: String
@@ -18,11 +18,11 @@ package struct Template: Sendable {
         self.play = play
     }
 
-    /// What a run of a template gave.
+    /// The result of one run of a template.
     package struct Outcome: Sendable {
         /// What went wrong, `[ORACLE] sentence`; nil when all held.
         package var failure: String?
-        /// The end of the trace, where it was asked for.
+        /// The end of the trace, if requested.
         package var report: String?
         /// The clauses that were passed.
         package var reached: ClauseSet

@@ -101,21 +101,21 @@ extension FaultSource {
         }
     }
 
-    /// What the next run of the host would like to read is gone: the own file, the own slot, or both.
+    /// Destroys state that the host's next run reads: the own file, the slot, or both.
     mutating func lostTraces(_ host: HostSet) {
         let isSlotTorn = chance.oneIn(2)
         if !isSlotTorn || chance.oneIn(3) { fault(.loseFile, host) }
         fault(chance.oneIn(3) ? .reboot : .crashDaemon, host)
         if isSlotTorn {
             act(.spoilSlots(host, .torn))
-            // Until the new run writes, nobody mends the slot.
+            // Until the new run writes, nobody repairs the slot.
             act(.spoilSlots(host, .torn), after: .milliseconds(20))
         }
         guard chance.oneIn(4) else { return }
         act(.freeze(host, .all, span(timing.watchdog / 4, timing.watchdog)), after: span(.zero, timing.grace))
     }
 
-    /// A clone starts while the original lives, stands still, or has lost something.
+    /// A clone starts while the original lives, is frozen, or has lost something.
     mutating func clone(_ host: HostSet) {
         let kinds: [HostFault] = [.startClone, .startOfflineClone, .startNamesake]
         fault(kinds[chance.below(kinds.count)], host)
@@ -131,7 +131,7 @@ extension FaultSource {
 
     // MARK: Operators
 
-    /// While keys are rotated every host takes both, and each signs with either.
+    /// During a key rotation, every host accepts both keys and signs with either.
     static let bothKeys = Act.keys(HostNames.all, current: 1, previous: 2)
 
     mutating func keys(_ host: HostSet) {
@@ -143,9 +143,9 @@ extension FaultSource {
         fault(.restartDaemon, host, after: back + span(.zero, timing.grace))
     }
 
-    /// An operator edits configurations and restarts daemons: one after the other, and forgets some.
+    /// An operator edits configurations and restarts the daemons one by one, but forgets some.
     ///
-    /// Nothing takes it back: from then on policies differ between hosts.
+    /// The change is never undone, so policies differ between hosts from then on.
     mutating func configuration(of struck: HostSet) {
         act(.configure(struck, policy(for: struck)))
         for host in struck.intersection(HostSet(first: hosts)) where !chance.oneIn(4) {

@@ -2,11 +2,11 @@ import LivesetEngine
 import PoolModel
 import Simulator
 
-/// Draws faults and their mending as timed acts; it never sees the world that they will strike.
+/// Generates random faults and repairs as timed acts, without access to the running world.
 ///
 /// All instants and lengths are whole milliseconds, so that the scenario that holds them reads well.
 struct FaultSource {
-    /// The world as it is made; it is not seen again.
+    /// The world's initial settings.
     let settings: WorldSettings
     var chance: SeededRandom
     private let kinds: [SwarmFault]
@@ -48,7 +48,7 @@ struct FaultSource {
         .milliseconds(chance.span(shortest, longest).inMilliseconds)
     }
 
-    /// How long a fault lasts: around the times at which the protocol changes its mind.
+    /// A random fault duration, close to one of the protocol's timeouts.
     mutating func length() -> TimeSpan {
         let edges = [
             timing.heartbeatInterval, timing.watchdog, timing.storageTimeout, timing.networkTimeout,
@@ -65,7 +65,7 @@ struct FaultSource {
         acts.append(TimedAct(now + delay, act))
     }
 
-    /// An act that no mending of everything stands for: it comes before the end of the phase.
+    /// Schedules an act before the end of the phase, because `mendEverything` does not replace it.
     mutating func surely(_ act: Act, after delay: TimeSpan) {
         acts.append(TimedAct(max(now, min(now + delay, end - .milliseconds(1))), act))
     }
@@ -155,7 +155,7 @@ struct FaultSource {
         }
     }
 
-    /// Another host than this one; nil where it is the only one.
+    /// A random other host; nil if the pool has only one.
     mutating func peer(of host: HostSet) -> HostSet? {
         guard hosts > 1, let row = host.first?.row else { return nil }
         return HostSet(HostIndex((row + 1 + chance.below(hosts - 1)) % hosts))
@@ -204,7 +204,7 @@ struct FaultSource {
             act(.interrupt(host, Interruption(before: .flag, .stallAfterSlot, passing: passing)))
             fault(.plugStorage, host, after: timing.storageTimeout * 2)
         }
-        // The wishes change while they are at it, so that the proposals differ.
+        // Operator requests change during the ballots, so that the proposals differ.
         for _ in 0..<4 {
             let host = anyHost()
             let wanted = HostIndex(chance.below(hosts))
@@ -215,7 +215,7 @@ struct FaultSource {
         strike(anyHost(), .powerOff, thenMend: .powerOn)
     }
 
-    /// Where a proposer stands still: before a phase until a rival is there, or with a decided view in hand.
+    /// Chooses where a proposer stalls: before a phase until a rival appears, or before publishing a view.
     private mutating func duelStop() -> Interruption {
         let stop = span(timing.roundInterval * 2, timing.roundInterval * 7)
         if chance.oneIn(3) { return Interruption(before: .publication, .freeze(stop)) }

@@ -2,16 +2,17 @@ import LivesetEngine
 package import PoolModel
 import Simulator
 
-/// Random faults by seed, each phase of them followed by a mended pool that has to become whole again.
+/// Seeded random fault tests; after each phase of faults, the repaired pool must become whole again.
 ///
-/// A seed draws a scenario: the manners of its world, and every fault with its instant, as data. That
-/// scenario is played like any other; when a promise breaks, its text is all that is needed to see it again.
+/// A seed generates a scenario: the world's settings and every fault with its time. It is played like any
+/// other scenario. If a promise breaks, the scenario's text is enough to reproduce the failure.
 package enum Swarm {
-    /// How a scenario is drawn; phases and pauses are those of `fast`, slower times stretch them.
+    /// The parameters of a generated scenario.
+    ///
+    /// Phases and pauses are given for the `fast` profile and scale up for slower ones.
     package struct Plan: Sendable {
         /// The seed of the world and of its faults.
         package var seed: UInt64
-        /// How many hosts.
         package var hosts: Int
         /// How long the run is; zero gives one phase of `faultTime`, and ends as soon as the pool is whole.
         package var length = TimeSpan.zero
@@ -23,24 +24,21 @@ package enum Swarm {
         package var pause = TimeSpan.seconds(0.2)...TimeSpan.seconds(9)
         /// Faults that are left out.
         package var without: Set<SwarmFault> = []
-        /// The times.
         package var timing = TimingChoice.fast
-        /// Datagrams, rounds and feeds stand in the trace as well.
+        /// Datagrams, rounds and feeds appear in the trace as well.
         package var tracesChatter = false
 
-        /// The choices of times by name.
+        /// The timing profiles by name.
         package static let profiles: [String: TimingChoice] = Dictionary(
             uniqueKeysWithValues: Words.profile.pairs.map { ($0.phrase, $0.value) }
         )
 
-        /// The run that belongs to `seed`.
         package init(seed: UInt64, hosts: Int) {
             self.seed = seed
             self.hosts = hosts
         }
 
-        /// The run that belongs to `seed`, which also decides how many hosts of the range there are and,
-        /// where `timing` is nil, which times they have.
+        /// Creates a plan in which `seed` also chooses the host count and, if `timing` is nil, the profile.
         package init(seed: UInt64, hosts: ClosedRange<Int>, timing: TimingChoice? = .fast) {
             var chance = SeededRandom(seed: seed ^ 0x5EED_0F40_5755_11CE)
             self.init(seed: seed, hosts: hosts.lowerBound + chance.below(hosts.count))
@@ -54,16 +52,16 @@ package enum Swarm {
         scenario(of: plan).play(tracesChatter: plan.tracesChatter)
     }
 
-    /// When the operators look after the mending for daemons that left, run unguarded or are disabled.
+    /// The times after a repair at which operators check for hosts that left, are unguarded or are disabled.
     ///
-    /// Once; but enabling wants all hosts present, so a pool that was disabled is asked again, and so is one
-    /// in which a host has to prove its place.
+    /// One check is usually enough. It is repeated for a disabled pool, because enabling needs all hosts, and
+    /// when a host has to prove that it owns its row.
     private static func looks(after mended: TimeSpan, _ struck: [TimedAct], _ world: World) -> [TimeSpan] {
         let first = mended + .seconds(10)
         let needsMore = struck.contains {
             switch $0.act {
             case .ask(_, .disable): true
-            // A host that cannot prove its place waits for an answer ([INC-2]).
+            // A host that cannot prove that it owns its row waits for the operator ([INC-2]).
             case .each(let fault, _):
                 [.loseFile, .spoilFile, .startClone, .startOfflineClone, .startNamesake].contains(fault)
             default: false
@@ -74,7 +72,7 @@ package enum Swarm {
         return [first, first + wait / 2, first + wait, first + wait * 2]
     }
 
-    /// The scenario that belongs to a plan: the same plan gives the same.
+    /// Generates the scenario of a plan deterministically.
     package static func scenario(of plan: Plan) -> Scenario {
         var chance = SeededRandom(seed: plan.seed ^ 0xA5A5_5A5A_0F0F_F0F0)
         var scenario = Scenario(hosts: plan.hosts, ending: .after(.zero))
@@ -113,7 +111,7 @@ package enum Swarm {
         return scenario
     }
 
-    /// How much slower these times are than those of `fast`, by their D.
+    /// The ratio of this profile's D to that of `fast`.
     private static func stretch(_ choice: TimingChoice) -> Double {
         Timing(choice).certainlyDead.inSeconds / Timing(.fast).certainlyDead.inSeconds
     }

@@ -6,9 +6,9 @@ package enum SwarmFault: UInt8, CaseIterable, Sendable {
     case reboot
     /// A daemon crash, or several in a row.
     case daemonCrash
-    /// All threads stand still.
+    /// All threads are frozen.
     case freeze
-    /// One thread stands still.
+    /// One thread is frozen.
     case threadFreeze
     /// A host's storage hangs or fails for a while.
     case storage
@@ -26,11 +26,11 @@ package enum SwarmFault: UInt8, CaseIterable, Sendable {
     case wholeNetwork
     /// One of several networks is gone for a host or for all.
     case oneNetwork
-    /// Datagrams wait on their way and arrive all at once.
+    /// Datagrams are queued and then arrive all at once.
     case clog
     /// Damaged, forged and replayed datagrams.
     case datagrams
-    /// The network loses, delays and doubles much for a while.
+    /// The network loses, delays and duplicates many datagrams for a while.
     case poorNetwork
     /// Sysrq breaks on one host.
     case sysrq
@@ -38,15 +38,15 @@ package enum SwarmFault: UInt8, CaseIterable, Sendable {
     case interruption
     /// An operator asks for something that is safe to ask.
     case operatorRequest
-    /// Several hosts propose and stand still at their ballots, so that they meet in one instance.
+    /// Several proposers stall during their ballots, so that they compete in one instance.
     case duel
-    /// A slot or an old ballot record is spoilt on the disk.
+    /// A slot or an old ballot record is corrupted on the disk.
     case spoiltBlock
     /// A watchdog cannot be opened, fed or stopped, or resets late.
     case watchdog
     /// An own file cannot be written or read.
     case ownFile
-    /// An own file is gone, or a slot is torn, when a daemon or a host starts anew.
+    /// An own file is gone, or a slot is torn, when a daemon or a host restarts.
     case lostTraces
     /// A machine with the same name starts.
     case clone
@@ -62,6 +62,6 @@ package enum SwarmFault: UInt8, CaseIterable, Sendable {
     case disable
     /// All power is lost, and the first host that comes back is told to form by force.
     case forcedForming
-    /// One host, or all, are configured with another policy, and their daemons are started anew.
+    /// One host, or all, are configured with another policy, and their daemons are restarted.
     case configuration
 }

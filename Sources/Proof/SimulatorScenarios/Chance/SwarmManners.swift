@@ -1,7 +1,7 @@
 import PoolModel
 import Simulator
 
-/// Draws what the world of a seed is like: each seed lives in another one.
+/// Generates different world settings for each seed.
 struct SwarmManners {
     private let plan: Swarm.Plan
     private var chance: SeededRandom
@@ -70,7 +70,7 @@ struct SwarmManners {
             let host = HostSet(HostIndex(chance.below(plan.hosts)))
             settings.append(.weight(of: host, 500))
         }
-        // Hosts that were upgraded, beside others that were not yet.
+        // Only some of the hosts are upgraded.
         if chance.oneIn(4) {
             let upgraded = HostSet(first: 1 + chance.below(plan.hosts))
             settings.append(.make("protocol-level of {hosts} {number255}", .hosts(upgraded), .number(2)))

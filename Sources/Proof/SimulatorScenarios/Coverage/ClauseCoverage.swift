@@ -15,7 +15,7 @@ package struct ClauseCoverage: Sendable {
         for clause in Clause.allCases where reached.contains(clause) { counts[Int(clause.rawValue)] += 1 }
     }
 
-    /// Counts the runs of another count as well.
+    /// Merges the counts of `other`.
     package mutating func add(_ other: ClauseCoverage) {
         runCount += other.runCount
         for index in counts.indices { counts[index] += other.counts[index] }

@@ -1,24 +1,24 @@
 import PoolModel
 
-/// What may stand in a blank of a sentence, by the name that templates give it: `{hosts}`, `{span}`.
+/// The type of a placeholder in a sentence template, such as `{hosts}` or `{span}`.
 enum Blank: Equatable, Sendable {
     case host
     case hosts
     case span
-    /// A number within these.
+    /// A number within these bounds.
     case number(from: UInt64, upTo: UInt64)
-    /// `1st`, `2nd`, `3rd`: how many pass is one less.
+    /// `1st`, `2nd`, `3rd`: the number of skipped occurrences is one less.
     case ordinal
     /// `never` or `one in 20`.
     case chance
     /// One of these phrases.
     case choice([String])
-    /// Nothing, or `by 70s` and its kin.
+    /// Nothing, or a phrase such as `by 70s`.
     case period
     /// `at the end`, `by 70s`, `from 60s to 90s`.
     case instant
 
-    /// The blank of this name; a template that names another is a bug of its table.
+    /// Returns the blank with this name; an unknown name is a bug in the sentence table.
     static func named(_ name: Substring) -> Blank {
         switch name {
         case "host": return .host
@@ -55,7 +55,7 @@ enum Blank: Equatable, Sendable {
         }
     }
 
-    /// Reads the blank from the front of `words`; moves behind what it took, and on failure as far as it got.
+    /// Parses the blank from the front of `words` and consumes the words read, even on failure.
     func read(_ words: inout ArraySlice<Substring>) -> Field? {
         switch self {
         case .host: return Blank.take(&words, HostNames.read).map(Field.host)
@@ -98,7 +98,7 @@ enum Blank: Equatable, Sendable {
         return number
     }
 
-    /// `lab1, lab2 and lab3`, or `all`; commas are gone by now.
+    /// Parses `lab1, lab2 and lab3` or `all`; commas are already removed.
     private static func readHosts(_ words: inout ArraySlice<Substring>) -> HostSet? {
         if skip("all", &words) { return HostNames.all }
         guard let first = take(&words, HostNames.read) else { return nil }
@@ -159,7 +159,7 @@ enum Blank: Equatable, Sendable {
         return .throughout(start, end)
     }
 
-    /// Writes a value so that reading it gives the same.
+    /// Formats a value so that `read` returns it unchanged.
     func write(_ field: Field) -> String {
         switch field {
         case .host(let host): return HostNames.name(host)

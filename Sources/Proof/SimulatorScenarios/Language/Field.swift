@@ -14,7 +14,7 @@ enum Field: Equatable, Sendable {
 
 /// The values of a sentence's blanks, in their order.
 ///
-/// Asking for another kind than the template has at that place is a bug of a table of sentences.
+/// Requesting a type that differs from the template's is a bug in the sentence table.
 struct Fields: Sendable {
     let values: [Field]
 

@@ -14,7 +14,7 @@ package enum HostNames {
         return hosts.isEmpty ? "nobody" : hosts.map(name).joined(separator: ", ")
     }
 
-    /// Reads a name; nil when it is no host of a pool of any size.
+    /// Parses a host name; returns nil if it is not valid for any pool size.
     static func read(_ word: Substring) -> HostIndex? {
         guard word.hasPrefix("lab"), SpanText.isNumber(word.dropFirst(3)),
             let number = Int(word.dropFirst(3)),

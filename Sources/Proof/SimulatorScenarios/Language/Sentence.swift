@@ -2,7 +2,7 @@ import PoolModel
 
 /// One form of a sentence: its words and blanks, and what it means.
 ///
-/// The parser, the printer, the messages and the manual all live on the same tables of these.
+/// The parser, the printer, the error messages and the manual share the same sentence tables.
 struct Sentence<Meaning>: Sendable {
     /// A piece of a template.
     enum Piece: Sendable {
@@ -11,13 +11,13 @@ struct Sentence<Meaning>: Sendable {
         case blank(Blank)
     }
 
-    /// As it is told to people: `cut storage of {hosts}`.
+    /// The form that users see: `cut storage of {hosts}`.
     let template: String
     let pieces: [Piece]
     let read: @Sendable (Fields) -> Meaning
     let write: @Sendable (Meaning) -> [Field]?
 
-    /// The sentence `template`; `write` gives nil for what another sentence says.
+    /// Creates a sentence; `write` returns nil for a meaning that belongs to another sentence.
     init(
         _ template: String,
         read: @escaping @Sendable (Fields) -> Meaning,
@@ -34,7 +34,7 @@ struct Sentence<Meaning>: Sendable {
         }
     }
 
-    /// Tries the sentence on `words`: its meaning, or how far it got and what it would have liked there.
+    /// Matches `words` and returns the meaning, or the position of the mismatch and what was expected.
     func match(_ words: ArraySlice<Substring>) -> Match<Meaning> {
         var rest = words
         var fields: [Field] = []
@@ -79,17 +79,17 @@ struct Sentence<Meaning>: Sendable {
     }
 }
 
-/// What trying a sentence on words gives.
+/// The result of matching a sentence.
 enum Match<Meaning> {
     case read(Meaning)
     case failed(at: Int, allowed: [String])
 }
 
-/// What went wrong with the words of a line, before file and line are known.
+/// A parse error, before the file and line are known.
 struct Misread: Error, Equatable {
-    /// The place of the word in the line; the count of words when the line is too short.
+    /// The index of the wrong word; the word count if the line is too short.
     var place: Int
-    /// What would have been understood there.
+    /// The words that are allowed there.
     var allowed: [String]
 }
 
@@ -99,7 +99,7 @@ struct Sentences<Meaning>: Sendable {
 
     init(_ table: [Sentence<Meaning>]) { self.table = table }
 
-    /// What `words` mean; else the furthest that any sentence got.
+    /// Parses `words`, or throws the error of the sentence that matched furthest.
     func read(_ words: ArraySlice<Substring>) throws(Misread) -> Meaning {
         var furthest = Misread(place: words.startIndex, allowed: [])
         for sentence in table {

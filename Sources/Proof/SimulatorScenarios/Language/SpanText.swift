@@ -1,6 +1,6 @@
 import PoolModel
 
-/// Lengths of time as scenarios write them: `60s`, `0.25s`, `40ms`, `3min`, `2h`; exact to the nanosecond.
+/// Durations in scenarios, exact to the nanosecond: `60s`, `0.25s`, `40ms`, `3min`, `2h`.
 enum SpanText {
     /// The units, by the factor to nanoseconds.
     private static let units: [(suffix: String, nanoseconds: Int64)] = [
@@ -8,10 +8,10 @@ enum SpanText {
         ("h", 3_600_000_000_000),
     ]
 
-    /// The longest length that a scenario may name: a week.
+    /// The longest duration that a scenario may use: a week.
     static let longest = TimeSpan.seconds(7 * 24 * 3600)
 
-    /// Reads a length; nil when it is none or longer than a week.
+    /// Parses a duration; returns nil if it is invalid or longer than a week.
     static func read(_ word: Substring) -> TimeSpan? {
         for unit in units where word.hasSuffix(unit.suffix) {
             guard let value = read(word.dropLast(unit.suffix.count), times: unit.nanoseconds) else {
@@ -46,7 +46,7 @@ enum SpanText {
         !word.isEmpty && word.count <= 20 && word.allSatisfy { $0.isASCII && $0.isWholeNumber }
     }
 
-    /// Writes a length so that reading it gives the same: seconds, or milliseconds below a tenth of one.
+    /// Formats a duration without loss, in seconds, or in milliseconds below 0.1 s.
     static func write(_ span: TimeSpan) -> String {
         let (unit, digits, suffix): (Int64, Int, String) =
             span.nanoseconds != 0 && span < .milliseconds(100)

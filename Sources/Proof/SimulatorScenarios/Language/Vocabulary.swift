@@ -5,7 +5,6 @@ struct Vocabulary<Value: Equatable & Sendable>: Sendable {
 
     init(_ pairs: [(String, Value)]) { self.pairs = pairs.map { (phrase: $0.0, value: $0.1) } }
 
-    /// The phrases alone.
     var phrases: [String] { pairs.map(\.phrase) }
 
     /// The phrase for a value; every value that a scenario can hold has one.
@@ -16,6 +15,6 @@ struct Vocabulary<Value: Equatable & Sendable>: Sendable {
         return pair.phrase
     }
 
-    /// The value of a phrase; nil when it is none of the vocabulary.
+    /// The value of a phrase; nil if the phrase is unknown.
     func value(of phrase: String) -> Value? { pairs.first { $0.phrase == phrase }?.value }
 }

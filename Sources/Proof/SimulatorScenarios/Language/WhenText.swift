@@ -32,7 +32,7 @@ package enum Period: Equatable, Sendable {
         }
     }
 
-    /// As a scenario writes it; empty for *ever*.
+    /// The text in scenario syntax; empty for *ever*.
     var text: String {
         switch self {
         case .ever: ""
@@ -50,7 +50,7 @@ package enum Instant: Equatable, Sendable {
     case end
     /// At this instant; it may come true earlier, and has to hold by then.
     case by(TimeSpan)
-    /// All the time between the two, looked at ten times a second.
+    /// Continuously between the two instants, checked ten times per second.
     case throughout(TimeSpan, TimeSpan)
 
     /// The latest instant that it names.
@@ -61,7 +61,7 @@ package enum Instant: Equatable, Sendable {
         }
     }
 
-    /// As a scenario writes it.
+    /// The text in scenario syntax.
     var text: String {
         switch self {
         case .end: "at the end"
@@ -70,10 +70,10 @@ package enum Instant: Equatable, Sendable {
         }
     }
 
-    /// How far apart the looks of `throughout` are.
+    /// The interval between the checks of `throughout`.
     static let pace = TimeSpan.milliseconds(100)
 
-    /// When a run that ends at `end` has to look.
+    /// The check times in a run that ends at `end`.
     func looks(end: TimeSpan) -> [TimeSpan] {
         switch self {
         case .end: return [end]

@@ -1,6 +1,6 @@
 import PoolModel
 
-/// How much of a pool the faults of a scenario touch: what the bars of [LIVE-2] go by.
+/// How much of a pool a scenario's faults affect, which selects the limit of [LIVE-2].
 package enum FaultExtent: String, Sendable {
     /// No fault.
     case none = "no fault"
@@ -24,7 +24,7 @@ package enum FaultExtent: String, Sendable {
 }
 
 extension Scenario {
-    /// How much its faults touch, read from the acts themselves.
+    /// The extent of the scenario's faults, derived from its acts.
     package var extent: FaultExtent {
         let faults = acts.map(\.act).filter { !$0.isMending && !$0.isWish }
         guard let first = faults.first else { return .none }
@@ -48,7 +48,7 @@ extension Scenario {
             .linkOnNetwork(_, _, let one, let other):
             let (left, right) = (one.intersection(everybody), other.intersection(everybody))
             if left.count == 1, right.count == 1 { return .single }
-            // A host that is cut off from all others: its port, not a split of the pool.
+            // One host cut off from all others counts as a fault of its port, not as a split of the pool.
             let isPort = min(left.count, right.count) == 1 && left.union(right) == everybody
             return isPort ? .single : .several
         case .change: return .several
@@ -61,6 +61,6 @@ extension Scenario {
 }
 
 extension Act {
-    /// Whether it is something that an operator asks for, no fault.
+    /// Whether the act is an operator request rather than a fault.
     fileprivate var isWish: Bool { if case .ask = self { true } else { false } }
 }

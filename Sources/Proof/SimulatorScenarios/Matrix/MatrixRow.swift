@@ -2,14 +2,11 @@ import LivesetEngine
 package import PoolModel
 import Simulator
 
-/// One case of the fault matrix: what xhad does, what we did in this run, and whether that is what we
-/// promise.
+/// One case of the fault matrix: xhad's behaviour, Holdfast's outcome and the verdict.
 package struct MatrixRow: Sendable {
     /// The name of the scenario's file.
     package let name: String
-    /// The case in words.
     package let title: String
-    /// How many hosts.
     package let hosts: Int
     /// What xhad does.
     package let xhad: String
@@ -24,7 +21,7 @@ package struct MatrixRow: Sendable {
     /// What did not hold; empty when all did.
     package let failures: [String]
 
-    /// Whether promises, expectations and the bar of [LIVE-2] held.
+    /// Whether the promises, the expectations and the limit of [LIVE-2] held.
     package var holds: Bool { failures.isEmpty }
 
     /// The row of a scenario and one run of it.

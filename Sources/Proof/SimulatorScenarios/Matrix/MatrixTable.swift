@@ -8,12 +8,12 @@ package enum MatrixTable {
         [row.title, row.xhad, row.outcome, row.why, row.holds ? "held" : "FAILED"]
     }
 
-    /// The text of one cell: a bar in it would begin the next one.
+    /// Escapes `|`, which would start the next cell.
     private static func cell(_ text: String) -> String {
         text.split(separator: "|", omittingEmptySubsequences: false).joined(separator: "\\|")
     }
 
-    /// The matrix as a document: one table a size of the pool.
+    /// The matrix in Markdown, with one table per pool size.
     package static func markdown(_ rows: [MatrixRow]) -> String {
         var lines = [
             "# The fault matrix",
@@ -37,7 +37,7 @@ package enum MatrixTable {
         return lines.joined(separator: "\n") + "\n"
     }
 
-    /// The matrix for a terminal: one case a paragraph, as five columns of prose fit no terminal.
+    /// The matrix with one paragraph per case, because five columns of prose do not fit a terminal.
     package static func plain(_ rows: [MatrixRow]) -> String {
         var lines: [String] = []
         for row in rows {

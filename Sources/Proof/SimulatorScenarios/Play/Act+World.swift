@@ -3,7 +3,6 @@ import PoolModel
 import Simulator
 
 extension Act {
-    /// Carries it out.
     func carryOut(in world: World) {
         switch self {
         case .each(let fault, let hosts): world.each(hosts) { fault.strike($0, in: world) }
@@ -83,8 +82,8 @@ extension World {
 
     /// Whether this can truthfully be asked of a host now.
     ///
-    /// A fence agent reports what it sees: it never confirms the death of a host that has power. And who
-    /// forces a host to form answers for it that nobody else lives.
+    /// A fence agent never confirms the death of a host that has power. An operator who forces a host to form
+    /// a pool guarantees that no other host is alive.
     fileprivate func isTrue(_ request: OperatorRequest, of host: Int) -> Bool {
         switch request {
         case .confirmOff(let peer): !hasPower(peer.row)
@@ -93,7 +92,7 @@ extension World {
         }
     }
 
-    /// Where a host waits for its own earlier life, the operator looks whether one goes on.
+    /// Acts as an operator who checks whether the earlier life that a host waits for is still running.
     fileprivate func confirmEarlierLives() {
         each(all) { host in
             let status = status(of: host)
@@ -105,8 +104,9 @@ extension World {
         }
     }
 
-    /// Where a host waits for the pool to be enabled, every host is asked; VMs are stopped only where
-    /// their host waits for that.
+    /// Asks every host to enable the pool if any host is waiting for that.
+    ///
+    /// VMs are stopped only on hosts that cannot join otherwise.
     fileprivate func enableDisabled() {
         each(all) { host in
             if status(of: host)?.joinObstacle == .guestsFromBefore { setGuests(host, running: false) }

@@ -4,17 +4,14 @@ package import Simulator
 
 /// A host that was stopped by fencing.
 package struct Fence: Equatable, Sendable {
-    /// Which host.
     package let host: HostIndex
     /// When it was reset, since the world's start.
     package let time: TimeSpan
-    /// Why.
     package let reason: FenceReason
 }
 
-/// A machine that its host lost, and what became of it.
+/// A VM that its host lost, and its restart if any.
 package struct LostVM: Equatable, Sendable {
-    /// The machine.
     package let vm: Int
     /// Where it ran.
     package let host: HostIndex
@@ -23,50 +20,48 @@ package struct LostVM: Equatable, Sendable {
     /// When it started again, and where; nil until then.
     package var restart: (time: TimeSpan, host: HostIndex)?
 
-    /// Whether the two tell of the same loss and the same restart.
     package static func == (left: LostVM, right: LostVM) -> Bool {
         left.vm == right.vm && left.host == right.host && left.time == right.time
             && left.restart?.time == right.restart?.time && left.restart?.host == right.restart?.host
     }
 }
 
-/// A start of a machine that had a host before.
+/// A start of a VM that has run before.
 package struct Restart: Equatable, Sendable {
-    /// The machine.
     package let vm: Int
-    /// Where it ran before, still or no more.
+    /// Its previous host, where it may still be running.
     package let from: HostIndex
     /// Where it starts.
     package let host: HostIndex
-    /// When.
     package let time: TimeSpan
 }
 
-/// The decisions of a run, taken from its trace while it goes on; the trace itself forgets.
+/// The decisions of a run, copied from the trace before the trace drops them.
 package struct Chronicle: Sendable {
-    /// The entries of the trace that tell of a decision: views (each once), fences, certificates, masters,
-    /// holds, storage lost and back, lifelines, VMs.
+    /// The trace entries that record a decision.
+    ///
+    /// They cover views (each once), fences, death certificates, masters, holds, storage loss and recovery,
+    /// lifelines and VMs.
     package private(set) var decisions: [TraceEntry] = []
     /// Every fence.
     package private(set) var fences: [Fence] = []
-    /// Every machine that was lost.
+    /// Every VM that was lost.
     package private(set) var lost: [LostVM] = []
-    /// Every start of a machine that had a host before, whether that host was known to have lost it or not.
+    /// Every start of a VM that has run before, even if it was not known to be lost.
     package private(set) var restarts: [Restart] = []
-    /// Where each machine runs now, as far as it was told.
+    /// Where each VM runs now, according to the trace.
     package private(set) var vms: [Int: HostIndex] = [:]
     /// The newest view that any host adopted.
     package private(set) var epoch = Epoch.zero
-    /// Where each machine ran last.
+    /// Where each VM ran last.
     private var places: [Int: HostIndex] = [:]
     private var reasons: [HostIndex: FenceReason] = [:]
     /// How many entries of the trace were taken.
     private var taken = 0
 
-    /// A run that has not begun.
     package init() {}
 
-    /// Takes what is new in the world's trace; asked often enough that the trace drops nothing unseen.
+    /// Processes new trace entries; call it often enough that the trace drops none unseen.
     mutating func take(from world: World) {
         let entries = world.trace.entries
         // The trace drops its oldest half at once when it is full.
@@ -103,7 +98,7 @@ package struct Chronicle: Sendable {
             .mastership, .disarmed:
             break
         default:
-            // All else is no decision: faults, chatter, what a host sees of another.
+            // The rest are not decisions: faults, chatter and observations of peers.
             return
         }
         decisions.append(entry)

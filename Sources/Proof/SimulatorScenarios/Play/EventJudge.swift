@@ -2,7 +2,7 @@ import LivesetEngine
 import PoolModel
 import Simulator
 
-/// Judges claims about events by what the chronicle holds.
+/// Checks claims about events against the chronicle.
 struct EventJudge {
     let chronicle: Chronicle
     /// The hosts of the pool.

@@ -3,7 +3,7 @@ import PoolModel
 import Simulator
 
 extension Playback {
-    /// The decisions of the run, one a line, to tenths of a second: what a golden file holds.
+    /// The contents of a golden file: one decision per line, timed to a tenth of a second.
     package var goldenTrace: String {
         var lines: [String] = []
         var fence = chronicle.fences.makeIterator()
@@ -20,7 +20,7 @@ extension Playback {
     }
 }
 
-/// Decisions in words.
+/// Formats decisions as text.
 enum GoldenTrace {
     /// Seconds with one decimal, in a column.
     static func time(_ time: TimeSpan) -> String {

@@ -1,11 +1,11 @@
 package import LivesetEngine
 package import PoolModel
 
-/// What a run of a scenario gave.
+/// The result of one run of a scenario.
 package struct Playback: Sendable {
     /// Something that did not hold.
     package struct Failure: Equatable, Sendable {
-        /// The promise (`SAFE-1`), or the expectation without its time; the same in a shorter scenario.
+        /// The promise (`SAFE-1`) or the expectation without its time, which shrinking does not change.
         package let kind: String
         /// Whether a promise of the protocol was broken, not an expectation of the scenario.
         package let isPromise: Bool
@@ -15,7 +15,7 @@ package struct Playback: Sendable {
         package let reason: String
     }
 
-    /// What did not hold; the first one ends the run, claims about events are judged after it.
+    /// The failures; the first one ends the run, and claims about events are checked afterwards.
     package internal(set) var failures: [Failure] = []
     /// The decisions.
     package internal(set) var chronicle = Chronicle()
@@ -27,7 +27,7 @@ package struct Playback: Sendable {
     package internal(set) var reached = ClauseSet()
     /// Identifies the run by a hash over its whole trace; zero when nobody asked for it.
     package internal(set) var traceHash: UInt64 = 0
-    /// The last entries of the trace, and where each host stands; only when something did not hold.
+    /// The last trace entries and each host's status; set only after a failure.
     package internal(set) var tail = ""
 
     /// Whether all held.
@@ -38,7 +38,7 @@ package struct Playback: Sendable {
         failures.isEmpty ? nil : failures.map(\.reason).joined(separator: "\n") + "\n" + tail
     }
 
-    /// The sums of this run.
+    /// The statistics of this run.
     package var tally: Tally { Tally(self) }
 
     /// As a finding of the scenario; nil when all held.

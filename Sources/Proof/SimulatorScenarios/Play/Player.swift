@@ -5,9 +5,9 @@ import Simulator
 extension Scenario {
     /// Plays the scenario in a world of its own.
     ///
-    /// The world runs from instant to instant: what is due at an instant is done after all events up to it,
-    /// so that the same text gives the same trace wherever it came from. The first thing that does not hold
-    /// ends the run. `hashesTrace` asks for the hash even when all holds; it costs more than many a run.
+    /// An act runs after all events up to its instant, so the same text always gives the same trace. The
+    /// first failure ends the run. `hashesTrace` computes the hash for a passing run too, which often takes
+    /// longer than the run itself.
     package func play(
         hashesTrace: Bool = false,
         tracesChatter: Bool = false,
@@ -32,7 +32,7 @@ extension Scenario {
         for host in 0..<hosts {
             world.configure(host) { engine in
                 for setting in self.settings { setting.apply(to: &engine) }
-                // Who says that a path repeats writes has told the hosts so; else the world would cheat.
+                // The protocol requires this setting whenever a path repeats writes.
                 engine.pathMayRepeatWrites = settings.storage.repeatsOneIn > 0
                 engine.mutation = mutation
             }
@@ -43,7 +43,7 @@ extension Scenario {
 
 /// Plays one scenario once.
 struct Player {
-    /// Something to do when the world has come to an instant.
+    /// An act or check scheduled for an instant.
     private struct Due {
         let time: TimeSpan
         let what: What
@@ -65,7 +65,7 @@ struct Player {
         agenda = Player.agenda(of: scenario)
     }
 
-    /// All that is due, earliest first; at the same instant first what is looked at, then what is done.
+    /// Returns all checks and acts in time order; at the same instant, checks come first.
     private static func agenda(of scenario: Scenario) -> [Due] {
         var agenda: [Due] = []
         for expectation in scenario.expectations {
@@ -98,13 +98,13 @@ struct Player {
         return result
     }
 
-    /// Lets time pass up to an instant; false when a promise broke on the way.
+    /// Runs up to an instant; false when a promise broke on the way.
     private mutating func reach(_ time: TimeSpan) -> Bool {
         if time > world.now { world.run(for: time - world.now) }
         return keepsPromises()
     }
 
-    /// Takes note of what happened, and of a promise that broke.
+    /// Updates the chronicle and records a broken promise.
     private mutating func keepsPromises() -> Bool {
         result.chronicle.take(from: world)
         guard let violation = world.violation else { return true }
@@ -144,7 +144,7 @@ struct Player {
         }
     }
 
-    /// Lets time pass until the pool is whole and every machine runs; false when that is not so by then.
+    /// Runs until the pool is whole and every VM runs; returns false on timeout.
     private mutating func becomesWhole(by limit: TimeSpan) -> Bool {
         while world.runUntilWhole(atMost: limit - world.now), !world.areGuestsPlaced, world.now < limit {
             world.run(for: .milliseconds(100))

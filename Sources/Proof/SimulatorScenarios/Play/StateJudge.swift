@@ -2,12 +2,12 @@ import LivesetEngine
 import PoolModel
 import Simulator
 
-/// Judges claims about the state of a world at the instant at which it stands.
+/// Checks claims about the current state of a world.
 struct StateJudge {
     let world: World
     let chronicle: Chronicle
 
-    /// Nil when the claim holds; else what is so instead.
+    /// Returns nil if the claim holds, otherwise a description of the actual state.
     func objection(to claim: StateClaim) -> String? {
         switch claim {
         case .oneView(let hosts):

@@ -1,7 +1,7 @@
 import LivesetEngine
 package import PoolModel
 
-/// Sums over runs: what happened how often.
+/// Statistics summed over runs.
 package struct Tally: Sendable {
     /// How many runs.
     package private(set) var runs = 0
@@ -26,7 +26,7 @@ package struct Tally: Sendable {
     /// No run yet.
     package init() {}
 
-    /// The sums of one run.
+    /// The statistics of one run.
     package init(_ playback: Playback) {
         runs = 1
         failed = playback.holds ? 0 : 1
@@ -57,12 +57,12 @@ package struct Tally: Sendable {
     /// Simulated hours of pools.
     package var poolHours: Double { simulated.inSeconds / 3600 }
 
-    /// Fences by the words of their reasons, each reason of the protocol once.
+    /// The fence count for every reason, by name.
     package var fencesInWords: [(reason: String, count: Int)] {
         Words.reason.pairs.map { ($0.phrase, fences[$0.value] ?? 0) }
     }
 
-    /// Certificates by the words of their clauses, each clause once.
+    /// The death certificate count for every clause, by name.
     package var certificatesInWords: [(clause: String, count: Int)] {
         Words.clause.pairs.map { ($0.phrase, certificates[$0.value] ?? 0) }
     }

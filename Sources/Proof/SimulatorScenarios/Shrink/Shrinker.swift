@@ -3,8 +3,8 @@ import Simulator
 
 /// Makes a scenario that fails smaller, as long as it fails in the same way.
 ///
-/// The same way means: the same promise, or the same expectation whatever its time. Each candidate is played
-/// with its own seed and, as a smaller world draws other chances, with a few others.
+/// A candidate must break the same promise or expectation, at any time. Each candidate runs with its own seed
+/// and a few others, because a smaller world makes different random choices.
 package struct Shrinker {
     /// The smallest scenario so far that fails.
     package private(set) var smallest: Scenario
@@ -18,8 +18,8 @@ package struct Shrinker {
 
     /// Prepares to shrink; nil when the scenario does not fail at all.
     ///
-    /// At most `runs` runs are made; each candidate is tried with `seeds` seeds. `report` is told each
-    /// success.
+    /// The shrinker makes at most `runs` runs and tries each candidate with `seeds` seeds. It calls `report`
+    /// after each success.
     package init?(_ scenario: Scenario, runs limit: Int, seeds: Int, report: @escaping (String) -> Void) {
         guard let failure = scenario.play().failures.first else { return nil }
         self.limit = limit
@@ -45,7 +45,7 @@ package struct Shrinker {
         } while smallest != before && runs < limit
     }
 
-    /// Whether it fails for want of a whole pool: then the mending before it is no fault to be dropped.
+    /// Whether the failure is that the pool is not whole; the preceding repair must then be kept.
     private var isAboutWholeness: Bool {
         failure.kind == "LIVE-1" || failure.kind == Expectation.state(.whole, .end).kind
     }
@@ -74,7 +74,7 @@ package struct Shrinker {
 
     // MARK: End
 
-    /// Leaves out what comes after the failure, and what is expected besides.
+    /// Removes everything after the failure, and all other expectations.
     private mutating func cutEnd() {
         var candidate = smallest
         if failure.isPromise, failure.kind != "LIVE-1" {
@@ -102,8 +102,9 @@ package struct Shrinker {
 
     // MARK: Acts
 
-    /// The acts that may go, by their places: all but the last mending, and what operators do after it, where
-    /// the pool has to become whole.
+    /// The indices of the acts that may be dropped.
+    ///
+    /// If the pool has to become whole, the last repair and the operator actions after it are kept.
     private var droppable: [Int] {
         guard isAboutWholeness else { return Array(smallest.acts.indices) }
         let mending = smallest.acts.lastIndex { $0.act == .mendEverything }
@@ -112,7 +113,7 @@ package struct Shrinker {
         }
     }
 
-    /// Drops acts in ever smaller bunches (Zeller and Hildebrandt's ddmin, without the complements).
+    /// Drops acts in ever smaller chunks (Zeller and Hildebrandt's ddmin, without the complements).
     private mutating func dropActs() {
         var bunch = max(1, droppable.count / 2)
         while runs < limit {
@@ -151,7 +152,7 @@ package struct Shrinker {
 
     // MARK: Times
 
-    /// Shortens what stands still, and the waits between acts; all that is later moves along.
+    /// Shortens freezes and the waits between acts, and moves later acts earlier to match.
     private mutating func shorten() {
         let fixed = isAboutWholeness ? smallest.acts.lastIndex { $0.act == .mendEverything } : nil
         for place in smallest.acts.indices where runs < limit {
@@ -182,7 +183,7 @@ package struct Shrinker {
 }
 
 extension Scenario {
-    /// The scenario with everything from the act at `place` on so much earlier.
+    /// The scenario with everything from the act at `place` onwards moved earlier by `less`.
     fileprivate func earlier(by less: TimeSpan, from place: Int) -> Scenario {
         var scenario = self
         let start = acts[place].time
@@ -214,12 +215,12 @@ extension Expectation {
 }
 
 extension Act {
-    /// What operators do for hosts that cannot come back by themselves.
+    /// Whether this is an operator action for hosts that cannot rejoin by themselves.
     fileprivate var isLook: Bool {
         self == .startLeft || self == .rebootUnguarded || self == .enableDisabled
     }
 
-    /// The same with half the time to stand still; nil where there is none, or less than a tenth of a second.
+    /// This act with half its freeze time; nil if it has none or the result would be 0.1 s or less.
     fileprivate var halved: Act? {
         switch self {
         case .freeze(let hosts, let threads, let length) where length > .milliseconds(200):

@@ -3,8 +3,7 @@ import PoolModel
 import Simulator
 
 extension Scenario {
-    /// The scenario in a pool without `host`, with the hosts behind it moved up; nil when it cannot be told
-    /// so.
+    /// The scenario without `host`, with later hosts renumbered; nil if the result is invalid.
     func without(_ host: HostIndex) -> Scenario? {
         guard hosts > 1, host.row < hosts else { return nil }
         let lines = text.split(separator: "\n").compactMap { SmallerPool.line(String($0), without: host) }
@@ -12,13 +11,13 @@ extension Scenario {
         do {
             return try Scenario(text: smaller.joined(separator: "\n"), file: "smaller")
         } catch {
-            // A line that cannot be told without the host: then the host stays.
+            // A line is invalid without the host, so the host must stay.
             return nil
         }
     }
 }
 
-/// Takes a host out of the lines of a scenario: out of lists; with them where nobody is left.
+/// Removes a host from the host lists of a scenario, and drops lines whose list becomes empty.
 enum SmallerPool {
     /// The line without the host; nil when it was about that host alone.
     static func line(_ line: String, without host: HostIndex) -> String? {
@@ -37,8 +36,8 @@ enum SmallerPool {
                 continue
             }
             if word == name {
-                // The last of a list goes with the comma before it; one that stands alone takes the line
-                // along.
+                // Remove the last name of a list with the comma before it. If it is the only name, drop the
+                // line.
                 let follows = place > 0 && parts[place - 1].hasSuffix(",")
                 if !isListed, !follows { return nil }
                 if !isListed, needsComma, let last = words.popLast() { words.append(String(last.dropLast())) }

@@ -2,37 +2,37 @@ package import LivesetEngine
 package import PoolModel
 package import Simulator
 
-/// One thing that is done to a world: a fault, its mending, or an operator's wish; as data.
+/// One action on a world, as data: a fault, a repair or an operator request.
 package enum Act: Equatable, Sendable {
-    /// The same befalls each of these hosts.
+    /// Applies the fault to each of these hosts.
     case each(HostFault, HostSet)
-    /// The same befalls each pair of different hosts of the two sets.
+    /// Applies the fault to each pair of different hosts from the two sets.
     case link(LinkFault, HostSet, HostSet)
-    /// The same befalls one network, counted from 1, of each of these hosts.
+    /// Applies the fault to one network, numbered from 1, of each of these hosts.
     case network(NetworkFault, Int, HostSet)
     /// Datagrams from the first to the second are lost on one network, or arrive there again.
     case linkOnNetwork(Int, isCut: Bool, from: HostSet, to: HostSet)
-    /// The next so many datagrams from the first to the second are damaged.
+    /// Corrupts this many datagrams from the first hosts to the second.
     case corrupt(Int, from: HostSet, to: HostSet)
-    /// Somebody without the key sends the hosts such a datagram in the name of the second.
+    /// Sends the hosts a forged datagram in the name of the host `as`.
     case forge(Forgery, to: HostSet, as: HostIndex)
-    /// Somebody sends the hosts so many old datagrams of the second once more.
+    /// Replays this many old datagrams of the host `of` to the hosts.
     case replay(Int, to: HostSet, of: HostIndex)
     /// The world treats I/O or datagrams like this from now on.
     case change(Setting)
-    /// From their next daemon run on these hosts are told this setting: an operator edits the configuration.
+    /// An operator edits the configuration of these hosts; it applies from their next daemon run.
     case configure(HostSet, Setting)
-    /// Threads of the hosts' daemons stand still for so long.
+    /// Threads of the hosts' daemons are frozen for the given time.
     case freeze(HostSet, HostThreads, TimeSpan)
-    /// These hosts sleep for so long; `paused`: they are virtual, and their clocks do not count it.
+    /// These hosts sleep for the given time; `paused`: they are virtual, and their clocks do not count it.
     case sleep(HostSet, TimeSpan, paused: Bool)
-    /// The watchdog devices of these hosts take this time-out, whatever they are asked for; nil: as asked.
+    /// The watchdogs of these hosts use this timeout instead of the requested one; nil undoes that.
     case watchdogTakes(HostSet, TimeSpan?)
     /// How late the watchdogs of these hosts reset.
     case watchdogResets(HostSet, WatchdogLateness)
-    /// The clocks of these hosts run so many millionths too fast, or too slow.
+    /// The clocks of these hosts drift by this many parts per million.
     case clockRuns(HostSet, Int)
-    /// From their next daemon run on these hosts sign with the first key and take the second as well.
+    /// From their next daemon run, these hosts sign with `current` and also accept `previous`.
     case keys(HostSet, current: Int, previous: Int?)
     /// The slots of these hosts become unreadable on the disk.
     case spoilSlots(HostSet, SlotReading.Verdict)
@@ -44,20 +44,20 @@ package enum Act: Equatable, Sendable {
     case divideStatefile(HostSet)
     /// The paths of these hosts lead to the statefile again.
     case uniteStatefile(HostSet)
-    /// A fault that waits for each of the hosts to be between two of its own acts.
+    /// Schedules a fault between two actions of each host.
     case interrupt(HostSet, Interruption)
     /// An operator asks this of each of these hosts.
     case ask(HostSet, OperatorRequest)
-    /// Every path, link and device is mended, and power given back.
+    /// Every path, link and device is repaired, and power given back.
     case mendEverything
-    /// Who left cleanly is started again.
+    /// Restarts the daemons of the hosts that left cleanly.
     case startLeft
-    /// Who runs unguarded after an emergency disable is rebooted.
+    /// Reboots the hosts that run unguarded after an emergency disable.
     case rebootUnguarded
     /// A pool that is disabled is enabled again: its VMs are stopped, every host is asked.
     case enableDisabled
 
-    /// Whether it makes nothing worse.
+    /// Whether the act is a repair or otherwise harmless.
     var isMending: Bool {
         switch self {
         case .each(let fault, _): fault.isMending
@@ -86,12 +86,9 @@ package enum Act: Equatable, Sendable {
 
 /// An act and its instant, counted from the world's start.
 package struct TimedAct: Equatable, Sendable {
-    /// When.
     package var time: TimeSpan
-    /// What.
     package var act: Act
 
-    /// The act `act` at `time`.
     package init(_ time: TimeSpan, _ act: Act) {
         self.time = time
         self.act = act

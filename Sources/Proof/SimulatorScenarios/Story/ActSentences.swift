@@ -66,7 +66,7 @@ enum ActSentences {
         )
     }
 
-    /// `configure` before what the configuration of a host says.
+    /// `configure` followed by a setting of a host's configuration.
     private static let configurations: [Sentence<Act>] =
         [
             Sentence(
@@ -121,7 +121,7 @@ enum ActSentences {
         ),
     ]
 
-    /// A sentence about a host that stands still for a while between two of its acts.
+    /// A sentence about a host that is frozen for a while between two of its acts.
     private static func standStill(
         _ template: String,
         _ make: @escaping @Sendable (TimeSpan) -> Interruption.Act,
@@ -173,7 +173,7 @@ enum ActSentences {
         ),
     ]
 
-    /// A wish that names another host.
+    /// An operator request that names another host.
     private static func aboutPeer(
         _ template: String,
         _ make: @escaping @Sendable (HostIndex) -> OperatorRequest,

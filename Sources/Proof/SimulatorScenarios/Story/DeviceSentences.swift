@@ -1,7 +1,7 @@
 import PoolModel
 import Simulator
 
-/// The sentences for acts on a host's devices that need more to be told than the host.
+/// The sentences for device acts that take more parameters than the host.
 enum DeviceSentences {
     static let all: [Sentence<Act>] = [
         watchdogTakes, watchdogTakesAsked, watchdogResets, clockRuns, key, keys, spoilSlots, copyStatefile,

@@ -39,19 +39,19 @@ package enum EventClaim: Equatable, Sendable {
     case hold
     /// No hold begins.
     case noHold
-    /// Every machine that these hosts lost starts again, and on one of the second where they are given.
+    /// Every VM that these hosts lost restarts, on a host of the second set if one is given.
     case restart(HostSet, HostSet?)
-    /// No machine that these hosts had starts again, there or elsewhere.
+    /// No VM of these hosts restarts anywhere.
     case noRestart(HostSet)
     /// This host becomes master.
     case becomesMaster(HostIndex)
 }
 
-/// Something that has to be so at an instant.
+/// A condition that must hold at an instant.
 package enum StateClaim: Equatable, Sendable {
-    /// These hosts agree on one view with just them, nobody else is in doubt, one of them is master.
+    /// These hosts agree on a view of exactly themselves, one is master, and no other host is in doubt.
     case oneView(HostSet)
-    /// Every host is in, with storage, and one is master ([LIVE-1]).
+    /// Every host is a member with working storage, and one is master ([LIVE-1]).
     case whole
     /// This host acts as master.
     case master(HostIndex)
@@ -61,21 +61,21 @@ package enum StateClaim: Equatable, Sendable {
     case noMaster
     /// Each of these hosts counts itself storage-lost, or not.
     case storageLost(HostSet, Bool)
-    /// The watchdog of each of these hosts counts, or not.
+    /// The watchdog of each of these hosts is armed, or not.
     case armed(HostSet, Bool)
     /// Each of these hosts said last that it is in this phase.
     case phase(HostSet, HostPhase)
     /// Each of these hosts waits for this before it joins.
     case waits(HostSet, JoinObstacle)
-    /// Every protected machine runs somewhere.
+    /// Every protected VM runs somewhere.
     case vmsRun
 }
 
-/// What a scenario says of its own outcome.
+/// An expected outcome of a scenario.
 package enum Expectation: Equatable, Sendable {
     /// This happens within the period, or does not.
     case event(EventClaim, Period)
-    /// This is so at the instant.
+    /// The condition holds at the instant.
     case state(StateClaim, Instant)
 
     /// The latest instant that it names; zero when it names none.
@@ -86,7 +86,7 @@ package enum Expectation: Equatable, Sendable {
         }
     }
 
-    /// What is expected, without the time: the same in a scenario that was made shorter.
+    /// The expectation without its time, which shrinking does not change.
     package var kind: String {
         switch self {
         case .event(let claim, _):
@@ -97,6 +97,6 @@ package enum Expectation: Equatable, Sendable {
         }
     }
 
-    /// As a scenario writes it.
+    /// The text in scenario syntax.
     package var text: String { ExpectationSentences.all.text(of: self) }
 }

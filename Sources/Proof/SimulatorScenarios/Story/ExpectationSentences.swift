@@ -5,7 +5,7 @@ import PoolModel
 enum ExpectationSentences {
     static let all = Sentences<Expectation>(fences + certificates + others + vms + states + hostStates)
 
-    /// An event that is said with its hosts and, where it is given, its period.
+    /// A sentence for an event with hosts and an optional period.
     private static func event(
         _ template: String,
         _ make: @escaping @Sendable (HostSet) -> EventClaim,

@@ -1,7 +1,7 @@
 import PoolModel
 import Simulator
 
-/// What can befall a host, or be mended there, and needs no more to be told than the host.
+/// A fault or repair whose only parameter is the host.
 package enum HostFault: String, CaseIterable, Sendable {
     case powerOff = "power off"
     case powerOn = "power on"
@@ -32,15 +32,16 @@ package enum HostFault: String, CaseIterable, Sendable {
     case unlockWatchdog = "unlock watchdog of"
     case failFile = "fail own file of"
     case spoilFile = "spoil own file of"
-    /// Every write of the own file fails.
+    /// The own file is deleted.
     case loseFile = "lose own file of"
     /// A machine with a copy of its disk starts.
     case startClone = "start clone of"
-    /// The same, and it reaches the statefile alone.
+    /// A clone starts that reaches only the statefile.
     case startOfflineClone = "start offline clone of"
     /// A machine with a copy of its configuration starts.
     case startNamesake = "start namesake of"
     case removeClones = "remove clones of"
+    /// Every write of the own file fails.
     case fillDisk = "fill own disk of"
     case clearDisk = "clear own disk of"
     case startGuests = "start guests on"
@@ -50,7 +51,7 @@ package enum HostFault: String, CaseIterable, Sendable {
     case proveGuestStops = "prove guest stops on"
     case forgetFences = "forget self-fences of"
 
-    /// Carries it out on a host.
+    /// Applies the fault or repair to a host.
     func strike(_ host: Int, in world: World) {
         switch self {
         case .powerOff: world.powerOff(host)
@@ -96,7 +97,7 @@ package enum HostFault: String, CaseIterable, Sendable {
         }
     }
 
-    /// Whether it puts something right, or changes nothing that could be called a fault.
+    /// Whether it is a repair or otherwise harmless.
     var isMending: Bool {
         switch self {
         case .powerOn, .restartDaemon, .plugStorage, .plugNetwork, .unclogNetwork, .mendSysrq, .mendWatchdog,
@@ -111,7 +112,7 @@ package enum HostFault: String, CaseIterable, Sendable {
         }
     }
 
-    /// What it is a fault of, when it befalls everybody at once.
+    /// The extent of the fault when it affects all hosts at once.
     var extentOfAll: FaultExtent {
         switch self {
         case .cutStorage, .failStorage: .array

@@ -1,6 +1,6 @@
 import Simulator
 
-/// What can befall the links between two sets of hosts, or be mended there; on all networks at once.
+/// A fault or repair of the links between two sets of hosts, on all networks.
 package enum LinkFault: String, CaseIterable, Sendable {
     /// Datagrams from the first to the second are lost; the other direction is left alone.
     case cut = "cut link from {hosts} to {hosts}"
@@ -10,12 +10,12 @@ package enum LinkFault: String, CaseIterable, Sendable {
     case split = "split {hosts} from {hosts}"
     /// They hear each other again.
     case join = "join {hosts} with {hosts}"
-    /// Datagrams from the first to the second wait on their way.
+    /// Datagrams from the first to the second are queued.
     case clog = "clog link from {hosts} to {hosts}"
-    /// All that waited arrives at once.
+    /// All queued datagrams arrive at once.
     case unclog = "unclog link from {hosts} to {hosts}"
 
-    /// Carries it out between two hosts.
+    /// Applies the fault or repair between two hosts.
     func strike(_ one: Int, _ other: Int, in world: World) {
         switch self {
         case .cut: world.cutLink(from: one, to: other)
@@ -27,7 +27,7 @@ package enum LinkFault: String, CaseIterable, Sendable {
         }
     }
 
-    /// Whether it puts something right.
+    /// Whether it is a repair.
     var isMending: Bool {
         switch self {
         case .plug, .join, .unclog: true

@@ -1,15 +1,15 @@
 import Simulator
 
-/// What can befall one of several heartbeat networks, or be mended there; networks count from 1.
+/// A fault or repair of one heartbeat network; networks are numbered from 1.
 package enum NetworkFault: String, CaseIterable, Sendable {
-    /// The hosts' cables are pulled; of all hosts: the switch is dead.
+    /// The hosts' cables are pulled; applied to all hosts, this models a dead switch.
     case cut = "cut network {network} of {hosts}"
     /// Nothing gets in or out, the carrier stays.
     case silence = "silence network {network} of {hosts}"
     /// It works again.
     case plug = "plug network {network} of {hosts}"
 
-    /// Carries it out on one host; a network that the world does not have is left alone.
+    /// Applies the fault or repair to one host; does nothing if the network does not exist.
     func strike(_ network: Int, of host: Int, in world: World) {
         guard (1...world.settings.network.count).contains(network) else { return }
         switch self {
@@ -19,6 +19,6 @@ package enum NetworkFault: String, CaseIterable, Sendable {
         }
     }
 
-    /// Whether it puts something right.
+    /// Whether it is a repair.
     var isMending: Bool { self == .plug }
 }

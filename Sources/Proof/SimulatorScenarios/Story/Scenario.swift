@@ -1,6 +1,6 @@
 package import PoolModel
 
-/// A story about a pool that a person can read and the simulator can play: who, what, when, and what follows.
+/// A readable test case for the simulator: a pool, timed acts and expected outcomes.
 package struct Scenario: Equatable, Sendable {
     /// When a run is over.
     package enum Ending: Equatable, Sendable {
@@ -10,16 +10,14 @@ package struct Scenario: Equatable, Sendable {
         case whenWhole(atMost: TimeSpan)
     }
 
-    /// What a run of this scenario once broke, and the hash of its trace then.
+    /// A failure from an earlier run of this scenario, with that run's trace hash.
     package struct Finding: Equatable, Sendable {
         /// The promise, or the expectation.
         package var broke: String
-        /// The instant.
         package var time: TimeSpan
         /// `Playback.traceHash` of that run.
         package var traceHash: UInt64
 
-        /// The finding with these figures.
         package init(broke: String, time: TimeSpan, traceHash: UInt64) {
             self.broke = broke
             self.time = time
@@ -31,15 +29,15 @@ package struct Scenario: Equatable, Sendable {
     package var title = ""
     /// How many hosts; they are called lab1, lab2, ...
     package var hosts: Int
-    /// The choice from which all times follow.
+    /// The timing profile.
     package var timing = TimingChoice.fast
-    /// The seed of all chance.
+    /// The seed of all random choices.
     package var seed: UInt64 = 1
-    /// What world and hosts are like, where that is not the default.
+    /// The world and host settings that differ from the defaults.
     package var settings: [Setting] = []
     /// What is done to the world, earliest first.
     package var acts: [TimedAct] = []
-    /// What has to follow.
+    /// The expected outcomes.
     package var expectations: [Expectation] = []
     /// When the run is over.
     package var ending: Ending
@@ -47,7 +45,7 @@ package struct Scenario: Equatable, Sendable {
     package var xhad: [String] = []
     /// Why our outcome is safe, or better; lines of prose.
     package var why: [String] = []
-    /// What it once broke.
+    /// The failure recorded from an earlier run.
     package var found: Finding?
 
     /// A scenario in which nothing happens.

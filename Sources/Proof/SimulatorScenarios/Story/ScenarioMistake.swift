@@ -6,9 +6,9 @@ package struct ScenarioMistake: Error, Equatable, Sendable, CustomStringConverti
     package var line: Int
     /// The word that was not understood; nil when the line or the file is too short.
     package var word: String?
-    /// What is wrong, as a sentence without its end.
+    /// The problem, as a sentence without final punctuation.
     package var problem: String
-    /// What would be understood; may be empty.
+    /// The words that are allowed there; may be empty.
     package var allowed: [String]
 
     /// `storage.scenario:7: 'storag' is not understood here; allowed: 'storage', 'network'`.

@@ -16,7 +16,7 @@ struct ScenarioParser {
     private var hosts: Int?
     private var ending: Scenario.Ending?
     private var scenario = Scenario(hosts: 1, ending: .after(.zero))
-    /// The lines of what is checked against the whole in the end.
+    /// Line numbers for the checks that run after the whole file is parsed.
     private var actLines: [Int] = []
     private var expectationLines: [Int] = []
     private var endingLine = 0
@@ -124,7 +124,7 @@ struct ScenarioParser {
         scenario.timing = choice
     }
 
-    /// Finds the sentence for `words`, and that every host it names exists.
+    /// Finds the sentence for `words` and checks that every host it names exists.
     private func understand<Meaning>(
         _ words: [Substring],
         from start: Int,
@@ -144,7 +144,7 @@ struct ScenarioParser {
         }
     }
 
-    /// Nothing may be told of a time after the end.
+    /// Rejects times after the end of the scenario.
     private func checkTimes() throws(ScenarioMistake) {
         let end = SpanText.write(scenario.end)
         for (act, line) in zip(scenario.acts, actLines) where act.time > scenario.end {

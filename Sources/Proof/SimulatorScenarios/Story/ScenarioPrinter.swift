@@ -19,7 +19,7 @@ extension Scenario {
         return lines.joined(separator: "\n") + "\n"
     }
 
-    /// Every form of a sentence that a scenario may hold, by where it stands; for the manual.
+    /// All sentence forms for the manual, grouped by where they may appear.
     package static var language: [(place: String, sentences: [String])] {
         [
             ("a line", LineSentences.all.templates),
@@ -28,7 +28,7 @@ extension Scenario {
         ].map { place, templates in (place, templates.map(Scenario.readable)) }
     }
 
-    /// The whole language, one form of a sentence a line.
+    /// The whole language, with one sentence form per line.
     package static var manual: String {
         language.map { place, sentences in
             "\(place):\n" + sentences.map { "  \($0)\n" }.joined()

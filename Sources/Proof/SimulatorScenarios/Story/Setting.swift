@@ -2,13 +2,13 @@ import LivesetEngine
 import PoolModel
 import Simulator
 
-/// One line of a scenario that says what its world or its hosts are like.
+/// One scenario line that configures the world or its hosts.
 package struct Setting: Equatable, Sendable {
-    /// Its place in `Setting.table`.
+    /// Its index in `Setting.table`.
     let kind: Int
     let fields: [Field]
 
-    /// Two settings that cannot both be meant: of the same kind, and not about different hosts.
+    /// Whether both settings are of the same kind and do not apply to different hosts.
     func contradicts(_ other: Setting) -> Bool {
         guard kind == other.kind else { return false }
         guard case .hosts(let hosts)? = fields.first, case .hosts(let others)? = other.fields.first else {
@@ -33,18 +33,18 @@ package struct Setting: Equatable, Sendable {
         world.changeNetwork { $0 = settings.network }
     }
 
-    /// The kinds of settings: how they are said, and what they change.
+    /// A kind of setting, with its syntax and its effect.
     struct Kind: Sendable {
         let template: String
-        /// Hosts are not told of it, and nothing is built by it: it can change while the world runs.
+        /// Whether it can change during a run, because neither hosts nor the world's setup depend on it.
         var isChangeable = false
-        /// An operator's choice for a host: its configuration can say something else one day.
+        /// Whether an operator can change it in a host's configuration.
         var isPolicy = false
         var world: (@Sendable (inout WorldSettings, Fields) -> Void)?
         var host: (@Sendable (inout EngineSettings, Fields) -> Void)?
     }
 
-    /// The setting that `template` says with these values; a template that no kind has is a bug.
+    /// Creates the setting for `template` with these values; an unknown template is a bug.
     static func make(_ template: String, _ fields: Field...) -> Setting {
         guard let kind = table.firstIndex(where: { $0.template == template }) else {
             preconditionFailure("a setting is one of the table: \(template)")
@@ -59,10 +59,10 @@ package struct Setting: Equatable, Sendable {
 
     static let sentences = Sentences<Setting>(table.indices.map(sentence))
 
-    /// The sentences of those that can change while the world runs.
+    /// The sentences for settings that can change during a run.
     static let changeable = table.indices.filter { table[$0].isChangeable }.map(sentence)
 
-    /// The sentences of those that the configuration of a host says, its weight left out.
+    /// The sentences for settings in a host's configuration, except the weight.
     static let ofConfigurations = table.indices.filter { table[$0].isPolicy }.map(sentence)
 
     private static func sentence(_ kind: Int) -> Sentence<Setting> {
@@ -80,7 +80,7 @@ package struct Setting: Equatable, Sendable {
         _ apply: @escaping @Sendable (inout WorldSettings, Fields) -> Void
     ) -> Kind { Kind(template: template, world: apply) }
 
-    /// As `world`, for what can change while the world runs.
+    /// Like `world`, for a setting that can change during a run.
     private static func changing(
         _ template: String,
         _ apply: @escaping @Sendable (inout WorldSettings, Fields) -> Void
@@ -91,7 +91,7 @@ package struct Setting: Equatable, Sendable {
         _ apply: @escaping @Sendable (inout EngineSettings, Fields) -> Void
     ) -> Kind { Kind(template: template, host: apply) }
 
-    /// As `host`, for what its configuration says.
+    /// Like `host`, for a setting in a host's configuration.
     private static func policy(
         _ template: String,
         _ apply: @escaping @Sendable (inout EngineSettings, Fields) -> Void
