@@ -1,10 +1,10 @@
 // The whole operating system of a lab guest under libvirt: one boot sector, in 16-bit code of the PC's BIOS.
 //
-// Disk 0x80 is the host's: sector 0 is this code, sector 1 the text of a record that names machine, host and
-// boot. Disk 0x81 is the machine's own, on the lab's shared storage: 1,024 records of one sector each. The guest
-// finds the highest number there and writes the next one with every tick of the timer, about 18 a second. A write
-// that fails is tried again with the same number. The host's sector is read anew for each record: a guest that
-// was migrated says where it is. The power button ends it.
+// Disk 0x80 belongs to the host. Sector 0 is this code, and sector 1 is a record that names the VM, host and
+// boot. Disk 0x81 is the VM's disk on the lab's shared storage: 1,024 records of one sector each. The guest
+// finds the highest number there and writes the next one on every timer tick, about 18 per second. It retries
+// a failed write with the same number. It rereads the host's sector for each record, so a migrated guest
+// names its new host. The power button shuts it down.
 //
 // Where things are in memory: code 0x7C00, record 0x8000, sectors that are searched 0x10000.
 
@@ -87,7 +87,7 @@ digit:
     loop digit
     movl %eax, AT(number)
 
-    // The power button is to be seen in its status register, without an interrupt.
+    // Make the power button visible in its status register, without an interrupt.
     movb $0xFF, %al
     outb %al, $0xA1
     movw $0x602, %dx
@@ -177,7 +177,7 @@ packet_block: .long 0, 0
     .org clab_boot_guest + 510, 0
     .byte 0x55, 0xAA
 #else
-// Another processor has another BIOS, or none: the lab says so.
+// Other processors have no PC BIOS. The lab detects the empty sector and reports it.
     .section .rodata
     .globl clab_boot_guest
 clab_boot_guest:

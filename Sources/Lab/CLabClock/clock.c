@@ -1,5 +1,5 @@
-// A clock that runs too fast or too slow, for the programs of one host of the lab: CLOCK_MONOTONIC_RAW as the
-// page says that HOLDFAST_LAB_CLOCK names. Every other clock is the machine's, and so are all timers.
+// A drifting clock for the programs of one lab host. CLOCK_MONOTONIC_RAW runs at the rate in the page that
+// HOLDFAST_LAB_CLOCK names. All other clocks and all timers are the machine's.
 #define _GNU_SOURCE
 #include "clab_clock.h"
 #include "clab_clock_shim.h"
@@ -17,14 +17,14 @@ __attribute__((constructor)) static void prepare(void) {
     const char *path = getenv("HOLDFAST_LAB_CLOCK");
     if (!path) return;
     int descriptor = open(path, O_RDONLY | O_CLOEXEC);
-    if (descriptor < 0) abort(); // a lab that believes in a wrong clock must not run with a right one
+    if (descriptor < 0) abort(); // never run without the drift that the lab expects
     void *page = mmap(NULL, sizeof *shared, PROT_READ, MAP_SHARED, descriptor, 0);
     close(descriptor);
     if (page == MAP_FAILED) abort();
     shared = page;
 }
 
-/// A copy of the page that no writer was at.
+/// Returns a consistent copy of the page.
 static struct clab_clock_page look(void) {
     struct clab_clock_page copy;
     uint64_t before, after;

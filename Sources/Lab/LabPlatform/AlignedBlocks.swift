@@ -1,13 +1,12 @@
 import Glibc
 
-/// Memory that a device can be read into and written from directly, past the page cache (O_DIRECT).
+/// An aligned buffer for I/O that bypasses the page cache (O_DIRECT).
 @safe
 package final class AlignedBlocks {
     private let memory: UnsafeMutableRawPointer
-    /// How many bytes there are.
     package let count: Int
 
-    /// Room for `count` bytes, aligned to 4096; a lab without memory has nothing left to do.
+    /// Allocates `count` bytes, aligned to 4096.
     package init(count: Int) throws(LabError) {
         precondition(count > 0 && count % 512 == 0, "a device takes whole sectors only")
         guard let memory = unsafe aligned_alloc(4096, (count + 4095) / 4096 * 4096) else {
@@ -19,14 +18,14 @@ package final class AlignedBlocks {
 
     deinit { unsafe free(memory) }
 
-    /// Reads all of it from `offset`; zero or the error number.
+    /// Reads all of it from `offset`; returns zero or the error number.
     package func read(from file: Descriptor, at offset: Int64) -> Int32 {
         // SAFETY: the memory holds `count` bytes and lives as long as this object.
         let got = unsafe pread(file.number, memory, count, off_t(offset))
         return got == count ? 0 : got < 0 ? errno : EIO
     }
 
-    /// Writes these bytes, zeros after them; zero or the error number.
+    /// Writes these bytes, zeros after them; returns zero or the error number.
     package func write(_ bytes: [UInt8], to file: Descriptor, at offset: Int64) -> Int32 {
         precondition(bytes.count <= count, "the bytes fit the memory")
         // SAFETY: both regions hold `count` bytes at least; they do not overlap.

@@ -25,7 +25,7 @@ package final class DatagramSocket {
         }
     }
 
-    /// For poll.
+    /// The descriptor to poll.
     package var number: Int32 { descriptor.number }
 
     /// The next datagram; nil when there is none.
@@ -34,7 +34,7 @@ package final class DatagramSocket {
         return bytes
     }
 
-    /// Sends; what the system refuses is lost, as on any network.
+    /// Sends a datagram, or drops it if the system refuses it.
     package func send(_ bytes: [UInt8], to address: String, port: Int) {
         guard var target = try? DatagramSocket.address(address, port: port) else { return }
         // SAFETY: as in init; the bytes live during the call.
@@ -58,9 +58,9 @@ package final class DatagramSocket {
         var target = sockaddr_in()
         target.sin_family = sa_family_t(AF_INET)
         target.sin_port = in_port_t(UInt16(truncatingIfNeeded: port)).bigEndian
-        // SAFETY: the text is a NUL-terminated copy; inet_pton fills the in_addr for the time of the call.
+        // SAFETY: the text is a NUL-terminated copy; inet_pton fills the in_addr during the call.
         guard unsafe inet_pton(AF_INET, text, &target.sin_addr) == 1 else {
-            throw LabError("'\(text)' is no IPv4 address")
+            throw LabError("'\(text)' is not an IPv4 address")
         }
         return target
     }

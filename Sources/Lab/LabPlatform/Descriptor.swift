@@ -15,7 +15,9 @@ package final class Descriptor {
         close()
     }
 
-    /// Closes it now; again is no harm.
+    /// Closes the descriptor now.
+    ///
+    /// It is safe to call twice.
     package func close() {
         guard number >= 0 else { return }
         _ = Glibc.close(number)
@@ -30,7 +32,9 @@ package final class Descriptor {
         number = opened
     }
 
-    /// A second descriptor for what `number` stands for, which stays open when this one is closed.
+    /// Duplicates `number`.
+    ///
+    /// The original stays open when this descriptor is closed.
     package init(duplicating number: Int32) {
         self.number = fcntl(number, F_DUPFD_CLOEXEC, 3)
     }
@@ -52,8 +56,9 @@ package final class Descriptor {
         _ = fcntl(number, F_SETFL, fcntl(number, F_GETFL) | O_NONBLOCK)
     }
 
-    /// What one read gives: nil when there is nothing at the moment, empty at the end of the file or a broken
-    /// line.
+    /// Reads once.
+    ///
+    /// Returns nil if no data is available yet, and no bytes at end of file or on an error.
     package func read(upTo count: Int = 65536) -> [UInt8]? {
         while true {
             var got = -1
@@ -86,7 +91,7 @@ package final class Descriptor {
         return got < 0 ? .failure(LabError("pread at \(offset)", errorNumber: errno)) : .success(bytes)
     }
 
-    /// Writes all bytes at `offset`; zero or the error number.
+    /// Writes all bytes at `offset`; returns zero or the error number.
     package func write(_ bytes: [UInt8], at offset: Int64) -> Int32 {
         var done = 0
         while done < bytes.count {
@@ -109,7 +114,7 @@ package final class Descriptor {
         return 0
     }
 
-    /// Writes all of a text where the descriptor stands; false when the other side is gone.
+    /// Writes all of a text at the current position; false when the other side is gone.
     @discardableResult
     package func write(text: String) -> Bool {
         let bytes = Array(text.utf8)
@@ -133,15 +138,15 @@ package final class Descriptor {
         return true
     }
 
-    /// The size of the file behind it in bytes, zero when it cannot be told.
+    /// The file's size in bytes, or zero if it is unknown.
     package var size: Int64 {
         var facts = stat()
-        // SAFETY: fstat(2) fills the struct that is passed for the time of the call.
+        // SAFETY: fstat(2) fills the struct that is passed during the call.
         guard unsafe fstat(number, &facts) == 0 else { return 0 }
         return Int64(facts.st_size)
     }
 
-    /// Makes the file this large; zero or the error number.
+    /// Makes the file this large; returns zero or the error number.
     package func resize(to size: Int64) -> Int32 {
         ftruncate(number, off_t(size)) == 0 ? 0 : errno
     }
@@ -149,16 +154,13 @@ package final class Descriptor {
 
 /// Flags of open(2) by what they are for.
 package enum OpenFlags {
-    /// Write at the end, make the file where it is missing.
+    /// Appends, and creates the file if it is missing.
     package static let appendToLog = O_WRONLY | O_CREAT | O_APPEND
-    /// Read and write what is there.
     package static let readAndWrite = O_RDWR
-    /// Write what is there.
     package static let writeOnly = O_WRONLY
-    /// Read what is there.
     package static let readOnly = O_RDONLY
-    /// Read and write a device past the page cache, each write on the medium before it returns.
+    /// Bypasses the page cache and makes each write durable before it returns.
     package static var direct: Int32 { clab_direct_flags() }
-    /// Make a new file to write, cutting an old one.
+    /// Creates a file, or truncates an existing one.
     package static let createNew = O_RDWR | O_CREAT | O_TRUNC
 }

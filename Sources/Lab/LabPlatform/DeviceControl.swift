@@ -1,8 +1,8 @@
 import CLab
 
-/// A device command as a program of a host gives it, for the tests of the lab's devices.
+/// Issues ioctls as a host's program would, for tests of the lab's devices.
 package enum DeviceControl {
-    /// Gives a command with one int; the int afterwards, or the error number.
+    /// Issues an ioctl with one int and returns the updated int or the error number.
     package static func call(_ device: Descriptor, _ command: UInt, value: Int32) -> Result<
         Int32, DeviceRefusal
     > {

@@ -2,13 +2,11 @@ import Glibc
 
 /// Files and folders of the lab: small helpers that say what failed.
 package enum FileTree {
-    /// Whether something is there.
     package static func exists(_ path: String) -> Bool {
         // SAFETY: the path is a NUL-terminated copy that lives during the call.
         unsafe access(path, F_OK) == 0
     }
 
-    /// Whether it can be run.
     package static func isExecutable(_ path: String) -> Bool {
         // SAFETY: as above.
         unsafe access(path, X_OK) == 0
@@ -20,10 +18,9 @@ package enum FileTree {
         unsafe access(path, W_OK) == 0
     }
 
-    /// Whether it is a block device.
     package static func isBlockDevice(_ path: String) -> Bool {
         var facts = stat()
-        // SAFETY: stat(2) fills the struct that is passed for the time of the call.
+        // SAFETY: stat(2) fills the struct that is passed during the call.
         return unsafe stat(path, &facts) == 0 && facts.st_mode & S_IFMT == S_IFBLK
     }
 
@@ -41,7 +38,7 @@ package enum FileTree {
         guard file.write(text: text) else { throw LabError("write \(path)", errorNumber: errno) }
     }
 
-    /// Writes into a file of the kernel, which neither is created nor cut; zero or the error number.
+    /// Writes to a kernel file without creating or truncating it; returns zero or the error number.
     @discardableResult
     package static func poke(_ path: String, _ text: String) -> Int32 {
         // SAFETY: the path and the text are copies that live during the calls.
@@ -84,29 +81,29 @@ package enum FileTree {
         return names.sorted()
     }
 
-    /// Removes a file or an empty folder; zero or the error number.
+    /// Removes a file or an empty folder; returns zero or the error number.
     @discardableResult
     package static func remove(_ path: String) -> Int32 {
         // SAFETY: the path is a NUL-terminated copy that lives during the call.
         unsafe Glibc.remove(path) == 0 ? 0 : errno
     }
 
-    /// Removes an empty folder, such as a cgroup; zero or the error number.
+    /// Removes an empty folder, such as a cgroup; returns zero or the error number.
     @discardableResult
     package static func removeFolder(_ path: String) -> Int32 {
         // SAFETY: as above.
         unsafe rmdir(path) == 0 ? 0 : errno
     }
 
-    /// The folders below a folder, those deepest first, and itself last: the order in which cgroups are
-    /// removed.
+    /// All folders of a tree, deepest first and the root last: the order in which cgroups are removed.
     package static func folders(below root: String) -> [String] {
         names(in: root).map { root + "/" + $0 }.filter { facts($0)?.isFolder ?? false }
             .flatMap { folders(below: $0) } + [root]
     }
 
-    /// Removes a folder with all that is below it; never follows a link and never leaves the device it began
-    /// on, so a mount that is still there keeps its files.
+    /// Removes a folder recursively.
+    ///
+    /// It never follows a link or crosses a mount point, so a remaining mount keeps its files.
     package static func removeAll(_ path: String) {
         guard let device = facts(path)?.device else { return }
         removeAll(path, device: device)
@@ -124,7 +121,7 @@ package enum FileTree {
 
     private static func facts(_ path: String) -> (device: UInt64, isFolder: Bool)? {
         var facts = stat()
-        // SAFETY: lstat(2) fills the struct that is passed for the time of the call.
+        // SAFETY: lstat(2) fills the struct that is passed during the call.
         guard unsafe lstat(path, &facts) == 0 else { return nil }
         return (UInt64(facts.st_dev), facts.st_mode & S_IFMT == S_IFDIR)
     }
@@ -137,7 +134,7 @@ package enum FileTree {
         }
     }
 
-    /// The inode of a namespace file such as /proc/self/ns/pid, as text; nil when it cannot be read.
+    /// The target of a symbolic link such as /proc/self/ns/pid; nil if it cannot be read.
     package static func link(_ path: String) -> String? {
         var count = -1
         // SAFETY: readlink(2) writes at most 4096 bytes into the buffer of that capacity; `count` of them are

@@ -1,7 +1,7 @@
 import CFuse
 import Glibc
 
-/// What a session's C callbacks find behind their user data.
+/// The user data of a session's C callbacks.
 final class FuseContext {
     let files: any FuseFiles
 

@@ -1,7 +1,9 @@
 import CFuse
 import Glibc
 
-/// The answer that one request of the kernel waits for; to be given exactly once, at any later time.
+/// The reply to one kernel request.
+///
+/// It must be sent exactly once, at any later time.
 @safe
 package final class FuseReply {
     private let request: fuse_req_t
@@ -39,7 +41,7 @@ package final class FuseReply {
         }
     }
 
-    /// So many bytes were written.
+    /// Replies with the number of bytes written.
     package func finish(writing count: Int) {
         claim()
         _ = unsafe fuse_reply_write(request, count)

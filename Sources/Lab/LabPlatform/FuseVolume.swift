@@ -10,7 +10,7 @@ package final class FuseVolume {
     private let session: OpaquePointer
     private let context: Unmanaged<FuseContext>
     private var buffer = unsafe fuse_buf()
-    /// The mount was taken away from outside, or the kernel ended it.
+    /// The volume was unmounted from outside, or the kernel ended it.
     package private(set) var isEnded = false
 
     /// Mounts `files` at a folder; needs /dev/fuse, and fusermount3 when this is not root.
@@ -79,7 +79,7 @@ package final class FuseVolume {
         unsafe context.release()
     }
 
-    /// For poll.
+    /// The descriptor to poll.
     package var number: Int32 { unsafe fuse_session_fd(session) }
 
     /// Answers every request that waits.
@@ -98,7 +98,9 @@ package final class FuseVolume {
         }
     }
 
-    /// Takes the mount away; requests that still hang are failed by the kernel.
+    /// Unmounts the volume.
+    ///
+    /// The kernel fails any requests that still hang.
     package func unmount() {
         unsafe fuse_session_unmount(session)
         isEnded = true

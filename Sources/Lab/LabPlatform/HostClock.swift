@@ -1,17 +1,17 @@
 import CLab
 
-/// The boot clock that the programs of one host see: the machine's, at a rate of its own.
+/// The boot clock that one host's programs see: the machine's clock at an adjustable rate.
 ///
-/// A page of shared memory tells the rate; the library, preloaded into the host's programs, shows the clock
-/// accordingly. Changing the rate never makes the clock jump. The lab's own programs see the machine's clock.
+/// A shared memory page holds the rate, and a library preloaded into the host's programs applies it. Changing
+/// the rate never makes the clock jump. The lab's own programs see the machine's clock.
 package enum HostClock {
     /// The file name of the library that is preloaded.
     package static let library = "libholdfast-lab-clock.so"
 
-    /// How far a clock may be off: what the protocol assumes (rho).
+    /// The largest drift that the protocol assumes (rho).
     package static let mostPartsPerMillion = 500
 
-    /// Lets the clock of this page run so much too fast from now on (negative: too slow).
+    /// Sets the drift of this page's clock: positive is fast and negative is slow.
     ///
     /// The corresponding C function is `clab_clock_set`.
     package static func drift(_ page: String, partsPerMillion: Int) throws(LabError) {

@@ -1,12 +1,13 @@
 import CLab
 
-/// The clocks of the lab: every record, event and log line of it counts from the machine's boot, as the
-/// daemons do.
+/// The lab's clocks.
+///
+/// Every record, event and log line counts from the machine's boot, as the daemons do.
 package enum LabClock {
     /// Nanoseconds since the machine's boot, time slept included; never slewed.
     package static var now: Int64 { clab_boottime() }
 
-    /// Nanoseconds since 1970, for people only.
+    /// Nanoseconds since 1970, for display only.
     package static var wallTime: Int64 { clab_walltime() }
 
     /// Nanoseconds in a second.

@@ -5,7 +5,6 @@ package struct LabError: Error, CustomStringConvertible, Sendable {
     /// What happened, to what, with which values, and the next step.
     package let description: String
 
-    /// An error with this sentence.
     package init(_ description: String) {
         self.description = description
     }

@@ -1,18 +1,17 @@
 import Glibc
 
-/// One side of a Unix stream socket or pipe that speaks in lines.
+/// One end of a line-based Unix stream socket or pipe.
 package final class LineConnection {
     private let descriptor: Descriptor
     private var pending: [UInt8] = []
     /// The other side is gone.
     package private(set) var isClosed = false
 
-    /// Speaks over an open descriptor.
     package init(_ descriptor: Descriptor) {
         self.descriptor = descriptor
     }
 
-    /// For poll.
+    /// The descriptor to poll.
     package var number: Int32 { descriptor.number }
 
     /// Connects to a socket in the file system.
@@ -34,9 +33,9 @@ package final class LineConnection {
         descriptor.write(text: line + "\n")
     }
 
-    /// Reads once and gives the lines that are whole.
+    /// Reads once and returns the complete lines.
     ///
-    /// Call it when poll says that there is something.
+    /// Call it when the descriptor is readable.
     package func receive() -> [String] {
         guard let bytes = descriptor.read() else { return [] }
         if bytes.isEmpty { isClosed = true }
@@ -53,7 +52,7 @@ package final class LineConnection {
         return lines
     }
 
-    /// Waits for one line; nil when the time is over or the other side is gone.
+    /// Waits for one line; returns nil on timeout or if the other side is gone.
     package func receiveLine(milliseconds: Int) -> String? {
         let deadline = LabClock.now + Int64(milliseconds) * LabClock.millisecond
         var lines = takeLines()
@@ -74,7 +73,7 @@ package final class LineConnection {
 package final class LineSocket {
     private let descriptor: Descriptor
 
-    /// Listens at a path, replacing what a former life left there; only this user may connect.
+    /// Listens at a path, replacing any stale socket; only this user may connect.
     package init(listeningAt path: String) throws(LabError) {
         let type = Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue) | Int32(SOCK_NONBLOCK.rawValue)
         let number = socket(AF_UNIX, type, 0)
@@ -92,10 +91,10 @@ package final class LineSocket {
         }
     }
 
-    /// For poll.
+    /// The descriptor to poll.
     package var number: Int32 { descriptor.number }
 
-    /// The next one who connected.
+    /// Accepts the next connection, if there is one.
     package func accept() -> LineConnection? {
         // SAFETY: no address is asked for.
         let number = Glibc.accept(descriptor.number, nil, nil)

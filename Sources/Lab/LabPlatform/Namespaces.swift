@@ -1,6 +1,6 @@
 import CLab
 
-/// Namespaces, mounts and what else a host of the lab is fenced in with.
+/// The namespaces, mounts and process settings that isolate a lab host.
 package enum Namespaces {
     /// Enters a named network namespace of ip(8).
     package static func enterNetwork(_ name: String) throws(LabError) {
@@ -9,7 +9,7 @@ package enum Namespaces {
         try check(unsafe clab_enter_namespace(path, "net"), "enter network namespace \(path)")
     }
 
-    /// A mount namespace for this process, and a PID namespace for its next child, which becomes PID 1 there.
+    /// Creates a mount namespace for this process, and a PID namespace in which its next child is PID 1.
     package static func separateMountsAndPids() throws(LabError) {
         try check(clab_unshare_mount_and_pid(), "unshare the mount and PID namespaces")
         try check(clab_private_mounts(), "make all mounts private")
@@ -20,20 +20,20 @@ package enum Namespaces {
         try check(clab_mount_proc(), "mount /proc")
     }
 
-    /// A /sys that shows the network namespace this process is in, with the cgroups of the old one.
+    /// Mounts a /sys for the current network namespace and keeps the old cgroup mounts.
     package static func renewSys(stage: String) throws(LabError) {
         try FileTree.makeFolder(stage)
         // SAFETY: the text is a NUL-terminated copy that lives during the call.
         try check(unsafe clab_renew_sys(stage), "mount a /sys for the network namespace at \(stage)")
     }
 
-    /// Shows `source` where `target` was.
+    /// Bind-mounts `source` over `target`.
     package static func bind(_ source: String, over target: String) throws(LabError) {
         // SAFETY: both texts are NUL-terminated copies that live during the call.
         try check(unsafe clab_bind(source, target), "bind \(source) over \(target)")
     }
 
-    /// Takes a mount away, even while in use; whether there was one.
+    /// Unmounts `target`, even while it is in use; returns whether it was mounted.
     @discardableResult
     package static func detach(_ target: String) -> Bool {
         // SAFETY: the text is a NUL-terminated copy that lives during the call.

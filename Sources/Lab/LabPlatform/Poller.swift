@@ -2,7 +2,7 @@ import Glibc
 
 /// Waiting for several descriptors at once.
 package enum Poller {
-    /// Waits until one of the descriptors can be read (or is broken), or the time is over; those that can.
+    /// Returns the descriptors that are readable or broken, waiting up to the timeout for one.
     package static func readable(_ descriptors: [Int32], milliseconds: Int) -> [Int32] {
         var entries = descriptors.map { pollfd(fd: $0, events: Int16(POLLIN), revents: 0) }
         let limit = Int32(clamping: max(0, milliseconds))

@@ -20,7 +20,6 @@ package struct ProgramStart: Sendable {
     /// reboot(2) fails for it and for all its children.
     package var losesReboot = false
 
-    /// A program with its arguments and nothing special.
     package init(_ path: String, _ arguments: [String]) {
         self.path = path
         self.arguments = arguments
@@ -42,9 +41,9 @@ package enum ProcessEnd: Equatable, Sendable {
 
 /// Starting, finding and ending processes.
 package enum Processes {
-    /// Starts a program; the descriptors become its input, output and errors (nil: nothing).
+    /// Starts a program and returns its pid.
     ///
-    /// Its pid.
+    /// The descriptors become its standard input, output and error. nil means /dev/null.
     package static func start(
         _ start: ProgramStart,
         input: Descriptor? = nil,
@@ -96,8 +95,9 @@ package enum Processes {
     /// Ends this process.
     package static func exit(_ status: Int32) -> Never { Glibc.exit(status) }
 
-    /// Runs a program to its end with this input; its output and errors together, or an error with both in
-    /// it.
+    /// Runs a program and returns its combined output and errors.
+    ///
+    /// If the program fails, the thrown error contains them.
     @discardableResult
     package static func run(_ path: String, _ arguments: [String], input: String = "") throws(LabError)
         -> String
@@ -112,8 +112,9 @@ package enum Processes {
         return output
     }
 
-    /// Runs a program to its end with this input (at most a pipe's 64 KiB); how it ended, and its output and
-    /// errors.
+    /// Runs a program and returns its exit status and its combined output and errors.
+    ///
+    /// The input must fit into a pipe (64 KiB).
     package static func outcome(_ start: ProgramStart, input: String = "") throws(LabError) -> (
         ProcessEnd, String
     ) {
@@ -132,7 +133,7 @@ package enum Processes {
     /// Waits until a child ends.
     package static func waitForEnd(of pid: Int32) -> ProcessEnd {
         var status: Int32 = 0
-        // SAFETY: waitpid(2) fills the int that is passed for the time of the call.
+        // SAFETY: waitpid(2) fills the int that is passed during the call.
         while unsafe waitpid(pid, &status, 0) < 0, errno == EINTR {}
         return ProcessEnd(status: status)
     }
@@ -140,7 +141,7 @@ package enum Processes {
     /// How this child ended, if it did.
     package static func endIfOver(_ pid: Int32) -> ProcessEnd? {
         var status: Int32 = 0
-        // SAFETY: waitpid(2) fills the int that is passed for the time of the call.
+        // SAFETY: waitpid(2) fills the int that is passed during the call.
         return unsafe waitpid(pid, &status, WNOHANG) == pid ? ProcessEnd(status: status) : nil
     }
 
@@ -152,7 +153,7 @@ package enum Processes {
         return pid > 0 ? (pid, ProcessEnd(status: status)) : nil
     }
 
-    /// Sends a signal; zero or the error number.
+    /// Sends a signal; returns zero or the error number.
     ///
     /// Refuses everything but a single process above 1.
     @discardableResult
@@ -173,21 +174,18 @@ package enum Processes {
     @discardableResult
     package static func hangUp(_ pid: Int32) -> Int32 { signal(pid, SIGHUP) }
 
-    /// This process.
     package static var ownPid: Int32 { getpid() }
 
-    /// The process that started this one.
     package static var parentPid: Int32 { getppid() }
 
-    /// Whether this process may do everything.
     package static var isRoot: Bool { geteuid() == 0 }
 
-    /// The number of the user.
+    /// The effective user id.
     package static var userNumber: UInt32 { geteuid() }
 
-    /// When a process started, in clock ticks since boot; with the pid it names a process for good.
+    /// When a process started, in clock ticks since boot; nil if there is no such process.
     ///
-    /// Nil: none such.
+    /// Together with the pid, this identifies a process uniquely.
     package static func startTicks(_ pid: Int32) -> UInt64? {
         guard let line = FileTree.text("/proc/\(pid)/stat"), let close = line.lastIndex(of: ")") else {
             return nil
@@ -196,7 +194,7 @@ package enum Processes {
         return fields.count > 19 ? UInt64(fields[19]) : nil
     }
 
-    /// The name under which a process was started, without folders; nil when there is none such.
+    /// The name under which a process was started, without folders; nil when there is no such process.
     package static func programName(_ pid: Int32) -> String? {
         guard let line = FileTree.text("/proc/\(pid)/cmdline"), let first = line.split(separator: "\0").first
         else {

@@ -12,14 +12,14 @@ package final class Signals {
         descriptor = Descriptor(owning: number)
     }
 
-    /// For poll.
+    /// The descriptor to poll.
     package var number: Int32 { descriptor.number }
 
     /// What a signal asks for.
     package enum Kind: Sendable {
         /// A child ended: reap.
         case childEnded
-        /// Stop in good order.
+        /// Shut down cleanly.
         case stop
     }
 

@@ -1,23 +1,21 @@
 import LabPlatform
 
-/// A process of the lab beside the hosts that serves one FUSE volume: the loop that its hardware and disk
-/// share.
+/// The main loop of a bench process: a helper that serves a host's hardware or disk as a FUSE volume.
 ///
-/// It is told what to do by lines on its input and answers each with one line `done ...`; lines `event ...`
-/// come when they come. It ends with its input, so it never outlives the lab.
+/// It reads one command per line and answers each with a `done ...` line. It may print `event ...` lines at
+/// any time. It exits when its input closes, so it never outlives the lab.
 struct Bench {
-    /// What a bench process is made of.
     struct Parts {
         let volume: FuseVolume
-        /// A line of the supervisor; the answer.
+        /// Handles a command from the supervisor and returns the answer.
         let obey: (String) -> String
-        /// What falls due; when the next thing does.
+        /// Runs the work that is due and returns the next deadline.
         let tick: (Int64) -> Int64?
     }
 
     /// Serves until the input ends.
     ///
-    /// Makes itself real-time where permitted: real hardware is never late for load.
+    /// Uses real-time priority if permitted, because load never delays real hardware.
     static func run(_ parts: Parts) throws(LabError) {
         let signals = try Signals()
         let input = LineConnection(Descriptor(owning: 0))

@@ -24,15 +24,15 @@ final class BenchProcess {
         input = into.writing
         output = LineConnection(from.reading)
         guard let first = output.receiveLine(milliseconds: 10_000), first == "event ready" else {
-            let words = FileTree.text(log)?.split(separator: "\n").last.map(String.init) ?? "it said nothing"
+            let words = FileTree.text(log)?.split(separator: "\n").last.map(String.init) ?? "no output"
             throw LabError("\(name) did not come up: \(words)")
         }
     }
 
-    /// For poll.
+    /// The descriptor to poll.
     var number: Int32 { output.number }
 
-    /// Commands and waits for the answer; nil when the process is gone or does not answer within 5 s.
+    /// Sends a command and returns the answer; nil if the process is gone or does not answer within 5 s.
     func command(_ line: String) -> String? {
         guard input.write(text: line + "\n") else { return nil }
         let deadline = LabClock.now + 5 * LabClock.second
@@ -49,7 +49,7 @@ final class BenchProcess {
         if line.hasPrefix("event ") { events.append(String(line.dropFirst(6))) }
     }
 
-    /// What it told meanwhile.
+    /// The events since the last call.
     func takeEvents() -> [String] {
         while !output.isClosed, !Poller.readable([number], milliseconds: 0).isEmpty {
             for line in output.receive() { take(line) }
@@ -58,7 +58,7 @@ final class BenchProcess {
         return events
     }
 
-    /// Ends its input, upon which it unmounts and ends.
+    /// Closes its input, which makes it unmount and exit.
     func finish() {
         input.close()
     }

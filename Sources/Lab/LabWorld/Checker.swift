@@ -1,29 +1,27 @@
 import Glibc
 import LabPlatform
 
-/// The verdict of the independent checker, which reads the disks and the disk services' logs and asks no
-/// daemon.
+/// The verdict of the independent checker, which reads only the disks and the disk services' logs.
 package struct CheckReport: Codable, Sendable {
     /// Everything that is wrong; must be empty.
     package var findings: [CheckFinding]
-    /// The runs of every machine in order.
+    /// The runs of every VM in order.
     package var runs: [VMRun]
-    /// How many writes were looked at.
     package var writeCount: Int
     /// Lines of the logs that could not be read; must be zero.
     package var unreadableLineCount: Int
-    /// The lab's clock of the reading.
+    /// The lab time at which the disks were read.
     package var takenAt: Int64
 
-    /// Nothing is wrong and there was something to look at.
+    /// There were writes to check, and no problem was found.
     package var isClean: Bool { findings.isEmpty && writeCount > 0 && unreadableLineCount == 0 }
 
-    /// A machine ran twice, or it cannot be told.
+    /// A VM ran twice, or the checker cannot rule it out.
     ///
-    /// Where nothing ever wrote, nothing ran twice.
+    /// This is false if no VM ever wrote.
     package var isInDoubt: Bool { !findings.isEmpty || unreadableLineCount > 0 }
 
-    /// The VMs that never wrote, of those that should have.
+    /// Those of the given VMs that never wrote.
     package func silent(of vms: [String]) -> [String] {
         vms.filter { vm in !runs.contains { $0.vm == vm } }
     }
@@ -51,7 +49,6 @@ package final class Checker {
     /// How long a write that is on the disk may take to show in the log.
     private static let logPatience = 2 * LabClock.second
 
-    /// A checker of the lab in this folder, that has read nothing yet.
     package init(directory: String) {
         self.directory = directory
         paths = LabPaths(root: directory)
@@ -60,7 +57,9 @@ package final class Checker {
         check = DoubleWriterCheck(hostsHaveOwnClocks: hostsHaveOwnClocks)
     }
 
-    /// The verdict on the lab in this folder after reading all of it; may be asked while it runs and after.
+    /// Reads all logs of the lab in this folder and returns the verdict.
+    ///
+    /// The lab may be running or stopped.
     package static func report(directory: String) -> CheckReport { Checker(directory: directory).report() }
 
     /// The verdict on everything that was written so far.
@@ -71,7 +70,7 @@ package final class Checker {
         }
         readOn()
         var strange = compare(disks, takenAt)
-        // A service is between its write and the line about it for a moment, a busy machine's for longer.
+        // A disk service logs a write a moment after making it, and later on a busy machine.
         while !strange.isEmpty, LabClock.now - takenAt < Checker.logPatience {
             Poller.wait(for: 50)
             readOn()
@@ -92,10 +91,10 @@ package final class Checker {
         disks.flatMap { check.compare(disk: $0.records, of: $0.vm, takenAt: takenAt) }
     }
 
-    /// Reads what is new.
+    /// Reads the new log lines.
     ///
-    /// The logs of two hosts are not read in the same moment: a line of a machine that has just moved may
-    /// come after lines that landed later. Then all is read anew.
+    /// The hosts' logs are not read at the same moment. So a write of a VM that has just moved may be read
+    /// after writes that landed later. In that case all logs are read again.
     private func readOn() {
         guard !check.take(tail.rest()) else { return }
         rereadingCount += 1

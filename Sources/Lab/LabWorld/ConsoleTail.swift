@@ -1,8 +1,9 @@
 import FoundationEssentials
 import LabPlatform
 
-/// Follows what a host's daemon prints, like a serial console: the last words before a reset reach nobody
-/// else.
+/// Follows a daemon's output like a serial console.
+///
+/// The last messages before a reset appear only there.
 package final class ConsoleTail {
     private let path: String
     private var offset: Int64 = 0
@@ -18,11 +19,10 @@ package final class ConsoleTail {
         package var at: Int64
         /// `critical`, `error`, ...
         package var level: String
-        /// The rest.
         package var text: String
     }
 
-    /// The lines since the last look.
+    /// The lines since the last call.
     package func more() -> [Line] {
         guard let file = try? Descriptor(path: path, flags: OpenFlags.readOnly),
             case .success(let bytes) = file.read(at: offset, count: 1 << 20),

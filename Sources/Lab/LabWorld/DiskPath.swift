@@ -1,17 +1,20 @@
-/// What one host's way to the shared disk does to its requests.
+/// The state of one host's path to the shared disk.
 package enum DiskPath: Equatable, Sendable {
-    /// All is well.
     case healthy
-    /// The cable is out, or the array hangs: requests wait, and land when it is healed.
+    /// The cable is unplugged or the array hangs.
+    ///
+    /// Requests wait until the repair.
     case stalled
     /// Each request fails at once with EIO.
     case failing
-    /// Each request takes so much longer; with jitter they overtake each other.
+    /// Each request is delayed.
+    ///
+    /// Jitter reorders requests.
     case slow(milliseconds: Int, jitterMilliseconds: Int)
-    /// The host is off: whatever it still asks fails.
+    /// The host is off, and any remaining request fails.
     case off
 
-    /// The words of the command that sets it.
+    /// The command that sets this state.
     package var words: String {
         switch self {
         case .healthy: "healthy"
@@ -22,7 +25,7 @@ package enum DiskPath: Equatable, Sendable {
         }
     }
 
-    /// The path that these words set; nil for none.
+    /// Parses a command; returns nil if it is invalid.
     package init?(words: String) {
         let parts = words.split(separator: " ")
         switch parts.first {

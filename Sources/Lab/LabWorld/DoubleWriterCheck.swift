@@ -1,12 +1,11 @@
-/// One run of a machine: from its first write to its last.
+/// One run of a VM: from its first write to its last.
 package struct VMRun: Equatable, Sendable, Codable {
-    /// The machine.
     package var vm: String
     /// The host whose path the writes took.
     package var host: String
     /// The boot of that host.
     package var boot: String
-    /// The run's own name.
+    /// The run's unique id.
     package var run: String
     /// Its process on that host.
     package var pid: Int32
@@ -16,7 +15,6 @@ package struct VMRun: Equatable, Sendable, Codable {
     package var lastIssued: Int64
     /// When its last write landed.
     package var lastLanded: Int64
-    /// How many writes it did.
     package var writeCount: Int
     /// The number in its first record.
     package var firstCounter: UInt64
@@ -24,53 +22,48 @@ package struct VMRun: Equatable, Sendable, Codable {
     package var lastCounter: UInt64
 }
 
-/// What the checker found, which is meant never to be anything.
+/// A violation that the checker found.
 package struct CheckFinding: Equatable, Sendable, Codable {
-    /// What kind it is.
     package enum Kind: String, Sendable, Codable {
-        /// Two runs of one machine wrote in the same stretch of time.
+        /// Two runs of one VM wrote during overlapping periods.
         case twoWriters = "two-writers"
         /// A write of an old run landed after the new one had begun.
         case lateLanding = "late-landing"
         /// The numbers of one run do not rise, or two runs used one number.
         case counter
-        /// A record names another machine or host than its disk and path do.
+        /// The VM or host in a record does not match the disk or path of the write.
         case identity
         /// The disk does not hold what the log says was written last.
         case disk
     }
 
-    /// What kind it is.
     package var kind: Kind
-    /// Of which machine.
     package var vm: String
-    /// The whole story with hosts, boots and times.
+    /// The full description, with hosts, boots and times.
     package var sentence: String
 }
 
-/// Finds every moment in which a machine had two writers: pure, over the logs of the disk services alone.
+/// Finds every moment at which a VM had two writers, using only the logs of the disk services.
 ///
-/// Writes may be given in as many pieces as one likes: what it finds is the same as for all of them at once.
+/// The check is pure. Its result does not depend on how the writes are split into batches.
 package struct DoubleWriterCheck: Sendable {
     private var trails: [String: VMTrail] = [:]
     private let hostsHaveOwnClocks: Bool
-    /// How many writes it was given.
     package private(set) var writeCount = 0
 
-    /// A check over these writes.
+    /// Starts a check with these writes.
     ///
-    /// Where hosts have clocks of their own (virtual machines), what a guest says of when it wrote
-    /// cannot be compared with another's: then a write counts as issued when it came to the disk service,
-    /// which is later by the time of its way there.
+    /// If hosts have their own clocks (virtual machines), the guests' timestamps cannot be compared. A write
+    /// then counts as issued when it reached the disk service, which is later by its transit time.
     package init(_ writes: [LoggedWrite] = [], hostsHaveOwnClocks: Bool = false) {
         self.hostsHaveOwnClocks = hostsHaveOwnClocks
         _ = take(writes)
     }
 
-    /// Goes on with these writes.
+    /// Adds writes to the check.
     ///
-    /// False, and nothing is taken, when one of them landed before another of its machine that was taken
-    /// already: then only a check that begins anew can judge.
+    /// Returns false and adds nothing if a write landed before an already added write of the same VM. The
+    /// caller must then start a new check.
     package mutating func take(_ writes: [LoggedWrite]) -> Bool {
         let isInOrder = writes.allSatisfy { write in
             write.landed >= trails[vm(of: write)]?.lastLanded ?? .min
@@ -87,7 +80,9 @@ package struct DoubleWriterCheck: Sendable {
         return true
     }
 
-    /// By the time of landing; where that is the same, in an order that does not depend on the pieces.
+    /// Orders writes by landing time.
+    ///
+    /// Ties are broken independently of batching.
     private static func isEarlier(_ one: LoggedWrite, _ other: LoggedWrite) -> Bool {
         (one.landed, one.arrived, one.path, one.record.counter)
             < (other.landed, other.arrived, other.path, other.record.counter)
@@ -100,13 +95,12 @@ package struct DoubleWriterCheck: Sendable {
     /// The VMs that wrote anything.
     package var vms: [String] { trails.keys.sorted() }
 
-    /// The runs of a machine, in the order in which they began.
+    /// The runs of a VM, in the order in which they began.
     ///
-    /// A virtual machine that is moved while it runs keeps its run's name, and may come back: each stay on a
-    /// host counts as a run. That no second copy of it writes is told by its numbers.
+    /// A live-migrated VM keeps its run id and may return, so each stay on a host counts as a run. The
+    /// counters show whether a second copy writes.
     package func runs(of vm: String) -> [VMRun] { trails[vm]?.runs ?? [] }
 
-    /// Everything that is wrong.
     package func findings() -> [CheckFinding] {
         vms.flatMap { vm in
             let trail = trails[vm]
@@ -147,7 +141,7 @@ package struct DoubleWriterCheck: Sendable {
         )
     }
 
-    /// Compares what lay on a machine's disk at `takenAt` with the writes that had landed by then and later.
+    /// Compares the VM's disk contents at `takenAt` with the logged writes.
     package func compare(disk records: [GuestRecord], of vm: String, takenAt: Int64) -> [CheckFinding] {
         let trail = trails[vm] ?? VMTrail(vm: vm, hostsHaveOwnClocks: hostsHaveOwnClocks)
         return trail.compare(disk: records, takenAt: takenAt).map { [$0] } ?? []

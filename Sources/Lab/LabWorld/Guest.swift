@@ -2,18 +2,17 @@ package import LabPlatform
 
 /// A guest of the lab: writes twenty records a second to its disk until it is ended.
 package struct Guest {
-    /// The machine's name.
+    /// The VM name.
     package let vm: String
     /// The folder of the host it runs on.
     package let hostFolder: String
 
-    /// A guest of this name on the host of this folder.
     package init(vm: String, hostFolder: String) {
         self.vm = vm
         self.hostFolder = hostFolder
     }
 
-    /// From one record to the next.
+    /// Milliseconds between two records.
     package static let interval = 50
 
     /// Writes until SIGTERM.

@@ -1,10 +1,9 @@
 import LabPlatform
 
-/// The disk of a guest: a file of the lab's disk service, or in a virtual machine a block device.
+/// A guest's disk: a file of the lab's disk service, or a block device on an emulated host.
 ///
-/// A block device is used past the page cache, and each write is on the medium before the next begins: a
-/// guest
-/// of another host reads what was really written last.
+/// I/O to a block device bypasses the page cache, and each write is durable before the next begins. A guest
+/// on another host therefore reads the latest data.
 final class GuestDisk {
     private let file: Descriptor
     private let path: String
@@ -17,13 +16,12 @@ final class GuestDisk {
         blocks = isDevice ? try AlignedBlocks(count: GuestRecord.sizeBytes) : nil
     }
 
-    /// Zero or the error number.
+    /// Returns zero or the error number.
     func write(_ record: GuestRecord) -> Int32 {
         guard let blocks else { return file.write(record.bytes, at: record.offset) }
         return blocks.write(record.bytes, to: file, at: record.offset)
     }
 
-    /// Everything on it.
     func read() throws(LabError) -> [UInt8] {
         let size = Int(GuestRecord.diskBytes)
         guard blocks != nil else {

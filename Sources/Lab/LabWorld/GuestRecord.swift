@@ -1,21 +1,19 @@
-/// What a guest of the lab writes to its disk: who it is, where, in which boot, and a rising number.
+/// The record that a lab guest writes to its disk: its name, host, boot id and a rising counter.
 package struct GuestRecord: Equatable, Sendable {
-    /// The machine.
     package var vm: String
     /// The host it says it runs on.
     package var host: String
     /// The boot of that host.
     package var boot: String
-    /// Tells this run of the machine from all others.
+    /// The unique id of this run of the VM.
     package var run: String
     /// Its process in the host's namespace.
     package var pid: Int32
-    /// Rises by one with each record, over all runs of the machine.
+    /// Rises by one with each record, over all runs of the VM.
     package var counter: UInt64
     /// The lab's clock just before it was written.
     package var issued: Int64
 
-    /// A record with these fields.
     package init(
         vm: String,
         host: String,
@@ -40,22 +38,21 @@ package struct GuestRecord: Equatable, Sendable {
     package static let slotCount: UInt64 = 1024
     /// Bytes of a guest's disk.
     package static var diskBytes: Int64 { Int64(slotCount) * Int64(sizeBytes) }
-    /// Where on the disk this record lies.
+    /// The record's position on the disk.
     package var offset: Int64 { Int64(counter % GuestRecord.slotCount) * Int64(GuestRecord.sizeBytes) }
 
-    /// The record as text.
     package var text: String {
         "holdfast-guest/1 machine=\(vm) host=\(host) boot=\(boot) run=\(run) pid=\(pid) "
             + "counter=\(counter) issued=\(issued)"
     }
 
-    /// The record as it lies on the disk: the text, a line feed, zeros.
+    /// The on-disk form: the text, a line feed and zeros.
     package var bytes: [UInt8] {
         let text = Array((self.text + "\n").utf8.prefix(GuestRecord.sizeBytes))
         return text + [UInt8](repeating: 0, count: GuestRecord.sizeBytes - text.count)
     }
 
-    /// The record in a text; nil when it is none.
+    /// Parses a record; returns nil if the text is not one.
     package init?(text: Substring) {
         var fields: [Substring: Substring] = [:]
         let words = text.split(separator: " ")
@@ -80,7 +77,7 @@ package struct GuestRecord: Equatable, Sendable {
         )
     }
 
-    /// The records on a disk, those of empty or torn slots left out.
+    /// The records on a disk, skipping empty and torn slots.
     package static func all(on disk: [UInt8]) -> [GuestRecord] {
         stride(from: 0, to: disk.count, by: sizeBytes).compactMap { start in
             let slot = disk[start..<min(start + sizeBytes, disk.count)]

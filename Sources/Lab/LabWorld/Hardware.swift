@@ -1,11 +1,10 @@
 import Glibc
 package import LabPlatform
 
-/// The hardware of one host: a watchdog card and a sysrq file, in a process of its own that knows nothing of
-/// the daemon.
+/// The emulated hardware of one host: a watchdog card and a sysrq file.
 ///
-/// It counts on while the host is frozen, and resets by itself: it needs no other process of the lab for
-/// that.
+/// It runs in its own process and knows nothing about the daemon. It keeps counting while the host is frozen,
+/// and resets the host without help from other lab processes.
 package final class Hardware: FuseFiles {
     private var watchdog = WatchdogDevice()
     private let host: String
@@ -18,7 +17,6 @@ package final class Hardware: FuseFiles {
         static let sysrq: UInt64 = 3
     }
 
-    /// The hardware of a host, and how that is stopped.
     init(host: String, stop: HostStop) {
         self.host = host
         self.stop = stop
@@ -71,7 +69,7 @@ package final class Hardware: FuseFiles {
         }
     }
 
-    // What the kernel asks for.
+    // FUSE requests.
 
     /// The two files and their folder.
     package func node(_ number: UInt64) -> FuseNode? {
@@ -83,12 +81,11 @@ package final class Hardware: FuseFiles {
         }
     }
 
-    /// Both files.
     package func children(of folder: UInt64) -> [FuseNode] {
         folder == Number.root ? [Number.watchdog, Number.sysrq].compactMap { node($0) } : []
     }
 
-    /// Nothing is made here.
+    /// Files cannot be created here.
     package func create(_ name: String, in folder: UInt64) -> FuseNode? { nil }
 
     /// Opening the watchdog arms it.
@@ -102,7 +99,7 @@ package final class Hardware: FuseFiles {
     /// Closing it disarms it only after a magic character.
     package func close(_ number: UInt64) {
         guard number == Number.watchdog else { return }
-        // A host that was reset meanwhile closes a card that is fresh again: no news.
+        // After a reset the card is already closed, so there is nothing to report.
         guard watchdog.isOpen else { return }
         say(
             watchdog.close(at: LabClock.now)
@@ -115,7 +112,7 @@ package final class Hardware: FuseFiles {
         reply.finish(EINVAL)
     }
 
-    /// A feed, or a letter for sysrq.
+    /// Feeds the watchdog or runs a sysrq command.
     package func write(_ number: UInt64, offset: Int64, bytes: [UInt8], reply: FuseReply) {
         if number == Number.watchdog {
             watchdog.write(bytes, at: LabClock.now)
@@ -125,7 +122,6 @@ package final class Hardware: FuseFiles {
         reply.finish(writing: bytes.count)
     }
 
-    /// Nothing to do.
     package func sync(_ number: UInt64, reply: FuseReply) { reply.finish(0) }
 
     /// Opening with O_TRUNC is no error, as with a device.

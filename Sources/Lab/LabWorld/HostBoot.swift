@@ -2,12 +2,9 @@
 package struct HostService: Codable, Sendable, Equatable {
     /// Its name in logs and faults: `holdfastd`, `holdfast-manager`.
     package var name: String
-    /// The program.
     package var path: String
-    /// Its arguments.
     package var arguments: [String]
 
-    /// A program to keep running.
     package init(name: String, path: String, arguments: [String]) {
         self.name = name
         self.path = path
@@ -15,24 +12,27 @@ package struct HostService: Codable, Sendable, Equatable {
     }
 }
 
-/// What a host is to boot: written by the supervisor, read by the launcher and by the host's first process.
+/// A host's boot settings.
+///
+/// The supervisor writes them. The launcher and the host's first process read them.
 package struct HostBoot: Codable, Sendable, Equatable {
-    /// The host.
     package var host: String
-    /// How it is fenced in.
+    /// How the host is isolated.
     package var mode: LabMode
     /// The host's folder.
     package var folder: String
-    /// Where its programs find the folder as well: a clone's lies over that of its original.
+    /// For a clone, the original's folder, over which the clone's folder is mounted.
     package var standsFor: String?
     /// The network namespace, in netns mode.
     package var networkNamespace: String?
-    /// /proc/self/ns/pid of the machine: the host's first process refuses to run in it in netns mode.
+    /// The machine's /proc/self/ns/pid.
+    ///
+    /// In netns mode, the host's first process refuses to run in this namespace.
     package var machinePidNamespace: String
     /// The daemon and the manager.
     package var services: [HostService]
     /// The library that shows the programs the host's own boot clock.
     package var clockLibrary: String
-    /// How long after its end a program is started anew.
+    /// The delay before a program that exited is restarted.
     package var restartMilliseconds: Int
 }

@@ -3,16 +3,14 @@ import LabPlatform
 /// The configuration file of one host of the lab, as an operator would write it.
 struct HostConfiguration {
     let plan: LabPlan
-    /// From 1.
+    /// The host number, from 1.
     let host: Int
 
     private var name: String { "lab\(host)" }
     private var paths: HostPaths { LabPaths(root: plan.directory).host(name) }
 
-    /// The port of the heartbeat.
     static let port = 7694
 
-    /// The whole file.
     var text: String {
         let limit = plan.keepsLimits ? 3 : 0
         let weight = plan.weights.indices.contains(host - 1) ? plan.weights[host - 1] : 100

@@ -1,10 +1,9 @@
 package import LabPlatform
 
-/// The first process of a host: boots the daemon and the manager, starts them anew when they end, and ends
-/// with the host.
+/// The first process of a host, which starts the daemon and the manager and restarts them when they exit.
 ///
-/// In netns mode it is PID 1 of a PID namespace of its own, so reboot(2) in there ends it and nothing else.
-/// It refuses to start anything where that is not so.
+/// In netns mode it is PID 1 of its own PID namespace, so reboot(2) there ends only this host. It refuses to
+/// start anything without that isolation.
 package struct HostInit {
     private let boot: HostBoot
     private var running: [Int32: HostService] = [:]
@@ -29,8 +28,7 @@ package struct HostInit {
             try Namespaces.becomeSubreaper()
             return
         }
-        // Read before /proc is remounted: the old /proc still tells namespaces, and a pid other than 1 tells
-        // enough.
+        // Check before /proc is remounted. A pid other than 1 already shows that the host is not isolated.
         guard Processes.ownPid == 1 else {
             throw LabError(
                 "this is process \(Processes.ownPid) and not PID 1 of a host: reboot(2) could reach the "
@@ -43,7 +41,7 @@ package struct HostInit {
                 "this host would run in the machine's own PID namespace: reboot(2) could reach the machine"
             )
         }
-        // A /proc/sysrq-trigger of the real kernel works in any namespace: the lab's file lies over it.
+        // The real /proc/sysrq-trigger works in any namespace, so mount the lab's file over it.
         if FileTree.exists("/proc/sysrq-trigger") {
             try Namespaces.bind(boot.folder + "/dev/sysrq", over: "/proc/sysrq-trigger")
         }
@@ -91,7 +89,7 @@ package struct HostInit {
         start.hasOwnSession = true
         start.environment = [
             "PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LANG=C.UTF-8",
-            // A trap must not stand still for a backtrace while the watchdog counts.
+            // A crashing program must not spend time on a backtrace while the watchdog runs.
             "SWIFT_BACKTRACE=enable=no",
             "HOLDFAST_LAB_HOST=\(boot.host)", "HOLDFAST_LAB_SELF=\(boot.folder)",
             "LD_PRELOAD=\(boot.clockLibrary)", "HOLDFAST_LAB_CLOCK=\(boot.folder)/clock",

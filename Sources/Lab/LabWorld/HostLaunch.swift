@@ -1,9 +1,10 @@
 package import LabPlatform
 
-/// Fences in the first process of a host and waits for its end; runs in the host's cgroup, outside of its PID
-/// namespace.
+/// Isolates the first process of a host and waits for it to exit.
+///
+/// The launcher runs in the host's cgroup but outside its PID namespace.
 package enum HostLaunch {
-    /// Launches the host of this folder; the exit status of this process tells how the host ended.
+    /// Launches the host of this folder; the exit status of this process shows how the host ended.
     package static func run(folder: String) throws(LabError) -> Int32 {
         guard let text = FileTree.text(folder + "/boot.json") else {
             throw LabError("there is no \(folder)/boot.json: the supervisor writes it before each boot")

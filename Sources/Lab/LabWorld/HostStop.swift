@@ -1,10 +1,10 @@
 import Glibc
 import LabPlatform
 
-/// Stopping every process of one host at once, as a reset does; nothing else on this machine.
+/// Kills every process of one host at once, as a reset does, and no other process.
 ///
-/// With a cgroup the kernel kills all of it in one step. Without (loopback mode) the host's PID file names
-/// its first process, and all its descendants are ended until none is left.
+/// With a cgroup, the kernel kills them in one step. In loopback mode the host's PID file names its first
+/// process, whose descendants are killed until none is left.
 struct HostStop: Sendable {
     private let cgroup: String?
     private let bootFile: String
@@ -14,7 +14,9 @@ struct HostStop: Sendable {
         bootFile = LabPaths(root: plan.directory).host(host).root + "/pid"
     }
 
-    /// Kills; returns at once with a cgroup, after the last process without.
+    /// Kills the host.
+    ///
+    /// With a cgroup this returns at once; otherwise it returns after the last process is killed.
     func now() {
         if let cgroup {
             FileTree.poke(cgroup + "/cgroup.kill", "1")
@@ -37,7 +39,7 @@ struct HostStop: Sendable {
         }
     }
 
-    /// The first process, while it is still the one that was written down.
+    /// The first process, if its pid and start time still match the PID file.
     private var firstProcess: Int32? {
         guard let words = FileTree.text(bootFile)?.split(separator: " "), words.count >= 2,
             let pid = Int32(words[0]), let ticks = UInt64(words[1].prefix { $0.isNumber }),
@@ -53,8 +55,8 @@ struct HostStop: Sendable {
 
     private func endTree() {
         guard let first = firstProcess else { return }
-        // Stopped first, so that nothing starts more; the first process is the subreaper, so orphans stay
-        // below it.
+        // Pause the first process so that it starts nothing new. It is the subreaper, so orphans stay below
+        // it.
         _ = Processes.signal(first, SIGSTOP)
         for _ in 0..<200 {
             let below = descendants(of: first)

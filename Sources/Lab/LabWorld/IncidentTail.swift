@@ -1,6 +1,6 @@
 import LabPlatform
 
-/// Follows the incidents of a lab: what was done to its hosts and what their hardware did.
+/// Follows a lab's incident log of injected faults and hardware events.
 package final class IncidentTail {
     private let path: String
     private var offset: Int64 = 0
@@ -10,7 +10,7 @@ package final class IncidentTail {
         path = LabPaths(root: directory).incidents
     }
 
-    /// The incidents since the last look.
+    /// The incidents since the last call.
     package func more() -> [LabIncident] {
         guard let file = try? Descriptor(path: path, flags: OpenFlags.readOnly),
             case .success(let bytes) = file.read(at: offset, count: 1 << 20),

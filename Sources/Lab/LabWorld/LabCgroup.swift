@@ -19,7 +19,7 @@ enum LabCgroup {
             )
         }
         guard FileTree.exists("\(mount[1])/cgroup.procs") else {
-            throw LabError("\(mount[1]) is no cgroup v2 folder")
+            throw LabError("\(mount[1]) is not a cgroup v2 folder")
         }
         return String(mount[1])
     }

@@ -1,9 +1,11 @@
 import Glibc
 import LabPlatform
 
-/// Removes whatever a lab left on this machine, also after a crash; doing it again is no harm.
+/// Removes everything that a lab left on this machine, even after a crash.
+///
+/// It is safe to repeat.
 package enum LabCleanup {
-    /// Mounts, namespaces and cgroups of a plan; its folder stays.
+    /// Removes a plan's mounts, namespaces and cgroups, but not its folder.
     static func remove(_ plan: LabPlan) {
         if let cgroup = plan.cgroup { removeGroup(cgroup) }
         LoopDevices.detach(below: plan.directory)
@@ -14,12 +16,13 @@ package enum LabCleanup {
         FileTree.remove(LabPaths(root: plan.directory).control)
     }
 
-    /// Ends every process of a lab and removes all of it, the folder as well unless it is to be kept.
+    /// Kills every process of a lab and removes the lab, including its folder unless `keepsFolder` is set.
     package static func sweep(directory: String, keepsFolder: Bool) {
         if let plan = (try? LabPlan.load(directory: directory)) ?? usualPlan(of: directory) {
             if let cgroup = plan.cgroup {
                 FileTree.poke(cgroup + "/cgroup.kill", "1")
-                // Requests that hang in a disk service keep their processes: ending the service frees them.
+                // A process cannot exit while its request hangs in a disk service. Killing the service frees
+                // it.
                 for _ in 0..<300 where isPopulated(cgroup) { Poller.wait(for: 10) }
             }
             endMarked(directory: directory)
@@ -28,7 +31,7 @@ package enum LabCleanup {
         if !keepsFolder { FileTree.removeAll(directory) }
     }
 
-    /// What a lab would have left whose folder is gone; nil where the folder is not the usual one of any id.
+    /// Reconstructs the plan of a lab whose folder is gone; nil if this is not a default lab folder.
     private static func usualPlan(of directory: String) -> LabPlan? {
         guard let id = directory.split(separator: "/").last.map(String.init), Processes.isRoot,
             directory == LabPlan.usualDirectory(id: id)
@@ -42,7 +45,7 @@ package enum LabCleanup {
         FileTree.text(cgroup + "/cgroup.events")?.contains("populated 1") ?? false
     }
 
-    /// Takes the cgroup and those below it away.
+    /// Removes the cgroup and its descendants.
     private static func removeGroup(_ cgroup: String) {
         guard FileTree.exists(cgroup) else { return }
         for folder in FileTree.folders(below: cgroup) { FileTree.removeFolder(folder) }
@@ -59,8 +62,9 @@ package enum LabCleanup {
         }
     }
 
-    /// In loopback mode nothing encloses a host's processes: those that carry its mark in their environment,
-    /// or serve its folder, are its own.
+    /// Kills the processes that name the lab's folder in their environment or arguments.
+    ///
+    /// Loopback mode has no cgroup to identify them.
     private static func endMarked(directory: String) {
         let own = Processes.ownPid
         for pid in FileTree.names(in: "/proc").compactMap({ Int32($0) }) where pid != own && pid > 1 {

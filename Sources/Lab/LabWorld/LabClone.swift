@@ -1,24 +1,26 @@
-/// A second host under the name of a host of the lab: what a cloned disk, a copied configuration or a
-/// restored image makes.
+/// A second host with the name of a lab host, as from a cloned disk, copied configuration or restored image.
 ///
-/// It has a copy of the configuration and of the state directory as they are when it starts, and the way to
-/// the storage that every host has. Boot, run directory, watchdog, cables and address are its own.
+/// It starts with a copy of the original's configuration and state directory, and has a path to the storage.
+/// It has its own boot id, run directory, watchdog, cables and address.
 package struct LabClone: Codable, Equatable, Sendable {
-    /// Its hardware has the same UUID, as that of some boards and virtual hosts.
+    /// The clone has the original's hardware UUID, as happens with some boards and virtual hosts.
     package var sharesHardwareId: Bool
-    /// Its heartbeats reach nobody; it writes to the statefile all the same.
+    /// The clone's heartbeats reach no host, but it can still write to the statefile.
     package var reachesOnlyStorage: Bool
 
-    /// A clone like this.
     package init(sharesHardwareId: Bool = false, reachesOnlyStorage: Bool = false) {
         self.sharesHardwareId = sharesHardwareId
         self.reachesOnlyStorage = reachesOnlyStorage
     }
 
-    /// Its number among the ports, addresses and namespaces of the lab; those of hosts are below 9.
+    /// The clone's number in ports, addresses and namespaces.
+    ///
+    /// Host numbers are below 9.
     package static func number(of host: Int) -> Int { 10 + host }
 
-    /// Its name in the lab, and in the logs of the disks; its own programs call it as the host.
+    /// The clone's name in the lab and in the write logs.
+    ///
+    /// Its own programs use the original's name.
     package static func name(of host: String) -> String { host + "-clone" }
 
     /// The configuration of a host as its clone needs it: with the clone's own address and cgroup.

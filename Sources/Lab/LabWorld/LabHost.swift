@@ -19,10 +19,10 @@ final class LabHost {
     var bootCount = 0
     var lastEnd: String?
     var lastEndAt: Int64?
-    /// What its path to the storage is to do while it is on.
+    /// The state of its storage path while it is on.
     var storage = DiskPath.healthy
     var isFrozen = false
-    /// The folder of the host that it is a clone of: its programs find its own folder there.
+    /// For a clone, the original's folder, over which the clone's folder is mounted.
     var standsFor: String?
 
     init(index: Int, name: String, plan: LabPlan, hardware: BenchProcess, disk: BenchProcess) {

@@ -1,11 +1,11 @@
 import FoundationEssentials
 package import LabPlatform
 
-/// How the hosts of a lab are fenced in.
+/// How the hosts of a lab are isolated.
 package enum LabMode: String, Codable, Sendable, CaseIterable {
-    /// A network and PID namespace and a cgroup a host, links that can be pulled; needs root.
+    /// Each host has network and PID namespaces, a cgroup and links that can be unplugged; needs root.
     case netns
-    /// Addresses 127.0.x.y and plain processes; needs no root, but /dev/fuse.
+    /// Hosts are plain processes on 127.0.x.y addresses; needs /dev/fuse but not root.
     case loopback
 }
 
@@ -19,16 +19,13 @@ package enum GuestDriver: String, Codable, Sendable, CaseIterable {
 
 /// One guest of the lab: a process that writes its identity and a rising counter to its shared disk.
 package struct GuestPlan: Codable, Equatable, Sendable {
-    /// The machine's name.
     package var name: String
     /// `restart`, `best-effort` or empty.
     package var restartPriority: String
     /// Which of the `restart` VMs starts first.
     package var order: Int
-    /// How much memory it asks for.
     package var memoryMebibytes: Int
 
-    /// A guest with these settings.
     package init(name: String, restartPriority: String, order: Int = 0, memoryMebibytes: Int = 512) {
         self.name = name
         self.restartPriority = restartPriority
@@ -36,7 +33,7 @@ package struct GuestPlan: Codable, Equatable, Sendable {
         self.memoryMebibytes = memoryMebibytes
     }
 
-    /// The three guests of the demonstration.
+    /// The three guests of the demo.
     package static let demonstration = [
         GuestPlan(name: "vm-db", restartPriority: "restart", order: 1),
         GuestPlan(name: "vm-web", restartPriority: "restart", order: 2),
@@ -44,11 +41,11 @@ package struct GuestPlan: Codable, Equatable, Sendable {
     ]
 }
 
-/// Everything that is decided about a lab before it starts; kept in its folder as `lab.json`.
+/// The settings of a lab, stored in its folder as `lab.json`.
 package struct LabPlan: Codable, Equatable, Sendable {
-    /// Tells labs on one machine apart: 1 to 12 lower-case letters and digits.
+    /// The lab's unique name on this machine: 1 to 12 lower-case letters and digits.
     package var id: String
-    /// How hosts are fenced in.
+    /// How hosts are isolated.
     package var mode = LabMode.netns
     /// What runs the guests.
     package var driver = GuestDriver.process
@@ -60,7 +57,7 @@ package struct LabPlan: Codable, Equatable, Sendable {
     package var heartbeatNetworkCount = 1
     /// Heartbeats over IPv6 (netns mode).
     package var usesIPv6 = false
-    /// The switch answers pings as each host's witness (netns mode).
+    /// The switch is each host's ping target (netns mode).
     package var hasPingTarget = false
     /// From a reset to the start of the next boot.
     package var bootDelayMilliseconds = 1000
@@ -72,7 +69,7 @@ package struct LabPlan: Codable, Equatable, Sendable {
     package var keepsLimits = false
     /// Weight of each host for the choice of the master; hosts beyond the list weigh 100.
     package var weights: [Int] = []
-    /// Writes that were under way at a reset land so much later; zero drops them.
+    /// How long after a reset in-flight writes may still land; zero drops them.
     package var lateWriteMilliseconds = 0
     /// The hosts are virtual machines, whose clocks cannot be compared.
     package var hostsHaveOwnClocks = false
@@ -82,20 +79,22 @@ package struct LabPlan: Codable, Equatable, Sendable {
     package var directory: String
     /// The cgroup v2 folder of the lab; nil in loopback mode.
     package var cgroup: String?
-    /// The VMs.
     package var guests = GuestPlan.demonstration
 
-    /// On what the statefile is; the guests' disks are always the lab's own.
+    /// Where the statefile is.
+    ///
+    /// The guests' disks always use the lab's disk services.
     package var statefile = LabStatefile.file
 
-    /// A plan with the usual settings.
     package init(id: String, binaries: String, directory: String? = nil) {
         self.id = id
         self.binaries = binaries
         self.directory = directory ?? LabPlan.usualDirectory(id: id)
     }
 
-    /// Where a lab keeps its files unless told otherwise; short, since socket paths end below it.
+    /// The default folder of a lab.
+    ///
+    /// It is short because socket paths have a length limit.
     package static func usualDirectory(id: String) -> String {
         Processes.isRoot ? "/run/holdfast-lab/\(id)" : "/tmp/holdfast-lab-\(Processes.userNumber)/\(id)"
     }
@@ -103,7 +102,9 @@ package struct LabPlan: Codable, Equatable, Sendable {
     /// The hosts' names: lab1, lab2, ...
     package var hostNames: [String] { (1...hostCount).map { "lab\($0)" } }
 
-    /// What keeps this plan from being built; each names the value and the allowed range.
+    /// Throws if this plan cannot be built.
+    ///
+    /// The error names the value and the allowed range.
     package func check() throws(LabError) {
         let letters = id.allSatisfy { $0.isASCII && ($0.isLowercase || $0.isNumber) }
         guard (1...12).contains(id.count), letters else {
@@ -119,23 +120,23 @@ package struct LabPlan: Codable, Equatable, Sendable {
         }
         if driver == .libvirt {
             guard mode == .netns else {
-                throw LabError("--driver libvirt needs networks and cgroups of the hosts' own: --mode netns")
+                throw LabError("--driver libvirt needs a network and a cgroup per host: use --mode netns")
             }
             if let obstacle = LibvirtHome.obstacle { throw LabError("--driver libvirt: \(obstacle)") }
         }
         guard mode == .netns || !(usesIPv6 || hasPingTarget) else {
-            throw LabError("--ipv6 and --witness need cables and a switch of their own: --mode netns")
+            throw LabError("--ipv6 and --witness need the lab's switch: use --mode netns")
         }
         guard mode == .netns || statefile == .file else {
             throw LabError(
-                "--statefile \(statefile.rawValue): loopback mode has no storage network with cables to pull, and may "
-                    + "attach no device; --mode netns (root) has, and may"
+                "--statefile \(statefile.rawValue): loopback mode has no storage network and cannot "
+                    + "attach devices; use --mode netns (root)"
             )
         }
         guard lateWriteMilliseconds == 0 || !statefile.hasServer else {
             throw LabError(
-                "--late-writes are held back by the lab's own disk services; with --statefile \(statefile.rawValue) "
-                    + "the real network and server do what they do"
+                "--late-writes needs the lab's own disk services; with --statefile \(statefile.rawValue) "
+                    + "the lab cannot hold writes back"
             )
         }
         guard ["fast", "default", "conservative"].contains(profile) else {
@@ -155,7 +156,7 @@ package struct LabPlan: Codable, Equatable, Sendable {
     }
 }
 
-/// JSON in one line, as the lab's sockets and logs speak it.
+/// JSON coding for the lab's sockets and logs.
 package enum LabJSON {
     /// The value as one line.
     package static func line<Value: Encodable>(_ value: Value) -> String {
@@ -165,7 +166,7 @@ package enum LabJSON {
         return String(decoding: data, as: UTF8.self)
     }
 
-    /// The value for people to read.
+    /// The value, pretty-printed.
     package static func pretty<Value: Encodable>(_ value: Value) -> String {
         let encoder = JSONEncoder()
         encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes, .prettyPrinted]
@@ -173,7 +174,6 @@ package enum LabJSON {
         return String(decoding: data, as: UTF8.self)
     }
 
-    /// The value in a text.
     package static func decode<Value: Decodable>(_ type: Value.Type, from text: String) throws(LabError)
         -> Value
     {

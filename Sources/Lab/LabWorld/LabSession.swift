@@ -1,16 +1,14 @@
 package import LabPlatform
 
-/// A running lab, as commands talk to it.
+/// A command's connection to a running lab.
 package final class LabSession {
-    /// Its plan.
     package let plan: LabPlan
-    /// Where everything is.
     package let paths: LabPaths
     private let connection: LineConnection
-    /// Kept open by a lab that shall end with this process.
+    /// A pipe that ends the lab when this process exits.
     private let leash: Descriptor?
 
-    /// The lab that runs in this folder.
+    /// Connects to the lab that runs in this folder.
     package init(directory: String) throws(LabError) {
         plan = try LabPlan.load(directory: directory)
         paths = LabPaths(root: directory)
@@ -47,25 +45,24 @@ package final class LabSession {
         return reply
     }
 
-    /// Does one thing to the hosts; when it was done.
+    /// Applies a fault and returns the time at which it was applied.
     @discardableResult
     package func apply(_ fault: LabFault) throws(LabError) -> Int64 {
         try ask(.fault(fault)).at
     }
 
-    /// How everything is.
     package func status() throws(LabError) -> LabStatus {
         guard let status = try ask(.status).status else { throw LabError("the supervisor gave no status") }
         return status
     }
 
-    /// Ends the lab and removes all of it; the folder stays where it is to be looked at.
+    /// Stops the lab and removes it, including its folder unless `keepsFolder` is set.
     package func down(keepsFolder: Bool) {
         LabSession.down(directory: plan.directory, keepsFolder: keepsFolder)
         leash?.close()
     }
 
-    /// Ends what runs in a folder, whether its supervisor lives or not.
+    /// Stops the lab in a folder, even if its supervisor is dead.
     package static func down(directory: String, keepsFolder: Bool) {
         if let session = try? LabSession(directory: directory), (try? session.ask(.down)) != nil {
             for _ in 0..<500 where FileTree.exists(session.paths.control) { Poller.wait(for: 10) }
@@ -75,7 +72,7 @@ package final class LabSession {
 
     /// Builds and starts a lab.
     ///
-    /// Leashed, it ends when this process does.
+    /// If `isLeashed` is set, the lab ends when this process exits.
     package static func up(_ wanted: LabPlan, isLeashed: Bool) throws(LabError) -> LabSession {
         var plan = wanted
         try plan.check()
@@ -118,7 +115,7 @@ package final class LabSession {
             }
             Poller.wait(for: 20)
         }
-        let words = FileTree.text(paths.supervisorLog) ?? "it said nothing"
+        let words = FileTree.text(paths.supervisorLog) ?? "its log is missing"
         down(directory: plan.directory, keepsFolder: true)
         throw LabError("the lab did not come up:\n\(words)")
     }
@@ -129,7 +126,7 @@ package final class LabSession {
         ]
         where !FileTree.isExecutable("\(plan.binaries)/\(program)") {
             throw LabError(
-                "\(program) is not in \(plan.binaries): build everything ('make build') or name --binaries"
+                "\(program) is not in \(plan.binaries): build everything ('make build') or use --binaries"
             )
         }
         guard FileTree.exists("\(plan.binaries)/\(HostClock.library)") else {

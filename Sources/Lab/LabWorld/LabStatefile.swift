@@ -1,10 +1,10 @@
-/// On what the pool of a lab keeps its statefile.
+/// Where a lab's pool keeps its statefile.
 ///
-/// The guests' disks stay with the lab's disk services, so that the checker need not believe a server.
+/// The guests' disks always use the lab's disk services, so the checker does not have to trust a server.
 package enum LabStatefile: String, Codable, Sendable, CaseIterable {
     /// A file of the disk services, reached by each host over its own path.
     case file
-    /// The same through a loop device on each host: a block device that the kernel attached.
+    /// The same file, through a loop device on each host.
     case block
     /// A logical unit of a real tgtd with two portals, behind real cables.
     case iscsi
@@ -20,50 +20,56 @@ package enum LabStatefile: String, Codable, Sendable, CaseIterable {
     }
 }
 
-/// What can be wrong with the real server of a lab's statefile; several things at once.
+/// A fault of the statefile's server.
+///
+/// Several can be active at once.
 package enum ServerFault: String, Codable, Sendable, CaseIterable {
-    /// Every thread of the server stands still (SIGSTOP); its connections stay.
+    /// The server is paused (SIGSTOP).
+    ///
+    /// Its connections stay open.
     case stopped
     /// The server was killed, and with it every connection.
     case killed
-    /// The cable of the first portal is out; the second portal is well.
+    /// The first portal is unplugged.
+    ///
+    /// The second one works.
     case portal
-    /// Another unit answers under the same number, as after a mistake of whoever runs the array.
+    /// A different LUN answers under the same number, as after a storage administrator's mistake.
     case wrongUnit = "wrong-unit"
-    /// The server wants another CHAP secret than the one that the hosts have.
+    /// The server expects a CHAP secret that the hosts do not have.
     case wrongSecret = "wrong-secret"
     /// The unit or the export is gone; the server answers that there is none.
     case removed
-    /// Nothing more fits on the server's disk.
+    /// The server's disk is full.
     case full
 
-    /// What a person would say happened.
+    /// The message for the start of the fault.
     package var sentence: String {
         switch self {
-        case .stopped: "the statefile's server stands still"
+        case .stopped: "the statefile's server is paused"
         case .killed: "the statefile's server was killed"
-        case .portal: "the cable of the server's first portal is out"
-        case .wrongUnit: "another unit has taken the statefile's number"
-        case .wrongSecret: "the server wants another CHAP secret"
-        case .removed: "the server does not offer the statefile any more"
+        case .portal: "the server's first portal is unplugged"
+        case .wrongUnit: "a different LUN has replaced the statefile's LUN"
+        case .wrongSecret: "the server expects a different CHAP secret"
+        case .removed: "the server no longer exports the statefile"
         case .full: "the server's disk is full"
         }
     }
 
-    /// What a person would say when it is over.
+    /// The message for the repair.
     package var mendedSentence: String {
         switch self {
-        case .stopped: "the statefile's server goes on"
-        case .killed: "the statefile's server is started anew"
-        case .portal: "the cable of the server's first portal is in again"
-        case .wrongUnit: "the statefile has its number again"
-        case .wrongSecret: "the server wants the hosts' CHAP secret again"
-        case .removed: "the server offers the statefile again"
+        case .stopped: "the statefile's server resumes"
+        case .killed: "the statefile's server is restarted"
+        case .portal: "the server's first portal is plugged in again"
+        case .wrongUnit: "the statefile's LUN is back"
+        case .wrongSecret: "the server accepts the hosts' CHAP secret again"
+        case .removed: "the server exports the statefile again"
         case .full: "there is room on the server's disk again"
         }
     }
 
-    /// Whether a server of this kind can have it.
+    /// Whether this kind of server supports the fault.
     package func isPossible(on statefile: LabStatefile) -> Bool {
         switch (statefile, self) {
         case (.iscsi, _): true
@@ -73,6 +79,6 @@ package enum ServerFault: String, Codable, Sendable, CaseIterable {
         }
     }
 
-    /// Those that the server is started anew with: what it offers, and to whom.
+    /// The faults that change exports or credentials, and so need a server restart.
     static let ofOffer: Set<ServerFault> = [.wrongUnit, .wrongSecret, .removed]
 }

@@ -5,7 +5,7 @@ enum LoopDevices {
     /// Attaches a device to a file, and makes a link to it.
     static func attach(_ file: String, as link: String) throws(LabError) {
         let losetup = try Topology.tool("losetup", package: "mount")
-        // Between finding a free device and taking it another lab may have taken it.
+        // Another lab may take the free device first, so retry.
         for attempt in 1... {
             do throws(LabError) {
                 let device = try Processes.run(losetup, ["--find", "--show", file])

@@ -2,10 +2,8 @@
 package struct LabPort: Hashable, Codable, Sendable, Comparable, CustomStringConvertible {
     /// The host, from 1.
     package var host: Int
-    /// The network.
     package var link: LabLink
 
-    /// The port of a host on a network.
     package init(_ host: Int, _ link: LabLink) {
         self.host = host
         self.link = link
@@ -14,50 +12,45 @@ package struct LabPort: Hashable, Codable, Sendable, Comparable, CustomStringCon
     /// Its name at the switch.
     package var description: String { link.port(host) }
 
-    /// By name.
     package static func < (left: LabPort, right: LabPort) -> Bool { left.description < right.description }
 }
 
-/// A way from one host to another.
+/// The direction from one host to another.
 package struct LabDirection: Hashable, Codable, Sendable, Comparable {
     /// The sender, from 1.
     package var from: Int
     /// The receiver, from 1.
     package var to: Int
 
-    /// From one host to another.
     package init(from: Int, to: Int) {
         self.from = from
         self.to = to
     }
 
-    /// By sender, then receiver.
     package static func < (left: LabDirection, right: LabDirection) -> Bool {
         (left.from, left.to) < (right.from, right.to)
     }
 }
 
-/// What is wrong with the networks at the moment; the switch's rules are a function of it.
+/// The current network faults, from which the switch's rules are derived.
 package struct NetworkFaults: Equatable, Codable, Sendable {
-    /// Cables that are out: the host sees no carrier.
+    /// Unplugged cables: the host sees no carrier.
     package var pulled: Set<LabPort> = []
-    /// Ports that pass nothing while the link stays up.
+    /// Ports that drop all traffic while the link stays up.
     package var silent: Set<LabPort> = []
     /// Percent of frames lost at a port, each way.
     package var loss: [LabPort: Int] = [:]
-    /// Ways that pass nothing, on every network.
+    /// Directions in which all traffic is dropped, on every network.
     package var oneWay: Set<LabDirection> = []
 
-    /// Nothing is wrong.
     package init() {}
 
-    /// Nothing is wrong.
     package var isEmpty: Bool { self == NetworkFaults() }
 
-    /// The cables of one host that are out.
+    /// The unplugged cables of one host.
     package func pulled(of host: Int) -> Set<LabLink> { Set(pulled.filter { $0.host == host }.map(\.link)) }
 
-    /// All that concerns one host is mended.
+    /// Repairs all faults of one host.
     package mutating func mend(host: Int) {
         pulled = pulled.filter { $0.host != host }
         silent = silent.filter { $0.host != host }
@@ -65,7 +58,7 @@ package struct NetworkFaults: Equatable, Codable, Sendable {
         oneWay = oneWay.filter { $0.from != host && $0.to != host }
     }
 
-    /// All that concerns one port is mended.
+    /// Repairs all faults of one port.
     package mutating func mend(port: LabPort) {
         pulled.remove(port)
         silent.remove(port)
@@ -94,18 +87,17 @@ package struct NetworkFaults: Equatable, Codable, Sendable {
             let lines = ["type filter hook \(hook) priority 0; policy accept;"] + rules
             return "  chain \(hook) {\n" + lines.map { "    \($0)\n" }.joined() + "  }\n"
         }
-        // The switch itself answers as witness: what comes from or goes to a port passes input and output
-        // there.
+        // The switch itself is the ping target. That traffic passes its input and output chains.
         let input = rules.filter { !$0.contains("oifname") }
         let output = rules.filter { !$0.contains("iifname") }
         return "table bridge lab {}\ndelete table bridge lab\ntable bridge lab {\n" + chain("forward", rules)
             + chain("input", input) + chain("output", output) + "}\n"
     }
 
-    /// Each fault as a person would name it.
+    /// A description of each fault.
     package var sentences: [String] {
         pulled.sorted().map { "cable \($0) pulled" } + silent.sorted().map { "port \($0) silent" }
             + loss.sorted { $0.key < $1.key }.map { "port \($0.key) loses \($0.value) %" }
-            + oneWay.sorted().map { "nothing passes from lab\($0.from) to lab\($0.to)" }
+            + oneWay.sorted().map { "all traffic is dropped from lab\($0.from) to lab\($0.to)" }
     }
 }

@@ -17,22 +17,18 @@ package enum LabLink: String, Codable, Sendable, CaseIterable {
 ///
 /// Hosts count from 1.
 package struct NetworkPlan: Sendable {
-    /// The lab's id.
     package let id: String
-    /// How many hosts there are.
     package let hostCount: Int
 
     /// Heartbeats go over IPv6; the IPv4 addresses are there as well.
     package let usesIPv6: Bool
 
-    /// The networks of a lab.
     package init(id: String, hostCount: Int, usesIPv6: Bool = false) {
         self.id = id
         self.hostCount = hostCount
         self.usesIPv6 = usesIPv6
     }
 
-    /// The networks of this lab.
     package init(_ plan: LabPlan) {
         self.init(id: plan.id, hostCount: plan.hostCount, usesIPv6: plan.usesIPv6)
     }
@@ -51,15 +47,17 @@ package struct NetworkPlan: Sendable {
         usesIPv6 ? "fd00:77:0:\(link.number)::\(host)" : "10.77.\(link.number).\(host)"
     }
 
-    /// For ip(8); no duplicate address detection, which would keep the address from use for a second.
+    /// The address for ip(8), without duplicate address detection, which would block it for a second.
     private func added(_ host: Int, on link: LabLink) -> String {
         address(host, on: link) + (usesIPv6 ? "/64 nodad" : "/24")
     }
 
-    /// The address of the switch on a network: a witness that answers pings.
+    /// The switch's address on a network, which answers pings.
     package func pingTarget(on link: LabLink) -> String { address(254, on: link) }
 
-    /// Stays the same over boots, or the others would send to a forgotten card for many seconds.
+    /// The MAC address stays the same across boots.
+    ///
+    /// Otherwise peers would send to the old address for many seconds.
     private func hardwareAddress(_ host: Int, on link: LabLink) -> String {
         "02:77:0\(link.number):00:00:\(host < 10 ? "0" : "")\(host)"
     }

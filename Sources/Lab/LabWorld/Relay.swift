@@ -1,10 +1,10 @@
 import FoundationEssentials
 package import LabPlatform
 
-/// The network of a lab in loopback mode: passes every datagram from host to host, or loses it.
+/// The network of a lab in loopback mode, which forwards or drops each datagram.
 ///
-/// Each host sends what is for a peer to a port of the relay's own; the relay sends it on from the port to
-/// which that peer sends back, so that both see the address that they were configured with.
+/// A host sends to a separate relay port for each peer. The relay forwards from the port that the peer uses
+/// for replies, so both hosts see their configured addresses.
 package enum Relay {
     private struct Way: Hashable {
         let direction: LabDirection
@@ -51,7 +51,7 @@ package enum Relay {
                     direction: LabDirection(from: way.direction.to, to: way.direction.from),
                     link: way.link
                 )
-                // Bounded: at most 64 datagrams of one way, then the next.
+                // Forward at most 64 datagrams on one path before serving the next.
                 for _ in 0..<64 {
                     guard let datagram = socket.receive() else { break }
                     if isLost(way, faults) { continue }

@@ -1,11 +1,10 @@
 import Glibc
 package import LabPlatform
 
-/// One host's way to the shared disk: a FUSE volume over files that all hosts have in common, in a process of
-/// its own.
+/// One host's disk service: a process that serves the files shared by all hosts as a FUSE volume.
 ///
-/// It shows `statefile` and `guests/NAME.disk`. Every write for a guest is logged with when it came and when
-/// it landed, so that the checker need not believe the guest.
+/// It serves `statefile` and `guests/NAME.disk`. It logs the arrival and landing time of every guest write,
+/// so the checker does not have to trust the guest.
 package final class SharedDisk: FuseFiles {
     private struct Request {
         enum Work {
@@ -53,7 +52,7 @@ package final class SharedDisk: FuseFiles {
         let volume = try FuseVolume(
             at: mount,
             name: "holdfast-lab-\(host)-disk",
-            // libvirt migrates a machine only where it knows the file system of its disks as a shared one.
+            // libvirt migrates a VM only if it recognises the disks' file system as shared.
             kind: "glusterfs",
             files: disk
         )
@@ -87,8 +86,9 @@ package final class SharedDisk: FuseFiles {
         waiting = []
     }
 
-    /// The host was reset: what it had under way is gone, or lands late where the lab was told so (statefile
-    /// only; a guest's writes that land late would be the array's fault and not the product's).
+    /// Drops the in-flight requests after a reset, or lets writes land late if the lab is set up for that.
+    ///
+    /// Only statefile writes land late. A late guest write would be the array's fault, not Holdfast's.
     private func drop() {
         path = .off
         let underWay = waiting + timed.map(\.request)
@@ -152,7 +152,9 @@ package final class SharedDisk: FuseFiles {
         }
     }
 
-    /// An emulator may write the records around a new one again: only what changes is a guest's write.
+    /// Reads the old data, so that only changed records count as guest writes.
+    ///
+    /// An emulator may rewrite the records around a new one.
     private func formerContent(_ request: Request, _ count: Int, _ backing: Descriptor) -> [UInt8] {
         guard request.node >= Number.firstDisk, count > GuestRecord.sizeBytes,
             case .success(let bytes) = backing.read(at: request.offset, count: count)
@@ -198,7 +200,6 @@ package final class SharedDisk: FuseFiles {
         }
     }
 
-    /// The node with this number.
     package func node(_ number: UInt64) -> FuseNode? {
         switch number {
         case Number.root: return FuseNode(number: number, name: "", isFolder: true, permissions: 0o755)
@@ -212,7 +213,6 @@ package final class SharedDisk: FuseFiles {
         }
     }
 
-    /// What is in a folder.
     package func children(of folder: UInt64) -> [FuseNode] {
         switch folder {
         case Number.root: [Number.statefile, Number.guests].compactMap { node($0) }
@@ -227,7 +227,6 @@ package final class SharedDisk: FuseFiles {
     /// Opening needs no request to the disk, as with a block device.
     package func open(_ number: UInt64) -> Int32 { backing(number) == nil ? ENOENT : 0 }
 
-    /// Nothing to do.
     package func close(_ number: UInt64) {}
 
     /// A read, when the path lets it through.
@@ -253,12 +252,12 @@ package final class SharedDisk: FuseFiles {
         take(Request(node: number, offset: 0, work: .sync, arrived: LabClock.now, reply: reply))
     }
 
-    /// A disk has the size that it has.
+    /// A disk cannot be resized.
     package func resize(_ number: UInt64, to size: Int64) -> Int32 {
         node(number)?.size == size ? 0 : EINVAL
     }
 
-    /// A plain file has no commands.
+    /// A plain file has no ioctls.
     package func control(_ number: UInt64, command: UInt32, input: [UInt8], outputCount: Int, reply: FuseReply)
     {
         reply.finish(ENOTTY)

@@ -1,12 +1,14 @@
 import LabPlatform
 
-/// Has the product's own command make the statefile of a lab, over the way that its first host has.
+/// Formats a lab's statefile with the `holdfast` command, over the first host's path.
 struct StatefileFormatting {
     let plan: LabPlan
     /// nil where the hosts have no networks of their own.
     let topology: Topology?
 
-    /// Makes it; the first host's cables are in while that goes on.
+    /// Formats the statefile.
+    ///
+    /// The first host's cables are connected meanwhile.
     func run(tellsRetry: (String) -> Void = { _ in }) throws(LabError) {
         let place = StatefilePlace(plan: plan, host: 1)
         let key = LabPaths(root: plan.directory).host("lab1").key
@@ -22,7 +24,7 @@ struct StatefileFormatting {
         defer { topology.disconnect(1) }
         try topology.connectStorage(1, StorageNetwork(plan: topology.plan))
         let command = ["netns", "exec", topology.plan.namespace(1), program] + arguments
-        // A cable that was just plugged in passes its first packets up to seconds later, on a busy machine.
+        // On a busy machine, a new link may need seconds before it carries packets.
         let deadline = LabClock.now + 60 * LabClock.second
         while true {
             do throws(LabError) {

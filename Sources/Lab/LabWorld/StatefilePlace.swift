@@ -1,7 +1,7 @@
-/// Where one host of a lab finds the statefile, and with what it is let in.
+/// The address and credentials that one lab host uses for the statefile.
 struct StatefilePlace {
     let plan: LabPlan
-    /// From 1.
+    /// The host number, from 1.
     let host: Int
     /// Where the host finds the CHAP secrets; nil for the lab's own file.
     var secretsOnHost: String?
@@ -10,7 +10,7 @@ struct StatefilePlace {
     private var paths: HostPaths { LabPaths(root: plan.directory).host("lab\(host)") }
     private var storage: StorageNetwork { StorageNetwork(plan: NetworkPlan(plan)) }
 
-    /// The user as whom the hosts log in to the target.
+    /// The hosts' CHAP user name.
     static let user = "holdfast"
 
     /// The name of the iSCSI target.
@@ -27,14 +27,14 @@ struct StatefilePlace {
             let portals = StorageNetwork.portals.map { storage.portal($0) }.joined(separator: ",")
             return "iscsi://\(StatefilePlace.user)@\(portals)/\(StatefilePlace.target(plan))/1"
         case .nfs:
-            // With both ports no portmapper is asked.
+            // With both ports given, the client needs no portmapper.
             let folder = paths.lab.serverFolder
             return "nfs://\(storage.portal(1))\(folder)?nfsport=\(StorageServer.nfsPort)"
                 + "&mountport=\(StorageServer.mountPort)"
         }
     }
 
-    /// What stands in the configuration's `[statefile]`.
+    /// The contents of the configuration's `[statefile]` section.
     var settings: String {
         switch plan.statefile {
         case .file, .block: "path = \"\(address)\"\nlate-write-wait = \"\(lateWriteWait)\""
@@ -52,8 +52,9 @@ struct StatefilePlace {
         }
     }
 
-    /// The disk services hold nothing back over a reset, so there is nothing to wait for; where the lab lets
-    /// writes land late, the daemon is told for how long.
+    /// How long the daemon must wait for late writes.
+    ///
+    /// This is zero unless the lab delays writes, because the disk services drop in-flight writes at a reset.
     private var lateWriteWait: String {
         plan.lateWriteMilliseconds == 0 ? "0s" : "\(plan.lateWriteMilliseconds + 500)ms"
     }

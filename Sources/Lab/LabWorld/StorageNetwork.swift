@@ -48,12 +48,12 @@ struct StorageNetwork: Sendable {
         }.joined()
     }
 
-    /// For `ip -n SWITCH -batch -`: a portal's cable is out, or in.
+    /// For `ip -n SWITCH -batch -`: unplugs or plugs in a portal's cable.
     func setCable(of portal: Int, isOut: Bool) -> String {
         "link set \(port(portal)) \(isOut ? "down" : "up")\n"
     }
 
-    /// For `nft -f -` in the server's namespace: these hosts are refused, everybody else is served.
+    /// For `nft -f -` in the server's namespace: rejects only these hosts.
     func refusal(of hosts: Set<Int>) -> String {
         let sources = hosts.sorted().flatMap { host in
             StorageNetwork.portals.map { address(host, portal: $0) }

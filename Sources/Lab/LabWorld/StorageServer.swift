@@ -3,14 +3,14 @@ import LabPlatform
 
 /// The real server of a lab's statefile: Debian's tgtd or nfs-ganesha in a namespace of its own.
 ///
-/// What is wrong with it is a set of faults; `apply` makes it so, whatever was before. Its disk is a small
-/// file system in memory, so that it can be full, and so that any machine has one that can be exported.
+/// `apply` sets the active faults, regardless of the previous ones. The server's disk is a small tmpfs, which
+/// is easy to fill and can be exported on any machine.
 final class StorageServer {
     private let plan: LabPlan
     private let paths: LabPaths
     private let topology: Topology
     private let storage: StorageNetwork
-    /// What is wrong with it at the moment.
+    /// The active faults.
     private(set) var faults: Set<ServerFault> = []
     /// The hosts that it refuses.
     private var refused: Set<Int> = []
@@ -22,10 +22,12 @@ final class StorageServer {
     private static let portmapperPort: UInt16 = 111
     private static let diskBytes: Int64 = 96 << 20
     private static let unitBytes: Int64 = 64 << 20
-    /// A server is up within a second; on a machine that does much else it may take far longer.
+    /// A server normally starts within a second, but may take far longer on a busy machine.
     private static let startSeconds: Int64 = 60
 
-    /// What this machine has to have; each that is missing is named with its package.
+    /// Checks that the required tools are installed.
+    ///
+    /// The error names the missing package.
     static func checkMachine(_ statefile: LabStatefile) throws(LabError) {
         let tools: [(String, String)] =
             switch statefile {
@@ -55,15 +57,15 @@ final class StorageServer {
             ["-t", "tmpfs", "-o", "size=\(StorageServer.diskBytes)", "holdfast-lab-server", paths.serverDisk]
         )
         try FileTree.makeFolder(paths.serverFolder)
-        // Where a pool may move to.
+        // A destination for moving the statefile.
         try FileTree.makeFolder(paths.serverFolder + "/second")
         try topology.buildServer(storage)
         try start()
     }
 
-    // MARK: what is wrong with it
+    // MARK: Faults
 
-    /// Makes it so that exactly these faults are there.
+    /// Activates exactly these faults.
     func apply(_ wanted: Set<ServerFault>) throws(LabError) {
         let before = faults
         faults = wanted
@@ -77,7 +79,7 @@ final class StorageServer {
         }
     }
 
-    /// These hosts get a reset for whatever they send; everybody else is served.
+    /// Answers these hosts with TCP resets and serves all others.
     func refuse(_ hosts: Set<Int>) throws(LabError) {
         guard hosts != refused else { return }
         try topology.rule(storage.refusal(of: hosts), in: storage.namespace)
@@ -102,16 +104,18 @@ final class StorageServer {
         }
     }
 
-    // MARK: its processes
+    // MARK: Processes
 
-    /// Notes that one of the lab's children ended; a sentence when it was the server, killed by nobody.
+    /// Handles the exit of a child process.
+    ///
+    /// Returns a message if the server exited unexpectedly.
     func noteEnd(of pid: Int32, _ end: ProcessEnd) -> String? {
         guard pid == service || pid == portmapper else { return nil }
         if pid == service { service = nil } else { portmapper = nil }
-        return "the server of the statefile ended by itself: \(end); its log is \(paths.serverLog)"
+        return "the server of the statefile exited unexpectedly: \(end); its log is \(paths.serverLog)"
     }
 
-    /// Ends it for good.
+    /// Stops the server and its portmapper.
     func end() {
         kill()
         if let portmapper { StorageServer.end(portmapper) }
@@ -138,8 +142,8 @@ final class StorageServer {
 
     /// Starts a program in the server's namespaces, after `preparation` in its mount namespace.
     ///
-    /// It runs with real-time priority where that is permitted: a real array is not late because this
-    /// machine is busy.
+    /// It runs with real-time priority if permitted, because load on this machine would not delay a real
+    /// array.
     private func run(_ program: String, after preparation: String) throws(LabError) -> Int32 {
         let script = "\(preparation); rt=; chrt --rr 2 true && rt='chrt --rr 2'; exec $rt \(program)"
         var start = ProgramStart(
@@ -152,7 +156,7 @@ final class StorageServer {
         return try Processes.start(start, output: log, errors: log)
     }
 
-    /// Waits until a program is as far as it has to be; false when it ended instead.
+    /// Waits until a program is ready; returns false if it exits first.
     private func wait(for pid: Int32, until isSo: () -> Bool) throws(LabError) -> Bool {
         let deadline = LabClock.now + StorageServer.startSeconds * LabClock.second
         while LabClock.now < deadline {
@@ -161,13 +165,15 @@ final class StorageServer {
             Poller.wait(for: 20)
         }
         throw LabError(
-            "the statefile's server does not serve after \(StorageServer.startSeconds) s; its log is \(paths.serverLog)"
+            "the statefile's server is not ready after \(StorageServer.startSeconds) s; its log is \(paths.serverLog)"
         )
     }
 
     // MARK: iSCSI
 
-    /// tgtd with one target; the unit is there before anybody may log in.
+    /// Starts tgtd with one target.
+    ///
+    /// The LUN is created before logins are allowed.
     private func startTarget() throws(LabError) {
         // Its control socket is in a folder of its own, so that several labs have one each.
         let pid = try run(
@@ -187,7 +193,7 @@ final class StorageServer {
         try administer("--mode account --op bind --tid 1 --user \(user)")
         if !faults.contains(.removed) {
             try offer(faults.contains(.wrongUnit) ? "other" : "unit", as: 1)
-            // Where a pool may move to.
+            // A destination for moving the statefile.
             try offer("second", as: 2)
         }
         try administer("--mode target --op bind --tid 1 -I ALL")
@@ -226,7 +232,7 @@ final class StorageServer {
 
     // MARK: NFS
 
-    /// nfs-ganesha, which registers with a portmapper of its own; no client asks that.
+    /// Starts nfs-ganesha with a private portmapper, which no client uses.
     private func startFolder() throws(LabError) {
         if portmapper == nil {
             let pid = try run("rpcbind -f", after: "mount -t tmpfs portmapper /run")
@@ -238,7 +244,7 @@ final class StorageServer {
         }
         let configuration = paths.root + "/ganesha.conf"
         try FileTree.write(ganeshaText, to: configuration)
-        // The machine's own portmapper, if it has one, is none of the lab's business.
+        // Hide the machine's own portmapper, if it has one.
         let pid = try run(
             "ganesha.nfsd -F -f \(configuration) -L \(paths.serverLog) -p \(paths.root)/ganesha.pid -N EVENT",
             after: "[ ! -e /run/rpcbind.sock ] || mount --bind /dev/null /run/rpcbind.sock"

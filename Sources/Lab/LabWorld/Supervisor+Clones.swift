@@ -1,9 +1,9 @@
 import FoundationEssentials
 import LabPlatform
 
-/// Hosts that run under another one's name.
+/// Clones: hosts that run under another host's name.
 extension Supervisor {
-    /// The hosts, and the clones that were ever made.
+    /// All hosts and all clones created so far.
     var vms: [LabHost] { hosts + clones }
 
     /// Boots a clone of this host from a copy of what the host has on its own disk now.
@@ -23,14 +23,14 @@ extension Supervisor {
         network.mend(host: number)
         if kind.reachesOnlyStorage {
             network.silent.insert(LabPort(number, .mgmt))
-            // The cable to a real server of the statefile has to pass.
+            // A real statefile server must stay reachable over the storage link.
             if !plan.statefile.hasServer { network.silent.insert(LabPort(number, .stor)) }
         }
         try applyNetwork()
         clone.power = .booting(due: LabClock.now)
     }
 
-    /// Switches the clone of this host off, where there is one.
+    /// Switches the clone of this host off, if there is one.
     func endClone(of original: LabHost) {
         let number = LabClone.number(of: original.index)
         guard let clone = clones.first(where: { $0.index == number }), clone.power != .off else { return }
@@ -38,7 +38,7 @@ extension Supervisor {
         network.mend(host: number)
     }
 
-    /// Its hardware and its way to the storage stay until the lab ends.
+    /// Creates a clone, whose hardware and storage path remain until the lab ends.
     private func makeClone(of original: LabHost) throws(LabError) -> LabHost {
         let name = LabClone.name(of: original.name)
         let host = paths.host(name)
@@ -57,7 +57,7 @@ extension Supervisor {
         return clone
     }
 
-    /// As an image of the disk would have it.
+    /// Copies the state directory, as a disk image would.
     private func copyState(of original: LabHost, to clone: LabHost) throws(LabError) {
         var trouble = ""
         // A file that is replaced while it is copied fails the copy.

@@ -1,9 +1,11 @@
 import Glibc
 import LabPlatform
 
-/// What can be done to hosts.
+/// Fault injection.
 extension Supervisor {
-    /// Does it, or says why not; nothing is done by halves where that can be told before.
+    /// Applies a fault, or throws with the reason.
+    ///
+    /// Known obstacles are checked before anything changes.
     func apply(_ fault: LabFault) throws(LabError) {
         if let objection = objection(to: fault) { throw LabError(objection) }
         note("", "fault", fault.sentence)
@@ -61,18 +63,18 @@ extension Supervisor {
 
     private func objection(to fault: LabFault) -> String? {
         if case .breakServer(let fault) = fault, !fault.isPossible(on: plan.statefile) {
-            return "'\(fault.rawValue)' cannot be with a statefile on \(plan.statefile.rawValue)"
+            return "'\(fault.rawValue)' is not possible with a statefile on \(plan.statefile.rawValue)"
         }
         if case .changeTiming(let profile) = fault { return objection(toTimes: profile) }
         if case .clone = fault, plan.driver == .libvirt {
-            return "a host with a libvirtd has no clone: use a lab with --driver process"
+            return "a host with a libvirtd cannot be cloned: use a lab with --driver process"
         }
         guard plan.mode == .loopback else { return nil }
         return switch fault {
         case .cutNetwork:
             "loopback mode has no cables to pull: use --silent, or a lab in netns mode (root)"
         case .clone, .endClone:
-            "in loopback mode a host has no files of its own over which a clone's could lie: use --mode netns (root)"
+            "a clone needs a mount namespace, which loopback mode lacks: use --mode netns (root)"
         case .freeze, .suspend, .thaw, .powerOff, .powerOn, .reset, .cutStorage, .slowStorage,
             .restoreStorage,
             .silenceNetwork,
@@ -83,7 +85,7 @@ extension Supervisor {
         }
     }
 
-    /// The header of the statefile states the largest D of the pool: nobody joins with a larger one.
+    /// The header of the statefile states the largest D of the pool, so no host can join with a larger one.
     private func objection(toTimes profile: String) -> String? {
         let fromSlow = ["conservative", "default", "fast"]
         guard let wanted = fromSlow.firstIndex(of: profile), let least = fromSlow.firstIndex(of: plan.profile)
@@ -120,7 +122,7 @@ extension Supervisor {
         try treatStoragePaths()
     }
 
-    /// Where the storage network carries something, the statefile or heartbeats, its cable is pulled as well.
+    /// Also pulls or plugs in the storage network's cable, if it carries the statefile or heartbeats.
     private func pullStorageCables(_ list: [Int], out: Bool, unless isNoCable: Bool) throws(LabError) {
         guard plan.heartbeatNetworkCount > 1 || plan.statefile.hasServer, !isNoCable else { return }
         for host in list {

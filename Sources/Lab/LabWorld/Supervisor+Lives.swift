@@ -1,20 +1,22 @@
 import Glibc
 import LabPlatform
 
-/// Faults of what one life of a host leaves to the next: files, times, and programs that stand still.
+/// Faults in the state that a host inherits across restarts: lost files, changed timing and paused programs.
 extension Supervisor {
-    /// From the restart of one host's daemon to that of the next: a restart takes some seconds.
+    /// The delay between hosts in a rolling restart.
+    ///
+    /// One restart takes a few seconds.
     static let rollingPause = 8 * LabClock.second
 
-    /// What is to be done at a time of its own.
+    /// A scheduled action.
     enum Duty {
-        /// A stopped process goes on, if it is still the one that started at this tick.
+        /// Resumes a paused process, if the pid still has this start time.
         case goOn(pid: Int32, ticks: UInt64)
-        /// A host's daemon makes way for a new run.
+        /// Restarts a host's daemon gracefully.
         case restartDaemon(LabHost)
     }
 
-    /// Does what is due.
+    /// Runs the actions that are due.
     func doDuties() {
         let now = LabClock.now
         let due = duties.filter { $0.due <= now }
@@ -28,7 +30,7 @@ extension Supervisor {
         }
     }
 
-    /// Lets a program stand still for a while.
+    /// Pauses a program for the given time.
     func stop(_ program: String, on hosts: [LabHost], milliseconds: Int) throws(LabError) {
         let due = LabClock.now + Int64(milliseconds) * LabClock.millisecond
         for host in hosts {
@@ -42,7 +44,7 @@ extension Supervisor {
         }
     }
 
-    /// Whatever stands still goes on.
+    /// Resumes all paused programs.
     func endStops() {
         for (index, entry) in duties.enumerated() {
             if case .goOn = entry.duty { duties[index].due = LabClock.now }
@@ -50,9 +52,9 @@ extension Supervisor {
         doDuties()
     }
 
-    /// Takes a host's state directory away while its daemon cannot write there.
+    /// Empties a host's state directory while its daemon cannot write there.
     ///
-    /// The daemon is then started anew, or the host is reset.
+    /// The daemon is then restarted, or the host is reset.
     func loseState(of host: LabHost, withReset: Bool) throws(LabError) {
         if withReset {
             hostEnded(host, cause: "reset", staysOff: false)
@@ -60,7 +62,7 @@ extension Supervisor {
         }
         let daemons = host.stop.processes.filter { Processes.programName($0) == "holdfastd" }
         guard !daemons.isEmpty else { throw LabError("no holdfastd runs on \(host.name)") }
-        // Stopped before it is killed: the next run must not begin before the directory is gone.
+        // Pause before killing, so that the next run cannot start before the directory is empty.
         for pid in daemons { Processes.signal(pid, SIGSTOP) }
         defer { for pid in daemons { Processes.end(pid) } }
         try emptyState(of: host)
@@ -71,7 +73,7 @@ extension Supervisor {
         try FileTree.makeFolder(host.paths.state, mode: 0o700)
     }
 
-    /// Changes `[timing]` on every host and lets one daemon after the other start anew.
+    /// Changes `[timing]` on every host and schedules a rolling restart of the daemons.
     func changeTiming(to profile: String) throws(LabError) {
         duties.removeAll { if case .restartDaemon = $0.duty { true } else { false } }
         timing = profile
@@ -90,12 +92,14 @@ extension Supervisor {
         restartingUntil = due
     }
 
-    /// What 'systemctl restart' sends; the host's first process starts the new run.
+    /// Sends SIGHUP, as 'systemctl restart' does.
+    ///
+    /// The host's first process starts the new run.
     private func restartDaemon(_ host: LabHost) {
         guard isOn(host) else { return }
         note(host.name, "fault", "holdfastd of \(host.name) is restarted")
         for pid in host.stop.processes where Processes.programName(pid) == "holdfastd" {
-            // The look of a newer run at its configuration is no daemon.
+            // Skip a process that only checks the configuration.
             let words = FileTree.text("/proc/\(pid)/cmdline")?.split(separator: "\0") ?? []
             if !words.contains("--check-config") { Processes.hangUp(pid) }
         }

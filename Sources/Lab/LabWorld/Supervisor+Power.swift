@@ -3,7 +3,7 @@ import LabPlatform
 
 /// Boots, resets and power.
 extension Supervisor {
-    /// Boots every host whose time has come.
+    /// Boots every host that is due to boot.
     func bootDue() {
         for host in vms {
             guard case .booting(let due) = host.power, due <= LabClock.now else { continue }
@@ -68,7 +68,9 @@ extension Supervisor {
         return [HostService(name: "libvirtd", path: command.path, arguments: command.arguments)] + product
     }
 
-    /// A host's life is over, whoever ended it: nothing of it may be left when this returns.
+    /// Cleans up after a reset or power-off.
+    ///
+    /// No process of the host may remain when this returns.
     func hostEnded(_ host: LabHost, cause: String, staysOff: Bool) {
         guard case .on = host.power else {
             if staysOff { host.power = .off }
@@ -86,7 +88,7 @@ extension Supervisor {
         if waited >= 1000 { broken.append("processes of \(host.name) survived its reset for 5 s") }
         topology?.disconnect(host.index)
         if let cgroup = plan.cgroup {
-            // The cgroups that the host made for its guests go with it, as with any kernel.
+            // Remove the guests' cgroups, as a real reset would.
             for folder in FileTree.folders(below: "\(cgroup)/\(host.name)/guests").dropLast() {
                 FileTree.removeFolder(folder)
             }

@@ -1,9 +1,8 @@
 import LabPlatform
 
-/// The statefile of a lab: made, and reached over real ways where the lab has them.
+/// Creates a lab's statefile and the hosts' paths to it.
 extension Supervisor {
-    /// Starts the server or attaches the devices, and lets the product's own command make the statefile, over
-    /// the way that the first host has.
+    /// Starts the server or attaches the devices, then formats the statefile over the first host's path.
     func buildStatefile() throws(LabError) {
         if plan.statefile.hasServer, let topology {
             server = try StorageServer(plan: plan, topology: topology)
@@ -14,24 +13,24 @@ extension Supervisor {
         try StatefileFormatting(plan: plan, topology: topology).run { note("", "lab", $0) }
     }
 
-    /// A host's side of the way to the server, anew with each boot.
+    /// Sets up a host's side of the path to the server at each boot.
     func connectStorage(of host: LabHost) throws(LabError) {
         guard server != nil, let topology else { return }
         try topology.connectStorage(host.index, StorageNetwork(plan: topology.plan))
-        // Its cable at the switch is a new one.
+        // The host's switch port is new and has no rate limit.
         slowed.remove(host.index)
         try treatStoragePaths(besides: host)
     }
 
-    /// Makes the ways to the server fail or be slow as the disk services do.
+    /// Applies the disk services' failures and delays to the paths to the server.
     ///
-    /// A host that is off has no cable; one that just boots has.
+    /// A powered-off host has no cable, but a booting host has one.
     func treatStoragePaths(besides booting: LabHost? = nil) throws(LabError) {
         guard let server, let topology else { return }
         try server.refuse(Set(hosts.filter { $0.storage == .failing }.map(\.index)))
         for host in hosts where isOn(host) || host === booting {
             if case .slow(let milliseconds, _) = host.storage {
-                // All slots, which each round reads, take about so long.
+                // Choose the rate so that reading all slots, as each round does, takes about this long.
                 let bits = Int64(plan.hostCount) * 4096 * 8
                 try topology.slowStorage(host.index, bitsPerSecond: bits * 1000 / Int64(max(milliseconds, 1)))
                 slowed.insert(host.index)

@@ -1,27 +1,27 @@
 import FoundationEssentials
 package import LabPlatform
 
-/// The process that keeps a lab: boots hosts, resets what their hardware resets, does what it is asked.
+/// The process that runs a lab: it boots hosts, handles their resets and serves requests.
 ///
-/// One thread, one loop: requests, signals, events of the bench processes, boots that fall due. Everything
-/// that it starts ends with it.
+/// One single-threaded loop handles requests, signals, events of the bench processes and scheduled boots.
+/// Every process that it starts ends with it.
 package final class Supervisor {
     let plan: LabPlan
     let paths: LabPaths
     var hosts: [LabHost] = []
-    /// Hosts under another one's name, on and off.
+    /// All clones, whether on or off.
     var clones: [LabHost] = []
     /// The timing profile in the hosts' configurations.
     var timing: String
-    /// Until when daemons are restarted in turn.
+    /// The end time of the current rolling restart.
     var restartingUntil: Int64 = 0
-    /// What is to be done later.
+    /// The scheduled actions.
     var duties: [(due: Int64, duty: Duty)] = []
     var network = NetworkFaults()
     var broken: [String] = []
     let topology: Topology?
     var relay: BenchProcess?
-    /// The real server of the statefile, where the lab has one.
+    /// The real server of the statefile, if the lab has one.
     var server: StorageServer?
     /// Hosts whose storage cable is slow.
     var slowed: Set<Int> = []
@@ -32,7 +32,7 @@ package final class Supervisor {
     private let leash: LineConnection?
     private var isEnding = false
 
-    /// Runs the lab of this folder until it is told to end, or until its input ends where `isLeashed`.
+    /// Runs the lab in this folder until it is asked to stop or, if `isLeashed`, until its input closes.
     package static func run(directory: String, isLeashed: Bool) throws(LabError) {
         let plan = try LabPlan.load(directory: directory)
         let supervisor = try Supervisor(plan: plan, isLeashed: isLeashed)
@@ -59,7 +59,7 @@ package final class Supervisor {
         leash = isLeashed ? LineConnection(Descriptor(owning: 0)) : nil
     }
 
-    /// Writes down what happened.
+    /// Appends to the incident log.
     func note(_ host: String, _ kind: String, _ sentence: String, at: Int64? = nil) {
         let incident = LabIncident(at: at ?? LabClock.now, host: host, kind: kind, sentence: sentence)
         incidents.write(text: LabJSON.line(incident) + "\n")
@@ -85,7 +85,7 @@ package final class Supervisor {
         for host in hosts { host.power = .booting(due: LabClock.now) }
     }
 
-    /// The bench of a host: its hardware and its way to the disks.
+    /// Starts a host's bench processes: its hardware and its disk service.
     func makeHost(_ index: Int, name: String) throws(LabError) -> LabHost {
         let program = plan.binaries + "/holdfast-lab-host"
         let bench = plan.cgroup.map { $0 + "/bench" }
@@ -157,7 +157,7 @@ package final class Supervisor {
     }
 
     private func firstProcessEnded(_ host: LabHost, _ end: ProcessEnd) {
-        // The hardware kills first and tells then: its word on the cause is waited for.
+        // The hardware kills first and reports afterwards, so wait for it to report the cause.
         if case .signalled = end {
             _ = Poller.readable([host.hardware.number], milliseconds: 200)
             heed(host)
@@ -220,7 +220,9 @@ package final class Supervisor {
         )
     }
 
-    /// Ends every host, then the bench, then what is left in the file system stays for `LabCleanup`.
+    /// Stops every host, then the bench processes.
+    ///
+    /// `LabCleanup` removes the rest.
     private func tearDown() {
         for host in vms {
             host.stop.now()

@@ -2,11 +2,11 @@ import LabPlatform
 
 /// The cables of a real server of the statefile.
 extension Topology {
-    /// The server's namespace and its cables.
+    /// Creates the server's namespace and its cables.
     func buildServer(_ storage: StorageNetwork) throws(LabError) {
         try Processes.run(ip, ["netns", "add", storage.namespace])
-        // Both cables end at one switch: each answers for its own address only, or a dead portal would live
-        // on.
+        // Both cables end at one switch. Each interface must answer ARP only for its own address, or an
+        // unplugged portal would stay reachable.
         try Processes.run(
             ip,
             [
@@ -18,7 +18,7 @@ extension Topology {
         try batch(storage.namespace, storage.serverBatch)
     }
 
-    /// A host's addresses towards the server.
+    /// Adds a host's addresses on the server's networks.
     func connectStorage(_ host: Int, _ storage: StorageNetwork) throws(LabError) {
         try batch(plan.namespace(host), storage.hostBatch(host))
     }
@@ -28,7 +28,7 @@ extension Topology {
         try batch(plan.switchNamespace, storage.setCable(of: portal, isOut: isOut))
     }
 
-    /// Lets only so much pass towards a host on its storage cable; nil: everything.
+    /// Limits the bandwidth to a host on its storage cable; nil removes the limit.
     func slowStorage(_ host: Int, bitsPerSecond: Int64?) throws(LabError) {
         let port = LabLink.stor.port(host)
         let words =

@@ -25,21 +25,21 @@ struct Topology {
         try Processes.run(ip, ["-n", namespace, "-batch", "-"], input: commands)
     }
 
-    /// The switch with its bridges.
+    /// Creates the switch and its bridges.
     func buildSwitch() throws(LabError) {
         try Processes.run(ip, ["netns", "add", plan.switchNamespace])
         try batch(plan.switchNamespace, plan.switchBatch)
         try apply(NetworkFaults())
     }
 
-    /// A host's namespace and cables.
+    /// Creates a host's namespace and cables.
     func connect(_ host: Int, faults: NetworkFaults) throws(LabError) {
         try Processes.run(ip, ["netns", "add", plan.namespace(host)])
         try batch(plan.switchNamespace, plan.cableBatch(host, pulled: faults.pulled(of: host)))
         try batch(plan.namespace(host), plan.hostBatch(host))
     }
 
-    /// The cables of a host that is a virtual machine, for its emulator to take.
+    /// Creates the tap devices for an emulated host.
     func addTaps(_ host: Int, _ links: [LabLink]) throws(LabError) {
         let commands = links.flatMap { link in
             [
@@ -51,7 +51,7 @@ struct Topology {
         try batch(plan.switchNamespace, commands.joined(separator: "\n") + "\n")
     }
 
-    /// Takes a host's cables and namespace away, and with them every socket and packet of its last life.
+    /// Removes a host's cables and namespace, and with them every socket and packet of its last life.
     func disconnect(_ host: Int) {
         for link in LabLink.allCases {
             _ = try? Processes.run(ip, ["-n", plan.switchNamespace, "link", "del", link.port(host)])
@@ -59,7 +59,9 @@ struct Topology {
         _ = try? Processes.run(ip, ["netns", "del", plan.namespace(host)])
     }
 
-    /// Makes the switch do what these faults say; cables of hosts that are off are left.
+    /// Applies the faults to the switch.
+    ///
+    /// Cables of powered-off hosts are skipped.
     func apply(_ faults: NetworkFaults, hosts: [Int] = []) throws(LabError) {
         try rule(faults.ruleset, in: plan.switchNamespace)
         let commands = hosts.flatMap { host in
@@ -70,12 +72,12 @@ struct Topology {
         if !commands.isEmpty { try batch(plan.switchNamespace, commands.joined(separator: "\n") + "\n") }
     }
 
-    /// Gives nft(8) these rules in a namespace.
+    /// Loads nft(8) rules in a namespace.
     func rule(_ rules: String, in namespace: String) throws(LabError) {
         try Processes.run(ip, ["netns", "exec", namespace, nft, "-f", "-"], input: rules)
     }
 
-    /// Removes every namespace whose name begins with `prefix`; whether there were any.
+    /// Removes every namespace whose name begins with `prefix`; returns whether there were any.
     @discardableResult
     static func removeAll(prefix: String) -> Bool {
         let names = FileTree.names(in: "/run/netns").filter { $0.hasPrefix(prefix) }

@@ -1,12 +1,12 @@
-/// What the checker keeps of one machine's writes, taken in the order in which they landed.
+/// The checker's summary of one VM's writes, which are added in landing order.
 ///
-/// Everything that is wrong can be told from it, so that no write has to be looked at twice.
+/// The summary is enough to find every violation, so each write is read only once.
 struct VMTrail: Sendable {
     private let vm: String
     private let hostsHaveOwnClocks: Bool
-    /// When the newest write landed that was taken.
+    /// The landing time of the newest added write.
     private(set) var lastLanded = Int64.min
-    /// What is wrong with the numbers, and with who says to have written them.
+    /// The violations in counters and in writer identities.
     private(set) var counterFindings: [CheckFinding] = []
     private(set) var identityFindings: [CheckFinding] = []
 
@@ -14,11 +14,13 @@ struct VMTrail: Sendable {
     private var stays: [String: (path: String, count: Int)] = [:]
     private var newestNumbers: [String: UInt64] = [:]
     private var clashes: Set<String> = []
-    /// Who wrote each number last: one entry a write, so names are kept once, and their places here.
+    /// The last writer of each counter value.
+    ///
+    /// There is one entry per write, so it holds indices into `names` to save memory.
     private var users: [UInt64: User] = [:]
     private var names: [String] = []
     private var places: [String: Int32] = [:]
-    /// The newest writes, for a look at the disk, which holds no older ones.
+    /// The newest writes, for comparison with the disk, which holds no older ones.
     private var recent: [LoggedWrite] = []
 
     private struct User {
@@ -39,7 +41,7 @@ struct VMTrail: Sendable {
         }
     }
 
-    /// Takes the next write; none that landed earlier may follow.
+    /// Adds the next write in landing order.
     mutating func take(_ write: LoggedWrite) {
         precondition(write.landed >= lastLanded, "writes are taken in the order in which they landed")
         lastLanded = write.landed
@@ -52,13 +54,12 @@ struct VMTrail: Sendable {
 
     // MARK: Runs
 
-    /// What a guest says just before the call, but never later than the service saw it.
+    /// The issue time that the guest recorded, capped at the arrival time at the service.
     private func issued(_ write: LoggedWrite) -> Int64 {
         hostsHaveOwnClocks ? write.arrived : min(write.record.issued, write.arrived)
     }
 
-    /// A virtual machine that is moved while it runs keeps its run's name, and may come back: each stay on a
-    /// host counts as a run.
+    /// A live-migrated VM keeps its run id and may return, so each stay on a host counts as a run.
     private mutating func follow(_ write: LoggedWrite) {
         let record = write.record
         var stay = stays[record.run] ?? (write.path, 0)
@@ -104,7 +105,7 @@ struct VMTrail: Sendable {
         let former = users.updateValue(present, forKey: record.counter)
         if let former, former.run != present.run {
             let user = names[Int(former.run)]
-            // Once for each pair of runs: the first number tells the story.
+            // Report only the first clash for each pair of runs.
             if clashes.insert([user, record.run].sorted().joined(separator: " ")).inserted {
                 counterFindings.append(
                     finding(
@@ -143,7 +144,7 @@ struct VMTrail: Sendable {
 
     // MARK: Names
 
-    /// A guest that was moved while it ran may have made its next record before and write it after.
+    /// A guest may build a record before a live migration and write it afterwards.
     private mutating func checkIdentity(_ write: LoggedWrite) {
         let record = write.record
         let hasJustMoved = hostsHaveOwnClocks && stays[record.run]?.path == record.host
@@ -151,7 +152,7 @@ struct VMTrail: Sendable {
         identityFindings.append(
             finding(
                 .identity,
-                "a record names machine \(record.vm) on \(record.host), but it came to the disk "
+                "a record names VM \(record.vm) on \(record.host), but it came to the disk "
                     + "\(write.file) through \(write.path)"
             )
         )
@@ -159,8 +160,7 @@ struct VMTrail: Sendable {
 
     // MARK: The disk
 
-    /// Compares what lay on the machine's disk at `takenAt` with the writes that had landed by then and
-    /// later.
+    /// Compares the VM's disk contents at `takenAt` with the logged writes.
     func compare(disk records: [GuestRecord], takenAt: Int64) -> CheckFinding? {
         let onDisk = records.max { $0.counter < $1.counter }
         let landed = recent.filter { $0.landed < takenAt }.max { $0.record.counter < $1.record.counter }?
@@ -170,7 +170,7 @@ struct VMTrail: Sendable {
         return finding(
             .disk,
             "the newest record on the disk is '\(onDisk?.text ?? "none")', the newest in the logs is "
-                + "'\(landed?.text ?? "none")': somebody wrote past the disk services"
+                + "'\(landed?.text ?? "none")': a write bypassed the disk services"
         )
     }
 }

@@ -1,20 +1,18 @@
 import Glibc
 
-/// What a watchdog timer card does, strict as the kernel's watchdog core: a value that is told the time.
+/// A model of a watchdog card that is as strict as the kernel's watchdog core.
 ///
-/// Opening feeds and arms. A second open is refused. Any write feeds; a write with `V` in it permits the next
-/// close to disarm. A close without that leaves it running; with *nowayout* every close does. Times are
-/// nanoseconds of one clock.
+/// Opening it arms and feeds it. A second open is refused. Any write feeds it, and a write that contains `V`
+/// lets the next close disarm it. Any other close leaves it running, and with *nowayout* every close does.
+/// The caller passes the time, in nanoseconds of one clock.
 package struct WatchdogDevice: Sendable {
     /// The timeout in whole seconds, as real cards take it.
     package private(set) var timeoutSeconds = 60
-    /// It counts.
     package private(set) var isArmed = false
-    /// Somebody has it open.
     package private(set) var isOpen = false
-    /// When it fires, while it counts.
+    /// When it will fire; nil while it is not counting.
     package private(set) var deadline: Int64?
-    /// Once it counts, nothing stops it but a reset.
+    /// Once it is armed, only a reset stops it.
     package var hasNoWayOut = false
     private var expectsClose = false
     private var lastBootWasByCard = false
@@ -24,7 +22,7 @@ package struct WatchdogDevice: Sendable {
     /// A card after power-on: not armed.
     package init() {}
 
-    /// What a device command gives.
+    /// The result of an ioctl.
     package enum Answer: Equatable, Sendable {
         /// It worked and gives these bytes back.
         case output([UInt8])
@@ -53,7 +51,7 @@ package struct WatchdogDevice: Sendable {
         if isArmed { feed(at: now) }
     }
 
-    /// close(2) of the last descriptor; whether that disarmed it.
+    /// close(2) of the last descriptor; returns whether that disarmed it.
     ///
     /// Without the magic character the kernel feeds once more (watchdog_release in
     /// drivers/watchdog/watchdog_dev.c), and so does this card.
@@ -89,7 +87,7 @@ package struct WatchdogDevice: Sendable {
             guard let deadline else { return .output(bytes(0)) }
             return .output(bytes(Int32(max(0, (deadline - now) / 1_000_000_000))))
         case Command.setOptions:
-            // Numbered as if it only read, so FUSE never carries its argument here: it stops nothing.
+            // This ioctl is encoded as read-only, so FUSE never passes its argument. It cannot stop the card.
             return .failure(hasNoWayOut ? EBUSY : EOPNOTSUPP)
         case Command.preTimeout, Command.setPreTimeout:
             // Optional, and this card has none.
@@ -98,21 +96,23 @@ package struct WatchdogDevice: Sendable {
         }
     }
 
-    /// The host sleeps: the card stands still, as most drivers have it.
+    /// Pauses the countdown while the host sleeps, as most drivers do.
     package mutating func sleep(at now: Int64) {
         guard let deadline else { return }
         leftAsleep = deadline - now
         self.deadline = nil
     }
 
-    /// The host is awake again: the card counts on from where it was.
+    /// Resumes the countdown.
     package mutating func wake(at now: Int64) {
         guard let left = leftAsleep else { return }
         leftAsleep = nil
         deadline = now + left
     }
 
-    /// Whether it fires now; it then stops counting, for the host is being reset.
+    /// Whether it fires now.
+    ///
+    /// It then stops counting, because the host is being reset.
     package mutating func fires(at now: Int64) -> Bool {
         guard isArmed, let deadline, now >= deadline else { return false }
         isArmed = false
@@ -120,7 +120,7 @@ package struct WatchdogDevice: Sendable {
         return true
     }
 
-    /// The host is reset: the card is as after power-on, but tells whether it was the cause.
+    /// Returns the card to its power-on state and records whether it caused the reset.
     package mutating func reset(byCard: Bool) {
         let hadNoWayOut = hasNoWayOut
         self = WatchdogDevice()

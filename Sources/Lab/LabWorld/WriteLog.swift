@@ -1,19 +1,15 @@
 /// One write of a guest as the disk service saw it.
 package struct LoggedWrite: Equatable, Sendable {
-    /// When the request came to the service.
+    /// When the request reached the service.
     package var arrived: Int64
-    /// When it was on the disk.
+    /// When the data reached the disk.
     package var landed: Int64
-    /// Through which host's path: the service knows, whatever the guest says.
+    /// The host whose path carried the write, as recorded by the service and not by the guest.
     package var path: String
-    /// The file.
     package var file: String
-    /// Where in it.
     package var offset: Int64
-    /// What was written.
     package var record: GuestRecord
 
-    /// A write with these facts.
     package init(arrived: Int64, landed: Int64, path: String, file: String, offset: Int64, record: GuestRecord)
     {
         self.arrived = arrived
@@ -24,7 +20,7 @@ package struct LoggedWrite: Equatable, Sendable {
         self.record = record
     }
 
-    /// The write in a line of the log; nil when it is none.
+    /// Parses a log line; returns nil if it is not a write.
     package init?(line: Substring) {
         let words = line.split(separator: " ", maxSplits: 5)
         guard words.count == 6, let arrived = Int64(words[0]), let landed = Int64(words[1]),

@@ -1,15 +1,15 @@
 import LabPlatform
 
-/// Follows the disk services' logs: what was written since the last look.
+/// Follows the disk services' write logs.
 package final class WriteLogTail {
     private let paths: LabPaths
     private var offsets: [String: Int64] = [:]
-    /// The newest write of each machine.
+    /// The newest write of each VM.
     package private(set) var newest: [String: LoggedWrite] = [:]
-    /// Lines that are no write; must stay zero.
+    /// The number of lines that could not be parsed; must stay zero.
     package private(set) var unreadableLineCount = 0
 
-    /// How much of each log one look reads at most.
+    /// The most that one call reads from each log.
     private static let pieceBytes = 1 << 20
 
     /// Follows the logs of the lab in this folder, from their beginning.
@@ -17,7 +17,7 @@ package final class WriteLogTail {
         paths = LabPaths(root: directory)
     }
 
-    /// The writes since the last look, those of one host in order; a long way behind, only the next piece.
+    /// The writes since the last call, in order for each host, up to `pieceBytes` per log.
     package func more() -> [LoggedWrite] {
         var writes: [LoggedWrite] = []
         for name in FileTree.names(in: paths.writeLogs) where name.hasSuffix(".log") {
@@ -46,7 +46,7 @@ package final class WriteLogTail {
         return writes
     }
 
-    /// Everything that was written since the last look.
+    /// Everything that was written since the last call.
     package func rest() -> [LoggedWrite] {
         var writes: [LoggedWrite] = []
         while true {

@@ -9,12 +9,12 @@ struct Main {
         do {
             guard let vm = words.first, words.count <= 2 else {
                 throw LabError(
-                    "usage: holdfast-lab-guest MACHINE [HOST-FOLDER]: a guest of holdfast-lab, started by "
+                    "usage: holdfast-lab-guest VM [HOST-FOLDER]: a guest of holdfast-lab, started by "
                         + "the manager"
                 )
             }
             guard let folder = words.dropFirst().first ?? Processes.variable("HOLDFAST_LAB_SELF") else {
-                throw LabError("no folder of the host: give it, or set HOLDFAST_LAB_SELF")
+                throw LabError("the host's folder is missing: pass it, or set HOLDFAST_LAB_SELF")
             }
             try Guest(vm: vm, hostFolder: folder).run()
         } catch {

@@ -1,4 +1,4 @@
-// The processes of a lab beside its command: started by holdfast-lab and by each other, never by hand.
+// The helper processes of a lab. They are started by holdfast-lab or by each other, never by hand.
 import LabPlatform
 import LabWorld
 

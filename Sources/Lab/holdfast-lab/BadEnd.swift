@@ -1,11 +1,10 @@
 import ArgumentParser
 
-/// How a command ends that found something wrong.
+/// The exit status of a command whose checks failed.
 ///
-/// A machine with two writers is never forgiven. Whatever only did not come in time may be the fault of a
-/// busy machine: scripts/test.sh tries that once more, and only that.
+/// A VM with two writers is always a failure. A busy machine can cause a timeout, so scripts/test.sh retries
+/// timeouts, and only timeouts, once.
 enum BadEnd {
-    /// Status 1: a machine ran twice, or the checker cannot tell; status 2: something was not as it had to be
-    /// in time.
+    /// Returns 1 if a VM ran twice or the checker has no verdict, and 2 for a timeout or another failure.
     static func code(isInDoubt: Bool) -> ExitCode { ExitCode(isInDoubt ? 1 : 2) }
 }

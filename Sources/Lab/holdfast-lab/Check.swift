@@ -5,10 +5,10 @@ import LabWorld
 struct Check: ParsableCommand {
     static let configuration = CommandConfiguration(
         abstract:
-            "Read the guests' disks and the disk services' logs: did any machine ever have two writers?",
+            "Check the guests' disks and the write logs for a VM that ever had two writers.",
         discussion: """
-            Asks no daemon and no manager. Also reads the folder of a lab that is down ('down --keep').
-            Exit status 0: no; 1: yes, or there was nothing to read.
+            The check does not rely on any daemon or manager. It also works on a stopped lab ('down --keep').
+            Exit status: 0 if no VM had two writers; 1 if one did, or if there was nothing to read.
             """
     )
 
@@ -26,11 +26,11 @@ struct Check: ParsableCommand {
     }
 }
 
-/// The checker's verdict in words.
+/// Formats the checker's verdict.
 enum CheckText {
     static func lines(_ report: CheckReport) -> [String] {
         guard report.writeCount > 0 else {
-            return ["checker: no guest ever wrote, so there is nothing to judge"]
+            return ["checker: no guest ever wrote, so there is nothing to check"]
         }
         let vms = Set(report.runs.map(\.vm)).sorted()
         var lines = vms.map { vm in

@@ -5,11 +5,11 @@ import LabWorld
 
 struct Crashes: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Kill daemons at random moments: no host is reset, no view changes, nothing runs twice.",
+        abstract: "Kill daemons at random. Check that no host is reset, no view changes and no VM runs twice.",
         discussion: """
-            Kills holdfastd of a random host (SIGKILL, or the hand-over of an upgrade with --upgrade) and lets it be \
-            restarted, again and again. After each the view and the incarnation numbers have to be those of before, \
-            and no host may have been reset. At the end the checker is asked.
+            Repeatedly kills holdfastd on a random host and lets it restart. It uses SIGKILL, or a graceful \
+            restart with --upgrade. After each restart the view and the incarnation numbers must be unchanged, and \
+            no host may have been reset. The checker runs at the end.
 
             Example: sudo holdfast-lab crashes --count 100 --seed 7
             """
@@ -20,13 +20,13 @@ struct Crashes: ParsableCommand {
     @Option(help: "How many crashes.")
     var count = 100
 
-    @Option(help: "The seed; drawn and printed where it is not given.")
+    @Option(help: "The random seed. If omitted, one is chosen and printed.")
     var seed: UInt64?
 
     @Option(help: "Milliseconds between two crashes, at most.")
     var pause = 3000
 
-    @Flag(help: "SIGHUP instead of SIGKILL, as 'systemctl restart' sends it.")
+    @Flag(help: "Send SIGHUP, as 'systemctl restart' does, instead of SIGKILL.")
     var upgrade = false
 
     func run() throws {
@@ -54,11 +54,11 @@ struct Crashes: ParsableCommand {
             for failure in failures { Terminal.say("  ✗ \(failure)") }
             throw BadEnd.code(isInDoubt: isInDoubt)
         }
-        let what = upgrade ? "hand-overs" : "crashes"
+        let what = upgrade ? "graceful restarts" : "crashes"
         Terminal.say("\(count) \(what): no reset, no view change, no double writer (seed \(seed))")
     }
 
-    /// What must not change by a crash.
+    /// The state that a crash must not change.
     private struct Standing: Equatable {
         var epochs: [UInt64]
         var numbers: [UInt32]
@@ -74,10 +74,10 @@ struct Crashes: ParsableCommand {
         )
     }
 
-    /// What 'systemctl restart' sends, to the daemon that works with this host's configuration.
+    /// Sends SIGHUP, as 'systemctl restart' does, to the daemon that uses this host's configuration.
     private func handOver(_ host: Int, _ plan: LabPlan) throws(LabError) {
         let configuration = LabPaths(root: plan.directory).host("lab\(host)").configuration
-        // The hand-over before this one may be under way.
+        // The previous graceful restart may still be in progress.
         for _ in 0..<100 {
             let daemon = FileTree.names(in: "/proc").compactMap { Int32($0) }.first { process in
                 let words =
@@ -91,7 +91,7 @@ struct Crashes: ParsableCommand {
             }
             Poller.wait(for: 50)
         }
-        throw LabError("no holdfastd of lab\(host) is seen")
+        throw LabError("cannot find holdfastd on lab\(host)")
     }
 
     /// What went wrong; nil when nothing did.
@@ -109,7 +109,7 @@ struct Crashes: ParsableCommand {
             }
             guard try drill.waitUntilWhole(seconds: 30, vms: drill.plan.guests) else {
                 let missing = drill.watch.obstacles(vms: drill.plan.guests).joined(separator: "; ")
-                return "crash \(number) (lab\(host)): not whole after 30 s: \(missing)"
+                return "crash \(number) (lab\(host)): not healthy after 30 s: \(missing)"
             }
             let after = standing(drill)
             guard after == before else {

@@ -5,28 +5,28 @@ import LabWorld
 struct Demo: ParsableCommand {
     static let configuration = CommandConfiguration(
         abstract:
-            "Pull the plug, the storage cable and the network cable of a host, of three and then of two.",
+            "Pull a host's power plug, storage cable and network cable, in pools of three and two hosts.",
         discussion: """
-            Each scenario prints what happened when, in seconds since the fault, and the verdict of an \
-            independent checker. Ends in under 3 minutes with the fast profile. Exit status 1 when a machine \
-            ran twice, 2 when something did not come back in time.
+            Each scenario prints a timeline, in seconds since the fault, and the verdict of an independent \
+            checker. The demo takes under 3 minutes with the fast profile. The exit status is 1 if a VM ran twice, \
+            and 2 if the pool did not recover in time.
 
             Examples:
               sudo holdfast-lab demo
               sudo holdfast-lab demo --only 2 --scenario network
-              holdfast-lab demo --mode loopback        without root; what needs cables is left out
+              holdfast-lab demo --mode loopback        without root; the network cables are simulated
             """
     )
 
     @OptionGroup var options: LabOptions
 
-    @Option(help: "Only the pool of this many hosts.")
+    @Option(help: "Run only the pool with this many hosts.")
     var only: Int?
 
-    @Option(help: "Only this scenario: power, storage, network, freeze, all-storage or all-network.")
+    @Option(help: "Run only this scenario: power, storage, network, freeze, all-storage or all-network.")
     var scenario: Scenario.Kind?
 
-    @Flag(help: "Freezing a host, and the loss of all storage and of the whole network, as well.")
+    @Flag(help: "Also freeze a host, cut all storage and cut the whole network.")
     var more = false
 
     @Flag(help: "Keep the lab's folder with logs and disks.")
@@ -50,17 +50,19 @@ struct Demo: ParsableCommand {
         say("")
         guard failures.isEmpty else {
             say(
-                "\(failures.count) things are NOT as they have to be (\(Timeline.short(took)) in all):"
+                "\(failures.count) of the checks FAILED (total time: \(Timeline.short(took))):"
             )
             for failure in failures { say("  ✗ \(failure)") }
             throw BadEnd.code(isInDoubt: isInDoubt)
         }
         say(
-            "All is as it has to be: nothing ran twice, everything came back. \(Timeline.short(took)) in all."
+            "All checks passed: no VM ran twice and the pool always recovered. Total time: \(Timeline.short(took))."
         )
     }
 
-    /// What is no line of a timeline; beside the JSON where that is wanted.
+    /// Prints text that is not part of a timeline.
+    ///
+    /// With `--json` it goes to standard error.
     private func say(_ text: String) {
         if json { Terminal.complain(text) } else { Terminal.say(text) }
     }
@@ -90,18 +92,18 @@ struct Demo: ParsableCommand {
 }
 
 extension Drill {
-    /// Tells what runs where.
+    /// Prints which VM runs on which host.
     func askVMs() throws(LabError) {
         timeline.flush()
         let list = watch.running.sorted { $0.key < $1.key }.map { "\($0.key) on \($0.value)" }
         timeline.note(
             "✓",
-            "formed after \(Timeline.short(timeline.elapsed)): \(list.joined(separator: ", "))"
+            "the pool is ready after \(Timeline.short(timeline.elapsed)): \(list.joined(separator: ", "))"
         )
     }
 }
 
-/// Runs what uses a lab so that Ctrl-C takes the lab down and gives status 130, and a lab error status 2.
+/// Runs a lab command so that Ctrl-C removes the lab and exits with 130, and a lab error exits with 2.
 enum LabRun {
     static func guarded(_ body: (Interrupt) throws(LabError) -> Void) throws {
         do {

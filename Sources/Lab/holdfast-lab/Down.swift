@@ -4,7 +4,7 @@ import LabWorld
 
 struct Down: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "End a lab and remove all of it; no harm where there is none."
+        abstract: "Stop a lab and remove it. Does nothing if there is no lab."
     )
 
     @OptionGroup var choice: LabChoice

@@ -3,16 +3,20 @@ import AdminProtocol
 import LabPlatform
 import LabWorld
 
-/// A lab that is up, watched, and told step by step: what the demonstration and the storm are made of.
+/// Drives a running lab, watches it and reports each step.
+///
+/// The demo and the storm are built on it.
 final class Drill {
     let session: LabSession
     let watch: PoolWatch
     let timeline: Timeline
     private let interrupt: Interrupt
     private let checker: Checker
-    /// What went wrong so far; `BadEnd` tells which exit status follows.
+    /// The failures so far.
+    ///
+    /// `BadEnd` chooses the exit status.
     private(set) var failures: [String] = []
-    /// The checker found a machine with two writers, or could not tell.
+    /// The checker found a VM with two writers, or has no verdict.
     private(set) var isInDoubt = false
 
     init(_ session: LabSession, interrupt: Interrupt, style: Timeline.Style) {
@@ -25,10 +29,12 @@ final class Drill {
 
     var plan: LabPlan { session.plan }
 
-    /// How long is waited for what has to come but has no promised time; a busy machine may need much of it.
+    /// The timeout for steps that have no guaranteed duration.
+    ///
+    /// A busy machine may need much of it.
     static let patienceSeconds = 300.0
 
-    /// Looks, prints what is new, and rests a moment.
+    /// Polls the pool, prints new events and sleeps briefly.
     func step() throws(LabError) {
         try interrupt.check()
         try watch.look()
@@ -36,7 +42,7 @@ final class Drill {
         Poller.wait(for: 60)
     }
 
-    /// Looks on until something is so; false when the time is over.
+    /// Polls until the condition holds; returns false on timeout.
     func wait(seconds: Double, until isSo: () -> Bool) throws(LabError) -> Bool {
         let deadline = LabClock.now + Int64(seconds * 1e9)
         while true {
@@ -46,25 +52,25 @@ final class Drill {
         }
     }
 
-    /// Looks on for a while.
+    /// Polls for the given time.
     func watch(seconds: Double) throws(LabError) {
         _ = try wait(seconds: seconds) { false }
     }
 
-    /// Notes what has to be so.
+    /// Prints the result of a check and records a failure.
     @discardableResult
     func expect(_ isSo: Bool, _ sentence: String, else problem: String = "") -> Bool {
         if isSo {
             timeline.note("✓", sentence)
         } else {
-            let text = "NOT SO: \(sentence)" + (problem.isEmpty ? "" : " — \(problem)")
+            let text = "FAILED: \(sentence)" + (problem.isEmpty ? "" : " — \(problem)")
             timeline.note("✗", text)
             failures.append(text)
         }
         return isSo
     }
 
-    /// Waits until the pool is whole again; what was missing is told when it does not get so in time.
+    /// Waits until the pool is healthy; returns false on timeout.
     func waitUntilWhole(seconds: Double, vms: [GuestPlan]) throws(LabError) -> Bool {
         var calm: Int64?
         return try wait(seconds: seconds) {
@@ -72,14 +78,14 @@ final class Drill {
                 calm = nil
                 return false
             }
-            // Whole twice in a row, half a second apart: not a moment between two views.
+            // The pool must stay healthy for half a second, to rule out a moment between two views.
             if let since = calm { return LabClock.now - since > 500 * LabClock.millisecond }
             calm = LabClock.now
             return false
         }
     }
 
-    /// Waits for the first view and puts the VMs under the pool's care.
+    /// Waits for the first view, then registers and starts the VMs.
     func form(home: [String: String]) throws(LabError) {
         timeline.told = [.decision, .master, .running]
         let isFormed = try waitUntilWhole(seconds: Drill.patienceSeconds, vms: [])
@@ -115,7 +121,7 @@ final class Drill {
         do {
             try request(command)
         } catch {
-            // The answer to a request that was carried out may have been lost on a busy machine.
+            // On a busy machine, the reply to a successful request may be lost.
             let isKnown = try wait(seconds: 2) {
                 watch.actingMaster?.vms?.vms.contains { $0.name == guest.name } ?? false
             }
@@ -123,10 +129,10 @@ final class Drill {
         }
     }
 
-    /// Asks the master's manager, and again until it has taken the request.
+    /// Sends a request to the master's manager and retries until it is accepted.
     func request<Command: AdminCommand>(_ command: Command) throws(LabError)
     where Command.Reply == RequestStatus {
-        var last = "no master acts"
+        var last = "there is no acting master"
         for _ in 0..<60 {
             try step()
             guard let master = watch.actingMaster else { continue }
@@ -146,7 +152,7 @@ final class Drill {
         throw LabError("\(Command.name) was not carried out: \(last)")
     }
 
-    /// Stops a machine and starts it on another host: there is no migration in a lab of processes.
+    /// Stops a VM and starts it on another host, because the process driver cannot migrate.
     func move(_ vm: String, to host: String) throws(LabError) {
         guard watch.running[vm] != host else { return }
         var stop = VMStopCommand(vm: vm)
@@ -164,10 +170,9 @@ final class Drill {
         }
     }
 
-    /// Carries out `body` with the checker's word at the end, whatever ended it.
+    /// Runs `body` and then the checker, even if `body` fails.
     ///
-    /// An error says that something did not come in time, which may be tried again: it must not hide a
-    /// machine that ran twice before it.
+    /// An error means a timeout, which may be retried. It must not hide that a VM ran twice earlier.
     func judged(_ body: () throws(LabError) -> Void) throws(LabError) {
         do {
             try body()
@@ -184,14 +189,14 @@ final class Drill {
         }
     }
 
-    /// The verdict of the checker, which reads what was written since it was asked last.
+    /// Checks the writes since the last call and returns the verdict.
     func askChecker(says: Bool = true) -> CheckReport {
         let report = checker.report()
         judge(report, says: says)
         return report
     }
 
-    /// The verdict after reading everything from the beginning, in a process of its own: the last word.
+    /// Gets the final verdict from a separate process that reads all writes from the beginning.
     private func wholeReading() throws(LabError) -> CheckReport {
         guard let program = FileTree.link("/proc/self/exe") else {
             throw LabError("cannot read /proc/self/exe")
@@ -207,25 +212,25 @@ final class Drill {
             let runs = report.runs.count
             expect(
                 report.isClean,
-                "checker: \(report.writeCount) writes in \(runs) runs: never two writers",
+                "checker: \(report.writeCount) disk writes in \(runs) VM runs, never two writers on one disk",
                 else: report.findings.map(\.sentence).joined(separator: "; ")
             )
         } else if !report.isClean, !plan.guests.isEmpty {
             failures += report.findings.map(\.sentence)
             if report.findings.isEmpty {
-                failures.append("the checker had nothing to judge, or could not read its logs")
+                failures.append("the checker had nothing to check, or could not read its logs")
             }
         }
     }
 
-    /// Something went wrong that `expect` does not tell.
+    /// Records a failure that does not come from `expect`.
     func fail(_ sentence: String) {
         timeline.note("✗", sentence)
         failures.append(sentence)
     }
 }
 
-/// Ctrl-C and SIGTERM: noticed between two steps, so that a lab is always taken down.
+/// Handles Ctrl-C and SIGTERM between steps, so that the lab is always removed.
 final class Interrupt {
     private let signals: Signals
 

@@ -4,9 +4,9 @@ import LabWorld
 
 struct Fault: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Pull, cut, freeze, stop, kill, clone, and put right again.",
+        abstract: "Inject a fault into a running lab, or repair one.",
         discussion: """
-            Hosts are lab1, lab2, ... or 'all'. 'heal' mends everything but the rates of clocks.
+            Hosts are lab1, lab2, ... or 'all'. 'heal' repairs everything except clock drift.
             """,
         subcommands: [
             PowerOff.self, PowerOn.self, Reset.self, CutStorage.self, SlowStorage.self, RestoreStorage.self,
@@ -60,20 +60,20 @@ struct PowerOff: ParsableCommand {
 }
 
 struct PowerOn: ParsableCommand {
-    static let configuration = CommandConfiguration(abstract: "Put the plug in; the host boots.")
+    static let configuration = CommandConfiguration(abstract: "Restore power; the host boots.")
     @OptionGroup var host: HostChoice
     func run() throws { try host.apply { .powerOn(hosts: $0) } }
 }
 
 struct Reset: ParsableCommand {
-    static let configuration = CommandConfiguration(abstract: "Press the reset button; the host boots anew.")
+    static let configuration = CommandConfiguration(abstract: "Press the reset button; the host reboots.")
     @OptionGroup var host: HostChoice
     func run() throws { try host.apply { .reset(hosts: $0) } }
 }
 
 struct CutStorage: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Pull the storage cable: requests hang, and land when it is plugged in again.",
+        abstract: "Pull the storage cable. Requests hang until it is plugged in again.",
         discussion: "Example: holdfast-lab fault cut-storage lab1 --error; for all hosts: cut-storage all"
     )
     @OptionGroup var host: HostChoice
@@ -84,17 +84,17 @@ struct CutStorage: ParsableCommand {
 struct SlowStorage: ParsableCommand {
     static let configuration = CommandConfiguration(abstract: "Delay every storage request.")
     @OptionGroup var host: HostChoice
-    @Option(help: "Milliseconds that each takes longer.") var delay = 200
-    @Option(help: "Up to so many more by chance, so that requests overtake each other.") var jitter = 0
+    @Option(help: "Milliseconds added to each request.") var delay = 200
+    @Option(help: "Maximum random extra delay in milliseconds. It reorders requests.") var jitter = 0
     func run() throws {
         try host.apply { .slowStorage(hosts: $0, milliseconds: delay, jitterMilliseconds: jitter) }
     }
 }
 
 struct RestoreStorage: ParsableCommand {
-    static let configuration = CommandConfiguration(abstract: "Plug the storage cable in: what hung lands.")
+    static let configuration = CommandConfiguration(abstract: "Reconnect storage; hung requests complete.")
     @OptionGroup var host: HostChoice
-    @Flag(help: "What hung lands in random order.") var shuffled = false
+    @Flag(help: "Complete the hung requests in random order.") var shuffled = false
     func run() throws { try host.apply { .restoreStorage(hosts: $0, shuffled: shuffled) } }
 }
 
@@ -106,7 +106,7 @@ struct CutNetwork: ParsableCommand {
     )
     @OptionGroup var host: HostChoice
     @Option(help: "mgmt or stor.") var link: LabLink = .mgmt
-    @Flag(help: "The link stays up, but nothing passes.") var silent = false
+    @Flag(help: "Keep the link up, but drop all traffic.") var silent = false
     func run() throws {
         try host.apply {
             silent ? .silenceNetwork(hosts: $0, link: link) : .cutNetwork(hosts: $0, link: link)
@@ -115,13 +115,13 @@ struct CutNetwork: ParsableCommand {
 }
 
 struct RestoreNetwork: ParsableCommand {
-    static let configuration = CommandConfiguration(abstract: "Mend every network fault of a host.")
+    static let configuration = CommandConfiguration(abstract: "Repair every network fault of a host.")
     @OptionGroup var host: HostChoice
     func run() throws { try host.apply { .restoreNetwork(hosts: $0) } }
 }
 
 struct Loss: ParsableCommand {
-    static let configuration = CommandConfiguration(abstract: "Lose frames by chance, each way.")
+    static let configuration = CommandConfiguration(abstract: "Drop random frames in both directions.")
     @OptionGroup var host: HostChoice
     @Option(help: "Percent, 1 to 100.") var percent = 20
     @Option(help: "mgmt or stor.") var link: LabLink = .mgmt
@@ -133,8 +133,8 @@ struct Loss: ParsableCommand {
 
 struct OneWay: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Let nothing pass from one host to another; the way back stays.",
-        discussion: "Example: holdfast-lab fault one-way lab1 lab2; mended by restore-network of either"
+        abstract: "Drop all traffic from one host to another, in that direction only.",
+        discussion: "Example: holdfast-lab fault one-way lab1 lab2; undo with restore-network on either host"
     )
     @OptionGroup var choice: LabChoice
     @Argument(help: "The sender.") var from: String
@@ -154,7 +154,7 @@ struct OneWay: ParsableCommand {
 
 struct Freeze: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Let every process of a host stand still; its watchdog counts on."
+        abstract: "Freeze every process of a host. Its watchdog keeps running."
     )
     @OptionGroup var host: HostChoice
     func run() throws { try host.apply { .freeze(hosts: $0) } }
@@ -162,10 +162,10 @@ struct Freeze: ParsableCommand {
 
 struct Suspend: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Let a host sleep: its processes and its watchdog stand still, its clock counts on.",
+        abstract: "Suspend a host. Its processes and its watchdog pause, but its clock keeps running.",
         discussion: """
-            Wake it with 'thaw'. A host that sleeps for longer than D has its VMs started elsewhere, and wakes up \
-            with them running: no host of a pool may do that.
+            Wake it with 'thaw'. If a host sleeps for longer than D, the pool restarts its VMs elsewhere. The host \
+            then wakes up with its own copies still running. For this reason a pool's hosts must never sleep.
 
             Example: holdfast-lab fault suspend lab1
             """
@@ -176,7 +176,7 @@ struct Suspend: ParsableCommand {
 
 struct Thaw: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Let a host go on that was frozen or suspended."
+        abstract: "Resume a frozen or suspended host."
     )
     @OptionGroup var host: HostChoice
     func run() throws { try host.apply { .thaw(hosts: $0) } }
@@ -184,7 +184,7 @@ struct Thaw: ParsableCommand {
 
 struct KillDaemon: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Kill holdfastd; it is started anew 200 ms later."
+        abstract: "Kill holdfastd; it is restarted 200 ms later."
     )
     @OptionGroup var host: HostChoice
     func run() throws { try host.apply { .kill(hosts: $0, program: "holdfastd") } }
@@ -192,7 +192,7 @@ struct KillDaemon: ParsableCommand {
 
 struct KillManager: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Kill holdfast-manager; it is started anew 200 ms later."
+        abstract: "Kill holdfast-manager; it is restarted 200 ms later."
     )
     @OptionGroup var host: HostChoice
     func run() throws { try host.apply { .kill(hosts: $0, program: "holdfast-manager") } }
@@ -200,16 +200,16 @@ struct KillManager: ParsableCommand {
 
 struct ClockRate: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Let a host's boot clock run too fast or too slow; it does not jump.",
+        abstract: "Make a host's boot clock run fast or slow, without a jump.",
         discussion: """
-            The daemon and the manager of the host see it from their next look at the clock on. Hardware, \
-            guests' disks and the checker keep the machine's clock. The protocol assumes at most 500 ppm.
+            The new rate applies at once to the host's daemon and manager. The hardware, the guests' disks and the \
+            checker keep the machine's clock. The protocol assumes at most 500 ppm.
 
-            Example: holdfast-lab fault clock-rate lab1 --ppm=-400; true again: --ppm 0
+            Example: holdfast-lab fault clock-rate lab1 --ppm=-400; to undo: --ppm 0
             """
     )
     @OptionGroup var host: HostChoice
-    @Option(help: "Parts per million, -500 to 500; more than 0 is too fast.") var ppm: Int
+    @Option(help: "Parts per million, -500 to 500; positive is fast.") var ppm: Int
     func validate() throws {
         let most = HostClock.mostPartsPerMillion
         guard (-most...most).contains(ppm) else { throw ValidationError("--ppm \(ppm): -\(most) to \(most)") }
@@ -218,7 +218,7 @@ struct ClockRate: ParsableCommand {
 }
 
 struct Heal: ParsableCommand {
-    static let configuration = CommandConfiguration(abstract: "Mend everything and switch every host on.")
+    static let configuration = CommandConfiguration(abstract: "Repair all faults and power on every host.")
     @OptionGroup var choice: LabChoice
     @Flag(help: "Print the answer as JSON.") var json = false
     func run() throws {

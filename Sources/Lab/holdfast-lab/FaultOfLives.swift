@@ -2,16 +2,16 @@ import ArgumentParser
 import LabPlatform
 import LabWorld
 
-// What one life of a host leaves to the next, and who else may live under its name ([INC-2]).
+// Faults in the state that a host inherits across restarts, and clones that use its name ([INC-2]).
 
 struct StopDaemon: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Let holdfastd stand still for a while (SIGSTOP); the watchdog counts on.",
+        abstract: "Pause holdfastd for a while (SIGSTOP). The watchdog keeps running.",
         discussion:
             "Example, with --profile default (W = 4 s): holdfast-lab fault stop-daemon lab1 --seconds 2.5"
     )
     @OptionGroup var host: HostChoice
-    @Option(help: "For how long.") var seconds = 2.5
+    @Option(help: "Duration of the pause.") var seconds = 2.5
     func validate() throws { try StopLength.check(seconds) }
     func run() throws {
         try host.apply { .stop(hosts: $0, program: "holdfastd", milliseconds: Int(seconds * 1000)) }
@@ -20,10 +20,10 @@ struct StopDaemon: ParsableCommand {
 
 struct StopManager: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Let holdfast-manager stand still for a while (SIGSTOP): nobody stops the host's VMs."
+        abstract: "Pause holdfast-manager for a while (SIGSTOP). The host's VMs keep running."
     )
     @OptionGroup var host: HostChoice
-    @Option(help: "For how long.") var seconds = 8.0
+    @Option(help: "Duration of the pause.") var seconds = 8.0
     func validate() throws { try StopLength.check(seconds) }
     func run() throws {
         try host.apply { .stop(hosts: $0, program: "holdfast-manager", milliseconds: Int(seconds * 1000)) }
@@ -42,16 +42,15 @@ struct StartClone: ParsableCommand {
         abstract:
             "Boot another host under a host's name, from a copy of its configuration and state directory.",
         discussion: """
-            The clone has a boot, an address, cables and a watchdog of its own, and reaches the same storage. Its \
-            folder is LAB/lab1-clone; what its VMs would write is in the logs that the checker reads. \
-            'end-clone' and 'heal' switch it off.
+            The clone has its own boot id, address, cables and watchdog, and reaches the same storage. Its folder \
+            is LAB/lab1-clone. The checker sees any writes of its VMs. 'end-clone' and 'heal' switch it off.
 
             Example: holdfast-lab fault clone lab1 --storage-only
             """
     )
     @OptionGroup var host: HostChoice
-    @Flag(help: "Its hardware has the same UUID as the host's.") var sameHardware = false
-    @Flag(help: "It reaches the storage, and no other host.") var storageOnly = false
+    @Flag(help: "Give the clone the same hardware UUID as the host.") var sameHardware = false
+    @Flag(help: "Connect the clone to the storage only, not to other hosts.") var storageOnly = false
     func run() throws {
         let clone = LabClone(sharesHardwareId: sameHardware, reachesOnlyStorage: storageOnly)
         try host.apply { .clone(hosts: $0, clone) }
@@ -66,7 +65,7 @@ struct EndClone: ParsableCommand {
 
 struct LoseState: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Remove a host's state directory while its daemon is down; the daemon is started anew.",
+        abstract: "Stop a host's daemon, remove its state directory and restart the daemon.",
         discussion:
             "Example: holdfast-lab fault lose-state lab1; before a boot: holdfast-lab fault lose-state lab1 --reset"
     )

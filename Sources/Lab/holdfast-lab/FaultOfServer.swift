@@ -5,11 +5,11 @@ import LabWorld
 struct BreakServer: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "server",
-        abstract: "Do something to the real server of the statefile (--statefile iscsi or nfs).",
+        abstract: "Inject a fault into the statefile's server (--statefile iscsi or nfs).",
         discussion: """
-            stopped: it stands still, its connections stay. killed: with all connections. portal: the cable of its \
-            first portal is out. wrong-unit: another LUN under the same number. wrong-secret: another CHAP secret. \
-            removed: no such unit or export any more. full: no block is free on its disk.
+            stopped: the server is paused and its connections stay open. killed: the server and its connections \
+            are killed. portal: its first portal is unplugged. wrong-unit: a different LUN has the same number. \
+            wrong-secret: the CHAP secret changes. removed: the LUN or export is removed. full: its disk is full.
 
             Example: holdfast-lab fault server stopped --seconds 60
             """
@@ -17,7 +17,7 @@ struct BreakServer: ParsableCommand {
     @OptionGroup var choice: LabChoice
     @Argument(help: "stopped, killed, portal, wrong-unit, wrong-secret, removed or full.") var kind:
         ServerFault
-    @Option(help: "Mend it after so many seconds; else 'fault restore-server' does.") var seconds: Int?
+    @Option(help: "Repair after this many seconds, without 'fault restore-server'.") var seconds: Int?
     @Flag(help: "Print the answer as JSON.") var json = false
 
     func run() throws {
@@ -32,9 +32,9 @@ struct BreakServer: ParsableCommand {
 }
 
 struct RestoreServer: ParsableCommand {
-    static let configuration = CommandConfiguration(abstract: "Put the statefile's server right again.")
+    static let configuration = CommandConfiguration(abstract: "Repair the statefile's server.")
     @OptionGroup var choice: LabChoice
-    @Argument(help: "Only this; else everything.") var kind: ServerFault?
+    @Argument(help: "The fault to repair (default: all).") var kind: ServerFault?
     @Flag(help: "Print the answer as JSON.") var json = false
 
     func run() throws {

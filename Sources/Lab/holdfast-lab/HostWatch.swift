@@ -6,7 +6,7 @@ import LabPlatform
 import LabWorld
 import PoolModel
 
-/// What the programs of one host tell over their control sockets.
+/// Polls the daemon and the manager of one host over their control sockets.
 final class HostWatch {
     let name: String
     private let daemon: AdminClient
@@ -29,7 +29,9 @@ final class HostWatch {
         manager = AdminClient(path: host.managerSocket, timeout: .milliseconds(400))
     }
 
-    /// Asks the daemon for its status and what happened since; a host that does not answer rests a while.
+    /// Asks the daemon for its status and new events.
+    ///
+    /// Backs off if the daemon does not answer.
     func lookAtDaemon() -> [EventReport] {
         guard LabClock.now >= daemonRestsUntil else { return [] }
         do throws(AdminClientError) {
@@ -37,7 +39,7 @@ final class HostWatch {
             trouble = nil
             let report = try daemon.call(EventsCommand(since: nextEvent))
             nextEvent = report.next
-            // A daemon that started anew counts from the start; what was told already is known by its time.
+            // A restarted daemon numbers its events from the start, so duplicates are recognised by time.
             return report.events.filter { seen.insert("\($0.atNanoseconds) \($0.sequence)").inserted }
         } catch {
             (status, nextEvent) = (nil, 0)
@@ -65,21 +67,19 @@ final class HostWatch {
         return try? manager.call(command)
     }
 
-    /// Asks the manager for something.
     func ask<Command: AdminCommand>(_ command: Command) throws(LabError) -> Command.Reply {
         do throws(AdminClientError) {
             return try manager.call(command)
         } catch {
-            throw LabError("the manager of \(name) does not do \(Command.name): \(error)")
+            throw LabError("the manager of \(name) failed to run \(Command.name): \(error)")
         }
     }
 
-    /// Asks the daemon for something.
     func askDaemon<Command: AdminCommand>(_ command: Command) throws(LabError) -> Command.Reply {
         do throws(AdminClientError) {
             return try daemon.call(command)
         } catch {
-            throw LabError("the daemon of \(name) does not do \(Command.name): \(error)")
+            throw LabError("the daemon of \(name) failed to run \(Command.name): \(error)")
         }
     }
 

@@ -2,12 +2,12 @@ import ArgumentParser
 import LabPlatform
 import LabWorld
 
-/// Which lab is meant.
+/// The options that select a lab.
 struct LabChoice: ParsableArguments {
-    @Option(help: "Tells labs on one machine apart.")
+    @Option(help: "The lab's name. Each lab on a machine needs its own.")
     var id = "lab"
 
-    @Option(help: "The lab's folder (usual: /run/holdfast-lab/ID as root, else /tmp/holdfast-lab-UID/ID).")
+    @Option(help: "The lab's folder (default: /run/holdfast-lab/ID as root, else /tmp/holdfast-lab-UID/ID).")
     var directory: String?
 
     var folder: String { directory ?? LabPlan.usualDirectory(id: id) }
@@ -15,7 +15,7 @@ struct LabChoice: ParsableArguments {
     func session() throws(LabError) -> LabSession { try LabSession(directory: folder) }
 }
 
-/// How a lab is to be built.
+/// The options for building a lab.
 struct LabOptions: ParsableArguments {
     @OptionGroup var choice: LabChoice
 
@@ -29,7 +29,7 @@ struct LabOptions: ParsableArguments {
     var driver: GuestDriver = .process
 
     @Option(
-        help: "The statefile on the lab's own disk service (file, block) or on a real server (iscsi, nfs)."
+        help: "Where the statefile is: the lab's disk service (file, block) or a real server (iscsi, nfs)."
     )
     var statefile: LabStatefile = .file
 
@@ -42,28 +42,28 @@ struct LabOptions: ParsableArguments {
     @Flag(name: .customLong("ipv6"), help: "Heartbeats over IPv6.")
     var usesIPv6 = false
 
-    @Flag(help: "The switch is each host's witness: it answers pings.")
+    @Flag(help: "Use the switch as each host's ping target.")
     var pingTarget = false
 
-    @Option(help: "What a host does that alone lost its storage: stay or fence.")
+    @Option(help: "What a host does when it is the only one to lose storage: stay or fence.")
     var onStorageLoss = "stay"
 
-    @Option(help: "What two hosts with a broken network between them do: hold or tie-break.")
+    @Option(help: "What two hosts do when the network between them fails: hold or tie-break.")
     var onEvenPartition = "hold"
 
     @Option(help: "Milliseconds from a reset to the next boot.")
     var bootDelay = 1000
 
-    @Option(help: "Milliseconds within which writes that were under way at a reset still land; 0 drops them.")
+    @Option(help: "Milliseconds after a reset in which in-flight writes may still land; 0 drops them.")
     var lateWrites = 0
 
-    @Option(help: "Weights of the hosts for the choice of the master, such as 100,200,100.")
+    @Option(help: "The hosts' weights in the master election, such as 100,200,100.")
     var weights = ""
 
     @Flag(help: "Keep the limits on flapping and boot loops (FAULT-7, FAULT-8), which a lab turns off.")
     var keepLimits = false
 
-    @Option(help: "The folder with holdfastd, holdfast-manager and the others (usual: this program's own).")
+    @Option(help: "The folder with the Holdfast programs (default: this program's folder).")
     var binaries: String?
 
     func plan(hosts count: Int? = nil, id: String? = nil) throws(LabError) -> LabPlan {
@@ -90,7 +90,7 @@ struct LabOptions: ParsableArguments {
         return plan
     }
 
-    /// The options that make such a lab, for a command line that does the same again.
+    /// The command-line options that reproduce this lab.
     var words: String {
         var words = "--hosts \(hosts) --profile \(profile)"
         if driver != .process { words += " --driver \(driver.rawValue)" }
@@ -110,13 +110,15 @@ struct LabOptions: ParsableArguments {
 
     static func ownFolder() throws(LabError) -> String {
         guard let program = FileTree.link("/proc/self/exe"), let slash = program.lastIndex(of: "/") else {
-            throw LabError("cannot tell where this program lies: name --binaries")
+            throw LabError("cannot find this program's folder: use --binaries")
         }
         return String(program[..<slash])
     }
 }
 
-/// Carries out a command's body; a lab error is told and ends the program with status 2.
+/// Runs a command's body.
+///
+/// On a lab error, prints it and exits with status 2.
 func orExplain(_ body: () throws(LabError) -> Void) throws {
     do {
         try body()

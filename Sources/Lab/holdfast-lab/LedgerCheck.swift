@@ -1,10 +1,12 @@
 import AdminProtocol
 
-/// Holds the restart ledger against what was seen on the disks: it has to explain where every machine runs.
+/// Compares the restart ledger with the writes on the disks.
+///
+/// The ledger must explain where every VM runs.
 enum LedgerCheck {
-    /// The VMs of whose place the ledger's last word is another one, or none; each in a sentence.
+    /// One sentence for each VM whose latest ledger entry is missing or names another host.
     ///
-    /// `running` is the host on which each machine writes.
+    /// `running` maps each VM to the host on which it writes.
     static func unexplained(_ running: [String: String], _ ledger: LedgerReport) -> [String] {
         running.sorted { $0.key < $1.key }.compactMap { vm, host in
             let line = ledger.entries.last {
@@ -13,7 +15,7 @@ enum LedgerCheck {
             let known = line?.host.flatMap { ledger.hosts.indices.contains($0) ? ledger.hosts[$0] : nil }
             guard known != host else { return nil }
             return
-                "\(vm) runs on \(host), and the ledger does not say why: \(line?.text ?? "it has no line")"
+                "\(vm) runs on \(host), and the ledger does not say why: \(line?.text ?? "it has no entry")"
         }
     }
 }

@@ -2,7 +2,9 @@ import AdminProtocol
 import LabPlatform
 import LabWorld
 
-/// One way in which every host loses the statefile at once, or only seems to: nobody may stop for it.
+/// A real or apparent loss of the statefile on all hosts at once.
+///
+/// No host may stop because of it.
 struct Outage {
     enum Kind: String, CaseIterable {
         case stopped, killed, staggered, portal
@@ -10,7 +12,7 @@ struct Outage {
         case wrongSecret = "wrong-secret"
         case removed, full
 
-        /// What is done to the server; nil where the cables are pulled.
+        /// The server fault, or nil if this outage pulls the cables instead.
         var fault: ServerFault? {
             switch self {
             case .stopped: .stopped
@@ -24,7 +26,7 @@ struct Outage {
             }
         }
 
-        /// Whether the hosts go on using the statefile.
+        /// Whether the hosts keep access to the statefile.
         var isHarmless: Bool {
             switch self {
             case .portal, .full: true
@@ -39,10 +41,10 @@ struct Outage {
 
     let kind: Kind
     let seconds: Double
-    /// Between the returns of two hosts' paths.
+    /// Seconds between reconnecting one host and the next.
     let apart: Double
 
-    /// Those that are played where none is named.
+    /// The outages that run by default.
     static func usual(on statefile: LabStatefile) -> [Outage] {
         let all: [(Kind, Double)] = [
             (.stopped, 5), (.stopped, 15), (.stopped, 60), (.killed, 10), (.staggered, 20), (.portal, 10),
@@ -55,16 +57,16 @@ struct Outage {
 
     var title: String {
         let what =
-            kind.fault?.sentence ?? "every storage cable is out, then in again \(Timeline.short(apart)) apart"
+            kind.fault?.sentence ?? "all storage cables are pulled (reconnected \(Timeline.short(apart)) apart)"
         return "\(what), for \(Timeline.short(seconds))"
     }
 
-    /// Plays it on a pool that is whole; afterwards it is whole again, and nobody was reset.
+    /// Runs the outage on a healthy pool and checks that the pool recovers without a reset.
     func play(_ drill: Drill) throws(LabError) {
         let vms = drill.plan.guests
         guard try drill.waitUntilWhole(seconds: Drill.patienceSeconds, vms: vms) else {
             throw LabError(
-                "not whole before it: \(drill.watch.obstacles(vms: vms).joined(separator: "; "))"
+                "not healthy before the outage: \(drill.watch.obstacles(vms: vms).joined(separator: "; "))"
             )
         }
         drill.timeline.begin(title)
@@ -80,18 +82,18 @@ struct Outage {
         let took = Timeline.short(drill.timeline.elapsed - mended)
         drill.expect(
             isWhole,
-            "everything goes on \(took) after the end of it",
+            "the pool is healthy \(took) after the outage",
             else: drill.watch.obstacles(vms: vms).joined(separator: "; ")
         )
         let after = Standing(drill)
         drill.expect(
             after.boots == before.boots,
-            "nobody was reset",
+            "no host was reset",
             else: "\(before.boots) became \(after.boots)"
         )
         drill.expect(
             after.vms == before.vms,
-            "no machine was restarted",
+            "no VM was restarted",
             else: "\(before.vms) became \(after.vms)"
         )
         _ = drill.askChecker()
@@ -115,27 +117,27 @@ struct Outage {
         }
     }
 
-    /// What the hosts say at the end of the outage.
+    /// Checks the hosts' status at the end of the outage.
     private func judgeOutage(_ drill: Drill) {
         let statuses = drill.watch.hosts.map(\.status)
         guard !kind.isHarmless else {
             let isLive = statuses.allSatisfy { $0?.statefile.isLive == true }
-            drill.expect(isLive, "every host goes on using the statefile")
+            drill.expect(isLive, "every host keeps using the statefile")
             return
         }
         if let trouble = statuses.first??.statefile.trouble {
             drill.timeline.note("·", "lab1 says: \(trouble)")
         }
-        // A short one may end before everybody has noticed.
+        // A short outage may end before every host has noticed it.
         guard seconds >= 10 else { return }
         drill.expect(
             statuses.allSatisfy { $0?.lease.ground == .allLost },
-            "every host lives on because all lost the statefile and all hear each other [LEASE-A]",
+            "every host stays up: all lost the statefile but still exchange heartbeats [LEASE-A]",
             else: statuses.map { $0?.lease.ground.rawValue ?? "no answer" }.joined(separator: ", ")
         )
     }
 
-    /// What an outage may not change.
+    /// The state that an outage must not change.
     private struct Standing {
         let boots: [Int]
         let vms: [String: String]

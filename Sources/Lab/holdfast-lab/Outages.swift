@@ -5,11 +5,12 @@ import LabWorld
 struct Outages: ParsableCommand {
     static let configuration = CommandConfiguration(
         abstract:
-            "Take the statefile away from all hosts in every way that a real server knows: nobody may stop.",
+            "Break the statefile's server in several ways and check that no host stops.",
         discussion: """
-            The server is stopped for 5, 15 and 60 s, killed and restarted, offers another LUN, another CHAP secret, \
-            nothing at all; its disk fills up; one of its portals dies; and all cables are pulled and come back \
-            seconds apart. After each the pool is whole, no host was reset and no machine restarted.
+            The lab pauses the server for 5, 15 and 60 s, and kills and restarts it. It swaps the LUN, changes the \
+            CHAP secret, removes the export, fills the disk and disconnects one portal. It also pulls all storage \
+            cables and reconnects them seconds apart. After each outage the pool must be healthy, with no host \
+            reset and no VM restarted.
 
             Examples:
               sudo holdfast-lab outages --statefile iscsi --hosts 3
@@ -21,14 +22,14 @@ struct Outages: ParsableCommand {
 
     @Option(
         help:
-            "Only this: stopped, killed, staggered, portal, wrong-unit, wrong-secret, removed or full; repeat it."
+            "Run only: stopped, killed, staggered, portal, wrong-unit, wrong-secret, removed or full. Repeatable."
     )
     var kind: [Outage.Kind] = []
 
-    @Option(help: "How long each lasts that --kind names.")
+    @Option(help: "Duration of each outage chosen with --kind.")
     var seconds = 15.0
 
-    @Option(help: "Seconds between the returns of two hosts' paths (staggered).")
+    @Option(help: "Seconds between reconnecting one host and the next (staggered).")
     var apart = 2.0
 
     @Flag(help: "Keep the lab's folder with logs and disks.")
@@ -40,7 +41,7 @@ struct Outages: ParsableCommand {
         }
         for kind in kind where !kind.isPossible(on: options.statefile) {
             throw ValidationError(
-                "'\(kind.rawValue)' cannot be with --statefile \(options.statefile.rawValue)"
+                "'\(kind.rawValue)' is not possible with --statefile \(options.statefile.rawValue)"
             )
         }
     }
@@ -70,6 +71,6 @@ struct Outages: ParsableCommand {
             for failure in failures { Terminal.say("  ✗ \(failure)") }
             throw BadEnd.code(isInDoubt: isInDoubt)
         }
-        Terminal.say("\nNobody stopped, nothing ran twice, everything went on.")
+        Terminal.say("\nAll checks passed: no host stopped, no VM ran twice, and the pool recovered.")
     }
 }

@@ -3,8 +3,7 @@ import AdminProtocol
 import LabPlatform
 import LabWorld
 
-/// Everything that can be seen of a lab's pool, gathered in one place and told in the order in which it
-/// happened.
+/// Collects the state and events of a lab's pool and reports the events in time order.
 final class PoolWatch {
     let session: LabSession
     let hosts: [HostWatch]
@@ -25,7 +24,7 @@ final class PoolWatch {
         consoles = session.plan.hostNames.map { ($0, ConsoleTail(host: session.paths.host($0))) }
     }
 
-    /// Looks at everything once.
+    /// Polls every source once.
     func look() throws(LabError) {
         for host in hosts {
             for event in host.lookAtDaemon() where !isBesideThePoint(event, host) {
@@ -46,12 +45,12 @@ final class PoolWatch {
         lookAtWrites()
     }
 
-    /// A host that is alone in its view has LEASE-A as well, with its storage in the best of health.
+    /// A host that is alone in its view also has LEASE-A, even though its storage works.
     private func isBesideThePoint(_ event: EventReport, _ host: HostWatch) -> Bool {
         event.name == "living-on-all-lost" && host.status?.statefile.isLive == true
     }
 
-    /// A host that stops itself has no time to be asked for it: its console tells why.
+    /// Reads the reason for a self-fence from the console, because the host resets before it can be asked.
     private func lookAtConsoles() {
         for (host, tail) in consoles {
             for line in tail.more() where line.text.hasPrefix("this host stops itself") {
@@ -80,34 +79,34 @@ final class PoolWatch {
             lastRun[record.vm] = key
             told.append(
                 TimelineEntry(
-                    // A guest whose clock is its own does not say when it wrote.
+                    // A guest with its own clock does not record when it wrote.
                     at: record.issued == 0 ? write.arrived : record.issued,
                     host: write.path,
                     kind: .running,
-                    text: "\(record.vm) writes to its disk, number \(record.counter)",
+                    text: "\(record.vm) is running and writes to its disk (write \(record.counter))",
                     vm: record.vm
                 )
             )
         }
     }
 
-    /// What came to light since the last call, in the order of its time.
+    /// The entries since the last call, in time order.
     func takeNews() -> [TimelineEntry] {
         defer { told = [] }
         return told.sorted { $0.at < $1.at }
     }
 
-    /// The host that says of itself that it acts as master.
+    /// The host that reports itself as the acting master.
     var actingMaster: HostWatch? { hosts.first { $0.status?.isActingMaster == true } }
 
     func host(_ name: String) -> HostWatch? { hosts.first { $0.name == name } }
 
-    /// Where a machine wrote last, and how long ago.
+    /// Where a VM wrote last, and how long ago.
     func writer(of vm: String) -> (host: String, age: Int64)? {
         writes.newest[vm].map { ($0.path, LabClock.now - $0.landed) }
     }
 
-    /// The VMs that wrote within the last second, or three of an emulated one, on which host.
+    /// The host of each VM that wrote within the last second (three seconds under libvirt).
     var running: [String: String] {
         var running: [String: String] = [:]
         let limit = LabClock.second * (session.plan.driver == .libvirt ? 3 : 1)
@@ -119,17 +118,17 @@ final class PoolWatch {
         return running
     }
 
-    /// D in seconds, as the daemons have it.
+    /// D in seconds, as the daemons report it.
     var certainlyDeadSeconds: Double? {
         hosts.compactMap { $0.status?.timing.largestCertainlyDeadMilliseconds }.max().map {
             Double($0) / 1000
         }
     }
 
-    /// What keeps the pool from being whole: all hosts members of one view, storage-live, netOK, guarded, one
-    /// acting master, every machine running and writing.
+    /// The reasons why the pool is not healthy; empty if it is.
     ///
-    /// Empty: it is whole.
+    /// In a healthy pool all hosts are members of one view, storage-live, netOK and guarded. There is one
+    /// acting master, and every VM runs and writes.
     func obstacles(vms: [GuestPlan]) -> [String] {
         var obstacles: [String] = []
         let names = session.plan.hostNames
@@ -140,7 +139,7 @@ final class PoolWatch {
             }
             obstacles += hostObstacles(host.name, status, names)
         }
-        if hardware?.isRestarting == true { obstacles.append("daemons are restarted in turn") }
+        if hardware?.isRestarting == true { obstacles.append("a rolling restart is in progress") }
         let masters = hosts.filter { $0.status?.isActingMaster == true }
         if masters.count != 1 { obstacles.append("\(masters.count) hosts act as master") }
         if Set(hosts.compactMap { $0.status?.epoch }).count > 1 {
@@ -156,7 +155,7 @@ final class PoolWatch {
                 "\(name): is \(status.phase.rawValue) (\(status.joinObstacle?.sentence ?? "no obstacle"))"
             )
         }
-        // Times were changed, and are changed back.
+        // The timing was changed and is not yet restored.
         if !status.timing.choice.contains("\"\(session.plan.profile)\"") {
             obstacles.append("\(name): runs with \(status.timing.choice)")
         }
@@ -181,14 +180,14 @@ final class PoolWatch {
         }
         return vms.compactMap { vm in
             guard let report = list.vms.first(where: { $0.name == vm.name }) else {
-                return "\(vm.name): is not on record"
+                return "\(vm.name): is not in the pool record"
             }
             guard report.state == "running" else {
                 return "\(vm.name): is \(report.state) (\(report.note))"
             }
             guard let host = running[vm.name] else { return "\(vm.name): does not write" }
             return host == report.host
-                ? nil : "\(vm.name): writes on \(host), on record on \(report.host ?? "none")"
+                ? nil : "\(vm.name): writes on \(host), but is recorded on \(report.host ?? "none")"
         }
     }
 }

@@ -3,7 +3,7 @@ import AdminProtocol
 import LabPlatform
 import LabWorld
 
-/// One fault of the demonstration, what has to come of it, and its mending.
+/// One fault of the demo, with its expected outcome and its repair.
 struct Scenario {
     enum Kind: String, CaseIterable {
         case power, storage, network
@@ -11,7 +11,7 @@ struct Scenario {
         case allStorage = "all-storage"
         case allNetwork = "all-network"
 
-        /// The three of every demonstration.
+        /// The scenarios that run by default.
         static let usual: [Kind] = [.power, .storage, .network]
 
         var words: String {
@@ -20,8 +20,8 @@ struct Scenario {
             case .storage: "the storage cable of lab1 is pulled"
             case .network: "the network cable of lab1 is pulled"
             case .freeze: "every process of lab1 is frozen"
-            case .allStorage: "all storage is gone"
-            case .allNetwork: "the whole network is gone"
+            case .allStorage: "all hosts lose their storage"
+            case .allNetwork: "the whole network fails"
             }
         }
     }
@@ -33,15 +33,17 @@ struct Scenario {
     private var watch: PoolWatch { drill.watch }
     private var timeline: Timeline { drill.timeline }
 
-    /// What has to come of it.
+    /// The expected outcome.
     private enum Outcome {
         /// The VMs of lab1 run elsewhere; lab1 fenced itself unless its plug was pulled.
         case restarted
-        /// Three hosts keep one alive that alone lost its storage.
+        /// Only lab1 lost its storage.
+        ///
+        /// In a pool of three or more, its peers vouch for it.
         case vouched
-        /// Everybody holds, nobody fences.
+        /// Every host holds, and none is fenced.
         case held
-        /// Everybody lives on because everybody lost the storage.
+        /// Every host stays up because all of them lost their storage.
         case allLost
     }
 
@@ -49,14 +51,16 @@ struct Scenario {
         switch kind {
         case .power, .freeze: .restarted
         case .storage: plan.hostCount > 2 && plan.onStorageLoss == "stay" ? .vouched : .restarted
-        // Without cables (loopback) two hosts see no difference between them, and hold.
+        // Loopback mode has no link state. Two hosts cannot see which one is cut off, so they hold.
         case .network: plan.hostCount == 2 && plan.mode == .loopback ? .held : .restarted
         case .allStorage: .allLost
         case .allNetwork: .held
         }
     }
 
-    /// Plays it; the pool is whole before and after.
+    /// Runs the scenario.
+    ///
+    /// The pool is healthy before and after.
     func play(_ title: String) throws(LabError) {
         timeline.flush()
         timeline.told = []
@@ -65,10 +69,10 @@ struct Scenario {
         timeline.begin(title)
         let lost = watch.running.filter { $0.value == "lab1" }.keys.sorted()
         let bootCounts = self.bootCounts
-        let master = watch.actingMaster?.name ?? "nobody"
+        let master = watch.actingMaster?.name ?? "none"
         timeline.note(
             "·",
-            "on lab1: \(lost.isEmpty ? "no machine" : lost.joined(separator: ", ")); master: \(master)"
+            "VMs on lab1: \(lost.isEmpty ? "none" : lost.joined(separator: ", ")); master: \(master)"
         )
         try drill.session.apply(fault)
         switch outcome {
@@ -84,7 +88,7 @@ struct Scenario {
         _ = drill.askChecker()
     }
 
-    /// The VMs go back to lab1, and the master with them where the harder case asks for it.
+    /// Moves the VMs back to lab1, and also the master role if that makes the scenario harder.
     private func prepare() throws(LabError) {
         for vm in ["vm-db", "vm-web"] { try drill.move(vm, to: "lab1") }
         guard kind == .network, plan.hostCount == 2, watch.actingMaster?.name != "lab1"
@@ -141,7 +145,7 @@ struct Scenario {
         guard
             drill.expect(
                 isBack && times.count == lost.count,
-                "\(lost.joined(separator: " and ")) run elsewhere",
+                "\(lost.joined(separator: " and ")) restarted on another host",
                 else: watch.obstacles(vms: plan.guests).joined(separator: "; ")
             )
         else { return }
@@ -149,20 +153,20 @@ struct Scenario {
         let (bound, words) = promise(for: lost)
         drill.expect(
             slowest <= bound,
-            "from the fault to the last machine running: \(Timeline.short(slowest)) (at most \(words) = "
-                + "\(Timeline.short(bound)))"
+            "all VMs were running again \(Timeline.short(slowest)) after the fault (limit: \(words) = "
+                + "\(Timeline.short(bound)); D is the time until a silent host is certainly dead)"
         )
         let others = watch.hosts.filter { $0.name != "lab1" }
         drill.expect(
             others.allSatisfy { $0.status?.phase == .member },
-            "\(others.map(\.name).joined(separator: ", ")) live on"
+            "\(others.map(\.name).joined(separator: ", ")) stayed up"
         )
     }
 
-    /// Within how many seconds VMs run elsewhere, and why.
+    /// The time limit for restarting the VMs on other hosts, and its formula.
     ///
-    /// VMs of a later order wait until the earlier ones run, which takes an emulated PC its time. Over
-    /// two portals a write may be carried out twice; then D counts from the removal only ([DEAD-1]).
+    /// VMs of a later order wait until the earlier ones run, and an emulated PC is slow to start. With two
+    /// portals a write may be executed twice, so D counts only from the removal ([DEAD-1]).
     private func promise(for lost: [String]) -> (seconds: Double, words: String) {
         let orders = Set(plan.guests.filter { lost.contains($0.name) }.map(\.order)).count
         let starts = plan.driver == .libvirt ? max(1, orders) : 1
@@ -173,27 +177,27 @@ struct Scenario {
         return (removal + bound, "removal + D + \(start)")
     }
 
-    /// Where each second went.
+    /// Breaks the recovery time down by phase.
     private func account(of vms: [String], until end: Double) -> String {
         var marks: [(String, Double)] = []
         func mark(_ words: String, _ time: Double?) {
             guard let time, time <= end, time >= (marks.last?.1 ?? 0) else { return }
             marks.append((words, time))
         }
-        mark("until it was noticed", timeline.first([.notice]))
+        mark("to detect the fault", timeline.first([.notice]))
         mark(
-            "until a view without lab1 was proposed",
+            "to propose removing lab1",
             timeline.first([.decision]) { $0.text.contains("without lab1") || $0.text.contains("left out") }
         )
-        mark("until lab1 was certified dead", timeline.first([.certificate]) { $0.vm == "lab1" })
-        mark("until the first restart was ordered", timeline.first([.restart]))
-        mark("until the last machine wrote", end)
+        mark("to prove lab1 dead", timeline.first([.certificate]) { $0.vm == "lab1" })
+        mark("to order the first restart", timeline.first([.restart]))
+        mark("until the last VM wrote to its disk", end)
         var before = 0.0
         let parts = marks.map { words, time in
             defer { before = time }
             return "\(Timeline.short(time - before)) \(words)"
         }
-        return "where the seconds went: " + parts.joined(separator: ", ")
+        return "time spent: " + parts.joined(separator: ", ")
     }
 
     private func fencedItself(bootCount: Int) throws(LabError) {
@@ -204,7 +208,7 @@ struct Scenario {
         drill.expect(
             isReset && (end == "sysrq" || end == "watchdog" || end == "reboot(2)"),
             "lab1 fenced itself (\(end))",
-            else: "its last end: \(end)"
+            else: "cause of its last stop: \(end)"
         )
     }
 
@@ -213,16 +217,16 @@ struct Scenario {
             watch.host("lab1")?.status?.joinObstacle?.obstacle == .noStatefile
         }
         let sentence = watch.host("lab1")?.status?.joinObstacle?.sentence ?? "it gives no reason"
-        drill.expect(isTold, "lab1 stays out and says why: \(sentence)")
+        drill.expect(isTold, "lab1 stays out of the pool and reports why: \(sentence)")
     }
 
-    /// Longer than grace and watchdog together: whoever was to die of it is dead then.
+    /// Waits longer than the grace period plus the watchdog timeout, then checks that no host was reset.
     private func outlast(_ bootCounts: [Int]) throws(LabError) {
         try drill.watch(seconds: plan.profile == "fast" ? 8 : plan.profile == "default" ? 15 : 50)
         timeline.flush()
         drill.expect(
             self.bootCounts == bootCounts,
-            "nobody was reset",
+            "no host was reset",
             else: "boots before \(bootCounts), now \(self.bootCounts)"
         )
         drill.expect(watch.hosts.allSatisfy { $0.status?.phase == .member }, "every host is still a member")
@@ -232,18 +236,18 @@ struct Scenario {
         let isVouched = try drill.wait(seconds: Drill.patienceSeconds) {
             watch.host("lab1")?.status?.lease.ground == .vouched
         }
-        drill.expect(isVouched, "lab1 lives on its peers' vouches")
+        drill.expect(isVouched, "lab1 stays up because its peers vouch for it")
         try outlast(bootCounts)
         let seen = watch.host("lab2")?.status?.hosts.first { $0.name == "lab1" }
         drill.expect(
             watch.host("lab1")?.status?.statefile.isLive == false && seen?.isStorageLive == false,
-            "lab1 is reported as storage-lost"
+            "the pool reports that lab1 has lost its storage"
         )
         drill.expect(
             vms.allSatisfy { vm in
                 watch.actingMaster?.vms?.vms.first { $0.name == vm }?.host == "lab1"
             },
-            "nothing is restarted: \(vms.joined(separator: ", ")) on lab1 go on when their disk does"
+            "no VM is restarted: \(vms.joined(separator: ", ")) will resume on lab1 when its storage returns"
         )
     }
 
@@ -251,7 +255,7 @@ struct Scenario {
         let holds = try drill.wait(seconds: Drill.patienceSeconds) {
             watch.hosts.allSatisfy { $0.status?.hold == true }
         }
-        drill.expect(holds, "every host holds: the statefile alone carries liveness [FAULT-3]")
+        drill.expect(holds, "the pool holds: the statefile shows that every host is alive [FAULT-3]")
         try outlast(bootCounts)
     }
 
@@ -261,12 +265,12 @@ struct Scenario {
         }
         drill.expect(
             isAllLost,
-            "every host lives on because all hear each other and all lost the storage [LEASE-A]"
+            "every host stays up: all lost their storage but still exchange heartbeats [LEASE-A]"
         )
         try outlast(bootCounts)
     }
 
-    /// Plugs in again, and waits until the pool is whole.
+    /// Repairs the fault and waits until the pool is healthy.
     private func mend() throws(LabError) {
         let before = timeline.elapsed
         try drill.session.apply(mending)
@@ -275,14 +279,14 @@ struct Scenario {
         let took = timeline.elapsed - before
         drill.expect(
             isWhole,
-            "the pool is whole again \(Timeline.short(took)) after plugging in",
+            "the pool is healthy again \(Timeline.short(took)) after the repair",
             else: watch.obstacles(vms: plan.guests).joined(separator: "; ")
         )
         guard outcome == .restarted else { return }
         let left = watch.running.filter { $0.value == "lab1" }.keys.sorted()
         drill.expect(
             left.isEmpty,
-            "lab1 is back without a machine",
+            "lab1 has rejoined the pool and runs no VM",
             else: "it runs \(left.joined(separator: ", "))"
         )
     }

@@ -4,12 +4,12 @@ import LabWorld
 
 struct Storm: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Play random faults against a pool, mend each, and wait until the pool is whole again.",
+        abstract: "Inject random faults into a pool, repair each one, and wait for the pool to recover.",
         discussion: """
-            The seed is printed first; the same seed draws the same faults. After each the \
-            independent checker is asked. Two of five faults concern what one life of a host leaves to the \
-            next: a clone, a lost state directory, changed times, programs that stand still. Stops at the first \
-            fault after which something ran twice or did not come back, and keeps the lab's folder.
+            The seed is printed first. The same seed gives the same faults. An independent checker runs after each \
+            fault. Two in five faults test the state that a host inherits across restarts: a clone, a lost state \
+            directory, changed timing or a paused program. If a VM runs twice or the pool does not recover, the \
+            storm stops and keeps the lab's folder.
 
             Example: sudo holdfast-lab storm --faults 50 --seed 7 --hosts 3 --profile fast
             """
@@ -20,28 +20,28 @@ struct Storm: ParsableCommand {
     @Option(help: "How many faults.")
     var faults = 50
 
-    @Option(help: "The seed; drawn and printed where it is not given.")
+    @Option(help: "The random seed. If omitted, one is chosen and printed.")
     var seed: UInt64?
 
-    @Option(help: "Seconds within which the pool has to be whole after each fault was mended.")
+    @Option(help: "Seconds that the pool may take to recover after each repair.")
     var patience = 90.0
 
-    @Option(help: "So many VMs, priorities and orders mixed, instead of the demonstration's three.")
+    @Option(help: "Run this many VMs, with mixed priorities and orders, instead of the demo's three.")
     var vms: Int?
 
-    @Flag(help: "Move VMs and take hosts into maintenance while the faults strike.")
+    @Flag(help: "Move VMs and put hosts into maintenance during the faults.")
     var moves = false
 
-    @Flag(help: "The daemons alone: no VMs, so nothing for the checker to judge.")
+    @Flag(help: "Run without VMs. The checker then has nothing to check.")
     var withoutVMs = false
 
     @Flag(help: "Print every event of the hosts as well.")
     var verbose = false
 
-    @Flag(help: "Print one JSON line a fault.")
+    @Flag(help: "Print one JSON line per fault.")
     var json = false
 
-    @Flag(help: "Keep the lab's folder also when all went well.")
+    @Flag(help: "Keep the lab's folder even if all checks pass.")
     var keep = false
 
     func run() throws {
@@ -69,13 +69,13 @@ struct Storm: ParsableCommand {
         }
         guard failures.isEmpty else {
             for failure in failures { Terminal.say("  ✗ \(failure)") }
-            Terminal.say("again with: \(command(seed))")
+            Terminal.say("to reproduce: \(command(seed))")
             throw BadEnd.code(isInDoubt: isInDoubt)
         }
-        Terminal.say("\(faults) faults, 0 double writers, the pool whole after each (seed \(seed))")
+        Terminal.say("\(faults) faults, 0 double writers, the pool recovered after each (seed \(seed))")
     }
 
-    /// The command line that does the same again.
+    /// The command line that reproduces this storm.
     private func command(_ seed: UInt64) -> String {
         "holdfast-lab storm --faults \(faults) --seed \(seed) \(options.words)"
             + (withoutVMs ? " --without-machines" : "") + (vms.map { " --machines \($0)" } ?? "")
@@ -113,8 +113,8 @@ struct Storm: ParsableCommand {
             if !isWhole {
                 let missing = drill.watch.obstacles(vms: drill.plan.guests).joined(separator: "; ")
                 drill.fail(
-                    "fault \(number) (\(blow.sentence)): not whole \(Timeline.short(patience)) after "
-                        + "mending: \(missing)"
+                    "fault \(number) (\(blow.sentence)): not healthy \(Timeline.short(patience)) after "
+                        + "the repair: \(missing)"
                 )
             }
             judgeEnds(of: blow, number, before: before, drill)
@@ -134,10 +134,10 @@ struct Storm: ParsableCommand {
         }
     }
 
-    /// The ledger tells of each machine why it is where it is.
+    /// Checks that the ledger explains where each VM runs.
     private func judgeLedger(_ number: Int, _ drill: Drill) throws(LabError) {
-        var problems = ["nobody gives the ledger"]
-        // A machine that is just being moved is on record a moment before it writes.
+        var problems = ["no master returned the ledger"]
+        // A moving VM appears in the ledger a moment before it writes on its new host.
         _ = try drill.wait(seconds: 10) {
             guard let ledger = drill.watch.actingMaster?.ledger(since: 0) else { return false }
             problems = LedgerCheck.unexplained(drill.watch.running, ledger)
@@ -151,7 +151,7 @@ struct Storm: ParsableCommand {
         drill.watch.hardware?.hosts.prefix(drill.plan.hostCount).map(\.bootCount) ?? []
     }
 
-    /// A single fault ends the life of no host that it did not strike.
+    /// Checks that a single fault reset only the hosts that it hit.
     private func judgeEnds(of blow: Blow, _ number: Int, before: [Int], _ drill: Drill) {
         guard let mayEnd = blow.mayEnd(hostCount: drill.plan.hostCount) else { return }
         let ended = zip(before, bootCounts(drill)).enumerated().filter { $0.element.1 > $0.element.0 }.map {
@@ -161,11 +161,11 @@ struct Storm: ParsableCommand {
         guard !Set(ended).isSubset(of: mayEnd) || (ended.count > 1 && !isMeant) else { return }
         let names = ended.map { "lab\($0)" }.joined(separator: ", ")
         drill.fail(
-            "fault \(number) (\(blow.sentence)): it ended the life of \(names), which a single fault must not"
+            "fault \(number) (\(blow.sentence)): it reset \(names), which a single fault must not do"
         )
     }
 
-    /// A fault that cannot be (the program to be killed is not there) is none.
+    /// Applies the fault, or skips it if it is impossible (for example, its target is not running).
     private func strike(_ fault: LabFault, _ drill: Drill) {
         do {
             try drill.session.apply(fault)
@@ -179,7 +179,7 @@ struct Storm: ParsableCommand {
         let mark = line.failures.isEmpty ? "✓" : "✗"
         let number = String(repeating: " ", count: line.number < 10 ? 1 : 0) + "\(line.number)"
         Terminal.say(
-            "\(mark) \(number)  \(line.fault); whole after \(Timeline.short(line.wholeAfterSeconds)), "
+            "\(mark) \(number)  \(line.fault); recovered after \(Timeline.short(line.wholeAfterSeconds)), "
                 + "\(line.writes) writes checked"
         )
     }

@@ -1,7 +1,7 @@
 import LabPlatform
 import LabWorld
 
-/// A small generator with a seed, so that a storm can be played again: SplitMix64 (Steele, Lea, Flood 2014).
+/// A seeded generator that makes storms reproducible: SplitMix64 (Steele, Lea, Flood 2014).
 struct SeededGenerator: RandomNumberGenerator {
     private var state: UInt64
 
@@ -18,15 +18,16 @@ struct SeededGenerator: RandomNumberGenerator {
     }
 }
 
-/// One blow of a storm: one fault or two at once, and how long they last until everything is mended.
+/// One step of a storm: one or two simultaneous faults, and the time until they are repaired.
 struct Blow {
     var faults: [LabFault]
     var seconds: Double
-    /// The hosts whose life may end, where the faults belong together.
+    /// The hosts that may be reset, if the faults were chosen as a combination.
     var mayEndOnly: Set<Int>?
 
-    /// The hosts whose life may end by this, at most one of them by fencing; nil where two faults meet and
-    /// nothing is promised but that no machine runs twice ([LIVE-2]).
+    /// The hosts that this step may stop, at most one of them by fencing.
+    ///
+    /// Returns nil for two independent faults. The only guarantee then is that no VM runs twice ([LIVE-2]).
     func mayEnd(hostCount: Int) -> Set<Int>? {
         if let mayEndOnly { return mayEndOnly }
         guard faults.count == 1, let fault = faults.first else { return nil }
@@ -34,14 +35,14 @@ struct Blow {
         case .powerOff(let hosts), .reset(let hosts), .freeze(let hosts), .suspend(let hosts):
             return Set(hosts)
         case .cutStorage(let hosts, _), .slowStorage(let hosts, _, _):
-            // The whole array stops nobody; with three hosts not even one lost path does, but it may cost the
-            // lease.
+            // Losing the whole array stops no host. With three hosts, one lost path normally stops none
+            // either, but the host may lose its lease.
             return hosts.count == hostCount ? [] : Set(hosts)
         case .cutNetwork(let hosts, _), .silenceNetwork(let hosts, _):
             return hosts.count == hostCount ? [] : Set(hosts)
         case .loseFrames(let hosts, _, _): return Set(hosts)
         case .cutOneWay(let from, let to): return [from, to]
-        // The server is everybody's: whatever it has stops nobody.
+        // A server fault affects all hosts alike, so it stops none.
         case .breakServer, .mendServer: return []
         case .loseState(let hosts, _): return Set(hosts)
         case .stop(let hosts, let program, _): return program == "holdfastd" ? Set(hosts) : []
@@ -55,7 +56,7 @@ struct Blow {
     }
 }
 
-/// Draws blows by chance.
+/// Draws random storm steps.
 struct StormFaults {
     private var random: SeededGenerator
     private var lives: StormLives
@@ -67,7 +68,7 @@ struct StormFaults {
         self.plan = plan
     }
 
-    /// How much the clock of each host is off during the whole storm.
+    /// The clock drift of each host for the whole storm.
     mutating func clockRates() -> [LabFault] {
         let most = HostClock.mostPartsPerMillion
         return all.map {
@@ -75,11 +76,11 @@ struct StormFaults {
         }
     }
 
-    /// The next blow: mostly one fault, sometimes two.
+    /// The next step: usually one fault, sometimes two.
     mutating func next() -> Blow {
         var faults = [fault()]
         if Int.random(in: 0..<8, using: &random) == 0 { faults.append(fault()) }
-        // Short ones heal before anyone decides, long ones after everyone did.
+        // Short faults end before any host reacts. Long faults end after all hosts have reacted.
         let seconds = Double(Int.random(in: 3...180, using: &random)) / 10
         return lives.next() ?? Blow(faults: faults, seconds: seconds)
     }
@@ -89,7 +90,7 @@ struct StormFaults {
     private var all: [Int] { Array(1...plan.hostCount) }
 
     private mutating func fault() -> LabFault {
-        // Drawn only where there is a server: the storms of other labs stay what their seeds made them.
+        // Draw only if there is a server, so that the seeds of other labs keep their faults.
         if plan.statefile.hasServer, Int.random(in: 0..<4, using: &random) == 0 {
             let possible = ServerFault.allCases.filter { $0.isPossible(on: plan.statefile) }
             return .breakServer(possible.randomElement(using: &random) ?? .stopped)

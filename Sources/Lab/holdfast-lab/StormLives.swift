@@ -1,18 +1,20 @@
 import LabWorld
 
-/// Draws blows in which a run finds what it must not believe: a lost state directory, another host under its
-/// name, changed times; and programs that stand still meanwhile ([INC-2]).
+/// Draws faults that give a daemon inherited state that it must not trust ([INC-2]).
+///
+/// These are a lost state directory, another host with its name, and changed timing. Programs may be paused
+/// at the same time.
 struct StormLives {
     private var random: SeededGenerator
     private let plan: LabPlan
 
     init(seed: UInt64, plan: LabPlan) {
-        // A stream of its own: the other blows of a seed stay what they were.
+        // A separate random stream, so that the other faults of a seed do not change.
         random = SeededGenerator(seed: seed ^ 0x11FE_0F_40_57)
         self.plan = plan
     }
 
-    /// The next blow; nil where it is to be an ordinary one, three times in five.
+    /// The next storm step, or nil (three times in five) to use an ordinary one.
     mutating func next() -> Blow? {
         guard Int.random(in: 0..<5, using: &random) < 2 else { return nil }
         let host = Int.random(in: 1...plan.hostCount, using: &random)
@@ -23,7 +25,7 @@ struct StormLives {
         case 0, 1: return Blow(faults: [manager], seconds: seconds, mayEndOnly: [])
         case 2, 3:
             let state = LabFault.loseState(hosts: [host], withReset: false)
-            // Its VMs run on, and nobody stops them.
+            // The host's VMs keep running.
             return Blow(faults: kind == 2 ? [manager, state] : [state], seconds: seconds, mayEndOnly: [host])
         case 4:
             return Blow(
@@ -33,9 +35,8 @@ struct StormLives {
             )
         case 5, 6:
             guard let faster else { return Blow(faults: [manager], seconds: seconds, mayEndOnly: []) }
-            // On a busy machine a restart can take longer than W, which costs the host's life; the next
-            // host's restart does not wait for it. `scripts/lab-lives.sh` holds that nobody is reset
-            // otherwise.
+            // On a busy machine a restart can take longer than W, which resets the host. The next host's
+            // restart does not wait for it. `scripts/lab-lives.sh` checks that no host is reset otherwise.
             return Blow(faults: [.changeTiming(profile: faster)], seconds: 2 * seconds, mayEndOnly: all)
         default: return clone(of: host, seconds, isAlone: kind == 7)
         }
@@ -53,7 +54,7 @@ struct StormLives {
         }
         let start = LabFault.clone(hosts: [host], clone)
         if isAlone { return Blow(faults: [start], seconds: seconds, mayEndOnly: []) }
-        // The last feed may be older than the stop, so the watchdog may be faster.
+        // The last feed may come some time before the pause, so the watchdog may fire during it.
         return Blow(
             faults: [start, isReset ? .reset(hosts: [host]) : stopped],
             seconds: seconds,

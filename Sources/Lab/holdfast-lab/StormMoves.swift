@@ -2,14 +2,14 @@ import AdminProtocol
 import LabPlatform
 import LabWorld
 
-/// What operators do while a storm blows: VMs move, hosts go into maintenance.
+/// Operator actions during a storm: VM moves and host maintenance.
 struct StormMoves {
     private var random: SeededGenerator
     private let plan: LabPlan
     private var resting: String?
 
     init(seed: UInt64, plan: LabPlan) {
-        // A stream of its own: the faults of a seed are the same with and without moves.
+        // A separate random stream, so that a seed gives the same faults with and without moves.
         random = SeededGenerator(seed: seed ^ 0x5EED_0F_30_7E)
         self.plan = plan
     }
@@ -26,14 +26,14 @@ struct StormMoves {
         }
     }
 
-    /// Asks for a few moves, or for a host's maintenance, and lets them get under way.
+    /// Requests a few moves or maintenance for one host, and waits briefly for them to begin.
     mutating func begin(_ drill: Drill) throws(LabError) {
         guard let master = drill.watch.actingMaster else { return }
         if Int.random(in: 0..<3, using: &random) == 0 {
             let host = "lab\(Int.random(in: 1...plan.hostCount, using: &random))"
             var command = HostMaintenanceCommand(host: host, isOn: true)
             command.by = "storm"
-            // Refused is fine: the pool may not be able to.
+            // A refusal is fine: the pool may be unable to evacuate the host.
             if (try? master.ask(command)) != nil { resting = host }
         } else {
             for guest in plan.guests.shuffled(using: &random).prefix(4) {
@@ -45,7 +45,7 @@ struct StormMoves {
         try drill.watch(seconds: Double(Int.random(in: 0...20, using: &random)) / 10)
     }
 
-    /// A host in maintenance comes back.
+    /// Takes the host out of maintenance, if there is one.
     mutating func end(_ drill: Drill) throws(LabError) {
         guard let host = resting else { return }
         resting = nil

@@ -1,6 +1,6 @@
 import LabPlatform
 
-/// What people read.
+/// Writes lines to standard output and standard error.
 enum Terminal {
     static func say(_ text: String) {
         Descriptor(duplicating: 1).write(text: text + "\n")

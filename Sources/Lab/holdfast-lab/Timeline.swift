@@ -9,7 +9,7 @@ final class Timeline {
     private(set) var entries: [TimelineEntry] = []
     private let style: Style
     private var title = ""
-    /// Kinds that are told at the moment; nil for all.
+    /// The kinds that are currently printed; nil means all.
     var told: Set<TimelineEntry.Kind>?
 
     enum Style {
@@ -29,7 +29,7 @@ final class Timeline {
         self.style = style
     }
 
-    /// A new scenario: time counts from now.
+    /// Starts a new scenario and restarts the clock.
     func begin(_ title: String) {
         flush(upTo: Int64.max)
         start = LabClock.now
@@ -42,13 +42,13 @@ final class Timeline {
         }
     }
 
-    /// Takes news; what is 400 ms old is printed in the order of its time.
+    /// Queues new entries and prints, in time order, those that are at least 400 ms old.
     func take(_ news: [TimelineEntry]) {
         waiting += news
         flush(upTo: LabClock.now - 400 * LabClock.millisecond)
     }
 
-    /// Prints what waits.
+    /// Prints the queued entries.
     func flush(upTo limit: Int64 = Int64.max) {
         let due = waiting.filter { $0.at <= limit }.sorted { $0.at < $1.at }
         waiting.removeAll { $0.at <= limit }
@@ -68,7 +68,7 @@ final class Timeline {
         Terminal.say(Timeline.wrap(entry.text, head: head))
     }
 
-    /// A line that is no event.
+    /// Prints a line that is not an event.
     func note(_ mark: String, _ text: String) {
         flush()
         switch style {
@@ -103,7 +103,7 @@ final class Timeline {
     /// Seconds since the fault.
     var elapsed: Double { Double(LabClock.now - start) / 1e9 }
 
-    /// `+ 12.34 s`, nine columns.
+    /// Formats a time as `+12.34 s`, nine columns wide.
     static func seconds(_ nanoseconds: Int64) -> String {
         let hundredths = max(0, nanoseconds) / 10_000_000
         let rest = hundredths % 100
@@ -111,13 +111,13 @@ final class Timeline {
         return String(repeating: " ", count: max(0, 9 - text.count)) + text
     }
 
-    /// `12.3 s`.
+    /// Formats a time as `12.3 s`.
     static func short(_ seconds: Double) -> String {
         let tenths = Int((seconds * 10).rounded())
         return "\(tenths / 10).\(tenths % 10) s"
     }
 
-    /// Breaks a text at 118 columns; what follows stands below the first word.
+    /// Wraps text at 118 columns and aligns the following lines with the first word.
     static func wrap(_ text: String, head: String, width: Int = 118) -> String {
         var lines: [String] = []
         var line = head

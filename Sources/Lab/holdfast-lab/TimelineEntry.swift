@@ -7,7 +7,7 @@ struct TimelineEntry {
     enum Kind: String {
         case fault, notice, decision, fence, certificate, master, restart, running, alive, back, lab, other
 
-        /// Twelve letters wide, for the column.
+        /// The name, padded to twelve columns.
         var column: String { rawValue + String(repeating: " ", count: max(0, 12 - rawValue.count)) }
     }
 
@@ -16,9 +16,9 @@ struct TimelineEntry {
     var host: String
     var kind: Kind
     var text: String
-    /// Entries with the same topic are told once in a scenario: several hosts see the same thing.
+    /// Entries with the same topic are printed once per scenario, because several hosts report one event.
     var topic: String
-    /// The machine or host that it is about.
+    /// The VM or host that it is about.
     var vm: String?
 
     init(at: Int64, host: String, kind: Kind, text: String, topic: String? = nil, vm: String? = nil) {
@@ -30,7 +30,7 @@ struct TimelineEntry {
         self.vm = vm
     }
 
-    /// What a daemon told.
+    /// An entry for a daemon's event.
     init(_ event: EventReport, host: String) {
         let peer = event.fields["PEER"] ?? ""
         let reason = event.fields["REASON"] ?? ""
@@ -54,15 +54,15 @@ struct TimelineEntry {
     ) -> (Kind, String, String?) {
         let isOff = event.sentence.contains("netOK false")
         return switch event.name {
-        case "peer-unheard": (.notice, "hears nothing of \(peer) any more", "unheard \(peer)")
-        case "peer-slot-stale": (.notice, "sees \(peer)'s slot on the statefile stand still", "stale \(peer)")
-        case "peer-heard": (.back, "hears \(peer) again", "heard \(peer)")
-        case "storage-lost": (.notice, "has lost the statefile", nil)
-        case "storage-back": (.back, "has the statefile again", nil)
+        case "peer-unheard": (.notice, "gets no heartbeats from \(peer)", "unheard \(peer)")
+        case "peer-slot-stale": (.notice, "sees no statefile updates from \(peer)", "stale \(peer)")
+        case "peer-heard": (.back, "gets heartbeats from \(peer) again", "heard \(peer)")
+        case "storage-lost": (.notice, "has lost access to the statefile", nil)
+        case "storage-back": (.back, "can reach the statefile again", nil)
         case "net-ok-changed":
             (
                 isOff ? .notice : .back,
-                isOff ? "its network link is down" : "its links are well again (netOK)", nil
+                isOff ? "its network link is down" : "its network links are up again (netOK)", nil
             )
         case "proposing":
             (
@@ -70,13 +70,13 @@ struct TimelineEntry {
                 "proposing \(epoch) \(peer)"
             )
         case "view-adopted": (.decision, event.sentence, "view \(epoch)")
-        // Told by the console, which has it also when nobody could ask any more.
+        // This event is printed from the console, which has it even if the daemon can no longer answer.
         case "self-fence": (.other, event.sentence, nil)
         case "certified": (.certificate, event.sentence, "certified \(peer) \(epoch)")
         case "mastership-changed": (.master, event.sentence.replacing("this host ", with: ""), nil)
-        case "living-on-vouches": (.alive, "lives on without storage: its peers vouch for it [LEASE-M]", nil)
+        case "living-on-vouches": (.alive, "stays up without storage: its peers vouch for it [LEASE-M]", nil)
         case "living-on-all-lost":
-            (.alive, "lives on although all storage is gone: all hear each other [LEASE-A]", nil)
+            (.alive, "stays up: all hosts lost storage but still exchange heartbeats [LEASE-A]", nil)
         case "hold-changed": (.decision, first(event.sentence), "hold \(first(event.sentence))")
         case "waiting-to-join": (.back, event.sentence, "waiting \(host) \(reason)")
         case "phase-changed": (.back, first(event.sentence).replacing("this host is", with: "is"), nil)
@@ -88,7 +88,7 @@ struct TimelineEntry {
     {
         if peer.isEmpty { return "proposes view \(epoch)" }
         if reason.isEmpty { return "proposes view \(epoch), with \(peer)" }
-        // What stands between the first colon and the end is the reason with its figures.
+        // The text after the first colon is the reason, with its figures.
         let why =
             event.sentence.split(separator: ": ", maxSplits: 1).dropFirst().first.map(String.init) ?? reason
         return "proposes view \(epoch) without \(peer): \(why)"
@@ -98,7 +98,7 @@ struct TimelineEntry {
         sentence.split(separator: ";").first.map(String.init) ?? sentence
     }
 
-    /// What a line of the restart ledger tells.
+    /// An entry for a line of the restart ledger.
     init(_ entry: LedgerEntry, host: String, at: Int64) {
         let proof = entry.proofs.first.map { " [\($0.clause.rawValue)]" } ?? ""
         switch entry.kind {
@@ -107,7 +107,7 @@ struct TimelineEntry {
                 at: at,
                 host: host,
                 kind: .restart,
-                text: "\(entry.vm) is ordered to start here\(proof)",
+                text: "the master orders \(entry.vm) to start on this host\(proof)",
                 vm: entry.vm
             )
         case .running:
@@ -130,7 +130,7 @@ struct TimelineEntry {
         }
     }
 
-    /// What was done to a host, or its hardware did.
+    /// An entry for an injected fault or a hardware event.
     init(_ incident: LabIncident) {
         let kind: Kind =
             switch incident.kind {

@@ -10,7 +10,7 @@ struct Up: ParsableCommand {
 
     @OptionGroup var options: LabOptions
 
-    @Flag(inversion: .prefixedNo, help: "Wait until the pool has formed, and let it run the three VMs.")
+    @Flag(inversion: .prefixedNo, help: "Wait until the pool has formed, then start three VMs.")
     var guests = true
 
     func run() throws {
@@ -39,8 +39,8 @@ struct Up: ParsableCommand {
 enum LabWords {
     static func limits(_ plan: LabPlan) -> String {
         plan.keepsLimits
-            ? "The limits on flapping [FAULT-7] and boot loops [FAULT-8] are in force, as in production."
-            : "In this lab the limits on flapping [FAULT-7] and boot loops [FAULT-8] are OFF (removal-limit "
+            ? "The limits on flapping [FAULT-7] and boot loops [FAULT-8] are on, as in production."
+            : "This lab turns OFF the limits on flapping [FAULT-7] and boot loops [FAULT-8] (removal-limit "
                 + "= 0, self-fence-limit = 0)."
     }
 }

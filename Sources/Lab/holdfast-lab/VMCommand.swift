@@ -6,13 +6,13 @@ import LabWorld
 struct VMCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "vm",
-        abstract: "Put a pool of virtual machines through resets, hangs and panics of real kernels.",
+        abstract: "Test a pool of emulated hosts with resets, hangs and panics of real kernels.",
         discussion: """
-            Each host is an emulated machine (QEMU, without KVM) with one of Debian's kernels, the real programs, a \
-            statefile on a shared disk or on a real iSCSI or NFS server, and a watchdog: softdog with the cloud \
-            kernel, an i6300esb card with the full one. After each trial the pool has to become whole again, and the \
-            guests' disks are checked. scripts/install-vm-deps.sh fetches what is needed. Exit status 75: something \
-            was late, and this computer is too busy to emulate VMs in time.
+            Each host is emulated by QEMU, without KVM, and runs a Debian kernel and the real Holdfast programs. \
+            The statefile is on a shared disk or on a real iSCSI or NFS server. The watchdog is softdog with the \
+            cloud kernel and an i6300esb card with the full kernel. After each trial the pool must recover, and \
+            the guests' disks are checked. scripts/install-vm-deps.sh installs the dependencies. Exit status 75 \
+            means that a step timed out and this computer is too busy to emulate the hosts.
 
             Example: sudo holdfast-lab vm --trial sysrq --trial daemon-killed
             """
@@ -26,7 +26,7 @@ struct VMCommand: ParsableCommand {
     @Option(help: "How many hosts, 2 to 4.")
     var hosts = 3
 
-    @Option(help: "The statefile on a block device that all share (file) or on a real server (iscsi, nfs).")
+    @Option(help: "Where the statefile is: a shared block device (file) or a real server (iscsi, nfs).")
     var statefile: LabStatefile = .file
 
     @Option(help: "Timing: fast, default or conservative. Emulation is too slow for fast on a busy computer.")
@@ -34,26 +34,26 @@ struct VMCommand: ParsableCommand {
 
     @Option(
         name: .customLong("trial"),
-        help: "Only this trial (may be given more than once; they are played in this order)."
+        help: "Run only this trial. Repeat the option to run several in the given order."
     )
     var trials: [String] = []
 
-    @Flag(help: "Go on without waiting until the pool is whole again; it has to be at the end.")
+    @Flag(help: "Wait for the pool to recover only after the last trial.")
     var hurry = false
 
-    @Option(help: "The folder with holdfastd, holdfast-manager and the others (usual: this program's own).")
+    @Option(help: "The folder with the Holdfast programs (default: this program's folder).")
     var binaries: String?
 
-    @Flag(help: "The VMs count time by what they executed: for figures on a busy computer.")
+    @Flag(help: "Derive the hosts' clocks from executed instructions, to measure on a busy computer.")
     var steadyClocks = false
 
-    @Flag(help: "The watchdog cannot be stopped once it counts, as drivers do with nowayout=1.")
+    @Flag(help: "Make the watchdog unstoppable once it is armed (nowayout=1).")
     var nowayout = false
 
-    @Flag(help: "Print one JSON line a trial.")
+    @Flag(help: "Print one JSON line per trial.")
     var json = false
 
-    @Flag(help: "Keep the lab's folder also when all went well.")
+    @Flag(help: "Keep the lab's folder even if all checks pass.")
     var keep = false
 
     private func plan() throws(LabError) -> VMPlan {
@@ -86,7 +86,7 @@ struct VMCommand: ParsableCommand {
                 if error.description == Interrupt.sentence { throw error }
                 Terminal.complain("holdfast-lab: \(error)")
             }
-            // Whatever ended it: a machine that ran twice is never taken for something that was only late.
+            // Always run the checker, so that a VM that ran twice is never reported as a mere timeout.
             isInDoubt = Checker.report(directory: plan.lab.directory).isInDoubt
             isSlow = isTooSlow(drill)
             keepsFolder = keep || !isWell || isInDoubt
@@ -95,20 +95,20 @@ struct VMCommand: ParsableCommand {
         if isInDoubt { throw BadEnd.code(isInDoubt: true) }
         if isWell { return }
         guard isSlow else { throw BadEnd.code(isInDoubt: false) }
-        Terminal.complain("holdfast-lab: this computer is too slow to emulate VMs in time: no verdict")
+        Terminal.complain("holdfast-lab: this computer is too slow to emulate the hosts: no verdict")
         throw ExitCode(75)
     }
 
-    /// Boots the pool and puts it through all of these; whether everything was as it has to be.
+    /// Boots the pool, runs the trials and returns whether all of them passed.
     private func play(_ chosen: [VMTrial], _ drill: VMDrill) throws(LabError) -> Bool {
         let began = LabClock.now
         let boots = steadyClocks ? true : try drill.boots(within: VMCommand.longestBoot)
         guard boots else {
-            throw LabError("the VMs did not boot within \(Int(VMCommand.longestBoot)) s")
+            throw LabError("the hosts did not boot within \(Int(VMCommand.longestBoot)) s")
         }
         try drill.form()
         drill.formedAfter = Double(LabClock.now - began) / 1e9
-        say("pool of \(hosts) VMs (\(kernel.rawValue) kernel) formed after \(seconds(since: began))")
+        say("pool of \(hosts) hosts (\(kernel.rawValue) kernel) formed after \(seconds(since: began))")
         var isWell = true
         for (index, trial) in chosen.enumerated() {
             let waits = !hurry || index == chosen.count - 1
@@ -117,11 +117,9 @@ struct VMCommand: ParsableCommand {
         return isWell
     }
 
-    /// Whether the VMs boot slowly, or others want more than this computer has, the VMs' own demand
-    /// aside.
+    /// Whether the hosts booted slowly, or other processes overload this computer.
     ///
-    /// Emulated VMs are then late by seconds, and hosts that are late by seconds have to fence
-    /// themselves.
+    /// Emulated hosts then lag by seconds, which forces them to fence themselves.
     private func isTooSlow(_ drill: VMDrill) -> Bool {
         if drill.formedAfter > VMCommand.longestForming * Double(hosts) { return true }
         let load = FileTree.text("/proc/loadavg")?.split(separator: " ").first.flatMap { Double($0) } ?? 0
@@ -137,9 +135,11 @@ struct VMCommand: ParsableCommand {
         return trials.isEmpty ? known : trials.compactMap { name in known.first { $0.name == name } }
     }
 
-    /// Three VMs on two idle cores boot in less than 15 s.
+    /// Three hosts on two idle cores boot in less than 15 s.
     private static let longestBoot = 75.0
-    /// For each machine; one that needs more also needs seconds to start a program.
+    /// Seconds per host.
+    ///
+    /// A host that is slower than this also needs seconds to start a program.
     private static let longestForming = 15.0
 
     private struct Line: Encodable {
@@ -152,17 +152,17 @@ struct VMCommand: ParsableCommand {
         var writes: Int
     }
 
-    /// One trial, and, where it waits, the way back to a whole pool; whether both went as they should.
+    /// Runs one trial and, if `waits` is set, waits for recovery; returns whether both succeeded.
     private func play(_ trial: VMTrial, _ drill: VMDrill, waits: Bool) throws(LabError) -> Bool {
         var outcome = try trial.run(drill)
         let obstacle = waits ? try drill.obstacleAfterWaiting(seconds: 300) : nil
         if let obstacle {
-            outcome.seen += "; the pool is not whole after 300 s: \(obstacle)"
+            outcome.seen += "; the pool is not healthy after 300 s: \(obstacle)"
             outcome.isAsExpected = false
         }
         let report = Checker.report(directory: drill.pool.plan.lab.directory)
         if !report.isClean {
-            outcome.seen += "; checker: \(report.findings.first?.sentence ?? "nothing to judge")"
+            outcome.seen += "; checker: \(report.findings.first?.sentence ?? "nothing to check")"
             outcome.isAsExpected = false
         }
         let line = Line(

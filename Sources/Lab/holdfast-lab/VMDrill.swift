@@ -6,13 +6,13 @@ import LabPlatform
 import LabWorld
 import PoolModel
 
-/// A pool of virtual machines that is put through one trial after the other, and watched from outside.
+/// Runs trials on a pool of emulated hosts and watches the pool from outside.
 final class VMDrill {
     let pool: VMPool
     let timing: Timing
     private let writes: WriteLogTail
     private let interrupt: Interrupt
-    /// Seconds from power on to a whole pool with its VMs; 0 before.
+    /// Seconds from power-on until the pool was healthy and ran its VMs; 0 until then.
     var formedAfter = 0.0
 
     init(_ plan: VMPlan, interrupt: Interrupt) throws(LabError) {
@@ -32,17 +32,19 @@ final class VMDrill {
 
     private var plan: LabPlan { pool.plan.lab }
 
-    /// How much longer all may take: VMs with clocks of their own are late, not slow.
+    /// The factor for all timeouts.
+    ///
+    /// Hosts with steady clocks fall behind real time.
     private var patience: Double { pool.plan.hasSteadyClocks ? 4 : 1 }
 
-    /// The lab's time so many seconds from now.
+    /// The lab time at which a timeout that starts now expires.
     private func deadline(_ seconds: Double) -> Int64 { LabClock.now + Int64(seconds * patience * 1e9) }
 
     func host(_ number: Int) -> VMHost { pool.hosts[number - 1] }
 
-    // MARK: how the pool is
+    // MARK: Pool state
 
-    /// What a host's daemon says of itself; nil when it says nothing.
+    /// The status of a host's daemon, or nil if there is no recent one.
     func status(of host: VMHost) -> StatusReport? {
         let oldest = Int64(3 * patience * 1e9)
         let isFresh = { (host.newestReport?.at ?? 0) > LabClock.now - oldest }
@@ -52,13 +54,13 @@ final class VMDrill {
         return try? LabJSON.decode(StatusReport.self, from: report.line)
     }
 
-    /// When the lease ends that a host's daemon told of last, on its own boot clock.
+    /// The end of the lease that the host's daemon last reported, on the host's boot clock.
     func lastLeaseEnd(of host: VMHost) -> Int64? {
         guard let line = host.lastReport else { return nil }
         return (try? LabJSON.decode(StatusReport.self, from: line))?.lease.untilNanoseconds
     }
 
-    /// What keeps the pool from being whole; empty when nothing does.
+    /// Why the pool is not healthy, or nil if it is.
     private func obstacle(vms: [String]) -> String? {
         for host in pool.hosts {
             guard let status = status(of: host) else { return "\(host.name) does not answer" }
@@ -75,23 +77,23 @@ final class VMDrill {
         return silent.isEmpty ? nil : "not running: \(silent.joined(separator: ", "))"
     }
 
-    /// Waits until every host is a member and every machine runs; what is missing at the end, nil
-    /// when nothing is.
+    /// Waits until every host is a member and every VM runs.
+    ///
+    /// Returns the remaining problem on timeout, otherwise nil.
     func obstacleAfterWaiting(seconds: Double, vms: [String]? = nil) throws(LabError) -> String? {
         let deadline = deadline(seconds)
         while let obstacle = obstacle(vms: vms ?? self.vms) {
             try interrupt.check()
             try checkPrograms()
             guard LabClock.now < deadline else { return obstacle }
-            // An emulated kernel now and then hangs in the calibration of its timers, before
-            // anything of ours runs.
+            // An emulated kernel sometimes hangs in timer calibration, before any Holdfast program runs.
             for host in pool.hosts where host.hangsInBoot(longerThan: 90) { host.powerCycle() }
             pool.look(milliseconds: 300)
         }
         return nil
     }
 
-    /// Nothing is to be waited for where a program cannot even be loaded.
+    /// Fails at once if a host cannot load its programs.
     private func checkPrograms() throws(LabError) {
         for host in pool.hosts {
             guard let line = host.text(with: "ended with 127", since: 0) else { continue }
@@ -100,19 +102,19 @@ final class VMDrill {
         }
     }
 
-    /// Waits until every host is a member and every machine runs.
+    /// Waits until every host is a member and every VM runs.
     func waitUntilWhole(seconds: Double, vms: [String]) throws(LabError) {
         guard let obstacle = try obstacleAfterWaiting(seconds: seconds, vms: vms) else { return }
-        throw LabError("the pool is not whole after \(Int(seconds)) s: \(obstacle)")
+        throw LabError("the pool is not healthy after \(Int(seconds)) s: \(obstacle)")
     }
 
-    /// The VMs that the pool cares for.
+    /// The VMs that the pool manages.
     var vms: [String] { plan.guests.map(\.name) }
 
-    /// Whether every machine's kernel and first program started in this time.
+    /// Whether every host starts its kernel and init script within the timeout.
     func boots(within seconds: Double) throws(LabError) -> Bool {
         try wait(seconds: seconds) {
-            // One that hangs in the calibration of its timers while others are up is started again.
+            // Reset a host that hangs in timer calibration while others are up.
             if pool.hosts.contains(where: { $0.bootCount > 0 }) {
                 for host in pool.hosts where host.hangsInBoot(longerThan: 40) { host.powerCycle() }
             }
@@ -136,19 +138,19 @@ final class VMDrill {
         try waitUntilWhole(seconds: 180, vms: vms)
     }
 
-    /// On which host a machine wrote last.
+    /// The host on which the VM last wrote.
     func writer(of vm: String) -> String? {
         _ = writes.more()
         return writes.newest[vm]?.path
     }
 
-    /// Resets every host, for the next trial, after one that went wrong.
+    /// Resets every host, so that the next trial can run after a failed one.
     func powerCycle() throws(LabError) {
         for host in pool.hosts { host.powerCycle() }
         try waitUntilWhole(seconds: 300, vms: vms)
     }
 
-    // MARK: what trials do
+    // MARK: Actions for trials
 
     /// Runs a command that has to succeed.
     func order(_ host: VMHost, _ command: String, seconds: Double = 60) throws(LabError) {
@@ -160,12 +162,12 @@ final class VMDrill {
         }
     }
 
-    /// Has the pool fence a host.
+    /// Asks the pool to fence a host.
     func fence(_ host: VMHost) throws(LabError) {
         try order(self.host(1), "holdfast host fence \(host.name) --yes --by holdfast-lab")
     }
 
-    /// Looks on until something is so; false when the time is over.
+    /// Polls until the condition holds; returns false on timeout.
     func wait(seconds: Double, until isSo: () throws(LabError) -> Bool) throws(LabError) -> Bool {
         let deadline = deadline(seconds)
         while try !isSo() {
@@ -176,17 +178,17 @@ final class VMDrill {
         return true
     }
 
-    /// Starts something that may take the command line of the host with it.
+    /// Starts a command in the background, because it may hang or kill the host's shell.
     func launch(_ host: VMHost, _ command: String) throws(LabError) {
         try order(host, "(sleep 0.5; echo 'LAB: begins' >/dev/console; \(command)) >/dev/null 2>&1 &")
     }
 
-    /// When what was launched at `since` began, as the host's console says.
+    /// When the command launched at `since` started, according to the host's console.
     func beginning(of host: VMHost, since: Int64) -> Int64 {
         host.line(with: "LAB: begins", since: since) ?? since
     }
 
-    /// Waits for the end of a host.
+    /// Waits until the host is reset.
     func waitForEnd(of host: VMHost, since: Int64, seconds: Double) throws(LabError)
         -> (how: VMHappening.End, at: Int64)?
     {
@@ -200,7 +202,7 @@ final class VMDrill {
         return found
     }
 
-    /// Looks on for a while; the hosts that ended meanwhile.
+    /// Polls for the given time and returns the hosts that were reset.
     func watch(seconds: Double, since: Int64) throws(LabError) -> [String] {
         let deadline = LabClock.now + Int64(seconds * 1e9)
         while LabClock.now < deadline {

@@ -2,30 +2,28 @@ import LabPlatform
 import LabWorld
 import PoolModel
 
-/// One thing that is done to a pool of virtual machines, and what has to come of it.
+/// One test on a pool of emulated hosts, with its expected outcome.
 struct VMTrial {
-    /// What came of it.
     struct Outcome {
         var seen: String
-        /// From the fault to what was seen.
+        /// The time from the fault to the observed outcome.
         var seconds: Double
         var isAsExpected: Bool
     }
 
-    /// How it is asked for.
+    /// The name for `--trial`.
     var name: String
-    /// What has to come of it, with its bound.
+    /// The expected outcome, with its time limit.
     var expected: String
-    /// Does it.
     var run: (VMDrill) throws(LabError) -> Outcome
 }
 
 /// The trials, and how they are judged.
 enum VMTrials {
-    /// Those that this pool can be put through.
+    /// The trials that this pool supports.
     static func all(_ drill: VMDrill) -> [VMTrial] {
         let isSoftdog = drill.pool.plan.kernel == .cloud
-        // That it resets an unfed host all the same is for the second one to show.
+        // The second trial shows that this watchdog still resets a host that stops feeding it.
         if drill.pool.plan.hasNoWayOut { return [noWayOut(drill), stopped(drill), sysrq(drill)] }
         var trials = [killed(drill), sysrq(drill)]
         if drill.pool.plan.cagedHost != nil { trials.append(watchdogOnly(drill)) }
@@ -37,7 +35,9 @@ enum VMTrials {
         return trials + [toldAfterwards(drill), watchdogTest(drill)]
     }
 
-    /// The host that trials strike; the last one of three is caged (neither sysrq nor reboot(2) resets it).
+    /// The host that the trials target.
+    ///
+    /// The last of three hosts is caged: neither sysrq nor reboot(2) resets it.
     static let victim = 2
 
     /// What a bound is measured from.
@@ -46,26 +46,26 @@ enum VMTrials {
         case fault
         /// The line with which the launched program announced itself.
         case launch
-        /// The word of `holdfast watchdog test` that the device is armed.
+        /// The message of `holdfast watchdog test` that the device is armed.
         case armed
-        /// The daemon's own word that it fences this host, which has to be there.
+        /// The daemon's self-fence message, which must appear.
         case fence
     }
 
-    /// Emulated VMs on a busy computer are late by this much.
+    /// Seconds that an emulated host may lag on a busy computer.
     static let slack = 1.0
 
-    /// The longest that the fence ladder may take, and what emulation adds.
+    /// The time limit of the fence sequence, plus slack for emulation.
     static func fenceSequence(_ drill: VMDrill) -> Double {
         drill.timing.fenceLimit.inSeconds + slack
     }
 
-    /// The longest from the last feed to the watchdog's reset, and what emulation adds.
+    /// The time limit from the last feed to the watchdog reset, plus slack for emulation.
     static func watchdogBound(_ drill: VMDrill) -> Double {
         (drill.timing.watchdog + drill.timing.feedPeriod).inSeconds + slack
     }
 
-    /// Waits for the end of the host and says whether it came in time and in one of these ways.
+    /// Waits for the host's reset and checks its time and its cause.
     static func judge(
         _ drill: VMDrill,
         _ host: VMHost,
@@ -93,7 +93,7 @@ enum VMTrials {
                 outcome.isAsExpected = false
                 return outcome
             }
-            // By the machine's own clocks where they tell: a busy computer shows its console late.
+            // Prefer the host's own clocks, because a busy computer delays the console output.
             outcome.seconds =
                 end.how.kernelWords.flatMap { host.seconds(from: fenceWords, toKernel: $0, since: since) }
                 ?? Double(end.at - told) / 1e9
@@ -102,18 +102,17 @@ enum VMTrials {
         return outcome
     }
 
-    /// With these words a daemon announces that it fences its host.
+    /// The message that a daemon logs when it fences its host.
     private static let fenceWords = "this host stops itself"
 
-    /// The outcome of a trial that nobody was to be reset by.
+    /// The outcome of a trial in which no host may be reset.
     static func unharmed(_ ended: [String], since: Int64) -> VMTrial.Outcome {
         VMTrial.Outcome(
-            seen: ended.isEmpty ? "nobody was reset" : "reset: \(ended.joined(separator: ", "))",
+            seen: ended.isEmpty ? "no host was reset" : "reset: \(ended.joined(separator: ", "))",
             seconds: Double(LabClock.now - since) / 1e9,
             isAsExpected: ended.isEmpty
         )
     }
 
-    /// Seconds for people.
     static func words(_ seconds: Double) -> String { Timeline.short(seconds) }
 }

@@ -3,12 +3,12 @@ import LabPlatform
 import LabWorld
 import PoolModel
 
-// What can be read after the boot that follows a fence.
+// Trials of what a host reports after it was fenced and has rebooted.
 extension VMTrials {
     static func toldAfterwards(_ drill: VMDrill) -> VMTrial {
         VMTrial(
             name: "told-afterwards",
-            expected: "after a fence every host tells reason and time, and the flight recording replays"
+            expected: "after a fence every host reports the reason and time, and the flight recording replays"
         ) { drill throws(LabError) in
             let host = drill.host(victim)
             let since = LabClock.now
@@ -25,26 +25,26 @@ extension VMTrials {
             if host.line(with: "this host fenced itself; its last words: fenced itself at 20", since: end.at)
                 == nil
             {
-                wrong.append("\(host.name) does not tell it in its log")
+                wrong.append("\(host.name) did not log the fence")
             }
             if let trouble = try recordingTrouble(drill, host) { wrong.append(trouble) }
             return VMTrial.Outcome(
                 seen: wrong.isEmpty
-                    ? "told by all, replayed with the same decisions" : wrong.joined(separator: "; "),
+                    ? "reported by all, replayed with the same decisions" : wrong.joined(separator: "; "),
                 seconds: Double(LabClock.now - since) / 1e9,
                 isAsExpected: wrong.isEmpty
             )
         }
     }
 
-    /// Takes the newest recording of a fence off the host's disk and plays it; what is wrong with it.
+    /// Replays the newest recording of a fence from the host's disk and returns the problem, if any.
     private static func recordingTrouble(_ drill: VMDrill, _ host: VMHost) throws(LabError) -> String? {
         let folder = "/state/holdfast/flight"
         let newest = "ls \(folder) 2>/dev/null | grep self-fence | tail -n 1"
         let listing = drill.pool.ask(host, newest)?.output ?? ""
         guard let name = listing.split(separator: "\n").last else { return "there is no flight recording" }
         let file = drill.pool.plan.lab.directory + "/" + name
-        // The journal was played when the host booted: what is on the disk is whole.
+        // The host replayed the file system's journal when it booted, so the image is consistent.
         let image = LabPaths(root: drill.pool.plan.lab.directory).host(host.name).root + "/state.img"
         let inside = folder.dropFirst("/state".count)
         try Processes.run("/usr/sbin/debugfs", ["-R", "dump \(inside)/\(name) \(file)", image])
@@ -63,7 +63,7 @@ extension VMTrials {
         return VMTrial(
             name: "watchdog-test",
             expected:
-                "'holdfast watchdog test' on a host that left: reset within \(words(bound)), told by 'info'"
+                "'holdfast watchdog test' on a host that left: reset within \(words(bound)), reported by 'info'"
         ) { drill throws(LabError) in
             let host = drill.host(victim)
             let refused = drill.pool.ask(host, "holdfast watchdog test --yes --config /lab/holdfast.toml")
@@ -96,7 +96,7 @@ extension VMTrials {
             let told =
                 drill.pool.ask(host, "holdfast watchdog info --config /lab/holdfast.toml")?.output ?? ""
             let line = told.split(separator: "\n").first { $0.hasPrefix("last test: ") }.map(String.init)
-            outcome.seen += "; \(line ?? "'info' tells nothing: \(told)")"
+            outcome.seen += "; \(line ?? "'info' reports no test: \(told)")"
             outcome.isAsExpected = outcome.isAsExpected && line?.contains("reset this host after") == true
             return outcome
         }

@@ -3,11 +3,11 @@ import LabPlatform
 import LabWorld
 import PoolModel
 
-// What ends in a fence by the daemon itself.
+// Trials of self-fencing by the daemon.
 extension VMTrials {
     static func sysrq(_ drill: VMDrill) -> VMTrial {
         let bound = fenceSequence(drill)
-        return VMTrial(name: "sysrq", expected: "reset by sysrq within \(words(bound)) of its end of lease") {
+        return VMTrial(name: "sysrq", expected: "reset by sysrq within \(words(bound)) of lease expiry") {
             drill throws(LabError) in
             let host = drill.host(victim)
             let hadGuests = drill.status(of: host)?.hasGuests ?? true
@@ -38,7 +38,7 @@ extension VMTrials {
         let bound = drill.timing.grace.inSeconds + fenceSequence(drill)
         return VMTrial(
             name: "storage-of-one",
-            expected: "its statefile hangs: reset by sysrq within \(words(bound))"
+            expected: "one host's statefile hangs: reset by sysrq within \(words(bound))"
         ) {
             drill throws(LabError) in
             let since = LabClock.now
@@ -52,7 +52,7 @@ extension VMTrials {
         let hanging = drill.timing.grace.inSeconds * 2
         return VMTrial(
             name: "storage-of-all",
-            expected: "every statefile hangs for \(words(hanging)): nobody is reset"
+            expected: "every statefile hangs for \(words(hanging)): no host is reset"
         ) {
             drill throws(LabError) in
             let since = LabClock.now
@@ -69,7 +69,7 @@ extension VMTrials {
         return VMTrial(
             name: "file-system-hung",
             expected:
-                "the daemon's own files hang: nothing for \(words(quiet)); then, fenced, sysrq within \(words(bound))"
+                "the daemon's files hang: no reset for \(words(quiet)); when fenced, sysrq within \(words(bound))"
         ) { drill throws(LabError) in
             let host = drill.host(victim)
             let since = LabClock.now
@@ -80,12 +80,12 @@ extension VMTrials {
             guard let status = drill.status(of: host), status.phase == .member,
                 status.lease.leftMilliseconds ?? 0 > 0
             else {
-                let seen = "its daemon stands still, or is no member any more"
+                let seen = "its daemon hangs or is no longer a member"
                 return VMTrial.Outcome(seen: seen, seconds: quiet, isAsExpected: false)
             }
             try drill.fence(host)
             var outcome = try judge(drill, host, since: since, by: [.sysrq], from: .fence, bound: bound)
-            outcome.seen = "nothing, then " + outcome.seen
+            outcome.seen = "no reset during the hang, then " + outcome.seen
             return outcome
         }
     }
@@ -109,7 +109,7 @@ extension VMTrials {
                     return status?.phase == .member && status?.incarnation.nonce != nonce
                 }
                 guard isBack else {
-                    throw LabError("the daemon of \(host.name) is no member after crash \(crash)")
+                    throw LabError("the daemon of \(host.name) is not a member after crash \(crash)")
                 }
             }
             var outcome = try judge(drill, host, since: since, by: [.sysrq], from: .fence, bound: bound)

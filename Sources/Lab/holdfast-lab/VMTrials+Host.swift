@@ -3,13 +3,13 @@ import LabPlatform
 import LabWorld
 import PoolModel
 
-// What happens to a daemon or to the whole host under it.
+// Trials in which a daemon or its whole host fails.
 extension VMTrials {
     static func killed(_ drill: VMDrill) -> VMTrial {
         let watched = (drill.timing.watchdog * 2).inSeconds
         return VMTrial(
             name: "daemon-killed",
-            expected: "SIGKILL: the same view after \(words(watched)), nobody is reset"
+            expected: "SIGKILL: the same view after \(words(watched)), no host is reset"
         ) {
             drill throws(LabError) in
             let host = drill.host(victim)
@@ -54,7 +54,7 @@ extension VMTrials {
             let since = LabClock.now
             let host = drill.host(victim)
             drill.pool.markClock(of: host)
-            // Right after a renewal, so that the newest status tells of the last lease.
+            // Start right after a renewal, so that the newest status shows the last lease.
             let full = timing.grace.inMilliseconds - 250
             _ = try drill.wait(seconds: 20) {
                 drill.status(of: host)?.lease.leftMilliseconds ?? 0 > full
@@ -93,7 +93,7 @@ extension VMTrials {
         }
     }
 
-    /// softdog stands still with the kernel that panicked (seen): the kernel has to reset by itself.
+    /// softdog was seen to stop when the kernel panics, so the kernel must reset the host itself.
     static func panicWithTimeout(_ drill: VMDrill) -> VMTrial {
         let bound = 2 + slack
         return VMTrial(
@@ -111,12 +111,12 @@ extension VMTrials {
     /// An emulated processor takes a minute or two to fill the memory.
     static func memory(_ drill: VMDrill) -> VMTrial {
         let watched = drill.timing.grace.inSeconds * 2
-        return VMTrial(name: "memory-exhausted", expected: "a hog until the kernel ends it: nobody is reset")
+        return VMTrial(name: "memory-exhausted", expected: "the kernel kills a memory hog: no host is reset")
         {
             drill throws(LabError) in
             let host = drill.host(victim)
             let since = LabClock.now
-            // Keeps the last line, which never ends.
+            // tail buffers the last line, which never ends.
             try drill.launch(host, "tail /dev/zero")
             let isOver = try drill.wait(seconds: 240) {
                 host.end(since: since) != nil || host.line(with: "Killed process", since: since) != nil
@@ -129,7 +129,7 @@ extension VMTrials {
             var outcome = unharmed(ended, since: since)
             if let hog = host.text(with: "Killed process", since: since), !hog.contains("(tail)") {
                 outcome.isAsExpected = false
-                outcome.seen += ", but the kernel ended another one: \(hog)"
+                outcome.seen += ", but the kernel killed another process: \(hog)"
             }
             return outcome
         }

@@ -3,14 +3,14 @@ import LabPlatform
 import LabWorld
 import PoolModel
 
-// A watchdog that cannot be stopped once it counts (docs/decisions/0061).
+// Trials with a watchdog that cannot be stopped once it is armed (docs/decisions/0061).
 extension VMTrials {
-    /// Each step lasts longer than the watchdog waits: whoever forgets to feed it is seen.
+    /// Each step lasts longer than the watchdog timeout, so a missed feed causes a reset.
     static func noWayOut(_ drill: VMDrill) -> VMTrial {
         VMTrial(
             name: "nowayout",
             expected:
-                "left, daemon killed, left again, daemon stopped and started: fed all the time, nobody is reset"
+                "leave, kill the daemon, leave again, stop and start it: the watchdog is fed and no host is reset"
         ) { drill throws(LabError) in
             let host = drill.host(victim)
             let since = LabClock.now
@@ -29,18 +29,18 @@ extension VMTrials {
                     try drill.order(drill.host(1), "holdfast vm start \(vm) --by holdfast-lab")
                 }
                 if host.line(with: "feeds it until the daemon is started anew", since: since) == nil {
-                    seen.append("nothing was left behind to feed it")
+                    seen.append("no process stayed behind to feed the watchdog")
                 }
             }
             return VMTrial.Outcome(
-                seen: seen.isEmpty ? "nobody was reset" : seen.joined(separator: ", "),
+                seen: seen.isEmpty ? "no host was reset" : seen.joined(separator: ", "),
                 seconds: Double(LabClock.now - since) / 1e9,
                 isAsExpected: seen.isEmpty
             )
         }
     }
 
-    /// What is done to the host, one after the other.
+    /// The steps of the trial, in order.
     private enum LeaveStep: String, CaseIterable {
         case left
         case daemonKilled = "its daemon was killed"

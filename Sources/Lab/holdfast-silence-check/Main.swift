@@ -2,12 +2,13 @@ import Glibc
 import LinuxPlatform
 import PoolModel
 
-/// One host of a network in which silence is measured; Benchmarks/silence.sh starts one in each namespace.
+/// One host in a measurement of heartbeat gaps.
 ///
-/// It sends heartbeats when `holdfastd` does, to all its peers, over the sockets of `holdfastd`. At the end
-/// it prints how long it did not hear each of them, and what it could not send.
+/// Benchmarks/silence.sh starts one in each namespace. It sends heartbeats to all peers with the schedule and
+/// socket code of `holdfastd`. At the end it prints each peer's longest silence and the number of failed
+/// sends.
 ///
-/// Exit status: 0 measured, 2 it could not.
+/// The exit status is 0 on success and 2 on failure.
 @main
 struct SilenceCheck {
     static func main() {

@@ -11,7 +11,7 @@ struct MeasuringHost: ~Copyable {
         var end: MonotonicInstant
     }
 
-    /// The bytes of a heartbeat in a pool of 64 where each hears each.
+    /// The size of a heartbeat in a fully connected pool of 64 hosts.
     private static let heartbeatBytes = 904
 
     private let plan: MeasuringPlan
@@ -86,7 +86,7 @@ struct MeasuringHost: ~Copyable {
         peers[row].heardAt = now
     }
 
-    /// In the order in which the engine loop sends.
+    /// Sends in the same order as the engine loop.
     private mutating func broadcast() {
         let datagram = [UInt8](repeating: 0x48, count: MeasuringHost.heartbeatBytes)
         for row in 0..<plan.hostCount where row != plan.own.row {

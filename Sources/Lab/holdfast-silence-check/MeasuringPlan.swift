@@ -2,14 +2,14 @@ import LinuxPlatform
 import NodeRuntime
 import PoolModel
 
-/// What one host of the measurement does, from its command line.
+/// The settings of one measuring host, from its command line.
 struct MeasuringPlan {
-    /// Its row.
+    /// This host's index.
     var own = HostIndex(0)
     var hostCount = 64
     var networkCount = 1
     var timing = TimingChoice.standard
-    /// Measured from then, in seconds since 1970.
+    /// The start of the measurement, in seconds since 1970.
     var start: Int64 = 0
     var end: Int64 = 0
     var sendRoom = SendRoom.ofSocket
@@ -18,7 +18,7 @@ struct MeasuringPlan {
         "usage: holdfast-silence-check own=ROW from=SECONDS until=SECONDS [hosts=64] [networks=1] [profile=default]"
         + " [buffer=large|ordinary]"
 
-    /// Nil for what is not understood.
+    /// Returns nil if the arguments are invalid.
     init?(_ words: some Sequence<String>) {
         for word in words {
             let parts = word.split(separator: "=", maxSplits: 1).map(String.init)
@@ -52,7 +52,7 @@ struct MeasuringPlan {
         return true
     }
 
-    /// The address of a row on a network, as the script gives it.
+    /// The address that the script assigns to a host on a network.
     static func address(of row: Int, on network: Int) -> SocketAddress? {
         SocketAddress("10.90.\(network).\(row + 1)", defaultPort: 7694)
     }

@@ -40,7 +40,7 @@ int clab_bind(const char *source, const char *target);
 int clab_detach(const char *target);
 /// prctl(PR_SET_CHILD_SUBREAPER).
 int clab_become_subreaper(void);
-/// prctl(PR_SET_PDEATHSIG, SIGKILL), and an answer whether `parent` is still the parent.
+/// prctl(PR_SET_PDEATHSIG, SIGKILL); fails if `parent` is no longer the parent.
 int clab_die_with_parent(pid_t parent);
 /// SCHED_RR with `priority`, not inherited by children.
 int clab_realtime(int priority);
@@ -52,7 +52,7 @@ int clab_next_signal(int descriptor);
 pid_t clab_reap(int *status);
 /// Nanoseconds since the boot, time slept included and never slewed: the clock of events and records.
 int64_t clab_boottime(void);
-/// O_RDWR past the page cache, each write on the medium before it returns: flags that need _GNU_SOURCE.
+/// O_RDWR | O_DIRECT | O_DSYNC, which needs _GNU_SOURCE.
 int clab_direct_flags(void);
 /// The boot sector of a libvirt guest (boot_guest.S), 512 bytes that live for ever.
 const uint8_t *clab_boot_guest_code(void);

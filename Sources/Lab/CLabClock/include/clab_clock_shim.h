@@ -1,3 +1,3 @@
-// Nothing is called by name: libholdfast-lab-clock.so is preloaded into the programs of a host of the lab and
-// stands before the C library's clock_gettime.
+// This header declares nothing. libholdfast-lab-clock.so is preloaded into a lab host's programs and
+// overrides the C library's clock_gettime.
 #pragma once

@@ -1,13 +1,14 @@
 import LabPlatform
 
 extension LabPlan {
-    /// The VMs as libvirt has them.
+    /// The VMs as libvirt guests.
     package var libvirtGuests: [LibvirtGuest] {
         guests.enumerated().map { LibvirtGuest(name: $0.element.name, number: $0.offset + 1) }
     }
 
-    /// How long a guest may take from the order until it writes: an emulated PC on a busy machine takes its
-    /// time.
+    /// The time limit from a start order to the guest's first write.
+    ///
+    /// An emulated PC starts slowly on a busy machine.
     package var guestSeconds: Double { driver == .libvirt ? 45 : 2 }
 }
 

@@ -1,16 +1,13 @@
 package import LabPlatform
 
-/// A machine of the lab under libvirt: an emulated PC that boots from one sector and writes the same records
+/// A VM of the lab under libvirt: an emulated PC that boots from one sector and writes the same records
 /// as any guest of the lab.
 package struct LibvirtGuest: Sendable {
-    /// The machine's name.
     package let name: String
-    /// Tells it from the lab's other VMs: from 1.
+    /// Its unique number among the lab's VMs, from 1.
     package let number: Int
-    /// Its memory in MiB.
     package var memoryMebibytes = 8
 
-    /// The machine with this name and number.
     package init(name: String, number: Int) {
         self.name = name
         self.number = number
@@ -24,7 +21,7 @@ package struct LibvirtGuest: Sendable {
 
     /// The definition, the same on each host.
     ///
-    /// Both disks have a place in the order of boot: the BIOS leaves out those that have none.
+    /// Both disks have a boot order, because the BIOS ignores disks without one.
     package var definition: String {
         """
         <domain type='qemu'>
@@ -76,7 +73,9 @@ package struct LibvirtGuest: Sendable {
 }
 
 extension GuestRecord {
-    /// The record whose number and run the boot sector fills in: they stand where boot_guest.S has them.
+    /// The record template.
+    ///
+    /// The boot sector fills in the counter and run id at the offsets that boot_guest.S defines.
     static func bootText(vm: String, host: String, boot: String) -> String {
         "holdfast-guest/1 counter=0000000000 run=0000000000000000 pid=1 issued=0 machine=\(vm) host=\(host) "
             + "boot=\(boot)\n"

@@ -1,25 +1,27 @@
 package import LabPlatform
 
-/// One host's own libvirtd: its folders, its configuration and the way to start it.
+/// One host's libvirtd: its folders, configuration and start command.
 ///
-/// libvirtd runs in a mount namespace of its own, in which the machine's folders for libvirt are the host's;
-/// whatever libvirtd the machine itself has notices nothing.
+/// It runs in its own mount namespace, where the host's folders replace the machine's libvirt folders. A
+/// libvirtd of the machine itself is not affected.
 package struct LibvirtHome: Sendable {
     /// The host's name, by which two libvirtds tell each other apart.
     package let host: String
-    /// Emptied by each boot of the host; holds sockets and what runs.
+    /// Emptied by each boot of the host; holds sockets and runtime state.
     package let run: String
-    /// Kept over boots.
+    /// Kept across boots.
     package let state: String
     /// The host's address for other hosts.
     package let address: String
-    /// The control port; the fifty above the next carry memory in migrations.
+    /// The control port.
+    ///
+    /// The next fifty ports carry migration data.
     package let port: Int
-    /// Names of all hosts that share the address, for tests on the loopback device: libvirt takes no such
-    /// address for migrations, but a name that leads there.
+    /// The names of all hosts that share the address, for tests on the loopback device.
+    ///
+    /// libvirt refuses to migrate to a loopback address, but accepts a name that resolves to one.
     package var neighbours: [String] = []
 
-    /// The libvirtd of a host with these folders and this address.
     package init(host: String, run: String, state: String, address: String, port: Int = 16_500) {
         self.host = host
         self.run = run
@@ -34,7 +36,7 @@ package struct LibvirtHome: Sendable {
     package var migrationURI: String { "qemu+tcp://\(address):\(port)/system" }
     /// Where its emulators' pid files are.
     package var pidFiles: String { run + "/qemu" }
-    /// What the VMs' definitions name: the host's way to the shared disks, and its own boot images.
+    /// The host's path to the shared disks, in the VMs' definitions.
     package static let images = "/var/lib/libvirt/images"
     /// The host's own boot images, in the VMs' definitions.
     package static let bootImages = "/var/lib/libvirt/boot"
@@ -48,19 +50,21 @@ package struct LibvirtHome: Sendable {
     package static var obstacle: String? {
         guard Processes.isRoot else { return "libvirtd in namespaces of its own needs root" }
         guard BootGuest.code.contains(where: { $0 != 0 }) else {
-            return "the guest's boot sector is for x86-64 VMs"
+            return "the guest's boot sector needs an x86-64 machine"
         }
         let programs = ["/usr/sbin/libvirtd", "/usr/bin/qemu-system-x86_64", "/usr/bin/unshare"]
         guard let missing = programs.first(where: { !FileTree.isExecutable($0) }) else { return nil }
         return "\(missing) is missing: run scripts/install-deps.sh"
     }
 
-    /// Writes folders and files; `shared` and `boot` are what `images` and `bootImages` show.
+    /// Writes folders and files.
+    ///
+    /// `shared` is mounted at `images`, and `boot` at `bootImages`.
     package func prepare(shared: String, boot: String) throws(LabError) {
         for name in ["etc", "lib", "log"] { try FileTree.makeFolder("\(state)/\(name)") }
         for name in ["images", "boot"] { try FileTree.makeFolder("\(state)/lib/\(name)") }
         try FileTree.makeFolder(run)
-        // What libvirt finds out about an emulator takes it half a minute, and holds for every host here.
+        // libvirt needs half a minute to probe an emulator, so all hosts share the result.
         try FileTree.makeFolder(LibvirtHome.cache)
         try FileTree.write(daemonConfiguration, to: state + "/etc/libvirtd.conf")
         try FileTree.write(emulatorConfiguration, to: state + "/etc/qemu.conf")
@@ -116,7 +120,7 @@ package struct LibvirtHome: Sendable {
         lay '\(LibvirtHome.cache)' /var/cache/libvirt
         lay '\(shared)' \(LibvirtHome.images)
         lay '\(boot)' \(LibvirtHome.bootImages)
-        # libvirtd wants a user that only the package with its services makes.
+        # libvirtd needs a user that only its service package creates.
         for file in passwd group; do
             cp "/etc/$file" "/run/libvirt/$file"
             mount --bind "/run/libvirt/$file" "/etc/$file"

@@ -2,7 +2,7 @@ import LabPlatform
 
 /// Writes the archive that a kernel unpacks as its first file system.
 ///
-/// The format is *newc*: a header of 110 characters, the name, the content, each filled up to four bytes
+/// The format is *newc*: a header of 110 characters, the name, the content, each padded to four bytes
 /// (Documentation/driver-api/early-userspace/buffer-format.rst of the kernel).
 struct CpioArchive {
     private let file: Descriptor
@@ -10,7 +10,6 @@ struct CpioArchive {
     private var inode = 0
     private var folders: Set<String> = []
 
-    /// A new archive in this file.
     init(path: String) throws(LabError) {
         file = try Descriptor(path: path, flags: OpenFlags.createNew)
     }
@@ -23,7 +22,7 @@ struct CpioArchive {
         static let device = 0o020600
     }
 
-    /// A folder, and those above it.
+    /// Adds a folder and its parents.
     mutating func add(folder: String) throws(LabError) {
         var built = ""
         for part in folder.split(separator: "/") {
@@ -33,13 +32,12 @@ struct CpioArchive {
         }
     }
 
-    /// A file with this text.
     mutating func add(text: String, as name: String, isProgram: Bool = false) throws(LabError) {
         try add(folder: CpioArchive.folder(of: name))
         try add(name, mode: isProgram ? Mode.program : Mode.text, content: Array(text.utf8))
     }
 
-    /// A file of this machine.
+    /// Adds a copy of a local file.
     mutating func add(copyOf path: String, as name: String) throws(LabError) {
         let source = try Descriptor(path: path, flags: OpenFlags.readOnly)
         guard case .success(let bytes) = source.read(at: 0, count: Int(source.size)) else {
@@ -49,7 +47,6 @@ struct CpioArchive {
         try add(name, mode: Mode.program, content: bytes)
     }
 
-    /// A symbolic link.
     mutating func add(linkTo target: String, as name: String) throws(LabError) {
         try add(folder: CpioArchive.folder(of: name))
         try add(name, mode: Mode.link, content: Array(target.utf8))
@@ -61,7 +58,7 @@ struct CpioArchive {
         try add("dev/console", mode: Mode.device, content: [], device: (5, 1))
     }
 
-    /// Writes the end mark; the size of the archive in bytes.
+    /// Writes the trailer and returns the archive's size in bytes.
     mutating func finish() throws(LabError) -> Int64 {
         try add("TRAILER!!!", mode: 0, content: [])
         return offset

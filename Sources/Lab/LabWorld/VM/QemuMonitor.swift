@@ -1,16 +1,16 @@
 import LabPlatform
 
-/// The control connection to one emulator (QEMU Machine Protocol: one JSON object a line).
+/// The control connection to one emulator (QEMU Machine Protocol: one JSON object per line).
 final class QemuMonitor {
     private let connection: LineConnection
 
-    /// Connects to the emulator's socket and opens the conversation.
+    /// Connects to the emulator's socket and negotiates capabilities.
     init(path: String) throws(LabError) {
         connection = try LineConnection(path: path)
         send("qmp_capabilities")
     }
 
-    /// For poll.
+    /// The descriptor to poll.
     var number: Int32 { connection.number }
     /// The emulator is gone.
     var isClosed: Bool { connection.isClosed }
@@ -19,7 +19,7 @@ final class QemuMonitor {
         var event: String?
     }
 
-    /// Has it do something without arguments: `system_reset`, `stop`, `cont`, `quit`.
+    /// Sends a command without arguments: `system_reset`, `stop`, `cont` or `quit`.
     func send(_ command: String) {
         connection.send("{\"execute\":\"\(command)\"}")
     }
@@ -31,7 +31,9 @@ final class QemuMonitor {
         )
     }
 
-    /// What it told; call it when poll says that there is something.
+    /// Reads the emulator's events.
+    ///
+    /// Call it when the descriptor is readable.
     func receive() -> [VMHappening.Kind] {
         connection.receive().compactMap { line in
             guard let message = try? LabJSON.decode(Message.self, from: line) else { return nil }

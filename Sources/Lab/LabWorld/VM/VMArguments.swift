@@ -7,7 +7,9 @@ struct VMArguments {
     let host: Int
     let initrd: String
 
-    /// All of it; the sockets are made by the emulator.
+    /// All arguments.
+    ///
+    /// The emulator creates the sockets.
     func words(monitor: String, shell: String, reports: String) -> [String] {
         vm + clock + console(shell) + ["-qmp", "unix:\(monitor),server=on,wait=off"] + channel(reports)
             + network
@@ -24,7 +26,7 @@ struct VMArguments {
         ]
     }
 
-    /// Two nanoseconds an instruction: a processor of the speed of 2005, that never waits for another.
+    /// Counts two nanoseconds per instruction, like a dedicated processor from 2005.
     private var clock: [String] {
         plan.hasSteadyClocks ? ["-icount", "shift=1,align=off,sleep=on", "-rtc", "clock=vm"] : []
     }
@@ -46,8 +48,9 @@ struct VMArguments {
         ]
     }
 
-    /// What the host's daemon says of itself comes over a channel of its own, for starting a program for each
-    /// question costs an emulated processor half a second.
+    /// A separate channel for the daemon's status.
+    ///
+    /// Starting a program for each query would cost an emulated processor half a second.
     private func channel(_ reports: String) -> [String] {
         [
             "-device", "virtio-serial-pci,id=channels",
@@ -74,8 +77,7 @@ struct VMArguments {
         let guests = plan.lab.guests.map { paths.shared + "/guests/\($0.name).disk" }
         return (shared + guests).enumerated().flatMap { index, path in
             [
-                // The lab's disk service answers a write once it is on the disk: nothing
-                // may keep it back here.
+                // The disk service acknowledges a write once it is on the disk. QEMU must not buffer it.
                 "-drive",
                 "file=\(path),if=none,id=disk\(index),format=raw,cache=writethrough,file.locking=off",
                 "-device", "virtio-blk-pci,drive=disk\(index),share-rw=on",

@@ -1,8 +1,7 @@
-/// Brings the two clocks of a virtual machine's console together: the kernel's lines count from the boot,
-/// those of the daemon's log tell the time of day.
+/// Converts between the two clocks on an emulated host's console.
 ///
-/// What lies between two lines is so measured inside of the machine: a busy computer shows the lines late,
-/// but not with later times.
+/// Kernel lines count from boot, and daemon lines carry the time of day. With both, the time between two
+/// lines is measured inside the host. A busy computer delays the lines but does not change their timestamps.
 struct VMClock {
     /// What the kernel is asked to print: its own time, the time of day, and CLOCK_BOOTTIME.
     static let markCommand =
@@ -15,7 +14,7 @@ struct VMClock {
     /// CLOCK_BOOTTIME when the kernel's clock began.
     private let bootTime: Double
 
-    /// A clock from a line that the command above had printed; nil for any other line.
+    /// Parses the output of `markCommand`; returns nil for any other line.
     init?(_ line: String) {
         guard let kernel = VMClock.kernelSeconds(line), let place = line.firstRange(of: VMClock.mark) else {
             return nil
@@ -26,17 +25,18 @@ struct VMClock {
         bootTime = times[1] - kernel
     }
 
-    /// Seconds since the boot of an instant of the daemon's boot clock; to 10 ms, for nobody slews the clocks
-    /// there.
+    /// Converts the daemon's boot clock to kernel seconds.
+    ///
+    /// This is accurate to 10 ms, because nothing slews the clocks in the host.
     func kernelSeconds(ofBootTime nanoseconds: Int64) -> Double { Double(nanoseconds) / 1e9 - bootTime }
 
-    /// Seconds since the boot of a line of the kernel, `[   71.160563] sysrq: Resetting`.
+    /// The timestamp of a kernel line such as `[   71.160563] sysrq: Resetting`.
     static func kernelSeconds(_ line: String) -> Double? {
         guard line.hasPrefix("["), let end = line.firstIndex(of: "]") else { return nil }
         return Double(line[line.index(after: line.startIndex)..<end].filter { $0 != " " })
     }
 
-    /// Seconds since the boot of a line of a daemon, `2026-12-18T02:04:21.848Z critical ...`.
+    /// The time, in kernel seconds, of a daemon line such as `2026-12-18T02:04:21.848Z critical ...`.
     func logSeconds(_ line: String) -> Double? {
         guard let time = line.split(separator: " ").first, time.hasSuffix("Z"),
             let clock = time.dropLast().split(separator: "T").last
@@ -44,7 +44,7 @@ struct VMClock {
         let parts = clock.split(separator: ":").compactMap { Double($0) }
         guard parts.count == 3 else { return nil }
         let since = parts[0] * 3600 + parts[1] * 60 + parts[2] - start
-        // A boot before midnight, a line after it.
+        // Midnight may have passed between the boot and the line.
         return since < -VMClock.day / 2 ? since + VMClock.day : since
     }
 }

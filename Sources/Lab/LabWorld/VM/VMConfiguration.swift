@@ -1,7 +1,7 @@
-/// The configuration file of one virtual machine of the lab, as an operator would write it.
+/// The configuration file of one emulated host of the lab, as an operator would write it.
 struct VMConfiguration {
     let plan: VMPlan
-    /// From 1.
+    /// The host number, from 1.
     let host: Int
 
     private var peers: String {
@@ -17,14 +17,13 @@ struct VMConfiguration {
         guard plan.lab.statefile.hasServer else {
             return """
                 path = "/dev/vda"
-                # What was under way at a reset is dropped by the lab's disk service.
+                # The lab's disk service drops requests that are in flight at a reset.
                 late-write-wait = "0s"
                 """
         }
         return StatefilePlace(plan: plan.lab, host: host, secretsOnHost: "/lab/chap").settings
     }
 
-    /// The whole file.
     var text: String {
         """
         # Written by 'holdfast-lab vm' for lab\(host).

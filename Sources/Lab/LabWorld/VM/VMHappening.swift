@@ -1,10 +1,9 @@
-/// Something that was seen of a virtual machine from outside, with the lab's time of it.
+/// An event of an emulated host, observed from outside.
 package struct VMHappening: Sendable, Equatable {
-    /// What it was.
     package enum Kind: Sendable, Equatable {
         /// A line on its console.
         case line(String)
-        /// Its watchdog card ran out (the hypervisor says so).
+        /// QEMU reported that the watchdog card expired.
         case watchdogCard
         /// It was reset.
         case reset
@@ -12,9 +11,8 @@ package struct VMHappening: Sendable, Equatable {
         case off
     }
 
-    /// The lab's clock of the machine that the lab runs on.
+    /// The time on the lab's clock, not the host's.
     package var at: Int64
-    /// What it was.
     package var kind: Kind
 
     /// How a host was stopped.
@@ -43,7 +41,7 @@ package struct VMHappening: Sendable, Equatable {
         }
     }
 
-    /// The end of the host that this tells; nil when it tells none.
+    /// The cause of the reset that this event shows, if any.
     package var end: End? {
         switch kind {
         case .watchdogCard: .card

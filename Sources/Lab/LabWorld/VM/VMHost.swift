@@ -1,14 +1,13 @@
 package import LabPlatform
 
-/// One host of the lab as a virtual machine: its emulator, console, control connection and command line.
+/// One emulated host: its emulator, console, control connection and shell.
 package final class VMHost {
     /// Its name, `lab1`.
     package let name: String
-    /// From 1.
+    /// The host number, from 1.
     package let number: Int
-    /// All that was seen of it so far, in order.
+    /// All events observed so far, in order.
     package private(set) var happenings: [VMHappening] = []
-    /// How often it booted.
     package private(set) var bootCount = 0
     private let process: Int32
     private let console: LineConnection
@@ -17,18 +16,18 @@ package final class VMHost {
     private var monitor: QemuMonitor?
     private var shell: LineConnection?
     private var reports: LineConnection?
-    /// What its daemon said of itself last, as a line of JSON, and when; nil after a reset.
+    /// The daemon's latest status as a JSON line, with its time; nil after a reset.
     package private(set) var newestReport: (line: String, at: Int64)?
-    /// The same, kept over a reset: what its daemon said last before it ended.
+    /// The daemon's latest status, kept across a reset.
     package private(set) var lastReport: String?
     private var answers: [String] = []
     private var nextCommand = 1
     private let disk: BenchProcess
     private let hasStorageCable: Bool
-    /// When its kernel was started last, while its first program has not said so.
+    /// When the current boot began; nil once the init script has reported.
     private var bootingSince: Int64?
 
-    /// Starts the emulator; its disks are those that the disk service shows.
+    /// Starts the emulator with the disks of the disk service.
     init(_ number: Int, plan: VMPlan, kernel: VMKernel, initrd: String, disk: BenchProcess) throws(LabError) {
         self.number = number
         self.disk = disk
@@ -50,19 +49,19 @@ package final class VMHost {
         console = LineConnection(from.reading)
     }
 
-    /// What can be read: console, control connection, command line.
+    /// The descriptors to poll.
     var numbers: [Int32] {
         [console.number] + [monitor?.number, shell?.number, reports?.number].compactMap { $0 }
     }
 
-    /// Connects to what the emulator opened meanwhile.
+    /// Connects to the sockets that the emulator has opened so far.
     func connect() {
         if monitor == nil { monitor = try? QemuMonitor(path: sockets.monitor) }
         if shell == nil { shell = try? LineConnection(path: sockets.shell) }
         if reports == nil { reports = try? LineConnection(path: sockets.reports) }
     }
 
-    /// Takes what came over one of `numbers`.
+    /// Reads from one of the descriptors in `numbers`.
     func take(_ ready: Int32) {
         let now = LabClock.now
         switch ready {
@@ -98,7 +97,7 @@ package final class VMHost {
 
     private func note(_ happening: VMHappening) {
         happenings.append(happening)
-        // A host that was reset has nothing under way any more; its next boot finds its path well.
+        // A reset drops the host's in-flight requests and repairs its path for the next boot.
         if happening.end != nil { dropRequests() }
         if happening.kind == .reset || happening.end != nil {
             bootingSince = happening.at
@@ -112,7 +111,7 @@ package final class VMHost {
         if hasStorageCable { monitor?.setLink(.stor, isUp: true) }
     }
 
-    /// The first end of this host at or after `since`, and when.
+    /// The cause and time of the host's first reset at or after `since`.
     package func end(since: Int64) -> (how: VMHappening.End, at: Int64)? {
         for happening in happenings where happening.at >= since {
             if let how = happening.end { return (how, happening.at) }
@@ -140,7 +139,7 @@ package final class VMHost {
 
     /// Seconds from a line of the daemon's log to one of the kernel, by the host's own clocks.
     ///
-    /// nil where one of them, or what `VMPool.markClock` prints, was not seen since then.
+    /// Returns nil if either line, or the output of `VMPool.markClock`, has not appeared since `since`.
     package func seconds(from log: String, toKernel kernel: String, since: Int64) -> Double? {
         guard let clock = text(with: "LAB: clock", since: since).flatMap({ VMClock($0) }),
             let from = text(with: log, since: since).flatMap({ clock.logSeconds($0) }),
@@ -157,14 +156,14 @@ package final class VMHost {
         return to - clock.kernelSeconds(ofBootTime: nanoseconds)
     }
 
-    /// Sends a command line to the host; the number under which its answer comes.
+    /// Sends a shell command to the host and returns the number that identifies its answer.
     func ask(_ command: String) -> Int? {
         guard let shell else { return nil }
         defer { nextCommand += 1 }
         return shell.send("LAB \(nextCommand) \(command)") ? nextCommand : nil
     }
 
-    /// The answer to the command with this number, once it is whole.
+    /// The answer to the command with this number, once it is complete.
     func answer(_ number: Int) -> (status: Int, output: String)? {
         let mark = "LAB-DONE \(number) "
         guard let end = answers.firstIndex(where: { $0.hasPrefix(mark) }) else { return nil }
@@ -174,27 +173,27 @@ package final class VMHost {
         return (status, output)
     }
 
-    /// What its path to the shared disk does from now on: `stalled`, `failing`, `healthy`.
+    /// Sets the state of the host's path to the shared disk.
     package func setPath(_ path: DiskPath) throws(LabError) {
         let line = path == .healthy ? "heal in-order" : path.words
         guard disk.command(line)?.hasPrefix("ok") == true else {
-            throw LabError("the disk service of \(name) does not take '\(line)'")
+            throw LabError("the disk service of \(name) rejected '\(line)'")
         }
     }
 
-    /// Its way to the statefile hangs from now on, until it is reset.
+    /// Makes the host's path to the statefile hang until the next reset.
     package func hangStatefile() throws(LabError) {
         if hasStorageCable { monitor?.setLink(.stor, isUp: false) } else { try setPath(.stalled) }
     }
 
-    /// Resets it from outside, with its path to the shared disk well again.
+    /// Resets the host from outside and repairs its path to the shared disk.
     package func powerCycle() {
         dropRequests()
         bootingSince = LabClock.now
         monitor?.send("system_reset")
     }
 
-    /// Whether its kernel was started so long ago and its first program has not begun.
+    /// Whether the kernel has been booting for longer than `seconds` without reaching the init script.
     package func hangsInBoot(longerThan seconds: Double) -> Bool {
         bootingSince.map { Double(LabClock.now - $0) / 1e9 > seconds } ?? false
     }

@@ -1,10 +1,7 @@
-/// The first program of a virtual machine: a script that does what a distribution's init would do for
-/// Holdfast.
+/// The init script of an emulated host.
 ///
-/// It loads the modules, brings up the network, starts daemon and manager anew whenever they end, and
-/// carries out the
-/// commands that come over the second serial line. What it says about itself on the console begins with
-/// `LAB:`.
+/// It loads the modules, brings up the network and restarts the daemon and the manager whenever they exit. It
+/// runs the commands that arrive on the second serial line. Its own console messages begin with `LAB:`.
 enum VMInit {
     /// The mark of a boot on the console; the boot id follows.
     static let bootMark = "LAB: boot "
@@ -47,7 +44,7 @@ enum VMInit {
         done
         echo "LAB: boot $(cat /lab/boot_id)"
 
-        # Where a lab wants sysrq and reboot(2) to do nothing, the daemon may not reset: what is left is the watchdog.
+        # On a caged host the daemon cannot use sysrq or reboot(2). Only the watchdog can reset the host.
         cage=
         [ "$lab_caged" = yes ] && cage="/lab/bin/setpriv --bounding-set=-sys_boot --inh-caps=-sys_boot"
 
@@ -56,14 +53,14 @@ enum VMInit {
                 "$@" >/dev/console 2>&1 </dev/null
                 echo "LAB: $1 ended with $?" >/dev/console
                 sleep 0.2
-                # As a unit that was stopped.
+                # This file acts like a stopped systemd unit.
                 while [ -e "/run/stopped.$1" ]; do sleep 0.2; done
             done
         }
-        # The kernel's answer to missing memory is not to end the daemon, as in the unit.
+        # Protect the daemon from the OOM killer, as the systemd unit does.
         (echo -1000 >/proc/self/oom_score_adj; keep $cage holdfastd --config /lab/holdfast.toml) &
         (keep holdfast-manager --config /lab/holdfast.toml) &
-        # One program for all the lab's looks at this host's status.
+        # One long-running process reports the status of this host to the lab.
         (while :; do
             holdfast status --watch --interval 1 --json >/dev/vport0p1 2>/dev/null
             sleep 0.5

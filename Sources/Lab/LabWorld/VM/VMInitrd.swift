@@ -1,12 +1,13 @@
 import LabPlatform
 
-/// The first file system of the lab's virtual machines: busybox, modules, the product, and each host's
-/// configuration.
+/// The initrd of the emulated hosts: busybox, modules, Holdfast and each host's configuration.
 struct VMInitrd {
     let plan: VMPlan
     let kernel: VMKernel
 
-    /// Modules by name, with parameters; those built into the kernel are passed over.
+    /// The modules to load.
+    ///
+    /// Those built into the kernel are skipped.
     private var modules: [String] {
         [
             "virtio_pci", "virtio_net", "virtio_blk", "virtio_console", "crc32c_generic", "ext4",
@@ -16,10 +17,10 @@ struct VMInitrd {
 
     private static let programs = ["holdfastd", "holdfast-manager", "holdfast", "holdfast-lab-guest"]
 
-    /// What busybox does not have: real-time hogs, a daemon that may not call reboot(2), and nanoseconds.
+    /// Tools for what busybox cannot do: set real-time priority, forbid reboot(2) and print nanoseconds.
     private static let tools = ["chrt", "setpriv", "date"]
 
-    /// Writes the archive; its size in bytes.
+    /// Writes the archive and returns its size in bytes.
     func write(to path: String) throws(LabError) -> Int64 {
         var archive = try CpioArchive(path: path)
         try archive.addConsole()
@@ -53,13 +54,13 @@ struct VMInitrd {
         for file in files {
             try archive.add(copyOf: kernel.moduleFolder + "/" + file, as: "lab/modules/" + file)
         }
-        // The watchdog's is the last one.
+        // The watchdog module comes last.
         var lines = files.map { "/lab/modules/\($0)" }
         lines[lines.count - 1] += plan.watchdogParameters
         try archive.add(text: lines.map { $0 + "\n" }.joined(), as: "lab/modules.list")
     }
 
-    /// The product without its debugging symbols, and the libraries that it needs.
+    /// Adds the stripped Holdfast programs and their libraries.
     private func addPrograms(to archive: inout CpioArchive) throws(LabError) {
         var libraries: Set<String> = []
         for program in VMInitrd.programs {

@@ -2,7 +2,6 @@ package import LabPlatform
 
 /// One of Debian's kernels, unpacked in the lab's cache folder by scripts/install-vm-deps.sh.
 package struct VMKernel: Sendable {
-    /// Which one.
     package enum Kind: String, Sendable, CaseIterable {
         /// Small, quick to boot; its only watchdog is softdog.
         case cloud
@@ -10,9 +9,8 @@ package struct VMKernel: Sendable {
         case full
     }
 
-    /// Which one it is.
     package let kind: Kind
-    /// The kernel's release, as `uname -r` says it.
+    /// The kernel's release, as `uname -r` prints it.
     package let version: String
     private let folder: String
 
@@ -31,15 +29,13 @@ package struct VMKernel: Sendable {
     /// Where kernels are kept: HOLDFAST_LAB_CACHE, or /var/cache/holdfast-lab.
     package static var cache: String { Processes.variable("HOLDFAST_LAB_CACHE") ?? "/var/cache/holdfast-lab" }
 
-    /// The kernel's image.
     var image: String { "\(folder)/boot/vmlinuz-\(version)" }
 
-    /// Where the kernel's modules lie.
     var moduleFolder: String { "\(folder)/lib/modules/\(version)" }
 
     /// The modules with these names and all that they need, in an order in which they can be loaded.
     ///
-    /// A name that is no module of this kernel is built into it, and left out.
+    /// A name without a module file is assumed to be built in, and is skipped.
     func modules(_ names: [String]) throws(LabError) -> [String] {
         guard let text = FileTree.text(moduleFolder + "/modules.dep") else {
             throw LabError("\(moduleFolder) has no modules.dep: run scripts/install-vm-deps.sh")
@@ -49,7 +45,7 @@ package struct VMKernel: Sendable {
         for line in text.split(separator: "\n") {
             guard let colon = line.firstIndex(of: ":") else { continue }
             let path = line[..<colon]
-            // The list names what must be there first at its end.
+            // modules.dep lists dependencies in reverse load order.
             needs[path] = line[line.index(after: colon)...].split(separator: " ").reversed()
             paths[VMKernel.name(of: path)] = path
         }

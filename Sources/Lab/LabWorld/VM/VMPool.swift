@@ -1,14 +1,14 @@
 package import LabPlatform
 
-/// A pool of virtual machines with their disks and their network; everything of it ends with this
-/// object's `down`.
+/// A pool of emulated hosts with their disks and network.
+///
+/// `down` removes all of it.
 package final class VMPool {
-    /// What was decided.
     package private(set) var plan: VMPlan
     /// The hosts, the first one at 0.
     package private(set) var hosts: [VMHost] = []
     private var disks: [BenchProcess] = []
-    /// The real server of the statefile, where it has one.
+    /// The real server of the statefile, if it has one.
     private var server: StorageServer?
 
     /// Builds the pool and switches its hosts on.
@@ -37,7 +37,7 @@ package final class VMPool {
         for name in plan.lab.hostNames { disks.append(try makeDisk(name)) }
         try StatefileFormatting(plan: plan.lab, topology: topology).run()
         for host in 1...plan.lab.hostCount { try topology.addTaps(host, plan.links) }
-        // The emulators of this process and its children live in the lab's network from here on.
+        // From here on, this process and the emulators that it starts use the lab's network.
         try Namespaces.enterNetwork(plan.network.switchNamespace)
         for (index, disk) in disks.enumerated() {
             hosts.append(try VMHost(index + 1, plan: plan, kernel: kernel, initrd: initrd, disk: disk))
@@ -59,15 +59,17 @@ package final class VMPool {
         )
     }
 
-    /// Every host's statefile hangs, or goes on: its server stands still (SIGSTOP), where it has one.
+    /// Makes the statefile hang or resume for every host.
+    ///
+    /// A real server is paused with SIGSTOP.
     package func setStatefile(isHanging: Bool) throws(LabError) {
         if let server { return try server.apply(isHanging ? [.stopped] : []) }
         for host in hosts { try host.setPath(isHanging ? .stalled : .healthy) }
     }
 
-    // MARK: looking and asking
+    // MARK: Polling and commands
 
-    /// Takes in what happened, and rests a moment.
+    /// Waits briefly for output from the hosts and processes it.
     package func look(milliseconds: Int = 50) {
         for host in hosts { host.connect() }
         let ready = Set(Poller.readable(hosts.flatMap(\.numbers), milliseconds: milliseconds))
@@ -76,7 +78,7 @@ package final class VMPool {
         }
     }
 
-    /// Looks on until something is so; false when the time is over.
+    /// Polls until the condition holds; returns false on timeout.
     package func wait(seconds: Double, until isSo: () -> Bool) -> Bool {
         let deadline = LabClock.now + Int64(seconds * 1e9)
         while true {
@@ -98,12 +100,11 @@ package final class VMPool {
         return found
     }
 
-    /// Has the host print its clocks, for `VMHost.seconds(from:toKernel:since:)`.
+    /// Makes the host print its clocks, for `VMHost.seconds(from:toKernel:since:)`.
     package func markClock(of host: VMHost) { _ = ask(host, VMClock.markCommand) }
 
-    // MARK: ending
+    // MARK: Shutdown
 
-    /// Ends everything.
     package func down(keepsFolder: Bool) {
         for host in hosts { host.stop() }
         for disk in disks { disk.finish() }
