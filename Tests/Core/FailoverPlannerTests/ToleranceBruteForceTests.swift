@@ -10,7 +10,7 @@ private struct BruteForce {
     var allowed: [HostSet]
     var mayFail: HostSet
 
-    /// Whether every order of so many failures comes out well.
+    /// Whether every order of this many failures comes out well.
     func holds(alive: HostSet, free: [Int], homes: [Int?], failures: Int) -> Bool {
         guard let vm = homes.indices.first(where: { homes[$0] == nil }) else {
             if failures == 0 { return true }
@@ -117,9 +117,9 @@ struct ToleranceBruteForceTests {
         }
     }
 
-    @Test("hosts that differ in nothing but where their VMs could go next are told apart")
+    @Test("hosts that differ in nothing but where their VMs could go next are distinguished")
     func almostTwins() {
-        // With this seed 4 of the pools show whoever takes the first two hosts for alike.
+        // With this seed, 4 of the pools catch a planner that treats the first two hosts as equal.
         var random = SplitMix(state: 11)
         for number in 0..<3000 {
             let room = 1 + random.below(3)

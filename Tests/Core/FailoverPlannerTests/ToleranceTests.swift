@@ -48,7 +48,7 @@ struct ToleranceTests {
         #expect(breach.remedies.contains(.addMemory(1, host: HostIndex(0))))
     }
 
-    @Test("memory in pieces that are too small is told apart from memory that is missing")
+    @Test("memory in pieces that are too small is distinguished from memory that is missing")
     func pieces() {
         let inPieces = ToleranceQuestion(pool(free: [0, 3, 3], [(4, 0)])).breach(1)
         #expect(inPieces?.missing == 0 && inPieces?.vms == ["vm0"])
@@ -175,7 +175,7 @@ struct RestartAssignmentTests {
         #expect(Set(together.hosts.values) == [HostIndex(0)])
     }
 
-    @Test("groups give way to the failures that the pool is to take")
+    @Test("failure tolerance takes priority over groups")
     func groupsGiveWay() {
         // Apart, 5 and 5 leave no hole of 5 on either host; together on the large host they do.
         let pool = load(free: [10, 5, 5], [5, 5], homes: [nil, nil])

@@ -161,7 +161,7 @@ struct FileTests {
         #expect(file.damage == .wrongChecksum("segment 2"))
     }
 
-    @Test("another version's recording is told as such")
+    @Test("another version's recording is reported as such")
     func otherVersions() throws {
         var bytes = FlightFile.encode(Self.head)
         bytes[10] = 2

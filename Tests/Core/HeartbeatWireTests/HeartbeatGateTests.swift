@@ -33,7 +33,7 @@ struct HeartbeatGateTests {
         #expect(bench.admit(bench.datagram(sequence: 110)) == .rejected(.replayed))
     }
 
-    @Test("each cause before the message code is told exactly, and costs no code")
+    @Test("each cause before the message code is reported exactly, and costs no code")
     func cheapCauses() throws {
         var bench = try GateBench()
         let good = bench.datagram(sequence: 1)

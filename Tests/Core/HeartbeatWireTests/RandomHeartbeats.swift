@@ -130,7 +130,7 @@ struct GateBench: ~Copyable {
         gate.admit(datagram.span, from: address, into: &received, authenticator: &verifier)
     }
 
-    /// The datagram with its code made anew, as a holder of the key could.
+    /// The datagram with its code recomputed, as a holder of the key could.
     mutating func sealed(_ datagram: [UInt8]) -> [UInt8] {
         var copy = datagram
         let end = datagram.count - MessageCode.byteCount

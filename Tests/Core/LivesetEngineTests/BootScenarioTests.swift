@@ -102,7 +102,7 @@ struct BootScenarioTests {
         }
     }
 
-    @Test("a pool of three that lost power as a whole forms again, whoever comes first [JOIN-4]")
+    @Test("a pool of three that lost power as a whole forms again, whichever host comes first [JOIN-4]")
     func fullOutage() throws {
         for seed in Scenario.seeds {
             let world = try Scenario.whole(seed: seed, hosts: 3)

@@ -22,7 +22,7 @@ struct CertificateHoleTests {
         for seed in Scenario.seeds {
             let world = try vouched(seed: seed, victim: 4, certifier: 2)
             world.request(.fence(HostIndex(4)), of: 0)
-            // Nobody can tell the victim: it lives on its last grant as long as that lasts.
+            // No host can reach the victim: it lives on its last grant as long as that lasts.
             world.run(atMost: .seconds(20)) { !$0.members(of: 0).contains(HostIndex(4)) }
             world.cutNetwork(of: 4)
             world.run(for: world.timing.certainlyDead * 2)
@@ -91,7 +91,7 @@ struct CertificateHoleTests {
                 world.cutStorage(of: 1)
                 world.cutStorage(of: 2)
                 world.powerOn(0)
-                // Host 0 watches two slots that stand still, for longer than D; both live on LEASE-A.
+                // Host 0 watches two slots that do not change, for longer than D; both live on LEASE-A.
                 world.run(for: world.timing.certainlyDead * 2)
                 #expect(world.fenceCount == 0, Comment(rawValue: world.report))
                 world.healStorage(of: 1)
@@ -107,7 +107,7 @@ struct CertificateHoleTests {
         }
     }
 
-    @Test("H4: a write that the path executes twice is no proof that the slot stood still")
+    @Test("H4: a write that the path executes twice is no proof that the slot stalled")
     func repeatedWrite() throws {
         for seed in Scenario.manySeeds {
             let world = try Scenario.whole(
@@ -152,7 +152,7 @@ struct CertificateHoleTests {
         }
     }
 
-    @Test("H5: a joiner that stands still is admitted, removed, and comes back only under a higher number")
+    @Test("H5: a joiner that stalls is admitted, removed, and comes back only under a higher number")
     func frozenJoiner() throws {
         for seed in Scenario.seeds {
             for moment in [Interruption.Moment.persist(.held), .openWatchdog, .adoption] {

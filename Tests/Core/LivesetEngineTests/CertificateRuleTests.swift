@@ -124,7 +124,7 @@ struct CertificateRuleTests {
         return (peers, book)
     }
 
-    @Test("(a): from the first sight of the slot as it stands")
+    @Test("(a): from the first sight of the slot's current contents")
     func slotSight() {
         let (peers, book) = situation()
         #expect(evidence(peers, book) == at(10))

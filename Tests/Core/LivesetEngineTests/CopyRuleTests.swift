@@ -34,7 +34,7 @@ struct CopyRuleTests {
         }
     }
 
-    @Test("a slot that stands still while its owner reads newer ones back is on another copy, until it moves")
+    @Test("a slot that stays unchanged while its owner reads back newer ones is on another copy until it changes")
     mutating func elsewhere() {
         round(stated: 100, shown: 101)
         round(stated: 102, shown: 101)
@@ -59,12 +59,12 @@ struct CopyRuleTests {
             round(stated: 100 + step, shown: 80 + step)
             #expect(!copy.isDoubtful)
         }
-        // The last one stays, for its owner lost its storage: one piece of evidence, and no more.
+        // The last one stays, because its owner lost its storage: one piece of evidence, and no more.
         for _ in 0..<10 { round(stated: 121, shown: 100) }
         #expect(!copy.isElsewhere)
     }
 
-    @Test("a new life of the peer is judged anew")
+    @Test("a new life of the peer is judged again")
     mutating func newLife() {
         for step in UInt64(0)..<6 { round(stated: 100 + step, shown: 99) }
         #expect(copy.isElsewhere)

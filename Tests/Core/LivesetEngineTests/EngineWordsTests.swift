@@ -22,7 +22,7 @@ struct EngineWordsTests {
         return names
     }
 
-    /// Marks tell which clauses a run has passed; nothing is decided by them.
+    /// Marks show which clauses a run has passed; nothing is decided by them.
     private static let marks: Set<String> = ["marks", "reached"]
 
     @Test("every variable of the engine is carried")

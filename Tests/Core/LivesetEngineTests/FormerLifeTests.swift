@@ -38,7 +38,7 @@ struct FormerLifeTests {
         )
     }
 
-    /// How long a run waits before it takes a number, in seconds, when the row stands still.
+    /// How long a run waits before it takes a number, in seconds, when the row does not change.
     private func wait(_ start: EngineStart) -> Double {
         let began = MonotonicInstant(nanoseconds: 100_000_000_000)
         var lone = LoneEngine(start, at: began)
@@ -86,7 +86,7 @@ struct FormerLifeTests {
     }
 
     @Test(
-        "a clone that starts while the original's daemon stands still for almost W leaves it in peace",
+        "a clone that starts while the original's daemon stalls for almost W leaves it in peace",
         arguments: [1, 2, 3]
     )
     func cloneBesideStoppedOriginal(seed: UInt64) throws {

@@ -60,7 +60,7 @@ struct FormingScenarioTests {
             let world = try Scenario.whole(seed: seed, hosts: 2)
             world.powerOff(1)
             world.run(atMost: .seconds(30)) { $0.agrees(on: Scenario.set(0)) }
-            // Host 1 is let in and stands still before it writes held, for about as long as host 0 waits.
+            // Host 1 is let in and stalls before it writes held, for about as long as host 0 waits.
             world.powerOn(1)
             let stop = world.timing.certainlyDead + .milliseconds(200 * Int(seed))
             world.interrupt(1, Interruption(before: .persist(.held), .freeze(stop)))

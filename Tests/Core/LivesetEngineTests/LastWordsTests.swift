@@ -36,7 +36,7 @@ struct LastWordsTests {
         #expect(words.hasPrefix("fenced itself at \(expected): the operator asked for it; epoch "))
     }
 
-    @Test("a host that does not know the time tells none")
+    @Test("a host that does not know the time reports none")
     func noTime() {
         #expect(
             Self.words(bootedAt: 0, after: 5).hasPrefix("fenced itself: the operator asked for it; epoch ")

@@ -5,7 +5,7 @@ import Testing
 
 @Suite("Holes in leases and feeds: H1 H8 H12 H13 H14 H18 H19")
 struct LeaseHoleTests {
-    /// A pool of two whose host 1 loses its storage and stands still between its last check and the feed.
+    /// A pool of two whose host 1 loses its storage and stalls between its last check and the feed.
     private func stallBeforeFeed(seed: UInt64, sysrqBroken: Bool, stop: TimeSpan) throws -> World {
         let world = try Scenario.whole(seed: seed, hosts: 2) { $0.tracesChatter = true }
         world.cutStorage(of: 1)
@@ -108,7 +108,7 @@ struct LeaseHoleTests {
                 world.breakSysrq(3)
                 world.cutStorage(of: 3)
                 world.run(for: world.timing.grace)
-                // One voucher stands still with a composed heartbeat in hand while the others put host 3 out.
+                // One voucher stalls with a composed heartbeat in hand while the others put host 3 out.
                 world.interrupt(
                     0,
                     Interruption(

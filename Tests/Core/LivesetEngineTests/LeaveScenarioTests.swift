@@ -60,7 +60,7 @@ struct LeaveScenarioTests {
         }
     }
 
-    @Test("a host whose daemon crashes again and again stops itself; the pool is whole again after its boot")
+    @Test("a host whose daemon crashes again and again stops itself; the pool is healthy again after its boot")
     func givesUp() throws {
         for seed in Scenario.seeds {
             let world = try Scenario.whole(seed: seed, hosts: 3)
@@ -237,7 +237,7 @@ struct LeaveScenarioTests {
         }
     }
 
-    @Test("a host that fenced itself too often in a row stays out until it is told to come back [FAULT-8]")
+    @Test("a host that fenced itself too often in a row stays out until it is asked to come back [FAULT-8]")
     func bootLoop() throws {
         let world = try Scenario.whole(seed: 6, hosts: 3) { $0.hosts.selfFenceLimit = 2 }
         for _ in 0..<2 {

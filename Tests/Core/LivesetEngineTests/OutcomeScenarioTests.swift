@@ -79,7 +79,7 @@ struct OutcomeScenarioTests {
     }
 
     @Test(
-        "network cable: the host whose link is down goes, whoever is master, whatever the order",
+        "network cable: the host whose link is down goes, whichever host is master, whatever the order",
         arguments: [2, 3, 4, 5]
     )
     func networkCable(hosts: Int) throws {
@@ -113,7 +113,7 @@ struct OutcomeScenarioTests {
     }
 
     @Test(
-        "the whole network gone: nobody fences, and a hold is told",
+        "the whole network gone: nobody fences, and a hold is reported",
         arguments: [2, 3, 4, 5],
         [true, false]
     )

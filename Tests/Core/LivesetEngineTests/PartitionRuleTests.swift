@@ -61,7 +61,7 @@ struct PartitionRuleTests {
         #expect(judge(&rule, 3, deaf: [], netOK: set(0, 1, 2), for: 10) == .nothing)
     }
 
-    @Test("FAULT-2: one of three cut off goes, after the graph has stood still for Tn and not before")
+    @Test("FAULT-2: one of three cut off goes, after the graph has stalled for Tn and not before")
     func oneOfThree() {
         var rule = PartitionRule()
         let deaf = [(0, 1), (0, 2)]
@@ -101,7 +101,7 @@ struct PartitionRuleTests {
         #expect(!rule.isHolding)
     }
 
-    @Test("the end of a hold starts settling anew: the first edge back removes nobody")
+    @Test("the end of a hold starts settling again: the first edge back removes nobody")
     func holdEndsSettling() {
         var rule = PartitionRule()
         _ = judge(&rule, 3, deaf: [(0, 1), (0, 2), (1, 2)], netOK: set(0, 1, 2), for: 60)

@@ -4,7 +4,7 @@ import PoolModel
 import Simulator
 import Testing
 
-/// Helps the scenarios: a pool that is whole, and the check that no promise was broken on the way.
+/// Helps the scenarios: a pool that is healthy, and the check that no promise was broken on the way.
 enum Scenario {
     /// Whether HOLDFAST_SWARM_SEEDS asks for a longer run.
     static let isLong = ProcessInfo.processInfo.environment["HOLDFAST_SWARM_SEEDS"] != nil
@@ -13,7 +13,7 @@ enum Scenario {
     /// Seeds of scenarios that depend on moments.
     static let manySeeds: [UInt64] = isLong ? Array(1...40) : [1, 2, 3, 4]
 
-    /// A pool of `hosts` that is whole, netOK everywhere.
+    /// A pool of `hosts` that is healthy, netOK everywhere.
     static func whole(
         seed: UInt64,
         hosts: Int,
@@ -36,7 +36,7 @@ enum Scenario {
         #expect(world.violation == nil, Comment(rawValue: world.report), sourceLocation: sourceLocation)
     }
 
-    /// Mends everything; the pool must become whole again in time.
+    /// Repairs everything; the pool must become healthy again in time.
     static func becomesWhole(_ world: World, sourceLocation: SourceLocation = #_sourceLocation) {
         world.healEverything()
         let isWhole = world.runUntilWhole(atMost: world.convergenceBound)

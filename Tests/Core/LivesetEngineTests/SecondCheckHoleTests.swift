@@ -3,7 +3,7 @@ import PoolModel
 import Simulator
 import Testing
 
-@Suite("Holes of the second check: model-check.md (e)")
+@Suite("Holes found by the second model check")
 struct SecondCheckHoleTests {
     @Test("a joiner that adopted and crashed keeps its number, although its slot still says joining [INC-1]")
     func heldInItsFile() throws {
@@ -111,7 +111,7 @@ struct SecondCheckHoleTests {
                 world.run(for: .seconds(3))
                 world.breakSysrq(0)
                 world.powerOn(1)
-                // The write that publishes {0, 1} is under way when the daemon crashes.
+                // The write that publishes {0, 1} is in flight when the daemon crashes.
                 world.interrupt(0, Interruption(before: .publication, .stallStorage))
                 world.run(atMost: .seconds(40)) { $0.saw(on: 0) { $0 == .storageStall } }
                 world.run(for: .seconds(0.05))

@@ -6,7 +6,7 @@ import Testing
 /// One fault, and how many hosts it may stop at most ([LIVE-2]).
 struct SingleFault: Sendable, CustomTestStringConvertible {
     let testDescription: String
-    /// How many hosts may fence, in a pool of so many.
+    /// How many hosts may fence, in a pool of this size.
     let most: @Sendable (_ hosts: Int) -> Int
     /// Starts the fault on a host.
     let strike: @Sendable (World, _ host: Int) -> Void

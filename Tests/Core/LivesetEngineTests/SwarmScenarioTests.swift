@@ -11,7 +11,7 @@ struct SwarmScenarioTests {
     }
 
     @Test(
-        "no promise breaks under random faults, and the mended pool becomes whole",
+        "no promise breaks under random faults, and the repaired pool becomes healthy",
         arguments: [1, 2, 3, 4, 5]
     )
     func swarm(hosts: Int) {

@@ -6,7 +6,7 @@ import Testing
 @Suite("Holes in views and mastership: H7 H9 H10 H11 H15 H16 H17 H20")
 struct ViewHoleTests {
     @Test(
-        "H7a: an old master that stands still, one that never acted and a new one never act together [VIEW-6]"
+        "H7a: an old master that stalls, one that never acted and a new one never act together [VIEW-6]"
     )
     func threeMasters() throws {
         for seed in Scenario.manySeeds {

@@ -5,7 +5,8 @@ import Testing
 
 @testable import LivesetEngine
 
-/// [TIME-1], [LEASE-2], [LEASE-3] and the ladder of section 5, on the fast profile: W = 2 s, q = 0.5 s.
+/// [TIME-1], [LEASE-2], [LEASE-3] and the fence sequence of section 5, on the fast profile: W = 2 s, q = 0.5
+/// s.
 @Suite struct FenceLoopTests {
     @Test func neitherFeedsNorFencesBeforeTheFirstLease() {
         var bench = FenceBench()
@@ -302,7 +303,7 @@ import Testing
         bench.hardware.feedFails = true
         bench.run(for: .seconds(10))
         #expect(bench.link.fenceReason == .watchdogUnavailable)
-        // The last good feed at 1.5 s; no feed for W/2 = 1 s fences at 2.5 s; the ladder takes 1 s.
+        // The last good feed at 1.5 s; no feed for W/2 = 1 s fences at 2.5 s; the fence sequence takes 1 s.
         // (The bench sleeps at least 1 ms between two turns.)
         #expect(bench.offset(bench.hardware.firedAt) == .seconds(3.501))
         #expect(bench.link.feedFailureCount > 1)

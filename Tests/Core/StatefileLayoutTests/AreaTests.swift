@@ -31,7 +31,7 @@ struct AreaTests {
         #expect(counters[.wrongOwner] == 1)
     }
 
-    @Test("a slot that stands still is the same again; one that tears in between is torn, then valid again")
+    @Test("a slot that does not change reads the same; one that tears in between is torn, then valid again")
     func unchangedSlots() throws {
         var bench = try Bench(hostCount: 1)
         var records = RandomRecords(seed: 23, hostCount: 1)

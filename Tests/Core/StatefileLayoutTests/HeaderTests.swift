@@ -4,7 +4,7 @@ import PoolModel
 import StatefileLayout
 import Testing
 
-/// A device in memory that takes whole blocks only and can stop working after so many writes.
+/// A device in memory that takes whole blocks only and can stop working after this many writes.
 struct MemoryDevice {
     struct Failed: Error {}
     var bytes: [UInt8]
@@ -150,7 +150,7 @@ struct HeaderTests {
         }
     }
 
-    @Test("other data, other formats and other keys are told apart")
+    @Test("other data, other formats and other keys are distinguished")
     func recognition() throws {
         let header = try Self.header(names: ["a", "b"], deviceBytes: 1 << 20)
         var device = MemoryDevice(bytes: [UInt8](repeating: 0, count: 1 << 20))
@@ -224,7 +224,7 @@ struct HeaderTests {
         var device = MemoryDevice(bytes: [UInt8](repeating: 0, count: 1 << 20))
         try device.format(header)
         device.bytes.removeLast(device.bytes.count - StatefileRecognition.largestHeaderBytes)
-        // What stands behind is no part of the header (`MoveNoteTests`).
+        // The bytes that follow are not part of the header (`MoveNoteTests`).
         let end = try #require(header.geometry.moveNoteArea?.lowerBound)
         for bit in 0..<end * 8 where bit < 4096 || bit % 61 == 0 {
             device.bytes[bit / 8] ^= 1 << UInt8(bit % 8)

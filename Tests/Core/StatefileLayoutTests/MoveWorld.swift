@@ -6,7 +6,7 @@ import StatefileLayout
 ///
 /// Of the engines only this is left: a disabled pool decides a view with every host of the table ([JOIN-3]),
 /// a ballot that was entered may end at any later time as long as its proposer runs, and a pool that is on
-/// decides with whoever is there.
+/// decides with the hosts that are present.
 struct MoveWorld: Hashable {
     enum Host: Hashable {
         /// Its engine works on the former statefile.
@@ -19,12 +19,12 @@ struct MoveWorld: Hashable {
     }
     enum Command: Hashable {
         case idle
-        /// The write that announces the move is under way, for as long as it likes.
+        /// The write that announces the move is in flight, for as long as it likes.
         case announcing(UInt8)
         case waiting(UInt8)
         /// Everybody had stopped, and everything was copied.
         case copied(UInt8)
-        /// The write that declares the new statefile is under way.
+        /// The write that declares the new statefile is in flight.
         case declaring(UInt8)
         case ended
     }
@@ -38,7 +38,7 @@ struct MoveWorld: Hashable {
     var nonces = [UInt8](repeating: 0, count: hostCount)
     var proposer: Int?
     var commands: [Command]
-    /// A host takes an announced move back; that write is under way.
+    /// A host takes an announced move back; that write is in flight.
     var isTakingBack = false
     /// Hosts take a move back only when its command has long given up, by their times (60 s and 45 s).
     let isPunctual: Bool

@@ -25,7 +25,7 @@ struct PoolRecordTests {
         return Array(bytes[0..<written])
     }
 
-    @Test("a pool record of any length is read back, and its first block tells how much there is to read")
+    @Test("a pool record of any length is read back, and its first block reports how much there is to read")
     func roundTrip() throws {
         var bench = try Bench(hostCount: 3)
         var random = SeededGenerator(seed: 40)
@@ -81,7 +81,7 @@ struct PoolRecordTests {
         #expect(small.codec.poolPayloadLimit == 0)
     }
 
-    @Test("the record of the higher epoch counts, then the higher sequence, whoever wrote it")
+    @Test("the record of the higher epoch counts, then the higher sequence, whichever host wrote it")
     func order() {
         func heading(_ row: Int, _ epoch: UInt64, _ sequence: UInt64) -> PoolRecordHeading {
             PoolRecordHeading(

@@ -152,7 +152,7 @@ struct Bench: ~Copyable {
     }
 }
 
-/// The record with its checksum made anew, as a forger without the key could.
+/// The record with its checksum recomputed, as a forger without the key could.
 func withChecksum(_ bytes: [UInt8]) -> [UInt8] {
     var copy = bytes
     let length = Int(bytes[24]) | Int(bytes[25]) << 8 | Int(bytes[26]) << 16
@@ -162,7 +162,7 @@ func withChecksum(_ bytes: [UInt8]) -> [UInt8] {
     return copy
 }
 
-/// The record with code and checksum made anew, as a holder of the key could.
+/// The record with code and checksum recomputed, as a holder of the key could.
 func sealed(_ bytes: [UInt8], _ authenticator: inout HMACAuthenticator) -> [UInt8] {
     var copy = bytes
     let length = Int(bytes[24]) | Int(bytes[25]) << 8 | Int(bytes[26]) << 16

@@ -68,7 +68,7 @@ struct SlotTests {
         #expect(bytes[428...].allSatisfy { $0 == 0 })
     }
 
-    @Test("each cause of rejection is told exactly, and says torn or foreign")
+    @Test("each cause of rejection is reported exactly, and says torn or foreign")
     func causes() throws {
         var bench = try Bench(hostCount: 3)
         var records = RandomRecords(seed: 5, hostCount: 3)
@@ -136,7 +136,7 @@ struct SlotTests {
         }
     }
 
-    @Test("a torn write, old blocks behind new ones, is told as torn")
+    @Test("a torn write, old blocks behind new ones, is reported as torn")
     func tornWrite() throws {
         var bench = try Bench(hostCount: 64, blockBytes: 512)
         var records = RandomRecords(seed: 9, hostCount: 64)

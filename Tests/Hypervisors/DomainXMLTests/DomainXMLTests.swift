@@ -38,7 +38,7 @@ struct DomainXMLTests {
         #expect(try DomainXML(definition(memory: text)).memoryMiB == mebibytes)
     }
 
-    @Test("a passed-through device ties a machine to its host")
+    @Test("a passed-through device ties a VM to its host")
     func ties() throws {
         let domain = try DomainXML(definition("<devices><hostdev mode='subsystem' type='pci'/></devices>"))
         #expect(domain.ties == ["hostdev of type pci"])

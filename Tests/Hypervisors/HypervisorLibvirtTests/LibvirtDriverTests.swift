@@ -66,7 +66,7 @@ extension LibvirtTests {
             #expect(Processes.signal(pid, number) == 0)
         }
 
-        @Test("a VM that shuts down is told from one whose emulator was killed")
+        @Test("a VM that shuts down is distinguished from one whose emulator was killed")
         func ends() throws {
             let driver = try makeDriver()
             defer { clear(driver) }
@@ -186,7 +186,7 @@ extension LibvirtTests {
             #expect(isTaken)
         }
 
-        @Test("a VM that is saved by hand is told as saved, and is met again once it is restored")
+        @Test("a VM that is saved by hand is reported as saved, and is found again once it is restored")
         func saved() throws {
             let driver = try makeDriver()
             defer { clear(driver) }
@@ -258,7 +258,7 @@ struct TestDriverTests {
         )
     }
 
-    @Test("it lists the domain that libvirt's test driver always has, takes charge of it, and tells its end")
+    @Test("it lists the domain that libvirt's test driver always has, adopts it, and reports its end")
     func listing() throws {
         let folder = "/tmp/holdfast-libvirt-test-\(Processes.ownPid)"
         defer { FileTree.removeAll(folder) }
@@ -273,7 +273,7 @@ struct TestDriverTests {
         #expect(throws: HypervisorError.self) { try other.adopt(order(definition())) }
         #expect(other.guests().first?.orderID == nil)
         #expect(other.guests().first?.migrationBlocker?.contains("uuid") == true)
-        // Shown as "domain UUID", for it has no emulator.
+        // Shown as "domain UUID", because it has no emulator.
         let uuid = try #require(driver.guests().first?.detail.split(separator: " ").last)
         try driver.adopt(order(definition(uuid: String(uuid))))
         #expect(driver.guests().first?.orderID == "e3-17")

@@ -57,7 +57,7 @@ final class LibvirtGround: DriverGround {
             try start()
         }
 
-        /// Started anew when it ends, as systemd would; it ends with its thread, and that one with this
+        /// Restarted when it ends, as systemd would; it ends with its thread, and that one with this
         /// process.
         func start() throws(LabError) {
             let (path, command) = (folder + "/daemon.log", home.command)

@@ -80,7 +80,7 @@ extension LibvirtTests {
             #expect(!ground.isExecuting(name, host: 1))
         }
 
-        @Test("one that somebody sends by hand is told as taken away, not as crashed, and met where it runs")
+        @Test("a VM migrated by hand is reported as migrated, not crashed, and is found on its new host")
         func byHand() throws {
             defer { clear() }
             try drivers[0].begin(order("e3-1"), patience: ground.patience)

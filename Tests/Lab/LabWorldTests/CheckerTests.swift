@@ -114,7 +114,7 @@ struct CheckerTests {
         #expect(seed > 4 || findingCount > 0, "this seed was to have trouble, or nothing is compared")
     }
 
-    @Test("a line that comes late, of a machine that has moved meanwhile, has everything read anew")
+    @Test("a late log line from a VM that has moved makes the checker reread everything")
     func lateLine() throws {
         let lab = try WrittenLab("late")
         func line(_ host: String, _ counter: UInt64, at instant: Int64) -> String {

@@ -112,7 +112,7 @@ struct DoubleWriterCheckTests {
         #expect(kinds([write("lab1", 5, issued: 100), write("lab1", 5, issued: 200)]).isEmpty)
     }
 
-    @Test("a guest cannot claim to be on another host, or another machine")
+    @Test("a guest cannot claim to be on another host, or to be another VM")
     func identity() {
         #expect(kinds([write("lab1", 1, issued: 100, path: "lab2")]) == [.identity])
         #expect(kinds([write("lab1", 1, issued: 100, vm: "vm-db")]) == [.identity])

@@ -10,7 +10,7 @@ struct NetworkFaultsTests {
         #expect(!rules.contains("drop"))
     }
 
-    @Test("one way is cut on every network, the way back is not")
+    @Test("one direction is cut on every network, and the reverse direction works")
     func oneWay() {
         var faults = NetworkFaults()
         faults.oneWay.insert(LabDirection(from: 1, to: 2))
@@ -19,7 +19,7 @@ struct NetworkFaultsTests {
         #expect(!faults.ruleset.contains("iifname \"mgmt2\""))
     }
 
-    @Test("loss and silence concern both directions, and the witness as well")
+    @Test("loss and silence concern both directions, and the ping target as well")
     func ports() {
         var faults = NetworkFaults()
         faults.loss[LabPort(2, .mgmt)] = 20
@@ -30,7 +30,7 @@ struct NetworkFaultsTests {
         #expect(rules.components(of: "iifname \"mgmt3\" counter drop") == 2)
     }
 
-    @Test("mending a host mends all that concerns it and nothing else")
+    @Test("repairing a host removes all of its faults and no others")
     func mending() {
         var faults = NetworkFaults()
         faults.pulled = [LabPort(1, .mgmt), LabPort(2, .mgmt)]

@@ -47,7 +47,7 @@ struct PlanTests {
         }
     }
 
-    @Test("every fault can be told to the supervisor and reads as a sentence")
+    @Test("every fault can be sent to the supervisor and reads as a sentence")
     func faults() throws {
         let faults: [LabFault] = [
             .powerOff(hosts: [1]), .powerOn(hosts: [1]), .reset(hosts: [2]),

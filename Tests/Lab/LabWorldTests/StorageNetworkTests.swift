@@ -2,7 +2,7 @@ import Testing
 
 @testable import LabWorld
 
-@Suite("The way to the real server of a lab's statefile")
+@Suite("The path to the real server of a lab's statefile")
 struct StorageNetworkTests {
     private let storage = StorageNetwork(plan: NetworkPlan(id: "t", hostCount: 3))
 
@@ -26,7 +26,7 @@ struct StorageNetworkTests {
         #expect(!storage.refusal(of: []).contains("reject"))
     }
 
-    @Test("a host's configuration names the way that its lab has")
+    @Test("a host's configuration names its lab's storage path")
     func places() {
         #expect(place(.file).settings.hasPrefix("path = \"/d/lab2/shared/statefile\""))
         #expect(place(.block).settings.hasPrefix("path = \"/d/lab2/statefile-device\""))

@@ -4,7 +4,7 @@ import Testing
 
 @Suite("The clocks of a virtual machine")
 struct VMClockTests {
-    @Test("a span between the daemon's log and the kernel's lines is the machine's own")
+    @Test("the time between a daemon line and a kernel line is measured on the host's own clocks")
     func span() throws {
         let clock = try #require(VMClock("[   71.160563] LAB: clock 1797559461.750000000 72.31"))
         let log = "2026-12-18T02:04:21.848Z critical this host stops itself: no lease"
@@ -13,7 +13,7 @@ struct VMClockTests {
         #expect(abs(reset - told - 0.042) < 0.0001)
     }
 
-    @Test("an instant of the daemon's clock stands among the kernel's lines")
+    @Test("a time on the daemon's clock converts to kernel time")
     func bootTime() throws {
         let clock = try #require(VMClock("[   71.160563] LAB: clock 1797559461.750000000 72.310563"))
         #expect(abs(clock.kernelSeconds(ofBootTime: 80_150_000_000) - 79) < 0.0001)
@@ -27,7 +27,7 @@ struct VMClockTests {
         #expect(abs(told - 3) < 0.0001)
     }
 
-    @Test("other lines tell no time")
+    @Test("other lines have no time")
     func others() {
         #expect(VMClock("LAB: boot c1cf8641-a956-442e-974b-ddced324f427") == nil)
         #expect(VMClock.kernelSeconds("LAB: no state disk") == nil)

@@ -46,7 +46,7 @@ struct WatchdogDeviceTests {
         #expect(!card.fires(at: 3 * second))
     }
 
-    @Test("it stands still while its host sleeps, and counts on from there")
+    @Test("the countdown pauses while the host sleeps, then resumes")
     func asleep() {
         let card = opened()
         card.sleep(at: second)
@@ -136,7 +136,7 @@ struct WatchdogDeviceTests {
         #expect(card.control(0x8004_570A, input: [], at: 4 * second) == .output([5, 0, 0, 0]))
     }
 
-    @Test("after a reset it is as after power-on, and tells whether it was the cause")
+    @Test("after a reset it is as after power-on, and reports whether it was the cause")
     func reset() {
         let card = opened()
         card.reset(byCard: true)

@@ -7,7 +7,7 @@ import Testing
 struct BootClockTests {
     private static let second: Int64 = 1_000_000_000
 
-    /// A host whose clocks are slewed by so many millionths, and which sleeps now and then.
+    /// A host whose clocks are slewed by this many millionths, and which sleeps now and then.
     private struct Host {
         var raw: Int64 = 5 * BootClockTests.second
         var monotonic: Int64 = 5 * BootClockTests.second
@@ -20,7 +20,7 @@ struct BootClockTests {
 
         mutating func sleep(_ seconds: Int64) { slept += seconds * BootClockTests.second }
 
-        /// The readings of a thread that stood still for `stop` nanoseconds between the first two.
+        /// The readings of a thread that stalled for `stop` nanoseconds between the first two.
         func clocks(stop: Int64 = 0) -> KernelClocks {
             KernelClocks(boot: monotonic + slept - stop, monotonic: monotonic, raw: raw)
         }
@@ -51,7 +51,7 @@ struct BootClockTests {
         #expect(host.clocks().instant(slept: &slept) - start == .seconds(665))
     }
 
-    @Test("a thread that stood still while it read the clocks sees no instant twice, and none too late")
+    @Test("a thread that stalled while it read the clocks sees no instant twice, and none too late")
     func stoppedBetweenReadings() {
         var host = Host()
         var slept = Int64.min

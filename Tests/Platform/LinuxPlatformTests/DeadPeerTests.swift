@@ -91,7 +91,7 @@ struct DeadPeerTests {
         #expect(outcome.figures.sent + outcome.figures.full == Self.count * 63)
     }
 
-    /// A connected socket would be told of the closed port (ICMP) at its next send, whoever that is for.
+    /// A connected socket would get the ICMP error for the closed port at its next send, to any peer.
     @Test("a peer whose port is closed costs no other peer a heartbeat", arguments: ["127.0.10.1", "::1"])
     func closedPort(text: String) throws {
         let any = try #require(SocketAddress(text, defaultPort: 0))

@@ -2,7 +2,7 @@ import Testing
 
 @testable import LinuxPlatform
 
-@Suite("Watchdogs whose modules were told not to reset the host")
+@Suite("Watchdogs whose modules are configured not to reset the host")
 struct ModuleParametersTests {
     private func limit(of driver: WatchdogDriver, _ files: [String: String]) throws -> WatchdogLimit? {
         let root = try RootFolder(files)
@@ -11,7 +11,7 @@ struct ModuleParametersTests {
 
     private func ipmi() throws -> WatchdogDriver { try #require(WatchdogDriver.of("IPMI")) }
 
-    @Test("a host that tells nothing is not suspected")
+    @Test("a host that shows no module parameters is not suspected")
     func silence() throws {
         #expect(try limit(of: .softdog, [:]) == nil)
         #expect(try limit(of: ipmi(), [:]) == nil)
@@ -37,7 +37,7 @@ struct ModuleParametersTests {
         """
     }
 
-    @Test("softdog shows no parameter in sysfs: the line that it writes when it is loaded tells")
+    @Test("softdog has no parameters in sysfs, so they are read from its log line")
     func softwareWatchdog() throws {
         let found = try #require(try limit(of: .softdog, ["dev/kmsg": Self.boot + Self.line(1)]))
         #expect(found.found.name == "soft_noboot")
@@ -47,7 +47,7 @@ struct ModuleParametersTests {
         #expect(late.found.name == "soft_reboot_cmd")
     }
 
-    @Test("a module that was loaded anew counts as it is now, whatever is configured")
+    @Test("a reloaded module is judged by its current parameters, not by the configuration")
     func loadedAnew() throws {
         let options = ["etc/modprobe.d/x.conf": "options softdog soft_noboot=1\n"]
         let log = ["dev/kmsg": Self.line(1) + Self.line(0)]

@@ -18,7 +18,7 @@ struct VirtualHostTests {
         #expect(try evidence(["sys/class/dmi/id/sys_vendor": "QEMU\n"])?.contains("QEMU") == true)
     }
 
-    @Test("a bare machine is none, nor is Xen's first domain")
+    @Test("neither a bare machine nor Xen's dom0 counts as virtual")
     func bare() throws {
         let bare = ["proc/cpuinfo": "flags\t\t: fpu vme\n", "sys/class/dmi/id/sys_vendor": "Dell Inc.\n"]
         #expect(try evidence(bare) == nil)

@@ -8,7 +8,7 @@ struct WholeFileTests {
         try FileManager.default.contentsOfDirectory(atPath: directory).sorted()
     }
 
-    @Test("the pieces stand in the file one after another, and replace a former one")
+    @Test("the pieces are written in order and replace the old file")
     func replaces() throws {
         let directory = TemporaryDirectory()
         try WholeFile.write([[1, 2], [3]], as: "a", in: directory.path)

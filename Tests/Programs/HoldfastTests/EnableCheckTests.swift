@@ -46,7 +46,7 @@ struct EnableCheckTests {
         #expect(check.hosts[2].obstacles[0].hasPrefix("its manager has written nothing for 45.0 s"))
     }
 
-    @Test("hosts that do not hear each other, another statefile and a held watchdog are told, all at once")
+    @Test("hosts that do not hear each other, another statefile and a held watchdog are reported, all at once")
     func obstacles() throws {
         let wanted = try StatefileAddress("/srv/statefile")
         let report = pool { hosts in

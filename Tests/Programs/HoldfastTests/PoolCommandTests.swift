@@ -19,7 +19,7 @@ struct PoolCommandTests {
         #expect(status.membersElsewhere.isEmpty)
     }
 
-    @Test("the status of a pool with a host in maintenance tells what is left of the promise")
+    @Test("the status of a pool with a host in maintenance shows the remaining failure tolerance")
     func promiseInMaintenance() {
         var report = PoolPlanReport()
         (report.failuresToTolerate, report.failuresToTolerateNow, report.maintenance) = (2, 1, ["lab2"])
@@ -34,7 +34,7 @@ struct PoolCommandTests {
         #expect(earlier.hasPrefix("the pool can take 2 host failures, as it is to"))
     }
 
-    @Test("a dry run tells where each VM goes, and what the real command would say")
+    @Test("a dry run reports where each VM goes, and what the real command would say")
     func dryRun() {
         var report = EvacuationReport()
         report.host = "lab2"

@@ -118,7 +118,7 @@ struct StatefileTests {
         }
     }
 
-    @Test("a path that is not there is told as that")
+    @Test("a missing path is reported as missing")
     func missing() throws {
         var authenticator = try authenticator(key)
         do throws(CommandFailure) {

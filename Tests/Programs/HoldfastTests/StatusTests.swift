@@ -64,7 +64,7 @@ struct StatusTests {
         Weakness(words: "unguarded") { $0.phase = .unguarded },
     ]
 
-    @Test("heartbeats that found a full send buffer are told with their network")
+    @Test("heartbeats that found a full send buffer are reported with their network")
     func notSent() {
         var report = SampleReports.healthy()
         var notSent = NotSentReport()

@@ -18,7 +18,7 @@ struct WhyTests {
         return why.text(explanation, Ink(isColoured: false))
     }
 
-    @Test("a member is told as one, the master as master")
+    @Test("a member is reported as one, the master as master")
     func member() {
         let report = SampleReports.healthy()
         #expect(explanation(report, 1).contains("lab2 is in the liveset of view 4, as master."))
@@ -26,7 +26,7 @@ struct WhyTests {
         #expect(explanation(report, 2).contains("Its VMs are not known: no manager"))
     }
 
-    @Test("a removed host is told with view, rule, certificate, figures and last words")
+    @Test("a removed host is reported with view, rule, certificate, figures and last words")
     func removed() {
         var report = SampleReports.healthy()
         report.hosts[2].standing = .removed
@@ -48,7 +48,7 @@ struct WhyTests {
         #expect(text.contains("Its last words: \"fenced itself"))
     }
 
-    @Test("a removed host without a certificate is told as not dead yet, with the bound")
+    @Test("a removed host without a certificate is reported as not dead yet, with the bound")
     func uncertified() {
         var report = SampleReports.healthy()
         report.hosts[2].standing = .removed
@@ -57,7 +57,7 @@ struct WhyTests {
         #expect(explanation(report, 2).contains("at the latest 11.0 s"))
     }
 
-    @Test("a host that never joined is told as that")
+    @Test("a host that never joined is reported as such")
     func never() {
         var report = SampleReports.healthy()
         report.hosts[2] = HostReport()

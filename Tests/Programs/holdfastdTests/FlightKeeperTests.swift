@@ -132,7 +132,7 @@ struct FlightKeeperTests {
         let waited = BootClock().now() - asked
         #expect(waited >= FlightKeeper.patience)
         #expect(waited < FlightKeeper.patience + .seconds(2))
-        // The next one is told at once, so that the control socket is not held up again and again.
+        // The next caller gets its answer at once, so that the control socket is not held up again and again.
         let again = BootClock().now()
         #expect(throws: AdminFailure.self) { try bench.keeper.save() }
         #expect(BootClock().now() - again < .seconds(1))
@@ -162,7 +162,7 @@ struct FlightKeeperTests {
         }
     }
 
-    @Test("a full disk is told, and costs no former recording")
+    @Test("a full disk is reported, and costs no former recording")
     func fullDisk() throws {
         let bench = try KeeperBench { _, name, directory throws(SystemError) in
             throw SystemError(call: "write", subject: directory + "/" + name, code: 28)
@@ -180,7 +180,7 @@ struct FlightKeeperTests {
         #expect(bench.files == ["20260101T000000.000Z-asked.flight"])
     }
 
-    @Test("so many recordings of each reason stay as the setting says, the newest")
+    @Test("the configured number of newest recordings is kept for each reason")
     func bounded() throws {
         let bench = try KeeperBench(limit: 2)
         try FileManager.default.createDirectory(atPath: bench.directory, withIntermediateDirectories: true)

@@ -56,7 +56,7 @@ import Testing
     @Test func whatWasRightStaysRight() throws {
         let networks = try Self.networks("10.0.0.1", lab2: "10.0.0.2")
         #expect(Self.said(networks, lab2From: "10.0.0.2") == [])
-        // Addresses may be translated on the way: what works is not doubted.
+        // Addresses may be translated in transit, so a working path is trusted.
         #expect(Self.said(networks, lab2From: "10.9.9.9") == [])
         // Without the right to listen in, the running daemon's word counts for the same address.
         #expect(Self.said(networks, lab2From: nil, deaf: [0]) == [])

@@ -29,7 +29,7 @@ private func event(_ name: String) -> EventReport {
         #expect(some.next == 5)
         #expect(history.report(since: 6, limit: nil).events.isEmpty)
         #expect(history.report(since: 6, limit: nil).next == 6)
-        // Who comes from an earlier run, which had counted further, is told so.
+        // A client with a higher event number from an earlier run is notified.
         #expect(history.report(since: 900, limit: nil).next == 6)
     }
 

@@ -186,7 +186,7 @@ private func facts(_ status: EngineStatus?) throws -> DaemonFacts {
         )
     }
 
-    @Test("a host that lives without its statefile does not make way for a newer run")
+    @Test("a host that runs without its statefile refuses a graceful restart")
     func aRestartWaitsForTheStatefile() {
         var status = StatusFixture.member()
         status.isStorageLive = false

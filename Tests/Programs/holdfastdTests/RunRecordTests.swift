@@ -44,7 +44,7 @@ struct RunRecordTests {
         #expect(!third.followsCrash)
     }
 
-    @Test("what ends before it is a member, or after it left, is told and resets nobody later")
+    @Test("a run that ends before joining or after leaving is reported and causes no later reset")
     func onlyMembersCount() {
         var run = RunRecord(startingIn: "a", after: nil, isResuming: false)
         for _ in 0..<5 { run = RunRecord(startingIn: "a", after: run, isResuming: false) }

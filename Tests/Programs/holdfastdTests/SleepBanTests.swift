@@ -11,7 +11,7 @@ struct SleepBanTests {
     private var file: String { folder + "/" + SleepBan.name }
     private var stands: Bool { FileManager.default.fileExists(atPath: file) }
 
-    @Test("the ban stands from the arming to the disarming")
+    @Test("sleep is banned from arming until disarming")
     func follows() throws {
         defer { try? FileManager.default.removeItem(atPath: folder) }
         var ban = SleepBan(folder: folder)

@@ -68,7 +68,7 @@ struct CoreSearchTests {
         #expect(CoreSearch.run(plan, memoryLimit: 1 << 20).end == .cut)
     }
 
-    @Test("the path to a violation is told tick by tick")
+    @Test("the path to a violation is reported tick by tick")
     func pathsAreTold() {
         let report = CoreSearch.run(CoreCases.h1(grace: 2, watchdog: 3))
         #expect(report.path.contains { $0.contains("B feeds its watchdog") })

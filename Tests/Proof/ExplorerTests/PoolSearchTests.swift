@@ -16,7 +16,7 @@ struct PoolSearchTests {
         #expect(report.states > 100)
     }
 
-    @Test("what is to be checked happens on the ways")
+    @Test("the explored paths reach the situations under test")
     func waysAreRich() {
         var reached = ClauseSet()
         for start in [PoolStart.whole, .joining, .leaving] {
@@ -32,7 +32,7 @@ struct PoolSearchTests {
         for clause in wanted { #expect(reached.contains(clause), "\(clause)") }
     }
 
-    @Test("watchdogs that break their promise are noticed, and the way there is told")
+    @Test("watchdogs that break their promise are noticed, and the path there is reported")
     func brokenWorldIsNoticed() {
         var plan = PoolPlan(hosts: 2, start: .whole, deviations: 1)
         plan.watchdogLateness = .seconds(30)

@@ -14,7 +14,7 @@ struct ReplayTests {
         return (lines, outcome)
     }
 
-    @Test("a self-fence is told step by step, with the rule and the figures")
+    @Test("a self-fence is reported step by step, with the rule and the figures")
     func selfFence() throws {
         let (lines, outcome) = try Self.lines(try FieldRecording.selfFence().bytes())
         let text = lines.joined(separator: "\n")
@@ -47,7 +47,7 @@ struct ReplayTests {
         options.decisionsOnly = true
         let decisions = try Self.lines(bytes, options).lines
         #expect(decisions.count < all.count / 4)
-        // A tick is shown for what it decided, which stands on the next line.
+        // A tick is shown for what it decided, which is on the next line.
         for (place, line) in decisions.enumerated() where line.hasSuffix("  tick") {
             #expect(decisions[place + 1].contains("=> "))
         }
@@ -78,7 +78,7 @@ struct ReplayTests {
         #expect(objects.last?["isFaithful"] as? Bool == true)
     }
 
-    @Test("a decision that this program would not take is told")
+    @Test("a decision that this program would not take is reported")
     func otherDecision() throws {
         let recording = try FieldRecording.selfFence()
         var found = 0
@@ -96,7 +96,7 @@ struct ReplayTests {
         #expect(found == 1)
     }
 
-    @Test("what is damaged or missing is told, and the rest is played")
+    @Test("what is damaged or missing is reported, and the rest is played")
     func damage() throws {
         let recording = try FieldRecording.selfFence(flightBytes: 1, after: .seconds(400))
         try #require(recording.stretches.count >= 3)
@@ -120,7 +120,7 @@ struct ReplayTests {
         #expect(outcome.isFaithful)
     }
 
-    @Test("files are told apart by their first bytes")
+    @Test("files are distinguished by their first bytes")
     func magic() throws {
         let folder = FileManager.default.temporaryDirectory.path() + "flight-\(UUID().uuidString)"
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)

@@ -5,7 +5,7 @@ import Testing
 
 @testable import holdfast_sim
 
-@Suite("Commands end with the exit status that their manual tells")
+@Suite("Commands end with the exit status that their manual states")
 struct CommandTests {
     /// A folder that goes away with the test.
     private final class Folder {
@@ -105,7 +105,7 @@ struct CommandTests {
     )
     func swarmUsage(arguments: [String]) throws { #expect(try status(["swarm"] + arguments) == 2) }
 
-    @Test("each command shows an example in its help, and stands in the manual")
+    @Test("each command shows an example in its help, and appears in the manual")
     func manual() throws {
         let root = #filePath.split(separator: "/").dropLast(4).reduce("") { $0 + "/" + $1 }
         let manual = try #require(ScenarioFile.text(of: root + "/docs/man/holdfast-sim.1"))

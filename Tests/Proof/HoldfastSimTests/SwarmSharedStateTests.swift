@@ -14,7 +14,7 @@ struct SwarmSharedStateTests {
         return shared.report
     }
 
-    @Test("so many threads give the same sums as one")
+    @Test("several threads give the same sums as one")
     func threads() {
         @Sendable func draw(_ seed: UInt64) -> Scenario {
             Swarm.scenario(of: Swarm.Plan(seed: seed, hosts: 2...4))

@@ -6,7 +6,7 @@ import Testing
 
 @Suite("Clauses that are reached, and templates that hold")
 struct CoverageTests {
-    @Test("what nobody reached is told, and comes first in the table")
+    @Test("clauses that no run reached are reported first in the table")
     func unreachedIsTold() {
         var coverage = ClauseCoverage()
         var reached = ClauseSet()
@@ -35,7 +35,7 @@ struct CoverageTests {
         #expect(all.count == Clause.allCases.count)
     }
 
-    @Test("a run tells which clauses its hosts have passed, daemons that ended included")
+    @Test("a run reports which clauses its hosts have passed, daemons that ended included")
     func runsTell() {
         var plan = Swarm.Plan(seed: 5, hosts: 3)
         plan.faultTime = .seconds(20)

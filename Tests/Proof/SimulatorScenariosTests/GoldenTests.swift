@@ -28,7 +28,7 @@ struct GoldenTests {
         }
     }
 
-    @Test("a difference is told by its line")
+    @Test("a difference is reported by its line")
     func differences() {
         #expect(GoldenComparison("a\nb\n", "a\nb\n").objection == nil)
         #expect(

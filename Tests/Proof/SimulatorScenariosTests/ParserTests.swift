@@ -2,7 +2,7 @@ import PoolModel
 import SimulatorScenarios
 import Testing
 
-@Suite("Scenarios are read, and mistakes are told with file, line, word and what is allowed")
+@Suite("Scenarios are read, and mistakes are reported with file, line, word and what is allowed")
 struct ParserTests {
     private static let sample = """
         # Storage cable of one of three hosts

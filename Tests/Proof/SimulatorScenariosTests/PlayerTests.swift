@@ -36,7 +36,7 @@ struct PlayerTests {
         #expect(try play(text).failures.isEmpty)
     }
 
-    @Test("a pool that is not whole in time breaks LIVE-1")
+    @Test("a pool that is not healthy in time breaks LIVE-1")
     func wholeness() throws {
         let late = try play("hosts 3\nat 30s power off lab2\nrun until whole, at most 60s")
         #expect(late.failures.map(\.kind) == ["LIVE-1"])
@@ -80,7 +80,7 @@ struct PlayerTests {
         // ...
         let lie = "hosts 3\nat 30s ask lab1, lab2 to confirm dead lab3\nrun 60s\n"
         #expect(try play(lie).failures.isEmpty)
-        // ... but the pool is whole again only because lab3 starts anew.
+        // ... but the pool is healthy again only because lab3 restarts.
         let playback = try play(lie + "expect lab3 does not fence")
         #expect(playback.failures.map(\.kind) == ["lab3 does not fence"])
         #expect(playback.finding?.broke == "lab3 does not fence")

@@ -40,9 +40,9 @@ struct ShrinkTests {
         #expect(small.play().failures.map(\.kind) == ["nobody fences"])
     }
 
-    @Test("a pool that does not become whole keeps the mending before it")
+    @Test("a pool that does not become healthy keeps the repair before it")
     func keepsTheMending() throws {
-        // A host that fenced itself stays out by its limit: the mended pool is not whole.
+        // A host that fenced itself stays out by its limit: the repaired pool is not healthy.
         let shrinker = try shrunk(
             """
             hosts 3

@@ -14,7 +14,7 @@ struct SwarmTests {
         }
     }
 
-    @Test("a long run mends the pool several times, and looks whether it becomes whole each time")
+    @Test("a long run repairs the pool several times, and looks whether it becomes healthy each time")
     func phases() {
         var plan = Swarm.Plan(seed: 4, hosts: 3)
         plan.length = .seconds(3600)

@@ -6,7 +6,7 @@ import Simulator
 import StatefileLayout
 import Testing
 
-/// A pool that is whole, for tests of what one fault does.
+/// A pool that is healthy, for tests of what one fault does.
 enum CalmPool {
     static func make(
         _ hosts: Int = 3,
@@ -39,7 +39,7 @@ extension World {
     /// What a host's storage loop has counted.
     func storage(of host: Int) throws -> StatefileStatistics { try #require(statefileStatistics(of: host)) }
 
-    /// Whether such a fault stands in the trace.
+    /// Whether such a fault appears in the trace.
     func sawFault(_ word: FaultWord, on host: Int? = nil) -> Bool {
         saw(on: host) { if case .fault(word, _) = $0 { true } else { false } }
     }

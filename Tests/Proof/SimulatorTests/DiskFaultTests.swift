@@ -53,7 +53,7 @@ struct DiskFaultTests {
         #expect(world.isWhole)
     }
 
-    @Test("a lost session leaves the I/O under way without an answer")
+    @Test("a lost session leaves the I/O in flight without an answer")
     func lostSession() throws {
         let world = try CalmPool.make {
             $0.storage.latency = .seconds(0.02)...TimeSpan.seconds(0.05)
@@ -72,7 +72,7 @@ struct DiskFaultTests {
         #expect(world.isWhole, Comment(rawValue: world.report))
     }
 
-    @Test("an old ballot sub-block that is spoilt is counted, and the newest record stands")
+    @Test("an old ballot sub-block that is spoilt is counted, and the newest record stays valid")
     func spoiltBallot() throws {
         let world = try CalmPool.make()
         let before = try world.storage(of: 0).ballots
@@ -103,7 +103,7 @@ struct DiskFaultTests {
         CalmPool.keeps(world)
     }
 
-    @Test("a write of a former life lands after the host has booted anew")
+    @Test("a write of a former life lands after the host has rebooted")
     func landsAfterReboot() throws {
         let world = try CalmPool.make {
             $0.storage.lateWriteLandsOneIn = 1

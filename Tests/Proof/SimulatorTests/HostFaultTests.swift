@@ -110,7 +110,8 @@ struct HostFaultTests {
         world.healStorage(of: 0)
         world.run(for: .seconds(25))
         CalmPool.keeps(world)
-        // Alone, without its file, in another boot: nothing tells it from a clone, until the operator does.
+        // Alone, without its file, in another boot: nothing distinguishes it from a clone, until the operator
+        // does.
         #expect(world.obstacle(of: 0) == .notCertified, Comment(rawValue: world.report))
         world.request(.confirmDead(HostIndex(0)), of: 0)
         #expect(world.runUntilWhole(atMost: world.convergenceBound), Comment(rawValue: world.report))
@@ -147,7 +148,7 @@ struct HostFaultTests {
         CalmPool.keeps(world)
     }
 
-    @Test("sysrq that is mended resets at once again")
+    @Test("sysrq that is repaired resets at once again")
     func mendedSysrq() throws {
         let world = try CalmPool.make()
         world.breakSysrq(1)
@@ -157,7 +158,7 @@ struct HostFaultTests {
         #expect(world.resetCount(.sysrq) == 1, Comment(rawValue: world.report))
     }
 
-    @Test("each loop alone can stand still, and the daemon notices it where it should")
+    @Test("each loop alone can stall, and the daemon notices it where it should")
     func eachLoopAlone() throws {
         let world = try CalmPool.make()
         world.freeze(1, for: world.timing.storageTimeout + .seconds(1), .storage)

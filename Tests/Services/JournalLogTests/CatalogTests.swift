@@ -43,7 +43,7 @@ struct CatalogTests {
                 separator: "@",
                 omittingEmptySubsequences: false
             )
-            // Every second piece stands between two of the signs.
+            // Every second piece is between two of the signs.
             for (index, piece) in pieces.enumerated() where index % 2 == 1 {
                 #expect(known.contains(String(piece)), "\(id) shows @\(piece)@")
             }

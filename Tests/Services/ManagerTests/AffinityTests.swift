@@ -35,7 +35,7 @@ struct AffinityTests {
         #expect(pool.place("db") == 2)
     }
 
-    @Test("affinity gives way to the failures that the pool is to take")
+    @Test("failure tolerance takes priority over affinity")
     func belowThePlan() {
         // On lab3 db would take the room that big needs when lab1 fails; lab4 has none for big.
         var (pool, decider) = running(memoryMiB: 500)

@@ -33,7 +33,7 @@ struct HostFactsTests {
         #expect(HostFacts(status { _ in }, watchdogObstacles: held).obstacles == held)
     }
 
-    @Test("a lost statefile and times that the statefile does not allow are told with their figures")
+    @Test("a lost statefile and times that the statefile does not allow are reported with their figures")
     func statefileAndTimes() {
         let lost = HostFacts(
             status { ($0.statefile.isLive, $0.statefile.trouble) = (false, "no such device") },

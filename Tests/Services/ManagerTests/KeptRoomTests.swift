@@ -31,7 +31,7 @@ struct KeptRoomTests {
         return (pool, decider)
     }
 
-    @Test("with one more failure to come the room for it is kept, and the reason told")
+    @Test("capacity is reserved for one more failure, and the reason is reported")
     func isHeld() {
         let pool = afterLoss(promised: 2)
         #expect(pool.place("batch") == nil)

@@ -184,7 +184,7 @@ struct ManagerLoopTests {
         #expect(hosts[0].daemon.saysRunning == true)
         #expect(hosts[1].daemon.saysRunning == false)
 
-        // The manager of the host that runs it starts anew: the guest goes on and is not started again.
+        // The manager of the host that runs it restarts: the guest goes on and is not started again.
         let permits = hosts[0].daemon.permits
         let former = hosts[0]
         hosts[0] = try TestHost(pool, 0, statefile: statefile, directory: directory, run: 1)
@@ -253,7 +253,7 @@ struct ManagerLoopTests {
         return result
     }
 
-    /// So many managers of one pool, lab1 acting as its master behind a control socket.
+    /// Several managers of one pool, lab1 acting as its master behind a control socket.
     private func withSocket(hostCount: Int, _ body: (String, [TestHost]) throws -> Void) throws {
         let directory = FileManager.default.temporaryDirectory.path + "/holdfast-loop-\(UUID().uuidString)"
         try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)

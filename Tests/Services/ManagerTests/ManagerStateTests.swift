@@ -54,7 +54,7 @@ struct ManagerStateTests {
         #expect(written?.master == 0)
     }
 
-    @Test("nothing is decided before the record stands in the own area, acknowledged")
+    @Test("nothing is decided before the record is written to the host's area and acknowledged")
     func acknowledged() {
         var core = core()
         core.learn(PoolFixture().liveset)
@@ -156,7 +156,7 @@ struct ManagerStateTests {
         #expect(isIdleReborn)
     }
 
-    @Test("a manager that starts anew is bound by its own report: finished orders are not carried out again")
+    @Test("a manager that restarts is bound by its own report: finished orders are not carried out again")
     func boundByReport() {
         let record = order("db", host: 1)
         var liveset = PoolFixture().liveset

@@ -7,7 +7,7 @@ import Testing
 @Suite("A master that follows another")
 struct MasterChangeTests {
     @Test(
-        "an intent of the former master that was never carried out is void once its host shows the new epoch"
+        "the former master's unexecuted start order is void once its host shows the new epoch"
     )
     func masterChange() {
         var pool = PoolFixture()
@@ -25,7 +25,7 @@ struct MasterChangeTests {
         #expect(pool.startOrder("db")?.orderID.epoch == pool.liveset.epoch)
     }
 
-    @Test("an intent that was carried out before the master changed is running for the next one")
+    @Test("the next master sees a start order that was executed before the change as running")
     func masterChangeRunning() {
         var pool = PoolFixture()
         var decider = RestartDecider()
@@ -40,7 +40,7 @@ struct MasterChangeTests {
     }
 
     @Test(
-        "a host that runs a VM which the record thinks nowhere gets the claim, and nobody else starts it"
+        "a host that runs a VM with no recorded host gets the start order, and no other host starts it"
     )
     func found() {
         var pool = PoolFixture()

@@ -21,7 +21,7 @@ extension PoolFixture {
         reports[startOrder.host]?.running.append(guest)
     }
 
-    /// The source says that the guest is gone, or that it was not handed over.
+    /// The source says that the guest is gone, or that it was not migrated.
     mutating func tell(_ outcome: StartOrderResult.Outcome, of vm: String) {
         guard let source = record.vm(vm)?.startOrders.first,
             let next = record.vm(vm)?.startOrders.last
@@ -184,7 +184,7 @@ struct MoveTests {
             pool.ask(.move(name: "db", host: 2), with: &decider)?.text.contains("cannot leave lab2") == true
         )
     }
-    @Test("what keeps a host from being emptied is named with its reason: no memory, a pause, a stranger")
+    @Test("each obstacle to an evacuation is named: no memory, a pause, an unmanaged guest")
     func stuckReasons() {
         var (pool, decider) = running()
         for host in [0, 2] { pool.run("filler\(host)", on: host, by: nil, memoryMiB: 950) }
@@ -203,7 +203,7 @@ struct MoveTests {
         #expect(move?.text.contains("cannot leave lab2: somebody paused it") == true)
     }
 
-    @Test("a protected VM that fits nowhere holds no move back, for the move may make room for it")
+    @Test("a protected VM that fits nowhere blocks no move, because the move may make room for it")
     func makesRoom() {
         var pool = PoolFixture()
         var decider = RestartDecider()

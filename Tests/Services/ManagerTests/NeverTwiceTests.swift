@@ -23,7 +23,7 @@ struct NeverTwiceTests {
     }
 
     /// One step: faults without end leave no time for a VM to move, so there are calm spells, and faults
-    /// that come while VMs are on their way.
+    /// that come while VMs are moving.
     private static func stir(_ world: inout PoolWorld, _ step: Int) {
         let phase = step % 2500
         if phase == 1200 || phase == 1350 {

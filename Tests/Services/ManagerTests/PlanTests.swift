@@ -34,7 +34,7 @@ struct PlanTests {
             #",{"id":"p","memory_bytes":1,"resident_on":"b","ha_restart_priority":"restart","agile":false}"#
         let answer = try PoolQuestion(pool(more), failing: ["b"]).answer(failures: 0)
         #expect(answer.planExists && answer.notRestartable == ["p"] && answer.maxFailuresAfter == 0)
-        // What breaks next is told of the pool that is left.
+        // The next failure is reported for the remaining pool.
         #expect(answer.breach?.failures == 1 && answer.witness == ["a"])
     }
 

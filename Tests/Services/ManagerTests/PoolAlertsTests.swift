@@ -29,7 +29,7 @@ struct PoolAlertsTests {
             _ = look()
         }
 
-        /// What is new after so many seconds.
+        /// What is new after this many seconds.
         func look(after span: Int64 = 1, isDaemonMute: Bool = false) -> [PoolAlert] {
             seconds += span
             var core = ManagerState(host: 0, boot: "boot-0", content: .blank, budgetBytes: 1 << 18)
@@ -47,7 +47,7 @@ struct PoolAlertsTests {
         }
     }
 
-    @Test("a lost host is told once, with what it ran; one that left in maintenance is not")
+    @Test("a lost host is reported once, with what it ran; one that left in maintenance is not")
     func lostHost() {
         let watch = Watch()
         watch.fixture.remove(1)
@@ -62,7 +62,7 @@ struct PoolAlertsTests {
         #expect(watch.look().isEmpty)
     }
 
-    @Test("what happens while the daemon is slow to answer is told once it does")
+    @Test("what happens while the daemon is slow to answer is reported once it does")
     func muteDaemon() {
         let watch = Watch()
         #expect(watch.look(isDaemonMute: true).isEmpty)
@@ -72,7 +72,7 @@ struct PoolAlertsTests {
         #expect(watch.look().map(\.kind) == [.hostLost])
     }
 
-    @Test("a protected VM that is down for half a minute is told with the reason, and when it is back")
+    @Test("a protected VM that is down for half a minute is reported with the reason, and when it is back")
     func downVM() {
         let watch = Watch()
         watch.fixture.remove(1)
@@ -91,7 +91,7 @@ struct PoolAlertsTests {
         #expect(watch.look().map(\.kind) == [.vmBack])
     }
 
-    @Test("a VM that runs on two hosts is told once, when it is not just being moved by hand")
+    @Test("a VM that runs on two hosts is reported once, when it is not just being moved by hand")
     func twice() {
         let watch = Watch()
         watch.fixture.run("db", on: 2, by: nil)
@@ -107,7 +107,7 @@ struct PoolAlertsTests {
         #expect(watch.look(after: 60).isEmpty)
     }
 
-    @Test("a host that stopped itself is told once, also when only its next life can say so")
+    @Test("a host that stopped itself is reported once, also when only its next life can say so")
     func fencedHost() {
         let watch = Watch()
         watch.status.hosts[1].phase = .fenced
@@ -123,7 +123,7 @@ struct PoolAlertsTests {
         #expect(watch.look().isEmpty)
     }
 
-    @Test("lost storage is told of a host that is heard, after a while; of the whole pool once")
+    @Test("storage loss is reported after a delay for a host that is heard, and once for the whole pool")
     func storage() {
         let watch = Watch()
         watch.status.hosts[1].isStorageLive = false
@@ -136,13 +136,13 @@ struct PoolAlertsTests {
         watch.status.hosts[1].isStorageLive = true
         _ = watch.look()
         #expect(watch.look(after: 6).map(\.kind) == [.statefileBack])
-        // A host that dies is silent on both ways.
+        // A host that dies is silent on both paths.
         (watch.status.hosts[2].isStorageLive, watch.status.hosts[2].isHeard) = (false, false)
         _ = watch.look()
         #expect(watch.look(after: 60).isEmpty)
     }
 
-    @Test("another master is told; what was so before the first look is not")
+    @Test("a change of master is reported, but the state before the first poll is not")
     func master() {
         let watch = Watch()
         #expect(watch.look().isEmpty)
@@ -150,7 +150,7 @@ struct PoolAlertsTests {
         #expect(watch.look().map(\.sentence) == ["lab3 is the pool's master now, after lab1"])
     }
 
-    @Test("a promise that breaks is told when it stays broken, and when it holds again")
+    @Test("lost failure tolerance is reported if it persists, and again when it is restored")
     func promise() {
         let watch = Watch()
         func outlook(_ memoryMiB: Int) -> PoolOutlook? {
@@ -200,7 +200,7 @@ struct PoolAlertsTests {
         #expect(watch.look(after: 6).map(\.kind) == [.planDropped])
     }
 
-    @Test("what the former master may not have told is told by the next one, for a minute")
+    @Test("for a minute, a new master reports what the former one may have missed")
     func owed() {
         var owed = OwedEvents()
         func event(_ name: String) -> EventReport {

@@ -57,7 +57,7 @@ extension PoolWorld {
         }
     }
 
-    /// The write under way ends: well, or with an error although it landed or not.
+    /// The write in flight ends: well, or with an error although it landed or not.
     mutating func endWrite(_ host: Int) {
         guard let write = hosts[host].write else { return }
         hosts[host].write = nil

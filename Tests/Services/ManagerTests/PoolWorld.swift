@@ -62,7 +62,7 @@ struct WorldView {
     var master: Int
 }
 
-/// One write of a record area that is under way.
+/// One write of a record area that is in flight.
 struct WorldWrite {
     var host: Int
     var copy: Int
@@ -84,7 +84,7 @@ struct WorldHost {
     var isSlow = false
     var guests: [String: ListedGuest] = [:]
     var ends: [(String, StartOrderID?, StartOrderResult.Outcome)] = []
-    /// Guests that are being handed over, each with the host that receives it and the order there.
+    /// Guests that are being migrated, each with the host that receives it and the order there.
     var transfers: [String: (to: Int, orderID: StartOrderID)] = [:]
     var failedTransfers: [String] = []
     /// What came in whole, and was not run on by its old host since.
@@ -97,7 +97,7 @@ struct WorldHost {
     var newestCopy = 0
 }
 
-/// Three managers over a fake pool: daemons that keep the promises of protocol.md section 1 and no more,
+/// Three managers over a fake pool: daemons that keep the promises of docs/PROTOCOL.md section 1 and no more,
 /// record areas whose writes are lost, late and torn, and hosts that die, boot and lose their storage at any
 /// moment.
 struct PoolWorld {
@@ -116,7 +116,7 @@ struct PoolWorld {
     var requests = 0
     var restarts = 0
     var moves = 0
-    /// Guests that were let go with memory that is not whole, or older than the disk.
+    /// Guests that were resumed with memory that is incomplete or older than the disk.
     var corruptions: [String] = []
 
     init(seed: UInt64, hostCount: Int) {

@@ -191,7 +191,7 @@ struct ProcessDriverTests {
         #expect(ends.first?.cause == .stopped)
     }
 
-    @Test("a guest that a former manager parked and never let go is stopped, never run")
+    @Test("a guest that a former manager parked and never resumed is stopped, never run")
     func parkedLeftover() throws {
         let ground = try Ground()
         let first = ground.driver()

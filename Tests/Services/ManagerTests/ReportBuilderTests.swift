@@ -25,7 +25,7 @@ extension PoolFixture {
     }
 }
 
-@Suite("What the manager's socket tells")
+@Suite("What the manager's socket reports")
 struct ReportBuilderTests {
     private func pool() -> PoolFixture {
         var (pool, decider) = (PoolFixture(), RestartDecider())
@@ -36,7 +36,7 @@ struct ReportBuilderTests {
         return pool
     }
 
-    @Test("a dry run of a maintenance tells what the master would say")
+    @Test("a dry run of a maintenance reports what the master would say")
     func dryRun() {
         var pool = pool()
         let well = ReportBuilder(pool.view).evacuation(of: 1)
@@ -87,7 +87,7 @@ struct ReportBuilderTests {
         #expect(BootClock().now() - began < .seconds(1))
     }
 
-    @Test("while high availability is off a request is refused at once, with the way to switch it on")
+    @Test("while high availability is off a request is refused at once, with advice on how to switch it on")
     func disabled() throws {
         var pool = pool()
         pool.liveset.poolState = .disabled

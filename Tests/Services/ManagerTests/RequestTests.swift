@@ -63,7 +63,7 @@ struct RequestTests {
         #expect(pool.record.answers.count == 1)
     }
 
-    @Test("the answer to a start or a stop tells what the VM does already")
+    @Test("the answer to a start or a stop reports what the VM does already")
     func alreadySo() {
         var pool = PoolFixture()
         var decider = RestartDecider()

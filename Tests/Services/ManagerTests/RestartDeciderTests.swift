@@ -333,7 +333,7 @@ struct RestartDeciderTests {
         #expect(pool.startOrder("db")?.cause == .hostLost)
     }
 
-    @Test("no more starts are under way than the pool's limit")
+    @Test("no more starts are in flight than the pool's limit")
     func bound() {
         var pool = PoolFixture()
         var decider = RestartDecider()

@@ -121,7 +121,7 @@ struct UnmanagedGuestTests {
         #expect(pool.record.vm("web")?.isWantedOn == true)
     }
 
-    @Test("one that an order started and an operator stopped stays off, though the record had lost its claim")
+    @Test("a VM that an operator stopped stays off, even if the record had lost its start order")
     func orderedAndStopped() {
         var (pool, decider) = running()
         pool.ask(.stop(name: "db", isForced: false), with: &decider)

@@ -204,7 +204,7 @@ import Testing
         #expect(next(at: start + .seconds(59)).obstacle == .waiting(until: start + .seconds(60)))
         #expect(next(at: start + .seconds(60)).isOver)
 
-        // Of one that was under way when the process was killed nobody saw the end.
+        // The outcome of a request that was in flight when the process was killed is unknown.
         former = StaleWriteGuard(lockPath: lockPath, lateWriteWait: .seconds(60))
         #expect(former?.isOver(now: start + .seconds(100)) == true)
         #expect(former?.noteWriteUnderWay() == true)

@@ -8,16 +8,16 @@ import Synchronization
 /// Worse than a disk, whose sectors are whole: any parts of 64 bytes of the write that is cut may be on the
 /// medium, for a record of a small pool is shorter than a sector.
 final class PulledDisk: Sendable {
-    /// What becomes of the write that is under way when the path is pulled.
+    /// What becomes of the write that is in flight when the path is pulled.
     enum Fate: Sendable {
-        /// Some of its parts are on the medium, those whose bit is set; the caller is told of an error.
+        /// Some of its parts are on the medium, those whose bit is set; the caller gets an error.
         case torn(parts: UInt8)
-        /// It is on the medium, and the caller is told of an error all the same.
+        /// It is on the medium, and the caller gets an error all the same.
         case landed
         /// It is on the medium, and the caller hears of it only after so long.
         case late(milliseconds: Int)
-        /// The caller is told of an error at once, and the path is there for the next one; the write lands
-        /// after so many others. So does dm-multipath, which sent it over a path that stood still.
+        /// The caller gets an error at once, and the path is there for the next one; the write lands
+        /// after this many others. So does dm-multipath, which sent it over a path that stalled.
         case repeated(afterWrites: Int)
     }
 
@@ -109,7 +109,7 @@ final class PulledDisk: Sendable {
         }
     }
 
-    /// Whether the caller is told that it succeeded, and after how long.
+    /// Whether the caller sees success, and after how long.
     fileprivate func write(_ offset: Int, _ bytes: [UInt8]) -> (succeeds: Bool, afterMilliseconds: Int) {
         state.withLock { state in
             guard !state.isPulled, offset + bytes.count <= state.content.count else { return (false, 0) }

@@ -67,7 +67,7 @@ struct PulledPathTests {
         return result.ballots[own.row]
     }
 
-    /// Each in turn: torn in many ways, whole with an error, whole and told after the round's deadline.
+    /// Each in turn: torn in many ways, whole with an error, whole and reported after the round's deadline.
     private func fate(_ turn: Int) -> PulledDisk.Fate {
         switch turn % 4 {
         case 0, 1: .torn(parts: UInt8(truncatingIfNeeded: turn &* 37 &+ turn / 4))

@@ -10,11 +10,11 @@ import Synchronization
 /// right is the order *between* connections, and that is what this does: bytes of an old connection arrive
 /// after everything of a newer one.
 final class Cable: Sendable {
-    /// What becomes of bytes that are on their way.
+    /// What becomes of bytes that are in flight.
     enum Plug {
         /// They arrive now.
         case delivering
-        /// They stay on their way, and the old connections with them, until it is plugged in again.
+        /// They stay in flight, and the old connections with them, until it is plugged in again.
         case holding
         /// They are lost, and the old connections with them.
         case losing
@@ -57,7 +57,7 @@ final class Cable: Sendable {
     /// Where a device connects to.
     var portal: String { "127.0.0.1:\(port)" }
 
-    /// Pulls it; with `after` once so many more bytes towards the server have passed.
+    /// Pulls it; with `after` once this many more bytes towards the server have passed.
     func pull(after count: Int? = nil) {
         orders.withLock { orders in
             if let count { orders.countdown = count } else { orders.isPulled = true }
@@ -122,7 +122,7 @@ final class CableWires {
         var toClient: [UInt8] = []
         var isClientGone = false
         var isServerGone = false
-        /// Its bytes are on their way until somebody says otherwise.
+        /// Its bytes are in flight until somebody says otherwise.
         var isHeld = false
     }
 

@@ -83,7 +83,7 @@ struct ISCSIDeviceTests {
         }
     }
 
-    @Test("the CHAP secrets are asked for, and a wrong one is told as that, at once")
+    @Test("the CHAP secrets are asked for, and a wrong one is reported as such, at once")
     func secrets() throws {
         let server = try TargetServer.withUnit()
         try server.requireSecret(user: "pool", secret: "abcdefghijkl")
@@ -121,7 +121,7 @@ struct ISCSIDeviceTests {
         #expect(cause == .authentication)
     }
 
-    @Test("a target that is not there, and a unit that is not there, are told as that")
+    @Test("a target that is not there, and a unit that is not there, are reported as such")
     func wrongPlaces() throws {
         let server = try TargetServer.withUnit()
         var unit = ISCSIDevice.make(try server.address(portals: [server.hosts[0]], lun: 7))

@@ -157,7 +157,7 @@ struct PathFaultTests {
         #expect(device.paths[0].failureCount >= 1)
     }
 
-    @Test("a server that stands still for 5 s fails requests at their deadlines and serves again at once")
+    @Test("a server that stalls for 5 s fails requests at their deadlines and serves again at once")
     func frozenServer() throws {
         let server = try TargetServer.withUnit()
         var device = ISCSIDevice.make(try server.address(portals: [server.hosts[0], server.hosts[1]]))

@@ -23,9 +23,7 @@ final class TargetServer {
         let description: String
     }
 
-    /// A number that no server has whose links are there: it stands in names, addresses and the control port.
-    ///
-    /// Drawn, so that test processes that run at once do not meet.
+    /// A number that no existing server uses, for names, addresses and the control port.
     private static func freeNumber() -> Int {
         while true {
             let number = Int(KernelRandom.bits64() % 16_000)

@@ -78,7 +78,7 @@ struct UnpluggedBallotTests {
             cable.plug(how)
             try expect(run, try onMedium(server, header))
             run.performUntilWritten(&loop, clock: clock)
-            // What is still on its way arrives now, after the newer record.
+            // What is still in flight arrives now, after the newer record.
             cable.plug(.delivering)
             pause(.milliseconds(2))
             try expect(run, try onMedium(server, header))

@@ -26,7 +26,7 @@ struct WordsOfUnitsTests {
         #expect(unit.blockCount == 0)
     }
 
-    @Test("the mode header tells write protection and FUA")
+    @Test("the mode header reports write protection and FUA")
     func modes() {
         var unit = UnitFacts()
         unit.takeModes([3, 0, 0x90, 0])
@@ -50,7 +50,7 @@ struct WordsOfUnitsTests {
         #expect(identity([naa]) != identity([vendor]))
         #expect(identity([naa]).isKnown)
         #expect(!identity([port]).isKnown)
-        // What both have tells nobody which is which.
+        // An identifier that both units share cannot distinguish them.
         #expect(identity([naa, vendor]).words(unlike: identity([vendor])) == "60010203")
     }
 

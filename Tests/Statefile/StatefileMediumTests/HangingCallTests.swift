@@ -8,7 +8,7 @@ import StatefileMedium
 import Synchronization
 import Testing
 
-/// A device whose writes hang until they are let go, as a kernel's do whose path is gone.
+/// A device whose writes hang until they are released, like kernel writes on a lost path.
 private struct HangingDevice: FlatStatefileDevice, ~Copyable {
     final class Gate: Sendable {
         let isOpen = Atomic<Bool>(true)

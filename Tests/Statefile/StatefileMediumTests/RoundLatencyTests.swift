@@ -18,7 +18,7 @@ struct RoundLatencyTests {
     }
 
     @Test(
-        "the fastest profile is told that leaves four times the longest request within its deadline",
+        "the fastest profile whose deadline allows four times the longest request is recommended",
         arguments: [
             (41, SafeProfile.profile(.fast)), (125, .profile(.fast)), (126, .profile(.standard)),
             (250, .profile(.standard)), (251, .profile(.conservative)), (1000, .profile(.conservative)),

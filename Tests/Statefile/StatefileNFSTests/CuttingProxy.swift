@@ -2,14 +2,15 @@ import Glibc
 import LabPlatform
 import Synchronization
 
-/// A TCP relay between client and server whose way can be cut after any number of bytes, and which delivers
-/// what it held back when it is told to, also when whoever sent it has long hung up.
+/// A TCP relay between client and server whose path can be cut after any number of bytes.
+///
+/// It delivers the held bytes on request, even if their sender has long disconnected.
 ///
 /// That is what switches, retransmissions and stalled servers do. `serve` runs on a thread of the client's
 /// namespace until `stop`; the rest may be called from any thread.
 final class CuttingProxy: Sendable {
     private struct Control {
-        /// After so many more bytes towards the server the way is cut; nil: never.
+        /// The number of bytes towards the server until the path is cut; nil means never.
         var bytesUntilCut: Int?
         var isCut = false
         var deliversHeld = false
@@ -34,15 +35,17 @@ final class CuttingProxy: Sendable {
         self.ports = ports
     }
 
-    /// Cuts the way after `count` more bytes towards the server; answers are lost from then on as well.
+    /// Cuts the path after `count` more bytes towards the server; answers are lost from then on as well.
     func cut(afterBytes count: Int) {
         control.withLock { $0.bytesUntilCut = count }
     }
 
-    /// Whether the way is cut.
+    /// Whether the path is cut.
     var isCut: Bool { control.withLock { $0.isCut } }
 
-    /// Opens the way for new connections; what is held back stays so.
+    /// Opens the path for new connections.
+    ///
+    /// Held bytes stay held.
     func mend() {
         control.withLock { control in
             control.bytesUntilCut = nil
@@ -117,7 +120,7 @@ final class CuttingProxy: Sendable {
                 relay.held = []
                 return
             }
-            // An answer on a way that was cut, or to a client that hung up, is lost.
+            // An answer on a path that was cut, or to a client that hung up, is lost.
             if !relay.isClientGone, relay.held.isEmpty, !control.withLock({ $0.isCut }) {
                 CuttingProxy.send(bytes, to: relay.client)
             }

@@ -8,7 +8,7 @@ struct Note: Equatable {
     var position: Int
     var tag: Int
 
-    /// As it stands in a file.
+    /// As it is stored in a file.
     var record: RunRecord { RunRecord(sequence: sequence, bytes: [UInt8(position), UInt8(tag)]) }
 
     init(sequence: UInt64, position: Int, tag: Int) {

@@ -3,7 +3,7 @@
 /// Lives of one host after each other on a fake folder, each cut off where the scenario says, with every
 /// state in between kept for readers to look at.
 struct FolderHistory {
-    /// Where a life ends, and what becomes of the request that was under way then.
+    /// Where a life ends, and what becomes of the request that was in flight then.
     struct Crash {
         /// Which request of the life, counted from 0, is the last.
         var atRequest: Int
@@ -20,7 +20,7 @@ struct FolderHistory {
     private(set) var beginnings: [(held: Int, issued: Int)] = []
     /// Whether a life ended before its crash came.
     private(set) var isComplete = false
-    /// What went wrong in the way of a life.
+    /// What went wrong during a life.
     private(set) var faults: [String] = []
 
     /// For each state, what a listing shows, and the newest record of each file.
@@ -156,7 +156,7 @@ struct FolderHistory {
         pending.removeAll { $0.countdown <= 0 }
     }
 
-    /// Carries out everything that is still under way.
+    /// Carries out everything that is still in flight.
     mutating func landTheRest() {
         for index in pending.indices { pending[index].countdown = 0 }
         land()

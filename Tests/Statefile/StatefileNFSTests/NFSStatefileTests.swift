@@ -107,7 +107,7 @@ struct NFSStatefileTests {
             #expect(again.round().ballots[1].newest.sequence == 4)
         }
         #expect(bench.names(in: "ballots") == ["0.0", "1.2", "2.0"])
-        // The host's own record of its run is lost: the folder tells.
+        // The host's own record of its run is lost, so the run is read from the folder.
         _ = FileTree.remove(folder + "/state-1/nfs-run-ballots")
         try bench.client.run {
             let host = try PoolHost(1, of: header, at: address, folder: folder)

@@ -59,7 +59,7 @@ final class PoolHost {
 
     /// One round: the slot, the ballots read, and a ballot write where one is given.
     ///
-    /// Without the slot the ballot write is the first request: a server that stands still gets it.
+    /// Without the slot the ballot write is the first request: a server that stalls gets it.
     @discardableResult
     func round(_ ballot: BallotWrite? = nil, writesSlot: Bool = true) -> RoundResult {
         slotSequence += 1

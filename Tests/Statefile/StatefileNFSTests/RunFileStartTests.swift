@@ -2,7 +2,7 @@ import Testing
 
 @testable import StatefileNFS
 
-/// [VIEW-3] on NFS: a crash at every step of the start, with the request that was under way landing at every
+/// [VIEW-3] on NFS: a crash at every step of the start, with the request that was in flight landing at every
 /// later moment or never, and readers looking at every moment.
 @Suite struct RunFileStartTests {
     /// The promises of a host's ballot block, for all that readers can have seen of `history`.

@@ -9,8 +9,8 @@ import StatefileMedium
 import StatefileNFS
 import Testing
 
-/// The way to a real server is cut in the middle of writes, 200 times; what was under way is delivered later,
-/// or never.
+/// The path to a real server is cut in the middle of writes, 200 times; what was in flight is delivered
+/// later, or never.
 @Suite(.serialized, .enabled(if: GaneshaBench.isPossible, "needs root, namespaces and nfs-ganesha"))
 struct UnplugTests {
     private static let cutCount = 200
@@ -120,7 +120,7 @@ struct UnplugTests {
                 if result.ballotWrite == .unknown { tally.unknown += 1 }
             }
             tally.cuts += 1
-            // What was under way arrives before anything else goes on, after a new run began, or never.
+            // What was in flight arrives before anything else goes on, after a new run began, or never.
             let fate = Int.random(in: 0..<3, using: &generator)
             if fate == 0 {
                 if proxy.heldByteCount > 0 { tally.late += 1 }
