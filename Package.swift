@@ -20,7 +20,7 @@ let strict: [SwiftSetting] =
 let alwaysOptimised: Set = [
     "PoolModel", "ByteFormat", "HeartbeatWire", "StatefileLayout", "LivesetEngine", "FlightFormat",
     "NodeRuntime",
-    "FailoverPlanner", "RuntimeFakes", "Simulator", "Explorer",
+    "FailoverPlanner", "ManagerCore", "DaemonRules", "RuntimeFakes", "Simulator", "Explorer",
 ]
 
 func name(_ path: String) -> String { String(path.split(separator: "/").last ?? "") }
@@ -187,8 +187,8 @@ let package = Package(
         library(
             "Proof/Simulator",
             [
-                "ByteFormat", "HeartbeatWire", "LivesetEngine", "NodeRuntime", "PoolModel", "RuntimeFakes",
-                "StatefileLayout",
+                "AdminProtocol", "ByteFormat", "DaemonRules", "HeartbeatWire", "HypervisorAPI",
+                "LivesetEngine", "ManagerCore", "NodeRuntime", "PoolModel", "RuntimeFakes", "StatefileLayout",
             ]
         ),
         library("Proof/SimulatorProof", ["LivesetEngine", "PoolModel", "Simulator", "SimulatorScenarios"]),

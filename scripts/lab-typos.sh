@@ -128,7 +128,7 @@ fresh_start() {
 
 leave() {
     within 60 is_well
-    on lab1 host leave --stop-machines --wait 60 --by lab-typos
+    on lab1 host leave --stop-vms --wait 60 --by lab-typos
     # Wait longer than Ts, so that a lost statefile would have been reported.
     sleep 8
     if has_event storage-lost; then fail "a clean leave raises an alarm about the statefile"; fi

@@ -322,7 +322,7 @@ restart_taken_back() {
 # Runs last. A host that cannot leave because its manager is gone fences itself, and its VM starts elsewhere.
 leave_or_fence() {
     inside lab1 systemctl stop holdfast-manager || return 1
-    inside lab1 holdfast host leave --stop-machines --wait 5 --or-fence --by systemd-test || true
+    inside lab1 holdfast host leave --stop-vms --wait 5 --or-fence --by systemd-test || true
     within 10 grep -q "event reset" "$work/lab1/log/hardware.log" || { echo "  lab1 was not fenced"; return 1; }
     within 60 runs_on lab2 1
 }

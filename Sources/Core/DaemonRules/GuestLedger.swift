@@ -1,4 +1,3 @@
-
 package import PoolModel
 
 /// Tracks whether guests run here, from the manager's reports, the kernel and the permitted starts.
@@ -40,7 +39,6 @@ package struct GuestLedger: Equatable, Sendable {
 
     /// Whether a guest runs here, or may.
     package var mayRun: Bool { (managerSays ?? mayHaveInherited) || isCgroupPopulated == true }
-
 
     /// Whether a permit may still start a guest after every present one was stopped.
     package func mayStillStart(at now: MonotonicInstant) -> Bool {

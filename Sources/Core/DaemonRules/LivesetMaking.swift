@@ -1,5 +1,4 @@
 import AdminProtocol
-
 package import LivesetEngine
 import PoolModel
 

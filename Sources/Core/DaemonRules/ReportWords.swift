@@ -47,7 +47,13 @@ extension IncarnationReport {
 extension CertificateReport {
     /// The report of `certificate` over the host called `name`.
     package init(_ certificate: DeathCertificate, name: String, by issuer: String) {
- self.init(index: certificate.host.row, host: name, number: certificate.number.rawValue, clause: CertificateWord(certificate.clause), by: issuer)
+        self.init(
+            index: certificate.host.row,
+            host: name,
+            number: certificate.number.rawValue,
+            clause: CertificateWord(certificate.clause),
+            by: issuer
+        )
         issuedAtNanoseconds = certificate.issuedAt.nanoseconds
         evidenceFromNanoseconds = certificate.evidenceFrom.nanoseconds
         boundMilliseconds = certificate.bound.inMilliseconds

@@ -1,5 +1,3 @@
-
-
 /// The host settings that every driver receives.
 package struct DriverSettings: Sendable {
     /// The present boot; guests of another one are never adopted.

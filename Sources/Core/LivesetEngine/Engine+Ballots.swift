@@ -110,7 +110,7 @@ extension Engine {
             mark(.view1Overtaken)
             orders.append(.announce(.ballotLost(proposer.instance)))
             let steps = 1 + Int(nextJitter() % UInt64(4 + 4 * min(proposer.lossCount, 4)))
-            proposer.yield(to: seen, until: now + timing.roundInterval / 4 * steps)
+            proposer.yield(to: seen, until: now + timing.ballotBackoffStep * steps)
         case .clear(let found):
             let accepted = mutation.ownValueAlways ? nil : found
             if proposer.stage == .phase2 {

@@ -34,7 +34,7 @@ extension Engine {
         var proposers = HostSet()
         for host in desire.staying where isStorageLive(host, at: now) { proposers.insert(host) }
         guard proposers.contains(own) else { return }
-        let turn = since + timing.roundInterval * (2 * proposers.rank(of: own))
+        let turn = since + timing.proposerStagger * proposers.rank(of: own)
         if now >= turn { propose(desire, now: now, into: &orders) }
     }
 
@@ -346,7 +346,7 @@ extension Engine {
             guard mayLead(host) else { continue }
             let since = host == own ? round.goodSince : peers[host.row].freshSince
             let weight = host == own ? settings.weight : peers[host.row].slot.weight
-            let key = (settled: now - since >= timing.storageTimeout * 2 ? 1 : 0, weight: Int(weight))
+            let key = (settled: now - since >= timing.masterSettleTime ? 1 : 0, weight: Int(weight))
             if key > bestKey { (best, bestKey) = (host, key) }
         }
         return best ?? (candidates.contains(own) ? own : candidates.first)

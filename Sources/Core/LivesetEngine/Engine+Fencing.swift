@@ -119,7 +119,7 @@ extension Engine {
     /// Without storage, sends the tombstone in a few heartbeats and then resets the host.
     mutating func advanceFence(now: MonotonicInstant, into orders: inout Orders) {
         guard life == .fencing, fence.isSpent, !fence.hasFired else { return }
-        guard !isStorageLive(at: now) || now - fence.startedAt > timing.watchdog / 2 else { return }
+        guard !isStorageLive(at: now) || now - fence.startedAt > timing.tombstoneWait else { return }
         guard fence.tombstonesSent >= 3 else { return wantsHeartbeat = true }
         mark(.dead2Sent)
         fire(into: &orders)

@@ -14,6 +14,11 @@ extension Engine {
         case presentBoot
         /// It is unknown which machine it ran on, and whether it is over.
         case unknown
+        /// The slot is unreadable too, so the life may have run in this boot or on another machine.
+        case untraced
+
+        var mayBeThisBoot: Bool { self == .presentBoot || self == .untraced }
+        var mayBeElsewhere: Bool { self == .unknown || self == .untraced }
     }
 
     /// Processes a statefile read before this run has a number.
@@ -34,10 +39,13 @@ extension Engine {
         watch.observe(reading, at: now)
         let newest = newestNumber(result, former)
         let standing = judge(former, reading.verdict, newest)
+        if standing.mayBeElsewhere, mayLiveWithoutStorage(former, newest, now: now) {
+            watch.startAgain(at: now)
+        }
         guard isOver(standing, former, now: now) else { return }
         round.isWanted = true
         judgeFormerEnd(now: now, into: &orders)
-        isPlaceProved = standing != .unknown || isFormerLifeCleared
+        isPlaceProved = !standing.mayBeElsewhere || isFormerLifeCleared
         replaced = reading.verdict == .valid ? SlotMark(reading.slot) : nil
         take(numberAbove(newest, former, reading.verdict), into: &orders)
     }
@@ -91,7 +99,8 @@ extension Engine {
                 return .unknown
             }
         }
-        return entry.standing == .absent ? .unknown : .presentBoot
+        if entry.standing == .absent { return .unknown }
+        return verdict == .valid ? .presentBoot : .untraced
     }
 
     /// The status according to the newest life's tombstone, if there is one.
@@ -111,14 +120,14 @@ extension Engine {
     /// Whether that life has been silent for as long as its status requires ([INC-2]).
     private mutating func isOver(_ standing: FormerLife, _ former: Slot, now: MonotonicInstant) -> Bool {
         // For a life of this boot, the operator cannot override the wait for the watchdog.
-        if isFormerLifeCleared && standing != .presentBoot { return true }
+        if isFormerLifeCleared && !standing.mayBeThisBoot { return true }
         let span: TimeSpan
         switch standing {
         case .over: return true
         // This wait only shows which other hosts are alive.
         case .fenced: span = timing.storageTimeout + timing.roundInterval
         case .earlierBoot: span = timing.formerLifeWatch(watchdog: former.watchdog)
-        case .presentBoot:
+        case .presentBoot, .untraced:
             // If that life armed a watchdog, it is now unfed and resets this host within D. If VMs are
             // running, the pool was disabled and no watchdog was armed (docs/decisions/0039).
             mark(.inc1Unreadable)
@@ -131,10 +140,27 @@ extension Engine {
             span = settings.largestD
         }
         if mutation.formerLifeUnwatched { return true }
-        guard now - watch.quietSince >= span else { return false }
+        guard now - max(watch.quietSince, watch.doubtedAt) >= span else { return false }
         guard !isHeardByOthers(now: now) else { return false }
         mark(.inc2Over)
         return true
+    }
+
+    /// Whether the earlier life may hold a lease although its row does not change ([INC-2]).
+    ///
+    /// It can live on vouches, or on [LEASE-A] while no member reaches the statefile. Only another member that
+    /// writes its slot, and does not hear that life, rules both out.
+    private func mayLiveWithoutStorage(_ former: Slot, _ newest: IncarnationNumber, now: MonotonicInstant)
+        -> Bool
+    {
+        guard !isFormerLifeCleared, known.entries[own].standing != .absent else { return false }
+        if former.phase.isTombstone, former.incarnation.number >= newest { return false }
+        if isHeardByOthers(now: now), !mutation.hearingForgotten { return true }
+        if mutation.silenceUnwitnessed { return false }
+        // A slot that is fresh only since this read follows a gap, in which anything may have happened.
+        return !known.members.without(own).contains {
+            isStorageLive($0, at: now) && peers[$0.row].freshSince < now
+        }
     }
 
     /// Whether a live peer hears or vouches for a host of this name, although this run has sent nothing.

@@ -49,8 +49,8 @@ extension Engine {
         formableSince = since
         // Hosts that boot together start moments apart. Give all of them time to be in the first view.
         let isWhole = known.members.isSubset(of: desire.view.members) && !known.members.isEmpty
-        let patience = isWhole || desire.view.state == .enabling ? TimeSpan.zero : timing.networkTimeout * 3
-        let turn = since + patience + timing.roundInterval * (2 * desire.staying.rank(of: own))
+        let patience = isWhole || desire.view.state == .enabling ? TimeSpan.zero : timing.formingWait
+        let turn = since + patience + timing.proposerStagger * desire.staying.rank(of: own)
         if now >= turn { propose(desire, now: now, into: &orders) }
     }
 
@@ -120,7 +120,7 @@ extension Engine {
         let isInIt = isInLastView
         var open = HostSet()
         // The view may refer to another host with this name, which may still be alive.
-        if !isInIt && known.entries[own].standing == .member { open.insert(own) }
+        if !isPlaceProved && known.entries[own].standing != .absent { open.insert(own) }
         for host in known.members where host != own {
             let record = peers[host.row]
             guard let certificate = record.certificate, record.isCertified(known.entries[host].number) else {

@@ -53,7 +53,7 @@ extension Engine {
         if heartbeat.phase == .unguarded { peers[row].unguarded = heartbeat.incarnation.number }
         // Answer a grant request at once instead of at the next interval. Only a host with fresh rounds does
         // this, so two hosts that both need grants never answer each other endlessly.
-        let isFresh = round.lastGood != .distantPast && now - round.lastGood <= timing.roundInterval * 2
+        let isFresh = round.lastGood != .distantPast && now - round.lastGood <= timing.freshRoundAge
         if heartbeat.wantsGrant && heartbeat.isRoundOld && isFresh { wantsHeartbeat = true }
     }
 
@@ -129,7 +129,7 @@ extension Engine {
         heartbeat.sequence = sends.record(at: now)
         heartbeat.phase = phase
         heartbeat.epoch = shownEpoch
-        let isOld = round.lastGood == .distantPast || now - round.lastGood > timing.roundInterval * 2
+        let isOld = round.lastGood == .distantPast || now - round.lastGood > timing.freshRoundAge
         heartbeat.isRoundOld = isOld
         heartbeat.isStorageLost = !isStorageLive(at: now)
         heartbeat.wantsGrant =

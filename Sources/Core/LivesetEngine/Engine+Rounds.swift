@@ -24,7 +24,8 @@ extension Engine {
     mutating func startRoundIfDue(now: MonotonicInstant, into orders: inout Orders) {
         guard !round.isInFlight, life.doesRounds else { return }
         let interval =
-            isStorageLive(at: now) ? timing.roundInterval : min(timing.roundInterval, timing.grace / 6)
+            isStorageLive(at: now)
+            ? timing.roundInterval : min(timing.roundInterval, timing.storageRetryInterval)
         guard round.isWanted || now - round.startedAt >= interval else { return }
         round.isWanted = false
         round.isInFlight = true
@@ -50,7 +51,7 @@ extension Engine {
 
     private func shouldReadBallots(now: MonotonicInstant) -> Bool {
         if !book.isCertain || round.sawFlag || proposer.instance != .zero || !life.isBound { return true }
-        return now - round.lastBallotsRead >= timing.storageTimeout / 2
+        return now - round.lastBallotsRead >= timing.ballotReadInterval
     }
 
     /// Composes this host's slot from what is known in this step ([TIME-4]).
@@ -72,7 +73,7 @@ extension Engine {
         slot.hold = partition.isHolding
         slot.quarantineOver = round.isQuarantineOver
         slot.hasGuests = hasGuests
-        slot.isOnlyLife = watch.isAlone
+        slot.isOnlyLife = watch.isAlone && (isPlaceProved || mutation.unguardedReplaced)
         slot.origin = settings.origin
         slot.weight = settings.weight
         slot.recentRemovals = start.recentRemovals

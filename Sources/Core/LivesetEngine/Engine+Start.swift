@@ -175,7 +175,7 @@ extension Engine {
             renounce(into: &orders)
             return
         }
-        guard round.lastGood != .distantPast, now - round.lastGood < timing.grace / 2 else { return }
+        guard round.lastGood != .distantPast, now - round.lastGood < timing.admissionRoundAge else { return }
         mark(.join1Adopted)
         life = .member
         adopt(known, now: now, into: &orders)

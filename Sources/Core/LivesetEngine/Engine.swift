@@ -120,7 +120,7 @@ public struct Engine: ~Copyable {
     var others: HostSet { HostSet(first: settings.hostCount).without(settings.own) }
 
     /// The longest allowed interval between calls of `tick`.
-    public var tickInterval: TimeSpan { settings.timing.heartbeatInterval / 8 }
+    public var tickInterval: TimeSpan { settings.timing.tickInterval }
 
     /// First step: starts the survey of the statefile.
     public mutating func begin(now: MonotonicInstant, into orders: inout Orders) {

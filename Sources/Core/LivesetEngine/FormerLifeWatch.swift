@@ -22,6 +22,8 @@ struct FormerLifeWatch: BitwiseCopyable {
     /// Whether the row was read.
     private var wasRead = false
     private var fingerprint: UInt64 = 0
+    /// When the earlier life could last have had a lease without writing the row.
+    private(set) var doubtedAt = MonotonicInstant.distantPast
     /// Since when the row has not changed.
     private(set) var quietSince = MonotonicInstant.distantPast
     /// How often it changed, up to 255.
@@ -48,6 +50,9 @@ struct FormerLifeWatch: BitwiseCopyable {
         writer = OtherLife(incarnation: reading.slot.incarnation, origin: reading.slot.origin)
     }
 
+    /// The silence so far proves nothing, so the wait begins again.
+    mutating func startAgain(at now: MonotonicInstant) { doubtedAt = now }
+
     /// Starts again after this run found `other` in its row.
     mutating func restart(at now: MonotonicInstant, after other: OtherLife?) {
         self = FormerLifeWatch()
@@ -66,6 +71,7 @@ extension FormerLifeWatch: StateCodable {
         coder.code(&wasRead)
         coder.code(&fingerprint, .slots)
         coder.code(&quietSince)
+        coder.code(&doubtedAt)
         coder.code(&changeCount)
         coder.code(&metOther)
         coder.code(&isAlone)

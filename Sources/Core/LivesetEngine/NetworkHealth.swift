@@ -27,7 +27,7 @@ struct NetworkHealth: BitwiseCopyable {
 
     /// Publishes OK once the links have been up long enough.
     mutating func advance(now: MonotonicInstant, timing: Timing, _ mutation: Mutation = Mutation()) {
-        let hold = mutation.netOKAtOnce ? .zero : timing.networkTimeout * 2 + timing.heartbeatInterval * 2
+        let hold = mutation.netOKAtOnce ? .zero : timing.netOKDelay
         guard isUp, !isPublishedOK, now - upSince >= hold else { return }
         reached.insert(.fault3NetOKGained)
         isPublishedOK = true

@@ -152,7 +152,7 @@ struct PartitionRule: BitwiseCopyable {
         let isStill =
             now - changedAt >= timing.networkTimeout && now - firstLoss >= timing.networkTimeout
             && picture.oldestRow > changedAt
-        let isLate = now - firstLoss >= timing.networkTimeout * 3
+        let isLate = now - firstLoss >= timing.partitionWaitLimit
         if isStill || isLate { reached.insert(isStill ? .fault2Settled : .fault2Bound) }
         return isStill || isLate
     }

@@ -131,7 +131,7 @@ struct PeerRecord: BitwiseCopyable {
             heardAt = .distantPast
             (heartbeatEpoch, heartbeatPhase) = (.zero, .empty)
             newest = life
-            lastSequence = 0
+            (lastSequence, grantedSequence) = (0, 0)
         } else if life.nonce != newest.nonce {
             newest.nonce = life.nonce
             newest.boot = life.boot
@@ -191,6 +191,12 @@ struct PeerRecord: BitwiseCopyable {
     /// D.
     mutating func judgeEarlierLives(at now: MonotonicInstant, _ timing: Timing, largestD: TimeSpan) {
         guard onlyLife < newest.number, verdict == .valid, slot.incarnation.number == newest.number else {
+            return
+        }
+        // No silence proves that a life without a watchdog is over.
+        if !slot.isOnlyLife, unguarded != .none, unguarded < newest.number, !isCertified(unguarded),
+            unguarded >= onlyLife
+        {
             return
         }
         let silence = slot.isOnlyLife ? timing.networkTimeout : largestD

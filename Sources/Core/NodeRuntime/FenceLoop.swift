@@ -132,7 +132,7 @@ public struct FenceLoop<
         let firstFailure = lastGoodFeed ?? checked
         lastGoodFeed = firstFailure
         // A device that cannot be fed resets the host after W anyway, so stop the guests before that.
-        guard checked - firstFailure < timing.watchdog / 2 else {
+        guard checked - firstFailure < timing.feedRetryLimit else {
             _ = link.latch(.watchdogUnavailable, ifStill: leaseEnd)
             return after
         }
@@ -160,7 +160,8 @@ public struct FenceLoop<
 
     private mutating func climb(at now: MonotonicInstant) -> MonotonicInstant {
         // The host slept, and the watchdog paused with it. Peers may certify it dead at any moment.
-        if sequenceEnd == nil, let end = lastLeaseEnd, now - end > timing.watchdog, !mutation.longOverUnnoticed
+        if sequenceEnd == nil, let end = lastLeaseEnd, now - end > timing.watchdog,
+            !mutation.longOverUnnoticed
         {
             link.latchFire(.leaseExpired)
             return fire(at: now)

@@ -69,7 +69,7 @@ private struct StepTimes {
 
     private var interval: TimeSpan { timing.roundInterval }
     /// The longest time between two clock checks of the engine.
-    private var tick: TimeSpan { timing.heartbeatInterval / 8 }
+    private var tick: TimeSpan { timing.tickInterval }
     /// The time until another host has read a change in a host's row.
     ///
     /// It covers the writer's round in flight, the writer's next round and the reader's next round.
@@ -169,7 +169,7 @@ private struct StepTimes {
         let lastChange = unheard.latest + seen
         let settledLatest = min(
             lastChange + timing.networkTimeout + seen,
-            unheard.latest + timing.networkTimeout * 3
+            unheard.latest + timing.partitionWaitLimit
         )
         let decided = settledLatest + tick + ballot
         // B sees a slot with a later epoch in its next round and reads the ballot blocks in the one after it.

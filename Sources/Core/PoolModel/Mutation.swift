@@ -160,6 +160,12 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case missingFileIsFirstStart
         /// [INC-2] A run takes a new number at once, even if another host runs under its name.
         case formerLifeUnwatched
+        /// [INC-2] An unchanged row proves an unknown life over while no other member writes.
+        case silenceUnwitnessed
+        /// [INC-2] The wait for an earlier life runs while peers still hear that life.
+        case hearingForgotten
+        /// [DEAD-3] Any new boot proves that an unguarded host is dead.
+        case unguardedReplaced
         /// [INC-3] A run continues the slot sequence that it finds on the disk.
         case sequenceContinued
 
@@ -177,5 +183,48 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case holdStopsRemovals
         /// [FAULT-8] A host counts self-fences that were part of a whole-pool outage.
         case poolEndsCount
+
+        // MARK: Managers
+
+        /// [SAFE-1] The master restarts the VMs of a removed host without a death certificate.
+        case restartWithoutCertificate
+        /// [SAFE-1] The certificate of an earlier life counts for a later one.
+        case certificateOfEarlierLife
+        /// [ACT-3] A report from an earlier epoch proves that a VM does not run.
+        case oldReportTrusted
+        /// [ACT-3] A start order lapses although its host can still carry it out.
+        case pendingOrderLapses
+        /// [LIVE-1] A start order of an earlier epoch never lapses.
+        case voidOrderKept
+        /// [LIVE-1] The master ignores reports that a VM has ended.
+        case resultsIgnored
+        /// [ACT-2] The master ends the source's order before the source reports the migration.
+        case sourceFreedEarly
+        /// [LIVE-1] The master ignores the report that a migration has failed.
+        case failedMigrationIgnored
+        /// [ACT-2] The destination resumes a VM before the source reports the migration.
+        case resumeWithoutSource
+        /// [LIVE-1] The destination keeps the guest of a withdrawn migration.
+        case withdrawnGuestKept
+        /// [LIVE-1] A new master does not renew a migration.
+        case migrationNotRenewed
+        /// [ACT-1] A host carries out a start order that it has reported as finished.
+        case finishedOrderRepeated
+        /// [ACT-1] A host carries out the start order of another host.
+        case orderOfAnotherHost
+        /// [ACT-1] A guest starts without the daemon's permit.
+        case permitSkipped
+        /// [ACT-2] A restart is ordered without its certificate in the ledger.
+        case certificateUnrecorded
+        /// [LIVE-1] A protected VM stays off after the loss of its host.
+        case protectedLeftOff
+        /// [REC-1] A new master continues from the last record that it wrote itself.
+        case takeoverFromOwnCopy
+        /// [ACT-1] A restarted manager forgets what it has reported.
+        case ownReportForgotten
+        /// [REC-1] A manager writes nothing more after a failed write.
+        case failedWriteNotRepeated
+        /// [REC-1] A manager writes its record area before its daemon has a number.
+        case areaOfAnotherLife
     }
 #endif

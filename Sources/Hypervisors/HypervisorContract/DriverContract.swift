@@ -243,7 +243,10 @@ final class DriverTrial {
         expect(state(drivers[1])?.state == .incoming && !isExecuting(1), "a refusal changed its state")
         try resume { .distantFuture }
         expect(eventually { isExecuting(1) }, "after resume, it does not execute")
-        expect(eventually { state(drivers[1])?.state == .running }, "after resume, it is not listed as running")
+        expect(
+            eventually { state(drivers[1])?.state == .running },
+            "after resume, it is not listed as running"
+        )
     }
 
     func lostMigration() throws {

@@ -112,7 +112,6 @@ extension LibvirtDriver {
 
     // MARK: Resuming
 
-
     func release(_ run: DomainRun, _ permit: () throws(StartRefusal) -> MonotonicInstant)
         throws(HypervisorError)
     {

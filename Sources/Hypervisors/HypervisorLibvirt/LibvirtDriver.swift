@@ -79,7 +79,9 @@ package final class LibvirtDriver: HypervisorDriver {
         guard let domain = try? DomainXML(definition) else { return needs }
         (needs.cpuCount, needs.cpuModel) = (domain.cpuCount, domain.cpuModel)
         needs.overheadMiB = domain.overheadMiB
-        (needs.storages, needs.networks, needs.migrationBlocker) = (domain.disks, domain.networks, domain.migrationBlocker)
+        (needs.storages, needs.networks, needs.migrationBlocker) = (
+            domain.disks, domain.networks, domain.migrationBlocker
+        )
         return needs
     }
 
@@ -108,7 +110,9 @@ package final class LibvirtDriver: HypervisorDriver {
                 + " 'systemctl start machine.slice' makes it"
         )
         var sentences: [String] = []
-        for name in try files.names() { if let sentence = try recoverGuests(name) { sentences.append(sentence) } }
+        for name in try files.names() {
+            if let sentence = try recoverGuests(name) { sentences.append(sentence) }
+        }
         let deadline = clock.now() + .seconds(5)
         while watch.sight == nil, clock.now() < deadline {
             clock.sleep(until: clock.now() + .milliseconds(50))

@@ -93,7 +93,6 @@ extension ProcessDriver {
         return record
     }
 
-
     private func abandon(_ name: String, _ child: RunningProcess.ChildHolder, _ cgroup: GuestCgroup?) {
         child.process.signal(SIGKILL)
         if let cgroup { try? cgroup.kill() }

@@ -128,8 +128,13 @@ package final class Hardware: FuseFiles {
     package func resize(_ number: UInt64, to size: Int64) -> Int32 { 0 }
 
     /// The watchdog's commands.
-    package func control(_ number: UInt64, command: UInt32, input: [UInt8], outputCount: Int, reply: FuseReply)
-    {
+    package func control(
+        _ number: UInt64,
+        command: UInt32,
+        input: [UInt8],
+        outputCount: Int,
+        reply: FuseReply
+    ) {
         guard number == Number.watchdog else { return reply.finish(ENOTTY) }
         switch watchdog.control(command, input: input, at: LabClock.now) {
         case .output(let bytes): reply.finish(control: bytes)

@@ -258,8 +258,13 @@ package final class SharedDisk: FuseFiles {
     }
 
     /// A plain file has no ioctls.
-    package func control(_ number: UInt64, command: UInt32, input: [UInt8], outputCount: Int, reply: FuseReply)
-    {
+    package func control(
+        _ number: UInt64,
+        command: UInt32,
+        input: [UInt8],
+        outputCount: Int,
+        reply: FuseReply
+    ) {
         reply.finish(ENOTTY)
     }
 }

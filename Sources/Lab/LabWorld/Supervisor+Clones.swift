@@ -4,7 +4,7 @@ import LabPlatform
 /// Clones: hosts that run under another host's name.
 extension Supervisor {
     /// All hosts and all clones created so far.
-    var vms: [LabHost] { hosts + clones }
+    var machines: [LabHost] { hosts + clones }
 
     /// Boots a clone of this host from a copy of what the host has on its own disk now.
     func startClone(of original: LabHost, _ kind: LabClone) throws(LabError) {

@@ -5,7 +5,7 @@ import LabPlatform
 extension Supervisor {
     /// Boots every host that is due to boot.
     func bootDue() {
-        for host in vms {
+        for host in machines {
             guard case .booting(let due) = host.power, due <= LabClock.now else { continue }
             do {
                 try boot(host)

@@ -111,16 +111,16 @@ package final class Supervisor {
         while !isEnding {
             bootDue()
             doDuties()
-            let boots = vms.compactMap { host -> Int64? in
+            let boots = machines.compactMap { host -> Int64? in
                 if case .booting(let due) = host.power { due } else { nil }
             }
             let next = (boots + duties.map(\.due)).min()
             let wait = next.map { max(0, ($0 - LabClock.now) / LabClock.millisecond + 1) } ?? 1000
-            let benches = vms.flatMap { [$0.hardware, $0.disk] }
+            let benches = machines.flatMap { [$0.hardware, $0.disk] }
             let fixed = [signals.number, control.number] + (leash.map { [$0.number] } ?? [])
             let watched = fixed + benches.map(\.number) + clients.map(\.number)
             let ready = Set(Poller.readable(watched, milliseconds: Int(min(wait, 1000))))
-            for host in vms { heed(host) }
+            for host in machines { heed(host) }
             if ready.contains(signals.number) { heedSignals() }
             if ready.contains(control.number), let client = control.accept() { clients.append(client) }
             for client in clients where ready.contains(client.number) { serve(client) }
@@ -137,9 +137,9 @@ package final class Supervisor {
             if signal == .stop { isEnding = true }
         }
         while let (pid, end) = Processes.reap() {
-            if let host = vms.first(where: { $0.power == .on(launcher: pid) }) {
+            if let host = machines.first(where: { $0.power == .on(launcher: pid) }) {
                 firstProcessEnded(host, end)
-            } else if let bench = vms.flatMap({ [$0.hardware, $0.disk] }).first(where: { $0.pid == pid }
+            } else if let bench = machines.flatMap({ [$0.hardware, $0.disk] }).first(where: { $0.pid == pid }
             ),
                 !isEnding
             {
@@ -224,20 +224,20 @@ package final class Supervisor {
     ///
     /// `LabCleanup` removes the rest.
     private func tearDown() {
-        for host in vms {
+        for host in machines {
             host.stop.now()
             _ = host.disk.command("drop")
         }
-        for _ in 0..<200 where vms.contains(where: { $0.stop.isAnyoneLeft }) {
-            for host in vms { host.stop.now() }
+        for _ in 0..<200 where machines.contains(where: { $0.stop.isAnyoneLeft }) {
+            for host in machines { host.stop.now() }
             Poller.wait(for: 10)
         }
         server?.end()
         LoopDevices.detach(below: plan.directory)
-        for bench in vms.flatMap({ [$0.hardware, $0.disk] }) + (relay.map { [$0] } ?? []) {
+        for bench in machines.flatMap({ [$0.hardware, $0.disk] }) + (relay.map { [$0] } ?? []) {
             bench.finish()
         }
-        for _ in 0..<200 where vms.contains(where: { Processes.startTicks($0.disk.pid) != nil }) {
+        for _ in 0..<200 where machines.contains(where: { Processes.startTicks($0.disk.pid) != nil }) {
             _ = Processes.reap()
             Poller.wait(for: 10)
         }

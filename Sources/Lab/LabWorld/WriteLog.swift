@@ -10,8 +10,14 @@ package struct LoggedWrite: Equatable, Sendable {
     package var offset: Int64
     package var record: GuestRecord
 
-    package init(arrived: Int64, landed: Int64, path: String, file: String, offset: Int64, record: GuestRecord)
-    {
+    package init(
+        arrived: Int64,
+        landed: Int64,
+        path: String,
+        file: String,
+        offset: Int64,
+        record: GuestRecord
+    ) {
         self.arrived = arrived
         self.landed = landed
         self.path = path

@@ -5,7 +5,8 @@ import LabWorld
 
 struct Crashes: ParsableCommand {
     static let configuration = CommandConfiguration(
-        abstract: "Kill daemons at random. Check that no host is reset, no view changes and no VM runs twice.",
+        abstract:
+            "Kill daemons at random. Check that no host is reset, no view changes and no VM runs twice.",
         discussion: """
             Repeatedly kills holdfastd on a random host and lets it restart. It uses SIGKILL, or a graceful \
             restart with --upgrade. After each restart the view and the incarnation numbers must be unchanged, and \

@@ -57,7 +57,8 @@ struct Outage {
 
     var title: String {
         let what =
-            kind.fault?.sentence ?? "all storage cables are pulled (reconnected \(Timeline.short(apart)) apart)"
+            kind.fault?.sentence
+            ?? "all storage cables are pulled (reconnected \(Timeline.short(apart)) apart)"
         return "\(what), for \(Timeline.short(seconds))"
     }
 

@@ -26,13 +26,19 @@ struct Storm: ParsableCommand {
     @Option(help: "Seconds that the pool may take to recover after each repair.")
     var patience = 90.0
 
-    @Option(help: "Run this many VMs, with mixed priorities and orders, instead of the demo's three.")
+    @Option(
+        name: [.long, .customLong("machines")],
+        help: "Run this many VMs, with mixed priorities and orders, instead of the demo's three."
+    )
     var vms: Int?
 
     @Flag(help: "Move VMs and put hosts into maintenance during the faults.")
     var moves = false
 
-    @Flag(help: "Run without VMs. The checker then has nothing to check.")
+    @Flag(
+        name: [.customLong("without-vms"), .customLong("without-machines")],
+        help: "Run without VMs. The checker then has nothing to check."
+    )
     var withoutVMs = false
 
     @Flag(help: "Print every event of the hosts as well.")
@@ -61,7 +67,7 @@ struct Storm: ParsableCommand {
             let usual = ["vm-db": "lab1", "vm-web": "lab2", "vm-batch": "lab\(plan.hostCount)"]
             try drill.judged { () throws(LabError) in
                 try drill.form(home: vms == nil ? usual : [:])
-                try play(drill, StormFaults(seed: seed, plan: plan))
+                try play(drill, StormFaults(seed: seed, plan: plan), seed: seed)
             }
             (failures, isInDoubt) = (drill.failures, drill.isInDoubt)
             keepsFolder = keep || !failures.isEmpty
@@ -78,7 +84,7 @@ struct Storm: ParsableCommand {
     /// The command line that reproduces this storm.
     private func command(_ seed: UInt64) -> String {
         "holdfast-lab storm --faults \(faults) --seed \(seed) \(options.words)"
-            + (withoutVMs ? " --without-machines" : "") + (vms.map { " --machines \($0)" } ?? "")
+            + (withoutVMs ? " --without-vms" : "") + (vms.map { " --vms \($0)" } ?? "")
             + (moves ? " --moves" : "")
     }
 
@@ -91,13 +97,13 @@ struct Storm: ParsableCommand {
         var failures: [String]
     }
 
-    private func play(_ drill: Drill, _ drawn: StormFaults) throws(LabError) {
+    private func play(_ drill: Drill, _ drawn: StormFaults, seed: UInt64) throws(LabError) {
         var drawn = drawn
         for fault in drawn.clockRates() {
             try drill.session.apply(fault)
             Terminal.say(fault.sentence)
         }
-        var stirring = StormMoves(seed: seed ?? 0, plan: drill.plan)
+        var stirring = StormMoves(seed: seed, plan: drill.plan)
         for number in 1...max(1, faults) {
             let blow = drawn.next()
             if moves { try stirring.begin(drill) }

@@ -73,7 +73,7 @@ extension VMTrials {
             let moved = drill.vms.filter { drill.writer(of: $0)?.contains(host.name) == true }
             try drill.order(
                 host,
-                "holdfast host leave --stop-machines --wait 90 --by holdfast-lab",
+                "holdfast host leave --stop-vms --wait 90 --by holdfast-lab",
                 seconds: 120
             )
             for vm in moved {

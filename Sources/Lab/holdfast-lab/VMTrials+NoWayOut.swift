@@ -48,7 +48,7 @@ extension VMTrials {
         case started = "its daemon was started"
 
         func carryOut(_ drill: VMDrill, _ host: VMHost) throws(LabError) {
-            let leave = "holdfast host leave --stop-machines --wait 90 --by holdfast-lab"
+            let leave = "holdfast host leave --stop-vms --wait 90 --by holdfast-lab"
             switch self {
             case .left: try drill.order(host, leave, seconds: 120)
             case .daemonKilled: try drill.order(host, "kill -9 $(pidof holdfastd)")

@@ -28,11 +28,11 @@ package struct PingProbe: ~Copyable {
     /// Probes these ping targets, each from this host's address on its network.
     package init(
         _ list: [(pingTarget: SocketAddress, source: SocketAddress?)],
-        networkTimeout: TimeSpan,
+        timing: Timing,
         now: MonotonicInstant
     ) {
-        interval = networkTimeout / 4
-        timeout = networkTimeout * 3 / 4
+        interval = timing.pingInterval
+        timeout = timing.pingTimeout
         identifier = UInt16(truncatingIfNeeded: KernelRandom.bits64())
         pingTargets = list.map { pair in
             PingTarget(

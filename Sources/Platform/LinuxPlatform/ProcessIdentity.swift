@@ -1,4 +1,3 @@
-
 /// Identifies a process by PID and start time, so that a reused PID is detected.
 package struct ProcessIdentity: Hashable, Sendable {
     package let pid: Int32

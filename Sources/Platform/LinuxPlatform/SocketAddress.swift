@@ -51,7 +51,9 @@ package struct SocketAddress: Hashable, Sendable, CustomStringConvertible {
     }
 
     /// Whether address and port are equal, regardless of the interface.
-    package func isSameEndpoint(as other: SocketAddress) -> Bool { bytes == other.bytes && port == other.port }
+    package func isSameEndpoint(as other: SocketAddress) -> Bool {
+        bytes == other.bytes && port == other.port
+    }
 
     /// Parses `10.77.0.2`, `10.77.0.2:7694`, `fd00::2`, `[fd00::2]:7694` or `fe80::1%eth0`.
     package init?(_ text: String, defaultPort: UInt16) {

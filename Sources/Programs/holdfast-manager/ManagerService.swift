@@ -22,6 +22,7 @@ final class ManagerService {
     private let signals: StopSignals
     private let log: ManagerLog
     private let boot: String
+    private var unstartedStore: RecordStore?
     private var guestLock: StaleWriteGuard
 
     /// Why the control socket's thread ended, for the main thread.
@@ -97,6 +98,11 @@ final class ManagerService {
         let loop = try begin(waker, trouble)
         while true {
             let next = loop.turn()
+            if loop.ownsRecordArea, let store = unstartedStore.take() {
+                do throws(SystemError) { try startStore(store) } catch {
+                    throw ManagerService.cannotStart(error)
+                }
+            }
             if let text = trouble.text.withLock({ $0 }) { throw ManagerFailure(.system, text) }
             if let signal = signals.next() {
                 let count = loop.guestCount
@@ -128,11 +134,11 @@ final class ManagerService {
     private func begin(_ waker: Waker, _ trouble: SocketTrouble) throws(ManagerFailure) -> ManagerLoop {
         do {
             let store = try RecordStore(loopWaker: waker)
+            unstartedStore = store
             let shared = ManagerSharedState(host: settings.host.name, waker: waker)
             let probe = try StatefileProbe(source: settings.statefile.source, keys: keys)
             let loop = makeLoop(store, try StorageProbe(), probe, shared, try makeDriver())
             try loop.begin()
-            try startStore(store)
             let monitor = try startMonitor(shared)
             try serve(shared, monitor.0, monitor.1, trouble, waker)
             return loop
@@ -186,16 +192,15 @@ final class ManagerService {
         _ shared: ManagerSharedState,
         _ driver: any HypervisorDriver
     ) -> ManagerLoop {
-        // Half a round: an order is read about as soon as the liveset that it follows.
-        let interval = max(settings.timing.derived.roundInterval / 2, .milliseconds(100))
+        let interval = settings.timing.derived.recordReadInterval
         return ManagerLoop(
             settings: ManagerLoop.Settings(host: settings.host.name, boot: boot, readInterval: interval),
             daemon: DaemonClient(path: settings.paths.daemonSocket),
             driver: driver,
             store: store,
             host: LinuxHost(storages: storages, statefiles: probe),
-operators: shared,
-log: LoopLog(log.logger)
+            operators: shared,
+            log: LoopLog(log.logger)
         )
     }
 

@@ -46,7 +46,7 @@ final class PoolMonitor: Sendable {
                 clock.sleep(until: clock.now() + PoolMonitor.interval)
             }
         }
-        _ = try PlatformThread.start(name: "hf-lookout", stackByteCount: 8 << 20) { self.run() }
+        _ = try PlatformThread.start(name: "hf-monitor", stackByteCount: 8 << 20) { self.run() }
     }
 
     private func run() {

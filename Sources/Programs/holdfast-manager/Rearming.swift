@@ -1,6 +1,6 @@
 import AdminProtocol
-import ManagerCore
 import LinuxPlatform
+import ManagerCore
 import PoolModel
 import Synchronization
 

@@ -1,3 +1,4 @@
+import DaemonRules
 import HeartbeatWire
 import LivesetEngine
 import NodeRuntime
@@ -41,6 +42,9 @@ final class DaemonRun {
     var persisting: PersistedIncarnation?
     /// The guest stopper is at work, or has answered.
     var isStoppingGuests = false
+    var guestLedger = GuestLedger(mayHaveInherited: false)
+    /// What the engine last heard about guests.
+    var toldGuests = false
     var lastTicket: UInt64 = 0
     var lastAnswer: EngineAnswer?
 

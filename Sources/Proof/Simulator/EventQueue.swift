@@ -30,10 +30,13 @@ enum EventKind: UInt8, BitwiseCopyable, Sendable {
     case guestsStopped
     /// The state of the links reaches the daemon.
     case linksSeen
-    /// A host's manager takes a turn.
-    case managerLooks
-    /// An order to start a guest arrives; item: order.
-    case startOrderArrives
+    /// A manager starts, or takes its next turn.
+    case managerTurn
+    case recordIOCompletes
+    /// A write of a record area lands after its writer gave it up.
+    case recordWriteLands
+    /// A guest's stop or migration ends.
+    case hypervisorAdvances
     /// A torn write is completed; item: I/O.
     case tearMends
     /// A test's closure runs; item: its index.

@@ -95,12 +95,8 @@ package enum Happening: BitwiseCopyable, Sendable {
     case readBackMismatch(StatefileDoubt)
     /// The read-back timeout is too long.
     case watchdogRefused
-    /// A master issued a start order for a guest.
-    case guestOrdered(guest: Int, to: HostIndex, Epoch)
     /// A guest started here.
     case guestStarted(guest: Int)
-    /// This host refused a start order.
-    case guestRefused(guest: Int)
     /// A ballot record landed on the disk.
     case ballotLanded(subBlock: Int, Epoch, BallotNumber, BallotNumber, decided: Epoch)
     /// A slot landed on the disk.

@@ -1,10 +1,13 @@
 import ByteFormat
+import ManagerCore
 import PoolModel
 import RuntimeFakes
 import StatefileLayout
 
 /// The exact bytes of the statefile on the medium.
 final class SharedDisk {
+    /// The record areas, by row.
+    var areas: [AreaContent] = []
     let codec: StatefileCodec
     private var medium: AlignedBuffer
     private var reader: KeyRing
@@ -35,7 +38,7 @@ final class SharedDisk {
     init(copyOf other: SharedDisk) {
         codec = other.codec
         reader = other.reader
-        (subBlocks, newest) = (other.subBlocks, other.newest)
+        (subBlocks, newest, areas) = (other.subBlocks, other.newest, other.areas)
         medium = AlignedBuffer(minimumByteCount: codec.geometry.usedBytes)
         medium.copy(0..<codec.geometry.usedBytes, of: other.medium, to: 0)
     }
@@ -43,7 +46,7 @@ final class SharedDisk {
     /// Overwrites this medium with the contents of another.
     func becomeLike(_ other: SharedDisk) {
         medium.copy(0..<codec.geometry.usedBytes, of: other.medium, to: 0)
-        (subBlocks, newest) = (other.subBlocks, other.newest)
+        (subBlocks, newest, areas) = (other.subBlocks, other.newest, other.areas)
     }
 
     private static func header(
@@ -53,7 +56,7 @@ final class SharedDisk {
         _ largestD: TimeSpan
     ) -> StatefileHeader {
         do {
-            // Use the smallest possible statefile, because the world has no pool records.
+            // As small as possible. The record areas are kept as values, in `areas`.
             let large = try StatefileGeometry(
                 deviceBytes: 1 << 40,
                 hostCount: hostCount,

@@ -94,6 +94,15 @@ final class SimulatedHost {
     var carriersLost: UInt8 = 0
     /// Guests that run here, as bits.
     var guests: UInt64 = 0
+    var hypervisor: SimulatedHypervisor?
+    var manager: ManagerRun?
+    /// Counts the runs of the manager, so that the events of an earlier run are dropped.
+    var managerRun: UInt32 = 0
+    var lateRecordWrites: [(at: Int64, write: SimulatedRecordStore.Write)] = []
+    /// The end of a suspend or pause, in nanoseconds of the world.
+    var asleepUntil: Int64 = 0
+    /// A daemon on this machine has taken a number at some time.
+    var hasHadNumber = false
     var selfFencesInRow: UInt8 = 0
     var triggers: [Interruption] = []
 

@@ -43,11 +43,6 @@ extension World {
         Int(place) < hosts.count ? hosts[Int(place)] : clones[Int(place) - hosts.count]
     }
 
-    /// The machine of this name whose daemon runs under `number`; the host itself where none does.
-    func machine(running number: IncarnationNumber, of host: HostIndex) -> SimulatedHost {
-        clones.first { $0.index == host && $0.number == number && $0.daemonRuns } ?? hosts[host.row]
-    }
-
     /// A number up to `number` under which a machine of this name may run guests.
     func livingNumber(of host: HostIndex, upTo number: IncarnationNumber) -> IncarnationNumber? {
         if let alive = hosts[host.row].dangerous, alive <= number { return alive }
@@ -64,4 +59,6 @@ extension World {
         }
         return host
     }
+
+    package var hasCloneWithNumber: Bool { clones.contains(where: \.hasHadNumber) }
 }

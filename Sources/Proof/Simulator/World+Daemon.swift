@@ -28,14 +28,6 @@ extension World {
         tellGuests(host)
         run.engineLoop.begin()
         run.shared.woken.insert([.engine, .fence])
-        if settings.hosts.guests > 0 {
-            queue.schedule(
-                .managerLooks,
-                at: time + 1_000_000_000,
-                host: host.place,
-                run: host.runNumber
-            )
-        }
     }
 
     /// Whether the watchdog is running only because it cannot be stopped (docs/decisions/0061).
@@ -74,7 +66,9 @@ extension World {
 
     /// Reports to the engine whether guests run on the host.
     func tellGuests(_ host: SimulatedHost) {
-        host.run?.engineLink.post(.guestsObserved(running: host.guests != 0), by: .bridge)
+        guard let run = host.run else { return }
+        run.toldGuests = mayRunGuests(host)
+        run.engineLink.post(.guestsObserved(running: run.toldGuests), by: .bridge)
     }
 
     /// Updates the carrier state that the daemon sees.
@@ -89,7 +83,7 @@ extension World {
     /// Writes the next record to the own file, one after the other.
     func persistNext(_ host: SimulatedHost, _ run: DaemonRun) {
         guard run.persisting == nil, let record = run.engineLink.recordsToPersist.pop() else { return }
-        run.persisting = record
+        (run.persisting, host.hasHadNumber) = (record, true)
         let delay = random.span(settings.hosts.persistTime.lowerBound, settings.hosts.persistTime.upperBound)
         queue.schedule(
             .persistDone,
@@ -164,7 +158,7 @@ extension World {
     func guestsAreStopped(_ host: SimulatedHost) {
         let proven = host.provesGuestStop
         if proven {
-            host.guests = 0
+            killGuests(host)
             host.dangerous = nil
             oracle.guestsProvenStopped[host.index.row] = host.number
         }

@@ -51,6 +51,7 @@ extension World {
     /// Repairs every path, link and device, cancels pending freezes, and restores power.
     package func healEverything() {
         removeClones()
+        repairManagers()
         for host in hosts {
             host.triggers.removeAll()
             host.mendDevices()
@@ -78,7 +79,10 @@ extension World {
     /// Sends an operator request to a host's engine; returns nil if the daemon is down or frozen.
     @discardableResult
     package func request(_ request: OperatorRequest, of host: Int) -> RequestAnswer? {
-        let host = hosts[host]
+        self.request(request, of: hosts[host])
+    }
+
+    func request(_ request: OperatorRequest, of host: SimulatedHost) -> RequestAnswer? {
         guard let run = host.run, !run.isStoppedAtOrder, !run.isFrozen(.engine, at: time) else { return nil }
         run.lastTicket += 1
         let input = EngineInput.requested(request, ticket: run.lastTicket)

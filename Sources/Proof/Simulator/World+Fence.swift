@@ -29,7 +29,9 @@ extension World {
         return true
     }
 
-    func disarmDevice(of host: SimulatedHost, _ shared: RunSharedState, _ permit: DisarmPermit) -> DisarmOutcome {
+    func disarmDevice(of host: SimulatedHost, _ shared: RunSharedState, _ permit: DisarmPermit)
+        -> DisarmOutcome
+    {
         checkDisarmed(host, shared)
         if host.hasNoWayOut { return .staysArmed }
         host.watchdog.isArmed = false

@@ -80,7 +80,7 @@ extension World {
     /// Starts unprotected guests on a host, or stops its guests, and notifies the daemon.
     package func setGuests(_ host: Int, running: Bool) {
         guard hosts[host].isUp else { return }
-        hosts[host].guests = running ? hosts[host].guests | (1 << 63) : 0
+        if running { hosts[host].guests |= 1 << 63 } else { killGuests(hosts[host]) }
         // A host with an armed watchdog has a lease, and may run others at any time.
         if !running, !hosts[host].watchdog.isArmed { hosts[host].dangerous = nil }
         tellGuests(hosts[host])

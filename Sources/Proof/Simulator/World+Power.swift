@@ -25,6 +25,8 @@ extension World {
         host.clock.partsPerMillion = settings.hosts.clocksDiffer ? Int64(random.below(1001)) - 500 : 0
         note(.booted, on: host)
         daemonStarts(host)
+        if hasManagers { host.hypervisor = SimulatedHypervisor(of: host, in: self) }
+        startManager(host)
     }
 
     /// Discards the host's volatile state.
@@ -32,7 +34,9 @@ extension World {
         daemonEnds(host)
         host.runNumber &+= 1
         host.isUp = false
-        host.guests = 0
+        killGuests(host)
+        endManager(host)
+        (host.hypervisor, host.asleepUntil) = (nil, 0)
         host.watchdog = SimulatedWatchdog(epoch: host.watchdog.epoch &+ 1)
         host.descriptorKept = false
         forgetBoot(host)
@@ -80,6 +84,7 @@ extension World {
             host.watchdog.deadline += length.nanoseconds
             host.watchdog.firesAt += length.nanoseconds
         }
+        host.asleepUntil = time + length.nanoseconds
         if !clockCounts { host.clock.stand(for: length.nanoseconds, at: time) }
         standStill(host, for: length, .all)
     }

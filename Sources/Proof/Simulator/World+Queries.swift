@@ -90,13 +90,6 @@ extension World {
         hosts[host].run?.round.statistics
     }
 
-    /// Whether every protected guest runs on exactly one host.
-    package var areGuestsPlaced: Bool {
-        (0..<guests.placements.count).allSatisfy { guest in
-            hosts.count { $0.guests & (1 << UInt64(guest)) != 0 } == 1
-        }
-    }
-
     /// Whether the powered hosts agree on one view whose members are exactly `expected`.
     ///
     /// One of them must act as master, and no other host may be in doubt.

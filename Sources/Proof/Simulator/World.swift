@@ -1,3 +1,4 @@
+import AdminProtocol
 import HeartbeatWire
 package import LivesetEngine
 package import PoolModel
@@ -30,7 +31,18 @@ package final class World {
     let archive: DatagramArchive
     let heartbeatCodec: HeartbeatCodec
     var oracle: OracleMemory
-    var guests: GuestBook
+    let hostNames: [String]
+    /// The protected VMs. A world without any has no managers.
+    let vmNames: [String]
+    /// Managers have their own random numbers, so that they do not shift those of the engines.
+    var managerRandom: SeededRandom
+    var managersBusyUntil: Int64 = 0
+    var managerLog: [(time: TimeSpan, host: String, text: String)] = []
+    var wishes = OperatorWishes()
+    /// How often each VM has begun to run.
+    var vmRuns: [Int]
+    var explainedOrders: Set<LedgerKey> = []
+    var finishedOrders: Set<StartOrderID> = []
     var scripts: [@Sendable (World) -> Void] = []
     /// The clauses reached by finished runs and by the world's own components; see `reached`.
     var passed = ClauseSet()
@@ -71,7 +83,12 @@ package final class World {
         datagrams = DatagramPool(largestBytes: heartbeatCodec.largestBytes)
         archive = DatagramArchive(hostCount: settings.hostCount, room: datagrams.room)
         oracle = OracleMemory(hostCount: settings.hostCount)
-        guests = GuestBook(count: settings.hosts.guests)
+        precondition(settings.hosts.guests < 63, "a world has fewer than 63 protected VMs")
+        hostNames = (1...settings.hostCount).map { "lab\($0)" }
+        vmNames = (0..<settings.hosts.guests).map { "vm\($0)" }
+        vmRuns = vmNames.map { _ in 0 }
+        managerRandom = SeededRandom(seed: ~settings.seed)
+        disk.areas = hostNames.map { _ in .blank }
         fencedPerHost = Array(repeating: 0, count: settings.hostCount)
         hosts = (0..<settings.hostCount).map { [course] in
             SimulatedHost(
@@ -156,10 +173,12 @@ package final class World {
         case .ioCompletes: completeOperation(Int(event.item))
         case .tearMends: mendTear(Int(event.item))
         case .deliver: deliver(Int(event.item), to: host)
-        case .startOrderArrives: startOrderArrives(Int(event.item), at: host)
+        case .managerTurn, .recordIOCompletes: managerEvent(event, on: host)
+        case .recordWriteLands: landLateRecordWrites(of: host)
+        case .hypervisorAdvances: host.hypervisor?.advance()
         case .watchdogExpires: watchdogExpires(host, epoch: event.run)
         case .boots, .daemonStarts, .engineTurn, .fenceTurn, .roundDeadline, .thaws, .threadRuns,
-            .persistDone, .persistFailed, .guestsStopped, .linksSeen, .managerLooks:
+            .persistDone, .persistFailed, .guestsStopped, .linksSeen:
             if event.run == host.runNumber { carryOut(event, on: host) }
         }
         settle(host)
@@ -179,15 +198,18 @@ package final class World {
         case .persistFailed: persistHasFailed(host)
         case .guestsStopped: guestsAreStopped(host)
         case .linksSeen: seeLinks(host)
-        case .managerLooks: managerLooks(host)
-        case .script, .ioReachesDisk, .ioCompletes, .tearMends, .deliver, .startOrderArrives,
-            .watchdogExpires:
+        case .script, .ioReachesDisk, .ioCompletes, .tearMends, .deliver, .watchdogExpires, .managerTurn,
+            .recordIOCompletes, .recordWriteLands, .hypervisorAdvances:
             preconditionFailure("events of the world are carried out by the world")
         }
     }
 
     /// Adds a host's event to the trace; only `World+Clones.swift` logs events of clones.
     func note(_ what: Happening, on host: SimulatedHost) {
+        switch what {
+        case .started, .phaseChanged, .viewAdopted, .certified, .mastership, .storageBack: wakeManagers()
+        default: break
+        }
         guard host.place < settings.hostCount else { return }
         trace.note(what, on: host.index, at: time)
     }
@@ -205,5 +227,6 @@ package final class World {
     package func reportTail(_ count: Int) -> String {
         "seed \(settings.seed), \(settings.hostCount) hosts, \(now): \(violation ?? "no promise broken")\n"
             + trace.tail(count) + "\n" + standings
+            + managerLog.suffix(count / 4).map { "\n\($0.time) manager of \($0.host): \($0.text)" }.joined()
     }
 }

@@ -31,6 +31,15 @@ struct SwarmSeeds: ParsableCommand {
     @Option(help: "Simulated hours per seed. The default is one phase of faults, 90 s with fast timing.")
     var hours: Double?
 
+    @Flag(help: "Run the shipped manager on every host, with VMs, migrations and their faults.")
+    var managers = false
+
+    @Option(
+        parsing: .upToNextOption,
+        help: ArgumentHelp("Draw only these kinds of faults.", valueName: "kind")
+    )
+    var faults: [SwarmFault] = []
+
     @Option(help: "How many seeds are played at the same time.")
     var jobs = min(64, max(1, Int(sysconf(Int32(_SC_NPROCESSORS_ONLN)))))
 
@@ -95,7 +104,8 @@ struct SwarmSeeds: ParsableCommand {
         )
         shared.work(jobs: jobs) { seed in
             var plan = Swarm.Plan(seed: seed, hosts: sizes, timing: timing)
-            plan.length = length
+            (plan.length, plan.hasManagers) = (length, managers)
+            if !faults.isEmpty { plan.without = Set(SwarmFault.allCases).subtracting(faults) }
             return Swarm.scenario(of: plan)
         }
         var report = shared.report
@@ -126,3 +136,5 @@ struct SwarmSeeds: ParsableCommand {
         for clause in table.unreached { print("UNREACHED \(clause.words)") }
     }
 }
+
+extension SwarmFault: ExpressibleByArgument {}

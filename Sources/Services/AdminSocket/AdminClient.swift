@@ -171,7 +171,8 @@ package final class AdminClient {
                     reason: "id \(head.id) instead of \(lastID)"
                 )
             }
-            return try FormerKeys.decoder().decode(AdminFraming.ResultReply<Command.Reply>.self, from: line).result
+            return try FormerKeys.decoder().decode(AdminFraming.ResultReply<Command.Reply>.self, from: line)
+                .result
         } catch let error as AdminClientError {
             throw error
         } catch {

@@ -9,12 +9,19 @@ package struct BothSpellings: Encodable {
 
         init(from decoder: any Decoder) throws {
             let value = try decoder.singleValueContainer()
-            if value.decodeNil() { self = .null
-            } else if let text = try? value.decode(String.self) { self = .text(text)
-            } else if let flag = try? value.decode(Bool.self) { self = .flag(flag)
-            } else if let array = try? value.decode([Node].self) { self = .array(array)
-            } else if let object = try? value.decode([String: Node].self) { self = .object(object)
-            } else { self = .number(try value.decode(Decimal.self)) }
+            if value.decodeNil() {
+                self = .null
+            } else if let text = try? value.decode(String.self) {
+                self = .text(text)
+            } else if let flag = try? value.decode(Bool.self) {
+                self = .flag(flag)
+            } else if let array = try? value.decode([Node].self) {
+                self = .array(array)
+            } else if let object = try? value.decode([String: Node].self) {
+                self = .object(object)
+            } else {
+                self = .number(try value.decode(Decimal.self))
+            }
         }
 
         func encode(to encoder: any Encoder) throws {

@@ -34,7 +34,9 @@ package enum FormerKeys {
     package static let encoding = JSONEncoder.KeyEncodingStrategy.custom { translate($0, by: byPresent) }
 
     /// Reads both spellings, and calls `found` with each former key and its present spelling.
-    package static func decoder(found: @escaping @Sendable (String, String) -> Void = { _, _ in }) -> JSONDecoder {
+    package static func decoder(found: @escaping @Sendable (String, String) -> Void = { _, _ in })
+        -> JSONDecoder
+    {
         let decoder = JSONDecoder()
         decoder.keyDecodingStrategy = .custom { path in
             let key = path.last?.stringValue ?? ""

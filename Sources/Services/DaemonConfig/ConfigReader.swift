@@ -168,7 +168,11 @@ final class ConfigReader {
         for key in values.keys.sorted() where !known.contains(key) {
             var problem = "there is no such key"
             if let near = NearestWord.of(key, among: Array(known)) { problem += "; did you mean '\(near)'?" }
-            if known.isEmpty { problem += " here" } else { problem += " Known here: " }
+            if known.isEmpty {
+                problem += " here"
+            } else {
+                problem += (problem.hasSuffix("?") ? "" : ".") + " Known here: "
+            }
             problem += known.sorted().joined(separator: ", ")
             mistakes.add(name(key), values[key], problem)
         }

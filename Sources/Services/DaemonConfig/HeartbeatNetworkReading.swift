@@ -13,11 +13,13 @@ extension HeartbeatNetwork {
             )
         }
         for key in ["ping-target", "witness"] {
-guard let text = table.text(key) else { continue }
-if pingTarget != nil { table.complain(key, "is the former name of ping-target; remove one of the two") }
-pingTarget = HeartbeatNetwork.address(text, key, table, likeBind: bindAddress)
-usesFormerKey = key == "witness"
-}
+            guard let text = table.text(key) else { continue }
+            if pingTarget != nil {
+                table.complain(key, "is the former name of ping-target; remove one of the two")
+            }
+            pingTarget = HeartbeatNetwork.address(text, key, table, likeBind: bindAddress)
+            usesFormerKey = key == "witness"
+        }
         let inner = table.table("peers")
         peers = HeartbeatNetwork.peers(reading: inner, port: port, own: own, like: bindAddress)
         table.close()

@@ -32,7 +32,7 @@ extension LoopLog {
             case .notice: logger.notice("\(text)", metadata: metadata)
             case .warning: logger.warning("\(text)", metadata: metadata)
             case .error: logger.error("\(text)", metadata: metadata)
-}
-}
-}
+            }
+        }
+    }
 }

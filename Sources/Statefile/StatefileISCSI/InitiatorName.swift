@@ -50,7 +50,9 @@ extension CHAPSecrets {
         } catch {
             throw CHAPFileError(path: path, problem: "cannot be read (\(error.name))")
         }
-        guard status.kind == .regular else { throw CHAPFileError(path: path, problem: "is not a regular file") }
+        guard status.kind == .regular else {
+            throw CHAPFileError(path: path, problem: "is not a regular file")
+        }
         guard status.permissions & 0o077 == 0 else {
             throw CHAPFileError(
                 path: path,

@@ -52,7 +52,11 @@ package struct TransportDevice: StatefileDevice, ~Copyable {
         ask(block: { $0.endsFormerSession }, iscsi: { $0.endsFormerSession }, nfs: { $0.endsFormerSession })
     }
     package var pathOfFormerWrites: String? {
-        ask(block: { $0.pathOfFormerWrites }, iscsi: { $0.pathOfFormerWrites }, nfs: { $0.pathOfFormerWrites })
+        ask(
+            block: { $0.pathOfFormerWrites },
+            iscsi: { $0.pathOfFormerWrites },
+            nfs: { $0.pathOfFormerWrites }
+        )
     }
 
     package mutating func open(until deadline: MonotonicInstant) throws(StatefileError) -> Bool {

@@ -34,7 +34,9 @@ struct CopyRuleTests {
         }
     }
 
-    @Test("a slot that stays unchanged while its owner reads back newer ones is on another copy until it changes")
+    @Test(
+        "a slot that stays unchanged while its owner reads back newer ones is on another copy until it changes"
+    )
     mutating func elsewhere() {
         round(stated: 100, shown: 101)
         round(stated: 102, shown: 101)

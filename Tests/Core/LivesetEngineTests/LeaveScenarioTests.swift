@@ -60,7 +60,9 @@ struct LeaveScenarioTests {
         }
     }
 
-    @Test("a host whose daemon crashes again and again stops itself; the pool is healthy again after its boot")
+    @Test(
+        "a host whose daemon crashes again and again stops itself; the pool is healthy again after its boot"
+    )
     func givesUp() throws {
         for seed in Scenario.seeds {
             let world = try Scenario.whole(seed: seed, hosts: 3)

@@ -5,7 +5,8 @@ import Testing
 @Suite("The tables of docs/TIMING.md section 7")
 struct FailureTablesTests {
     private static let page: String = {
-        let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
+        let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
+            .deletingLastPathComponent()
             .deletingLastPathComponent()
         return (try? String(contentsOf: root.appending(path: "docs/TIMING.md"), encoding: .utf8)) ?? ""
     }()

@@ -33,7 +33,7 @@ import Testing
         let address = try #require(SocketAddress(pingTarget, defaultPort: 0))
         let from = source.flatMap { SocketAddress($0, defaultPort: 0) }
         let clock = BootClock()
-        var probe = PingProbe([(address, from)], networkTimeout: .seconds(2), now: clock.now())
+        var probe = PingProbe([(address, from)], timing: Timing(.fast), now: clock.now())
         var told: [Bool] = []
         let end = clock.now() + span
         while clock.now() < end {

@@ -1,6 +1,7 @@
 import AdminProtocol
 import StatefileMedium
 import Testing
+
 @testable import holdfast
 
 @Suite("What has to be well on every host before a pool is armed")
@@ -46,7 +47,9 @@ struct EnableCheckTests {
         #expect(check.hosts[2].obstacles[0].hasPrefix("its manager has written nothing for 45.0 s"))
     }
 
-    @Test("hosts that do not hear each other, another statefile and a held watchdog are reported, all at once")
+    @Test(
+        "hosts that do not hear each other, another statefile and a held watchdog are reported, all at once"
+    )
     func obstacles() throws {
         let wanted = try StatefileAddress("/srv/statefile")
         let report = pool { hosts in

@@ -1,6 +1,6 @@
+import AdminProtocol
 import Testing
 
-import AdminProtocol
 @testable import holdfast
 
 @Suite("The planner's answer as text")

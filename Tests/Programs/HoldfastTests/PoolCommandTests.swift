@@ -1,5 +1,6 @@
 import AdminProtocol
 import Testing
+
 @testable import holdfast
 
 @Suite("Commands about the pool and its hosts")

@@ -1,7 +1,8 @@
 import AdminProtocol
-@testable import AdminSocket
 import PoolModel
 import Testing
+
+@testable import AdminSocket
 @testable import holdfast
 
 @Suite("Texts and arguments of the command line")

@@ -1,5 +1,4 @@
 import AdminProtocol
-@testable import AdminSocket
 import FlightFormat
 import Foundation
 import JournalLog
@@ -9,6 +8,8 @@ import PoolModel
 import RuntimeFakes
 import Synchronization
 import Testing
+
+@testable import AdminSocket
 @testable import holdfastd
 
 /// The keeper with a folder of its own and the ring of a host that lives.

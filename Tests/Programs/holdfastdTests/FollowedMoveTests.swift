@@ -1,5 +1,4 @@
 import AdminProtocol
-@testable import AdminSocket
 import DaemonConfig
 import FoundationEssentials
 import JournalLog
@@ -10,6 +9,8 @@ import StatefileBlock
 import StatefileLayout
 import StatefileMedium
 import Testing
+
+@testable import AdminSocket
 @testable import holdfastd
 
 /// A host's own record that its pool moved, and the statefile that the configuration names.

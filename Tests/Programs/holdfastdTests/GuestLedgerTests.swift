@@ -2,6 +2,7 @@ import DaemonRules
 import LinuxPlatform
 import PoolModel
 import Testing
+
 @testable import holdfastd
 
 private func instant(_ seconds: Double) -> MonotonicInstant {

@@ -1,6 +1,7 @@
 import AdminProtocol
-@testable import AdminSocket
 import Testing
+
+@testable import AdminSocket
 @testable import holdfastd
 
 private func event(_ name: String) -> EventReport {

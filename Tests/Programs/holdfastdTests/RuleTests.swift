@@ -3,6 +3,7 @@ import DaemonRules
 import LivesetEngine
 import PoolModel
 import Testing
+
 @testable import holdfastd
 
 @Suite struct RuleTests {

@@ -7,7 +7,7 @@ struct ClaimTests {
     private static let story = """
         hosts 3
         seed 1
-        machines 6
+        vms 6
         at 60s power off lab3
         at 80s power on lab3
         at 100s cut storage of lab1
@@ -28,9 +28,9 @@ struct ClaimTests {
             "at most 1 fence", "lab1, lab3 do not fence", "nobody fences before 130s",
             "lab3 is certified through lease-expiry between 70s and 75s", "lab3 is not certified before 70s",
             "lab2 is certified", "nobody is certified before 70s", "lab1 lives on vouches by 103s",
-            "no hold begins", "lab2 becomes master between 100s and 106s", "machines of lab3 restart by 75s",
-            "machines of lab3 restart on lab1, lab2", "machines of lab3 do not restart before 70s",
-            "every machine runs by 59s", "one view of lab1, lab2 and one master by 75s", "whole by 59s",
+            "no hold begins", "lab2 becomes master between 100s and 106s", "vms of lab3 restart by 75s",
+            "vms of lab3 restart on lab1, lab2", "vms of lab3 do not restart before 70s",
+            "every vm runs by 59s", "one view of lab1, lab2 and one master by 75s", "whole by 59s",
             "lab1 is master by 59s", "lab3 is not master from 0s to 129s", "no master by 1s",
             "lab1 storage-lost by 102s", "lab2 storage-live by 102s", "all armed by 59s",
             "lab3 disarmed by 70s",
@@ -54,11 +54,11 @@ struct ClaimTests {
             ("lab3 is not certified", "certified lab3 at"),
             ("nobody is certified", "certified lab3 at"), ("lab2 lives on vouches", "lab2 never said so"),
             ("lab1 lives on all-lost", "lab1 never said so"), ("a hold begins", "no hold began"),
-            ("lab3 becomes master by 100s", "it"), ("machines of lab3 restart by 65s", "started again on"),
-            ("machines of lab3 restart on lab3", "started again on"),
-            ("machines of lab1 restart", "they lost none"),
-            ("machines of lab3 do not restart", "started again on"),
-            ("every machine runs by 65s", "runs nowhere"), ("whole by 65s", "lab3 is down"),
+            ("lab3 becomes master by 100s", "it"), ("vms of lab3 restart by 65s", "started again on"),
+            ("vms of lab3 restart on lab3", "started again on"),
+            ("vms of lab1 restart", "they lost none"),
+            ("vms of lab3 do not restart", "started again on"),
+            ("every vm runs by 65s", "runs nowhere"), ("whole by 65s", "lab3 is down"),
             ("one view of lab1, lab2 and one master by 59s", "in view"),
             ("lab2 is master by 59s", "lab1 acts as"),
             ("lab1 is not master from 50s to 59s", "lab1 acts as master"),

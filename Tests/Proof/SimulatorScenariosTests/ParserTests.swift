@@ -61,7 +61,7 @@ struct ParserTests {
         ("at 151s reboot lab1", "f:6: '90s' is earlier than the line before"),
         ("hosts 4", "f:5: 'hosts' was said before"),
         ("run 10s", "f:7: 'run' is the second end of the run"),
-        ("machines 63", "f:5: '63' is not understood here; allowed: a number up to 62"),
+        ("vms 63", "f:5: '63' is not understood here; allowed: a number up to 62"),
         (
             "expect whole by 200s",
             "f:5: 'expect' names a time after the end of the run, 150s"
@@ -109,7 +109,7 @@ struct ParserTests {
                 "f:1: a scenario says how long it runs; allowed: run TIME, run until whole, at most TIME"
             ),
             ("hosts 2\nrun 0s", "f:2: 'run' ends before it begins"),
-            ("hosts 2\nmachines 2\nmachines 3\nrun 9s", "f:3: 'machines' was said before"),
+            ("hosts 2\nvms 2\nvms 3\nrun 9s", "f:3: 'vms' was said before"),
         ]
     )
     func refusesWholes(text: String, message: String) {

@@ -11,12 +11,12 @@ struct PlayerTests {
 
     @Test("the same text gives the same trace, another seed another one")
     func isDeterministic() throws {
-        let text = "hosts 4\nseed 3\nmachines 4\nat 30s power off lab2\nrun 60s\n"
+        let text = "hosts 4\nseed 3\nvms 4\nat 30s power off lab2\nrun 60s\n"
         let first = try play(text)
         #expect(try play(text).traceHash == first.traceHash)
         #expect(try play(text).goldenTrace == first.goldenTrace)
         #expect(
-            try play("hosts 4\nseed 4\nmachines 4\nat 30s power off lab2\nrun 60s\n").traceHash
+            try play("hosts 4\nseed 4\nvms 4\nat 30s power off lab2\nrun 60s\n").traceHash
                 != first.traceHash
         )
     }

@@ -17,7 +17,7 @@ struct ShrinkTests {
             """
             hosts 5
             seed 3
-            machines 5
+            vms 5
             network-loses one in 50
             at 30s crash daemon of lab2
             at 31.123s break sysrq of lab4
@@ -48,7 +48,7 @@ struct ShrinkTests {
             hosts 3
             seed 5
             self-fence-limit 1
-            machines 2
+            vms 2
             at 30s crash daemon of lab1
             at 33s freeze lab3 for 20s
             at 50s spoil slot of lab2 as torn

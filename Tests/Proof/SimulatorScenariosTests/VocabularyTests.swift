@@ -41,7 +41,10 @@ struct VocabularyTests {
     func faults() throws {
         let players = try Self.players()
         for file in ["Faults", "NetworkFaults", "DiskFaults", "HostFaults"] {
-            let names = try Self.names(after: "public func ", in: "Sources/Proof/Simulator/World+\(file).swift")
+            let names = try Self.names(
+                after: "public func ",
+                in: "Sources/Proof/Simulator/World+\(file).swift"
+            )
             try #require(names.count > 5, "World+\(file).swift")
             for name in names where Self.unsaid[name] == nil {
                 let isCalled = ["(", " {"].contains { players.contains("world.\(name)\($0)") }

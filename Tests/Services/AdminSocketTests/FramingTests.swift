@@ -1,7 +1,8 @@
-@testable import AdminProtocol
-@testable import AdminSocket
 import FoundationEssentials
 import Testing
+
+@testable import AdminProtocol
+@testable import AdminSocket
 
 private let peer = AdminPeer(processID: 1, userID: 0)
 

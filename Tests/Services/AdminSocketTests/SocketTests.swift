@@ -1,10 +1,11 @@
-@testable import AdminProtocol
-@testable import AdminSocket
 import FoundationEssentials
 import Glibc
 import LinuxPlatform
 import PoolModel
 import Testing
+
+@testable import AdminProtocol
+@testable import AdminSocket
 
 /// A server on its own thread with a socket in a directory of its own.
 private final class RunningServer {

@@ -27,7 +27,9 @@ import Testing
         let ports = try OwnPorts()
         let address = try #require(settings.foreignAddresses(among: ports).first)
         #expect(
-            address.description.hasPrefix("heartbeat.network[1].bind = \"192.0.2.1\": is not an address of this")
+            address.description.hasPrefix(
+                "heartbeat.network[1].bind = \"192.0.2.1\": is not an address of this"
+            )
         )
         #expect(address.description.contains("127.0.0.1 (lo)"))
         let missing = settings.missingPorts(among: ports)

@@ -95,7 +95,11 @@ struct Spoiled: Sendable, CustomTestStringConvertible {
         Spoiled(#"lab2 = "10.77.0.2""#, #"lab2 = "10.77.0.1""#, "peers.lab2", "which is this host's own"),
         Spoiled(#"interfaces = ["eth0"]"#, #"interfaces = "eth0""#, "must be a list of strings"),
         Spoiled(#"interfaces = ["eth0"]"#, "interfaces = [3]", "must hold strings"),
-        Spoiled(#"ping-target = "10.77.0.254""#, #"ping-target = "gateway""#, "heartbeat.network[1].ping-target"),
+        Spoiled(
+            #"ping-target = "10.77.0.254""#,
+            #"ping-target = "gateway""#,
+            "heartbeat.network[1].ping-target"
+        ),
         Spoiled(
             #"lab2 = "10.77.0.2""#,
             #"lab2 = "10.77.0.2:0""#,

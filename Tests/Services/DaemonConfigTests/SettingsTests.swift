@@ -61,7 +61,8 @@ private func read(_ toml: String) throws -> DaemonSettings { try DaemonSettings(
     }
 
     @Test func theSampleThatIsShippedIsCorrect() throws {
-        let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
+        let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
+            .deletingLastPathComponent()
             .deletingLastPathComponent()
         let settings = try DaemonSettings(contentsOf: root.appending(path: "config/holdfast.toml").path)
         #expect(settings.host.name == "lab1")

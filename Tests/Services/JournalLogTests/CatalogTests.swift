@@ -6,7 +6,8 @@ import Testing
 struct CatalogTests {
     /// The entries of systemd/holdfast.catalog: id, header lines, paragraphs.
     private func entries() throws -> [String: (subject: String?, text: String)] {
-        let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
+        let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
+            .deletingLastPathComponent()
             .deletingLastPathComponent()
         let data = try Data(contentsOf: root.appending(path: "systemd/holdfast.catalog"))
         var found: [String: (subject: String?, text: String)] = [:]

@@ -1,8 +1,9 @@
 import AdminProtocol
 import FailoverPlanner
-@testable import ManagerCore
 import PoolModel
 import Testing
+
+@testable import ManagerCore
 
 @Suite("The pool keeps the failures that it promised")
 struct AdmissionTests {

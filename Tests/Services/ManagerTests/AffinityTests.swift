@@ -1,9 +1,9 @@
+import AdminProtocol
+import FailoverPlanner
 import HypervisorAPI
 import PoolModel
 import Testing
 
-import AdminProtocol
-import FailoverPlanner
 @testable import ManagerCore
 
 @Suite("Where VMs should run, and where they start")

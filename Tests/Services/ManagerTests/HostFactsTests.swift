@@ -1,8 +1,9 @@
 import AdminProtocol
 import FailoverPlanner
-@testable import ManagerCore
 import PoolModel
 import Testing
+
+@testable import ManagerCore
 
 @Suite("What a host's manager says of its host")
 struct HostFactsTests {
@@ -71,11 +72,17 @@ struct HostFactsTests {
         )
         var view = ManagerView(host: "lab1")
         (view.core, view.liveset, view.hosts) = (core, fixture.liveset, fixture.liveset.hosts)
-        let report = ReportBuilder(view).hosts(now: MonotonicInstant(nanoseconds: 10_000_000_000), wallSeconds: 5000)
+        let report = ReportBuilder(view).hosts(
+            now: MonotonicInstant(nanoseconds: 10_000_000_000),
+            wallSeconds: 5000
+        )
         #expect(report.hosts.map(\.state) == ["member", "member", "lost"])
         #expect(report.hosts[1].clockAheadSeconds == 40)
         #expect(report.hosts[0].isMaster)
-        let late = ReportBuilder(view).hosts(now: MonotonicInstant(nanoseconds: 60_000_000_000), wallSeconds: 5050)
+        let late = ReportBuilder(view).hosts(
+            now: MonotonicInstant(nanoseconds: 60_000_000_000),
+            wallSeconds: 5050
+        )
         #expect(late.hosts[1].state == "silent")
     }
 }

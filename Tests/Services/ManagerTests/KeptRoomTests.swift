@@ -1,8 +1,8 @@
+import AdminProtocol
+import FailoverPlanner
 import PoolModel
 import Testing
 
-import AdminProtocol
-import FailoverPlanner
 @testable import ManagerCore
 
 @Suite("Best-effort VMs leave room for the failures that are still to come")

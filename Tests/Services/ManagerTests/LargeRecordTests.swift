@@ -1,10 +1,11 @@
 import AdminProtocol
 import FailoverPlanner
 import FoundationEssentials
-@testable import ManagerCore
-@testable import ManagerRuntime
 import PoolModel
 import Testing
+
+@testable import ManagerCore
+@testable import ManagerRuntime
 
 @Suite("The record of a large pool")
 struct LargeRecordTests {

@@ -1,5 +1,4 @@
 import AdminProtocol
-@testable import AdminSocket
 import ByteFormat
 import FailoverPlanner
 import FoundationEssentials
@@ -7,8 +6,6 @@ import HypervisorAPI
 import HypervisorProcess
 import LinuxPlatform
 import Logging
-@testable import ManagerCore
-@testable import ManagerRuntime
 import MessageAuthentication
 import PoolModel
 import StatefileBlock
@@ -16,6 +13,10 @@ import StatefileLayout
 import StatefileMedium
 import Synchronization
 import Testing
+
+@testable import AdminSocket
+@testable import ManagerCore
+@testable import ManagerRuntime
 
 /// Three daemons that agree: a view that the test changes.
 private final class AgreedPool: Sendable {
@@ -101,8 +102,8 @@ private final class TestHost {
             driver: driver,
             store: store,
             host: LinuxHost(),
-operators: shared,
-log: LoopLog(Logger(label: name) { _ in SwiftLogNoOpLogHandler() })
+            operators: shared,
+            log: LoopLog(Logger(label: name) { _ in SwiftLogNoOpLogHandler() })
         )
         try loop.begin()
         let keys = try #require(RecordKeys(current: [UInt8](1...32), previous: nil))

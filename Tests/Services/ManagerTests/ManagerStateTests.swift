@@ -1,9 +1,10 @@
 import AdminProtocol
 import FailoverPlanner
-@testable import ManagerCore
 import HypervisorAPI
 import PoolModel
 import Testing
+
+@testable import ManagerCore
 
 @Suite("The core of a manager")
 struct ManagerStateTests {

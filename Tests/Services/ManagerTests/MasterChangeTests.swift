@@ -1,8 +1,9 @@
 import AdminProtocol
 import FailoverPlanner
-@testable import ManagerCore
 import PoolModel
 import Testing
+
+@testable import ManagerCore
 
 @Suite("A master that follows another")
 struct MasterChangeTests {

@@ -1,9 +1,10 @@
 import AdminProtocol
 import FailoverPlanner
-@testable import ManagerCore
 import HypervisorAPI
 import PoolModel
 import Testing
+
+@testable import ManagerCore
 
 /// A pool in which guests move: what the hosts of a move report, step by step.
 extension PoolFixture {

@@ -1,8 +1,9 @@
 import AdminProtocol
 import FailoverPlanner
-@testable import ManagerCore
 import PoolModel
 import Testing
+
+@testable import ManagerCore
 
 @Suite("Three managers over lost, late and torn writes")
 struct NeverTwiceTests {

@@ -1,8 +1,8 @@
+import AdminProtocol
+import FailoverPlanner
 import FoundationEssentials
 import Testing
 
-import AdminProtocol
-import FailoverPlanner
 @testable import ManagerCore
 
 @Suite("Plans of saved pools")

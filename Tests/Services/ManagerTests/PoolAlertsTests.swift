@@ -1,8 +1,9 @@
 import AdminProtocol
 import FailoverPlanner
-@testable import ManagerCore
 import PoolModel
 import Testing
+
+@testable import ManagerCore
 
 @Suite("Alerts of the pool")
 struct PoolAlertsTests {

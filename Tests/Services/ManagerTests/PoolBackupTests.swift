@@ -1,10 +1,11 @@
 import AdminProtocol
-@testable import AdminSocket
 import FailoverPlanner
 import FoundationEssentials
-@testable import ManagerCore
 import PoolModel
 import Testing
+
+@testable import AdminSocket
+@testable import ManagerCore
 
 @Suite("A backup of the pool's record")
 struct PoolBackupTests {

@@ -1,8 +1,9 @@
 import AdminProtocol
 import FailoverPlanner
 import HypervisorAPI
-@testable import ManagerCore
 import PoolModel
+
+@testable import ManagerCore
 
 /// A hand-made situation of a pool: three hosts, lab1 acts as master in epoch 7 unless changed.
 struct PoolFixture {
@@ -97,7 +98,8 @@ struct PoolFixture {
     /// Lets the host of each open order report that it runs the VM.
     mutating func obey() {
         for vm in record.vms {
-            guard let startOrder = vm.startOrders.first, reports[startOrder.host]?.number == startOrder.number else {
+            guard let startOrder = vm.startOrders.first, reports[startOrder.host]?.number == startOrder.number
+            else {
                 continue
             }
             guard reports[startOrder.host]?.runs(vm.name) == false else { continue }

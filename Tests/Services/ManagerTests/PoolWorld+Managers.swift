@@ -1,8 +1,9 @@
 import AdminProtocol
 import FailoverPlanner
-@testable import ManagerCore
 import HypervisorAPI
 import PoolModel
+
+@testable import ManagerCore
 
 extension PoolWorld {
     // MARK: The managers
@@ -155,7 +156,12 @@ extension PoolWorld {
 
     // MARK: Moves
 
-    private mutating func prepareIncoming(_ spec: GuestSpec, _ order: StartOrder, _ host: Int, _ core: inout ManagerState) {
+    private mutating func prepareIncoming(
+        _ spec: GuestSpec,
+        _ order: StartOrder,
+        _ host: Int,
+        _ core: inout ManagerState
+    ) {
         guard hosts[host].guests[spec.name] == nil else {
             return core.refused(spec.name, "still there")
         }
@@ -172,7 +178,12 @@ extension PoolWorld {
         hosts[host].arrived.remove(spec.name)
     }
 
-    private mutating func resume(_ spec: GuestSpec, _ order: StartOrder, _ host: Int, _ core: inout ManagerState) {
+    private mutating func resume(
+        _ spec: GuestSpec,
+        _ order: StartOrder,
+        _ host: Int,
+        _ core: inout ManagerState
+    ) {
         if chance.happens(20) { recoverGuests(host) }
         guard hosts[host].isUp, hosts[host].guests[spec.name]?.guest.state == .incoming else { return }
         guard permits(host, order) else { return core.refused(spec.name, "refused") }

@@ -1,7 +1,8 @@
 import AdminProtocol
 import FailoverPlanner
-@testable import ManagerCore
 import PoolModel
+
+@testable import ManagerCore
 
 /// Random numbers from one seed, the same on every VM.
 struct Chance: RandomNumberGenerator {
@@ -20,7 +21,8 @@ struct Chance: RandomNumberGenerator {
 
 /// What can happen next.
 enum WorldEvent: CaseIterable {
-    case turn, read, endWrite, recoverGuests, startManager, certify, changeView, die, boot, stopManager, storage,
+    case turn, read, endWrite, recoverGuests, startManager, certify, changeView, die, boot, stopManager,
+        storage,
         guestEnds
     case lateWrite, poll, operate, deafen, slow, rot, transfer
 }

@@ -1,7 +1,8 @@
 import AdminProtocol
 import FailoverPlanner
-@testable import ManagerCore
 import Testing
+
+@testable import ManagerCore
 
 @Suite("High availability that is switched on again after a while")
 struct RearmingPlanTests {

@@ -3,14 +3,15 @@ import ByteFormat
 import FailoverPlanner
 import FoundationEssentials
 import LinuxPlatform
-@testable import ManagerCore
-@testable import ManagerRuntime
 import MessageAuthentication
 import PoolModel
 import StatefileBlock
 import StatefileLayout
 import StatefileMedium
 import Testing
+
+@testable import ManagerCore
+@testable import ManagerRuntime
 
 /// A statefile of three hosts in a temporary file.
 final class TemporaryStatefile {
@@ -188,7 +189,9 @@ struct RecordMediumTests {
             try RecordPayload(decoding: newerBytes, of: 0, hostCount: 3)
         }
         let startOrders = try payload(0, beat: 1, vms: 3).encoded()
-        #expect(throws: RecordPayloadError.self) { try RecordPayload(decoding: startOrders, of: 0, hostCount: 1) }
+        #expect(throws: RecordPayloadError.self) {
+            try RecordPayload(decoding: startOrders, of: 0, hostCount: 1)
+        }
         #expect(throws: RecordPayloadError.self) {
             try RecordPayload(decoding: [1, 2, 3], of: 0, hostCount: 1)
         }

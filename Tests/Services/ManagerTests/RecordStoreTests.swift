@@ -2,11 +2,12 @@ import AdminProtocol
 import FailoverPlanner
 import FoundationEssentials
 import LinuxPlatform
-@testable import ManagerCore
-@testable import ManagerRuntime
 import PoolModel
 import StatefileMedium
 import Testing
+
+@testable import ManagerCore
+@testable import ManagerRuntime
 
 /// The storage thread of a manager, as its loop sees it.
 private struct Storage {

@@ -1,13 +1,14 @@
-import AdminSocket
 import AdminProtocol
+import AdminSocket
 import FailoverPlanner
 import FoundationEssentials
 import HypervisorAPI
 import LinuxPlatform
-@testable import ManagerCore
-@testable import ManagerRuntime
 import PoolModel
 import Testing
+
+@testable import ManagerCore
+@testable import ManagerRuntime
 
 extension PoolFixture {
     /// What lab1's manager shows of this pool.

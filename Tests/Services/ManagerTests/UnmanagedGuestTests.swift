@@ -1,9 +1,9 @@
+import AdminProtocol
+import FailoverPlanner
 import HypervisorAPI
 import PoolModel
 import Testing
 
-import AdminProtocol
-import FailoverPlanner
 @testable import ManagerCore
 
 @Suite("VMs that somebody starts, saves or moves past the pool")
@@ -29,7 +29,13 @@ struct UnmanagedGuestTests {
 
     /// `db` as a driver lists it.
     private func listed(by orderID: StartOrderID?) -> [ListedGuest] {
-        let guest = RunningGuest(name: "db", orderID: orderID, state: .running, memoryMiB: 100, detail: "pid 1")
+        let guest = RunningGuest(
+            name: "db",
+            orderID: orderID,
+            state: .running,
+            memoryMiB: 100,
+            detail: "pid 1"
+        )
         return [ListedGuest(guest: guest, number: orderID == nil ? nil : 1)]
     }
 
@@ -81,7 +87,10 @@ struct UnmanagedGuestTests {
         let taking = agent.actions(listed(by: nil))
         #expect(
             taking == [
-                .adopt(GuestSpec(try #require(pool.record.vm("db")), startOrder, definition: "sleep db"), startOrder)
+                .adopt(
+                    GuestSpec(try #require(pool.record.vm("db")), startOrder, definition: "sleep db"),
+                    startOrder
+                )
             ]
         )
         let after = agent.actions(listed(by: startOrder.orderID))

@@ -51,4 +51,3 @@ package struct HostReport: Codable, Sendable, Equatable {
     /// Creates an empty value.
     package init() {}
 }
-

@@ -1,4 +1,3 @@
-
 /// What a manager reports about its host, for lists and for the check before high availability is enabled.
 ///
 /// Enumerations are stored as text, so that an older version can read what a newer one writes.

@@ -15,4 +15,3 @@ package struct HostGaps: Codable, Hashable, Sendable {
     /// No gap.
     package init() {}
 }
-

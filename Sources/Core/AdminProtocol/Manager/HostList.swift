@@ -1,4 +1,3 @@
-
 /// `host-list`: every host of the pool, as its own manager describes it.
 package struct HostListCommand: AdminQuestion {
     /// The hosts, and how fresh that is.

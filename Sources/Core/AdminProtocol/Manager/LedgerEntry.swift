@@ -48,15 +48,23 @@ package struct LedgerEntry: Codable, Hashable, Sendable {
     /// A description for operators.
     package var text: String
 
-package init(number: UInt64, wallSeconds: Int64, vm: String, kind: LedgerKind, host: Int?, orderID: StartOrderID?, proofs: [CertificateReport], text: String) {
-self.number = number
-self.wallSeconds = wallSeconds
-self.vm = vm
-self.kind = kind
-self.host = host
-self.orderID = orderID
-self.proofs = proofs
-self.text = text
+    package init(
+        number: UInt64,
+        wallSeconds: Int64,
+        vm: String,
+        kind: LedgerKind,
+        host: Int?,
+        orderID: StartOrderID?,
+        proofs: [CertificateReport],
+        text: String
+    ) {
+        self.number = number
+        self.wallSeconds = wallSeconds
+        self.vm = vm
+        self.kind = kind
+        self.host = host
+        self.orderID = orderID
+        self.proofs = proofs
+        self.text = text
+    }
 }
-}
-

@@ -1,4 +1,3 @@
-
 // The commands of `<run-directory>/manager.sock`; same framing as the daemon's socket.
 
 /// The outcome of an operator's request so far.
@@ -17,11 +16,11 @@ package struct RequestStatus: Codable, Sendable, Equatable {
     /// What happens now, or what it waits for.
     package var message: String
 
-package init(id: String, state: State, message: String) {
-self.id = id
-self.state = state
-self.message = message
-}
+    package init(id: String, state: State, message: String) {
+        self.id = id
+        self.state = state
+        self.message = message
+    }
 }
 
 /// `vm-request`: the outcome of a request that was still pending.

@@ -1,5 +1,3 @@
-
-
 /// A backup of everything that operators have configured in the pool record.
 ///
 /// It does not say where VMs run; the hosts report that.
@@ -12,7 +10,6 @@ package struct PoolBackup: Codable, Hashable, Sendable {
     ///
     /// It is nil in a backup from an earlier version, and after the rows were matched to the importing pool.
     package var hosts: [String]?
-
 
     /// Adapts the backup to a pool with these hosts, which may be fewer or in another order.
     ///
@@ -41,10 +38,9 @@ package struct PoolBackup: Codable, Hashable, Sendable {
     /// Each portion passes through the control socket and the record area of the importing host.
     package static let portionBytes = 256 << 10
 
-
-package init(settings: PoolSettingsChange, vms: [Registration], hosts: [String]?) {
-self.settings = settings
-self.vms = vms
-self.hosts = hosts
-}
+    package init(settings: PoolSettingsChange, vms: [Registration], hosts: [String]?) {
+        self.settings = settings
+        self.vms = vms
+        self.hosts = hosts
+    }
 }

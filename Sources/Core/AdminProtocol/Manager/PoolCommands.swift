@@ -1,4 +1,3 @@
-
 // Commands of `manager.sock` about the pool as a whole.
 
 /// `pool-plan`: the host failures that the pool tolerates, what breaks the plan, and hosts in maintenance.

@@ -24,4 +24,3 @@ package struct RunningGuest: Codable, Hashable, Sendable {
         self.detail = detail
     }
 }
-

@@ -80,4 +80,3 @@ package struct VMSettingsChange: Codable, Hashable, Sendable {
     /// No change.
     package init(name: String) { self.name = name }
 }
-

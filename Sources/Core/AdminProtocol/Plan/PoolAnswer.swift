@@ -35,14 +35,21 @@ package struct PoolAnswer: Codable, Equatable, Sendable {
             }
         }
 
-package init(failures: Int, isProven: Bool, hosts: [String], vms: [String], missingBytes: Int, remedies: [String]) {
-self.failures = failures
-self.isProven = isProven
-self.hosts = hosts
-self.vms = vms
-self.missingBytes = missingBytes
-self.remedies = remedies
-}
+        package init(
+            failures: Int,
+            isProven: Bool,
+            hosts: [String],
+            vms: [String],
+            missingBytes: Int,
+            remedies: [String]
+        ) {
+            self.failures = failures
+            self.isProven = isProven
+            self.hosts = hosts
+            self.vms = vms
+            self.missingBytes = missingBytes
+            self.remedies = remedies
+        }
     }
 
     /// The most host failures that the saved pool tolerates.

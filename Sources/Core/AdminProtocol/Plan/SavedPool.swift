@@ -24,17 +24,27 @@ package struct SavedPool: Codable, Equatable, Sendable {
         /// The networks that it is on; nil: all.
         package var networks: [String]?
 
-package init(id: String, memoryTotalBytes: Int, memoryOverheadBytes: Int, enabled: Bool, live: Bool, cpuCount: Int? = nil, cpuModels: [String]? = nil, storages: [String]? = nil, networks: [String]? = nil) {
-self.id = id
-self.memoryTotalBytes = memoryTotalBytes
-self.memoryOverheadBytes = memoryOverheadBytes
-self.enabled = enabled
-self.live = live
-self.cpuCount = cpuCount
-self.cpuModels = cpuModels
-self.storages = storages
-self.networks = networks
-}
+        package init(
+            id: String,
+            memoryTotalBytes: Int,
+            memoryOverheadBytes: Int,
+            enabled: Bool,
+            live: Bool,
+            cpuCount: Int? = nil,
+            cpuModels: [String]? = nil,
+            storages: [String]? = nil,
+            networks: [String]? = nil
+        ) {
+            self.id = id
+            self.memoryTotalBytes = memoryTotalBytes
+            self.memoryOverheadBytes = memoryOverheadBytes
+            self.enabled = enabled
+            self.live = live
+            self.cpuCount = cpuCount
+            self.cpuModels = cpuModels
+            self.storages = storages
+            self.networks = networks
+        }
     }
 
     /// One VM.
@@ -83,25 +93,43 @@ self.networks = networks
         /// Whether it is to survive the loss of its host.
         package var isProtected: Bool { haRestartPriority == "restart" && haAlwaysRun }
 
-package init(id: String, memoryBytes: Int, overheadBytes: Int, residentOn: String? = nil, haRestartPriority: String, haAlwaysRun: Bool, agile: Bool, agileObstacle: String? = nil, order: Int, startDelay: Int, powerState: String, antiAffinityGroup: String? = nil, affinity: String? = nil, cpuCount: Int? = nil, cpuModel: String? = nil, storages: [String], networks: [String]) {
-self.id = id
-self.memoryBytes = memoryBytes
-self.overheadBytes = overheadBytes
-self.residentOn = residentOn
-self.haRestartPriority = haRestartPriority
-self.haAlwaysRun = haAlwaysRun
-self.agile = agile
-self.agileObstacle = agileObstacle
-self.order = order
-self.startDelay = startDelay
-self.powerState = powerState
-self.antiAffinityGroup = antiAffinityGroup
-self.affinity = affinity
-self.cpuCount = cpuCount
-self.cpuModel = cpuModel
-self.storages = storages
-self.networks = networks
-}
+        package init(
+            id: String,
+            memoryBytes: Int,
+            overheadBytes: Int,
+            residentOn: String? = nil,
+            haRestartPriority: String,
+            haAlwaysRun: Bool,
+            agile: Bool,
+            agileObstacle: String? = nil,
+            order: Int,
+            startDelay: Int,
+            powerState: String,
+            antiAffinityGroup: String? = nil,
+            affinity: String? = nil,
+            cpuCount: Int? = nil,
+            cpuModel: String? = nil,
+            storages: [String],
+            networks: [String]
+        ) {
+            self.id = id
+            self.memoryBytes = memoryBytes
+            self.overheadBytes = overheadBytes
+            self.residentOn = residentOn
+            self.haRestartPriority = haRestartPriority
+            self.haAlwaysRun = haAlwaysRun
+            self.agile = agile
+            self.agileObstacle = agileObstacle
+            self.order = order
+            self.startDelay = startDelay
+            self.powerState = powerState
+            self.antiAffinityGroup = antiAffinityGroup
+            self.affinity = affinity
+            self.cpuCount = cpuCount
+            self.cpuModel = cpuModel
+            self.storages = storages
+            self.networks = networks
+        }
     }
 
     /// The hosts.

@@ -11,6 +11,7 @@ extension HostAgent {
         switch guest.state {
         case .incoming:
             guard let vm, let startOrder, let arrival = startOrder.arrival, arrival.stage != .withdrawn else {
+                if mutation.withdrawnGuestKept { return nil }
                 return .kill(vm: guest.name, why: "its move to this host was cancelled")
             }
             guard vm.isWantedOn, hasWord(arrival) else { return nil }
@@ -25,7 +26,7 @@ extension HostAgent {
 
     /// Whether the source's report or the pool record confirms the migration.
     private func hasWord(_ arrival: Arrival) -> Bool {
-        arrival.stage == .freed
+        arrival.stage == .freed || mutation.resumeWithoutSource
             || reports.values.contains { $0.result(of: arrival.of)?.outcome == .migratedOut }
     }
 
@@ -41,15 +42,21 @@ extension HostAgent {
     }
 
     /// An empty host in maintenance leaves the liveset, and comes back when it is over.
-    func maintenance(
+    mutating func maintenance(
         _ running: [ListedGuest],
         _ record: PoolRecord,
         _ liveset: LivesetSnapshot
     ) -> AgentAction? {
-        guard let entry = record.maintenance(of: host) else { return nil }
+        guard let entry = record.maintenance(of: host) else {
+            // The master forgets a maintenance that ends while its host is still leaving.
+            if liveset.phase != "leaving", liveset.phase != "left" { hasAskedToLeave = false }
+            return hasAskedToLeave && liveset.phase == "left" ? .rejoin : nil
+        }
         guard !entry.isOver else { return liveset.phase == "left" ? .rejoin : nil }
         guard liveset.phase == "member", running.isEmpty, record.version.epoch == epoch else { return nil }
         let isNamed = record.vms.contains { vm in vm.startOrders.contains { $0.host == host } }
-        return isNamed ? nil : .leave(by: entry.by)
+        guard !isNamed else { return nil }
+        hasAskedToLeave = true
+        return .leave(by: entry.by)
     }
 }

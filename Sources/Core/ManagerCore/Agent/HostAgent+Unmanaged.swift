@@ -5,7 +5,7 @@ import HypervisorAPI
 extension HostAgent {
     /// What the record says of a VM on this host in its present life.
     func startOrder(on vm: VMEntry) -> StartOrder? {
-        vm.startOrders.first { $0.host == host && $0.number == number }
+        vm.startOrders.first { ($0.host == host || mutation.orderOfAnotherHost) && $0.number == number }
     }
 
     /// Gives a guest that somebody else started the order that the master made for it.

@@ -1,5 +1,6 @@
 package import AdminProtocol
 package import HypervisorAPI
+import PoolModel
 
 /// One thing that a host's manager has to do with its own guests.
 package enum AgentAction: Hashable, Sendable {
@@ -22,7 +23,6 @@ package enum AgentAction: Hashable, Sendable {
     /// Its maintenance is over: join again.
     case rejoin
 }
-
 
 /// A guest as the driver lists it.
 package struct ListedGuest: Hashable, Sendable {
@@ -63,6 +63,9 @@ package struct HostAgent: Sendable {
     var reports: [Int: AgentReport] = [:]
     private var liveset: LivesetSnapshot?
     private var hasForgotten: Bool
+    /// This run asked the daemon to leave for maintenance.
+    var hasAskedToLeave = false
+    var mutation = Mutation()
 
     /// Creates the agent of `host`, continuing from the newest report in its area.
     ///
@@ -169,12 +172,13 @@ package struct HostAgent: Sendable {
     }
 
     private mutating func start(
-_ vm: VMEntry,
+        _ vm: VMEntry,
         _ record: PoolRecord,
         _ liveset: LivesetSnapshot
     ) -> AgentAction? {
         guard let startOrder = startOrder(on: vm) else { return nil }
-        guard !results.contains(where: { $0.orderID == startOrder.orderID }) else { return nil }
+        guard !results.contains(where: { $0.orderID == startOrder.orderID }) || mutation.finishedOrderRepeated
+        else { return nil }
         guard startOrder.arrival?.stage != .withdrawn else {
             failed(vm.name, startOrder.orderID, "its move to this host was cancelled")
             return nil
@@ -193,7 +197,7 @@ _ vm: VMEntry,
             return nil
         }
         let guest = GuestSpec(vm, startOrder, definition: definition)
-return startOrder.arrival == nil ? .start(guest, startOrder) : .prepareIncoming(guest, startOrder)
+        return startOrder.arrival == nil ? .start(guest, startOrder) : .prepareIncoming(guest, startOrder)
     }
 
     // MARK: What came of it
@@ -229,7 +233,9 @@ return startOrder.arrival == nil ? .start(guest, startOrder) : .prepareIncoming(
     /// A migration failed: the guest keeps running here, and the host that prepared for it need not wait.
     package mutating func notMigrated(_ vm: String, _ text: String) {
         let startOrders = record?.vm(vm)?.startOrders ?? []
-        guard let successor = startOrders.first(where: { $0.arrival != nil && $0.host != host }) else { return }
+        guard let successor = startOrders.first(where: { $0.arrival != nil && $0.host != host }) else {
+            return
+        }
         conclude(
             StartOrderResult(
                 orderID: successor.orderID,

@@ -84,7 +84,13 @@ package struct ManagerState: Sendable {
     package static let requestLimit = 16
 
     /// The core of `host`, whose own area held `content` when this run of the manager took the area over.
-    package init(host: Int, boot: String, content: AreaContent, budgetBytes: Int) {
+    package init(
+        host: Int,
+        boot: String,
+        content: AreaContent,
+        budgetBytes: Int,
+        mutation: Mutation = Mutation()
+    ) {
         self.budgetBytes = budgetBytes
         var previous: RecordPayload?
         var isDamaged = false
@@ -94,7 +100,13 @@ package struct ManagerState: Sendable {
         case .damaged: isDamaged = true
         }
         distrustsOwnArea = isDamaged
-        agent = HostAgent(host: host, boot: boot, previous: previous?.report, hasForgotten: isDamaged)
+        agent = HostAgent(
+            host: host,
+            boot: boot,
+            previous: mutation.ownReportForgotten ? nil : previous?.report,
+            hasForgotten: isDamaged
+        )
+        agent.mutation = mutation
         // Nobody waits for the requests of an earlier run.
         report = agent.report([], totalMiB: 0, requests: [], beat: 0)
         beat = previous?.report.beat ?? 0
@@ -237,7 +249,7 @@ package struct ManagerState: Sendable {
         )
         input.silent = silentHosts(now: now)
         input.doubtedBefore = isRecordComplete ? nil : takenOver
-        input.budgetBytes = budgetBytes
+        (input.budgetBytes, input.mutation) = (budgetBytes, agent.mutation)
         let decision = decider.decide(input)
         guard !decision.changes.isEmpty else { return }
         self.part = decision.record
@@ -274,7 +286,7 @@ package struct ManagerState: Sendable {
 
     /// Ends the write in flight; a failed write may have landed, so its content stays binding.
     package mutating func writeEnded(succeeded: Bool) {
-        guard let written = inFlight else { return }
+        guard let written = inFlight, succeeded || !agent.mutation.failedWriteNotRepeated else { return }
         inFlight = nil
         guard succeeded else {
             acknowledged = nil
@@ -297,7 +309,8 @@ package struct ManagerState: Sendable {
         // Include a record that this run composed, even if its write is unconfirmed.
         let known = [newestRecord, newestKnown].compactMap { $0 }.max { $0.version < $1.version }
         var taken =
-            known ?? PoolRecord(version: .zero, master: agent.host, masterNumber: liveset.masterNumber)
+            (agent.mutation.takeoverFromOwnCopy ? part : known)
+            ?? PoolRecord(version: .zero, master: agent.host, masterNumber: liveset.masterNumber)
         taken.version =
             taken.version.epoch == epoch ? taken.version.next : RecordVersion(epoch: epoch, sequence: 1)
         if distrustsOwnArea {

@@ -39,13 +39,20 @@ enum Admission {
         failures: Int,
         _ transaction: RecordTransaction
     ) -> PoolAnswer.Explanation? {
-        let pool = SavedPool(expecting: record, liveset: transaction.input.liveset, reports: transaction.input.reports)
+        let pool = SavedPool(
+            expecting: record,
+            liveset: transaction.input.liveset,
+            reports: transaction.input.reports
+        )
         return (try? PoolQuestion(pool))?.breach(failures: failures, budget: budget)
     }
 
     /// Refuses maintenance if the hosts already away use up the failures to tolerate.
-    private static func awayAlready(_ request: ManagerRequest, _ after: PoolRecord, _ transaction: RecordTransaction) -> String?
-    {
+    private static func awayAlready(
+        _ request: ManagerRequest,
+        _ after: PoolRecord,
+        _ transaction: RecordTransaction
+    ) -> String? {
         guard case .maintenance(let wish) = request.kind, let promised = after.settings.failuresToTolerate,
             promised > 0
         else { return nil }
@@ -78,4 +85,3 @@ enum Admission {
         }
     }
 }
-

@@ -84,4 +84,3 @@ extension LivesetSnapshot {
         certificates = report.certificates
     }
 }
-

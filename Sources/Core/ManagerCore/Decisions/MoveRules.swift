@@ -10,18 +10,24 @@ enum MoveRules {
         guard transaction.isActive else {
             return "the pool is \(transaction.input.liveset.poolState.rawValue), not active"
         }
-        guard let entry = record.vm(name), let startOrder = entry.startOrders.first, startOrder.isRunning else {
+        guard let entry = record.vm(name), let startOrder = entry.startOrders.first, startOrder.isRunning
+        else {
             return "'\(name)' does not run; 'holdfast vm start \(name) --host HOST' starts it on a host"
         }
         guard entry.startOrders.count == 1 else { return "'\(name)' is being moved already" }
-        guard startOrder.host != host else { return "'\(name)' runs on \(transaction.name(startOrder.host)) already" }
+        guard startOrder.host != host else {
+            return "'\(name)' runs on \(transaction.name(startOrder.host)) already"
+        }
         if let reason = transaction.hindrance(of: entry) {
             return "'\(name)' cannot leave \(transaction.name(startOrder.host)): \(reason)"
         }
-        if let host, let objection = transaction.targetObjection(host) { return "\(transaction.name(host)) \(objection)" }
+        if let host, let objection = transaction.targetObjection(host) {
+            return "\(transaction.name(host)) \(objection)"
+        }
         var barred = [startOrder.host: "is where it runs"]
         if let host {
-            for other in transaction.input.liveset.hosts.indices where other != host && other != startOrder.host {
+            for other in transaction.input.liveset.hosts.indices
+            where other != host && other != startOrder.host {
                 barred[other] = "was not asked for"
             }
         }
@@ -60,7 +66,9 @@ enum MoveRules {
                 ? "\(name) is not in maintenance"
                 : "the maintenance of \(name) is over; it joins the liveset again"
         }
-        guard !transaction.record.isInMaintenance(wish.host) else { return "\(name) is in maintenance already" }
+        guard !transaction.record.isInMaintenance(wish.host) else {
+            return "\(name) is in maintenance already"
+        }
         let count = transaction.record.vms(toLeave: wish.host).count
         return
             "\(name) is in maintenance: \(count) VMs move to other hosts, then it leaves the liveset and may be"

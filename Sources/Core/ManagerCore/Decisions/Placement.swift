@@ -84,7 +84,9 @@ struct Placement {
         }
         let asked = Set(needs.map(\.name))
         for entry in transaction.record.vms where entry.priority == .restart && !asked.contains(entry.name) {
-            guard let startOrder = entry.startOrders.first, alive.contains(HostIndex(startOrder.host)) else { continue }
+            guard let startOrder = entry.startOrders.first, alive.contains(HostIndex(startOrder.host)) else {
+                continue
+            }
             // A VM that no other host can run is lost with its host under any plan.
             let fitting = fitting(entry, alive)
             guard transaction.migrationBlocker(of: entry) == nil, fitting.count > 1 else { continue }

@@ -12,7 +12,7 @@ struct RecordTransaction {
 
     init(_ input: DecisionInput) {
         self.input = input
-        evidence = Evidence(liveset: input.liveset, reports: input.reports)
+        evidence = Evidence(liveset: input.liveset, reports: input.reports, mutation: input.mutation)
         fitness = HostFitness(input.reports, hostCount: input.liveset.hosts.count)
         record = input.record
         record.version = input.record.version.next
@@ -32,8 +32,13 @@ struct RecordTransaction {
         changes.append(change)
     }
 
-    func startOrder(host: Int, number: UInt32, orderID: StartOrderID, cause: StartCause, proofs: [CertificateReport]) -> StartOrder
-    {
+    func startOrder(
+        host: Int,
+        number: UInt32,
+        orderID: StartOrderID,
+        cause: StartCause,
+        proofs: [CertificateReport]
+    ) -> StartOrder {
         StartOrder(
             host: host,
             number: number,
@@ -52,7 +57,9 @@ struct RecordTransaction {
     /// master, it ignores lost orders and reports what it runs. Every host that may be alive must do so
     /// first.
     func doubtAboutRecord() -> String? {
-        guard let since = [input.doubtedBefore, record.restoredIn].compactMap({ $0 }).max() else { return nil }
+        guard let since = [input.doubtedBefore, record.restoredIn].compactMap({ $0 }).max() else {
+            return nil
+        }
         let mute = input.liveset.liveset.filter { host in
             guard let report = evidence.hasShownEpoch(host) else { return true }
             return report.seen < since
@@ -93,7 +100,8 @@ struct RecordTransaction {
         var taken: [String: Int] = [:]
         for guest in report.running { taken[guest.name] = guest.memoryMiB }
         for vm in record.vms where taken[vm.name] == nil {
-            for startOrder in vm.startOrders where startOrder.host == row && startOrder.number == report.number {
+            for startOrder in vm.startOrders
+            where startOrder.host == row && startOrder.number == report.number {
                 taken[vm.name] = vm.memoryMiB
             }
         }

@@ -7,13 +7,14 @@ package enum RequestRules {
         "high availability is off, so no host acts as master, and VMs and settings of the pool stay as they are;"
         + " 'holdfast pool ha-enable' switches it on"
 
-
     /// The longest definition, in bytes.
     static let definitionLimitBytes = 64 << 10
 
     /// The answer to `request`; an accepted one is then carried out by `PoolRecord.apply`.
     static func answer(_ request: ManagerRequest, _ transaction: RecordTransaction) -> RequestAnswer {
-        let (record, liveset, budgetBytes) = (transaction.record, transaction.input.liveset, transaction.input.budgetBytes)
+        let (record, liveset, budgetBytes) = (
+            transaction.record, transaction.input.liveset, transaction.input.budgetBytes
+        )
         if let name = request.presupposed, record.vm(name) == nil {
             var answer = RequestAnswer(id: request.id, isAccepted: false, text: unknown(name))
             answer.isUnknownVM = true
@@ -64,7 +65,8 @@ package enum RequestRules {
         if let host = transaction.evidence.hosts(running: wish.name).first {
             return "registered; it runs on \(transaction.name(host)) already, and keeps running there"
         }
-        return wish.isStarted ? "registered; \(startText(transaction.input.liveset))" : "registered; it is off"
+        return wish.isStarted
+            ? "registered; \(startText(transaction.input.liveset))" : "registered; it is off"
     }
 
     private static func startText(_ liveset: LivesetSnapshot) -> String {
@@ -75,13 +77,15 @@ package enum RequestRules {
         }
     }
 
-    private static func startText(_ entry: VMEntry, on host: Int?, _ transaction: RecordTransaction) -> String {
+    private static func startText(_ entry: VMEntry, on host: Int?, _ transaction: RecordTransaction) -> String
+    {
         guard let startOrder = entry.startOrders.first else { return startText(transaction.input.liveset) }
         let place = transaction.name(startOrder.host)
         guard entry.isWantedOn else {
             return "it is still being stopped on \(place), and is started again after that"
         }
-        let deed = startOrder.isRunning ? "it runs on \(place) already" : "it is being started on \(place) already"
+        let deed =
+            startOrder.isRunning ? "it runs on \(place) already" : "it is being started on \(place) already"
         guard let host, host != startOrder.host else { return deed }
         return "\(deed); 'holdfast vm migrate \(entry.name) --host \(transaction.name(host))' moves it"
     }

@@ -25,8 +25,13 @@ extension RestartDecider {
         guard let failures = failuresToCome(transaction), failures > 0, !optional.isEmpty,
             transaction.record.settings.allowsOvercommit != true
         else { return [:] }
-        let state = KeptRoom.State(version: transaction.input.record.version, hosts: transaction.plannerHosts())
-        if room.state != state { room = KeptRoom(state: state, reasons: held(optional, failures, transaction)) }
+        let state = KeptRoom.State(
+            version: transaction.input.record.version,
+            hosts: transaction.plannerHosts()
+        )
+        if room.state != state {
+            room = KeptRoom(state: state, reasons: held(optional, failures, transaction))
+        }
         return room.reasons
     }
 
@@ -39,8 +44,12 @@ extension RestartDecider {
         return transaction.record.failuresToTolerateNow.map { $0 - lost }
     }
 
-    private func held(_ optional: [VMEntry], _ failures: Int, _ transaction: RecordTransaction) -> [String: String] {
-        func holds(_ record: PoolRecord) -> Bool { Admission.breach(record, failures: failures, transaction) == nil }
+    private func held(_ optional: [VMEntry], _ failures: Int, _ transaction: RecordTransaction) -> [String:
+        String]
+    {
+        func holds(_ record: PoolRecord) -> Bool {
+            Admission.breach(record, failures: failures, transaction) == nil
+        }
         guard !holds(transaction.record) else { return [:] }
         var record = transaction.record
         for vm in optional { record.update(vm.name) { $0.isWantedOn = false } }

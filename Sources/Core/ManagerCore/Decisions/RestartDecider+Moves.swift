@@ -13,7 +13,9 @@ extension RestartDecider {
         comeBack(&transaction)
         let wishes = transaction.record.vms.filter { isToMove($0, transaction) }
         guard transaction.isActive, !wishes.isEmpty else { return }
-        if let reason = transaction.doubtAboutRecord() ?? ordering.next.first.map({ "\($0) is restarted first" }) {
+        if let reason = transaction.doubtAboutRecord()
+            ?? ordering.next.first.map({ "\($0) is restarted first" })
+        {
             for vm in wishes { ordering.delays[vm.name] = reason }
             return
         }
@@ -29,7 +31,9 @@ extension RestartDecider {
                 ready.append(vm)
             }
         }
-        let plan = Placement(transaction).plan(ready.map { need(toMove: $0, transaction) } + ordering.expected)
+        let plan = Placement(transaction).plan(
+            ready.map { need(toMove: $0, transaction) } + ordering.expected
+        )
         let names = Set(ready.map(\.name))
         for missing in plan.unplaced where names.contains(missing.name) {
             ordering.reasons[missing.name] = missing.sentence
@@ -46,7 +50,8 @@ extension RestartDecider {
     }
 
     private func isToMove(_ vm: VMEntry, _ transaction: RecordTransaction) -> Bool {
-        guard vm.isWantedOn, vm.startOrders.count == 1, let startOrder = vm.startOrders.first, startOrder.isRunning
+        guard vm.isWantedOn, vm.startOrders.count == 1, let startOrder = vm.startOrders.first,
+            startOrder.isRunning
         else { return false }
         if let wish = vm.moveTo { return wish.host != startOrder.host }
         return transaction.record.isInMaintenance(startOrder.host)
@@ -102,22 +107,33 @@ extension RestartDecider {
 
     private func comeBack(_ transaction: inout RecordTransaction) {
         for entry in transaction.record.maintenance ?? [] where entry.isOver {
-            if transaction.evidence.hasShownEpoch(entry.host) != nil { transaction.add(.returned(host: entry.host)) }
+            if transaction.evidence.hasShownEpoch(entry.host) != nil {
+                transaction.add(.returned(host: entry.host))
+            }
         }
     }
 
     // MARK: Arrivals
 
     /// Updates the start order of a migration's destination.
-    mutating func settleArrival(_ name: String, _ orderID: StartOrderID, _ transaction: inout RecordTransaction) {
+    mutating func settleArrival(
+        _ name: String,
+        _ orderID: StartOrderID,
+        _ transaction: inout RecordTransaction
+    ) {
         // Read the VM again, to include what was just decided about the source.
         guard let vm = transaction.record.vm(name),
-            let startOrder = vm.startOrders.first(where: { $0.orderID == orderID }), let arrival = startOrder.arrival
+            let startOrder = vm.startOrders.first(where: { $0.orderID == orderID }),
+            let arrival = startOrder.arrival
         else { return }
         let source = vm.startOrders.first { $0.orderID == arrival.of }
         let standing = transaction.evidence.standing(of: startOrder, on: vm)
         if case .running(let guest) = standing, guest.state == .incoming {
-            if arrival.epoch < transaction.input.liveset.epoch { transaction.add(.move(vm: name, .renewed(orderID))) }
+            if arrival.epoch < transaction.input.liveset.epoch,
+                !transaction.input.mutation.migrationNotRenewed
+            {
+                transaction.add(.move(vm: name, .renewed(orderID)))
+            }
             return withdrawInVain(vm, startOrder, arrival, source, isSilent: false, &transaction)
         }
         // After the source is freed, this is the VM's only start order.
@@ -126,7 +142,8 @@ extension RestartDecider {
         case .running:
             // It was resumed after the source's confirmation, which this reading may not show yet.
             if source == nil { settle(vm, startOrder, standing, &transaction) }
-        case .hostDead(let proof): if transaction.isActive { clear(vm, startOrder, proof.sentence, &transaction) }
+        case .hostDead(let proof):
+            if transaction.isActive { clear(vm, startOrder, proof.sentence, &transaction) }
         case .done(let result): clear(vm, startOrder, result.text, &transaction)
         case .lapsed: clear(vm, startOrder, "the order to prepare for it is void", &transaction)
         case .withdrawn: clear(vm, startOrder, "the VM is to be off", &transaction)

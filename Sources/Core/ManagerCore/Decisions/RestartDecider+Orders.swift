@@ -48,8 +48,10 @@ extension RestartDecider {
         _ ordering: inout Ordering
     ) {
         let now = transaction.input.now
-        var starting = transaction.record.vms.flatMap(\.startOrders).filter { !$0.isRunning && $0.arrival == nil }
-            .count
+        var starting = transaction.record.vms.flatMap(\.startOrders).filter {
+            !$0.isRunning && $0.arrival == nil
+        }
+        .count
         var blocker: String?
         let ranks = Set(transaction.record.vms.filter(\.isWantedOn).map(\.rank)).sorted()
         for rank in ranks {
@@ -73,11 +75,17 @@ extension RestartDecider {
     }
 
     /// What keeps the ranks after `rank` waiting, as text.
-    private mutating func blocker(of rank: PlannerRank, _ transaction: RecordTransaction, _ now: MonotonicInstant) -> String? {
+    private mutating func blocker(
+        of rank: PlannerRank,
+        _ transaction: RecordTransaction,
+        _ now: MonotonicInstant
+    ) -> String? {
         for vm in transaction.record.vms where vm.rank == rank && vm.isWantedOn {
             let place = rank.isBestEffort ? "\(vm.name)" : "\(vm.name) (order \(vm.order))"
             for startOrder in vm.startOrders
-            where !startOrder.isRunning && startOrder.arrival == nil && pacing.holdsBack(startOrder.orderID, now: now) {
+            where !startOrder.isRunning && startOrder.arrival == nil
+                && pacing.holdsBack(startOrder.orderID, now: now)
+            {
                 return "waits for \(place), which is being started"
             }
             if pacing.isInStartDelay(vm.name, now: now) {
@@ -95,7 +103,7 @@ extension RestartDecider {
             number: number,
             orderID: transaction.record.takeOrderID(),
             cause: release?.cause ?? .requested,
-            proofs: release?.proofs ?? []
+            proofs: transaction.input.mutation.certificateUnrecorded ? [] : release?.proofs ?? []
         )
         transaction.add(.order(vm: vm.name, startOrder))
         pacing.ordered(startOrder.orderID, now: transaction.input.now)

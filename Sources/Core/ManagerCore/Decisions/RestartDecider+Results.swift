@@ -14,7 +14,12 @@ extension RestartDecider {
                 {
                     transaction.add(.move(vm: vm.name, .freed(startOrder.orderID)))
                 } else {
-                    settle(vm, startOrder, transaction.evidence.standing(of: startOrder, on: vm), &transaction)
+                    settle(
+                        vm,
+                        startOrder,
+                        transaction.evidence.standing(of: startOrder, on: vm),
+                        &transaction
+                    )
                 }
             }
         }
@@ -46,11 +51,17 @@ extension RestartDecider {
         }
     }
 
-    private func hostLost(_ vm: VMEntry, _ startOrder: StartOrder, _ proof: CertificateReport, _ transaction: inout RecordTransaction)
-    {
+    private func hostLost(
+        _ vm: VMEntry,
+        _ startOrder: StartOrder,
+        _ proof: CertificateReport,
+        _ transaction: inout RecordTransaction
+    ) {
         let release = Release(cause: .hostLost, host: startOrder.host, proofs: [proof], text: proof.sentence)
         transaction.add(.release(vm: vm.name, startOrder.orderID, release, .hostLost, failures: 0))
-        guard vm.priority == .unprotected, startOrder.isRunning || startOrder.arrival != nil else { return }
+        guard vm.priority == .unprotected || transaction.input.mutation.protectedLeftOff,
+            startOrder.isRunning || startOrder.arrival != nil
+        else { return }
         let text =
             "its host \(transaction.name(startOrder.host)) is lost and it is not protected: it stays off until it is started"
         leaveOff(vm, text, &transaction)
@@ -134,7 +145,12 @@ extension RestartDecider {
     /// Marks a VM as on if the record has it as off but somebody started it manually.
     ///
     /// Stopping it to match the record would lose its restored or migrated memory.
-    func followWish(_ vm: VMEntry, _ guest: RunningGuest, on host: Int, _ transaction: inout RecordTransaction) {
+    func followWish(
+        _ vm: VMEntry,
+        _ guest: RunningGuest,
+        on host: Int,
+        _ transaction: inout RecordTransaction
+    ) {
         // If the guest has an order, an operator has stopped it since, unless the record is from a backup.
         guard !vm.isWantedOn, guest.isExecuting, guest.state != .stopping,
             guest.orderID == nil || transaction.record.restoredIn != nil

@@ -22,6 +22,7 @@ package struct DecisionInput: Sendable {
     package var now: MonotonicInstant
     /// Seconds since 1970, for display.
     package var wallSeconds: Int64
+    var mutation = Mutation()
 
     package init(
         liveset: LivesetSnapshot,
@@ -61,7 +62,9 @@ package struct RestartDecider: Sendable {
         answerRequests(&transaction)
         settleStartOrders(&transaction)
         followFacts(&transaction)
-        if transaction.record.restoredIn != nil, transaction.doubtAboutRecord() == nil { transaction.add(.restored) }
+        if transaction.record.restoredIn != nil, transaction.doubtAboutRecord() == nil {
+            transaction.add(.restored)
+        }
         var ordering = orders(&transaction)
         moves(&transaction, &ordering)
         takeNotes(&transaction, ordering)
@@ -136,7 +139,8 @@ package struct RestartDecider: Sendable {
         if let next = vm.startOrders.first(where: { $0.arrival != nil }) {
             let isFreed = next.arrival?.stage == .freed
             return isFreed
-                ? "comes to \(transaction.name(next.host))" : "moves from \(host) to \(transaction.name(next.host))"
+                ? "comes to \(transaction.name(next.host))"
+                : "moves from \(host) to \(transaction.name(next.host))"
         }
         switch transaction.evidence.standing(of: startOrder, on: vm) {
         case .running(let guest):

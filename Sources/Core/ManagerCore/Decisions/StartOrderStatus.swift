@@ -1,5 +1,6 @@
 import AdminProtocol
 import HypervisorAPI
+import PoolModel
 
 /// What the evidence says of one start order: whether its host may still be running the VM.
 enum StartOrderStatus: Hashable, Sendable {
@@ -35,6 +36,7 @@ struct Evidence {
     let liveset: LivesetSnapshot
     /// The newest report of each host, read after this host became acting master.
     let reports: [Int: AgentReport]
+    var mutation = Mutation()
 
     /// The report of the host's present, admitted life; nil when there is none.
     func report(of host: Int) -> AgentReport? {
@@ -61,13 +63,16 @@ struct Evidence {
         }
         // A running guest counts, whatever epoch the report shows.
         if let guest = report.running.first(where: { $0.name == vm.name }) { return .running(guest) }
-        guard report.epoch == liveset.epoch else {
+        guard report.epoch == liveset.epoch || mutation.oldReportTrusted else {
             return .unknown(
                 "\(name) is alive and its manager has shown epoch \(report.epoch), not yet \(liveset.epoch)"
             )
         }
-        if let result = report.result(of: startOrder.orderID) { return .done(result) }
-        if startOrder.orderID.epoch < liveset.epoch { return .lapsed }
+        if let result = report.result(of: startOrder.orderID), !mutation.resultsIgnored {
+            return .done(result)
+        }
+        if mutation.pendingOrderLapses, report.seen < startOrder.issued { return .lapsed }
+        if startOrder.orderID.epoch < liveset.epoch, !mutation.voidOrderKept { return .lapsed }
         if !vm.isWantedOn && report.seen >= vm.wantedSince { return .withdrawn }
         if let reason = report.waiting[vm.name] { return .pending("\(name) waits: \(reason)") }
         let hasRead = report.seen >= startOrder.issued
@@ -91,13 +96,14 @@ struct Evidence {
     /// Whether the order's host has confirmed the migration; this stays valid after the host dies.
     func hasMigratedOut(_ startOrder: StartOrder) -> Bool {
         guard let report = reports[startOrder.host], report.number == startOrder.number else { return false }
-        return report.result(of: startOrder.orderID)?.outcome == .migratedOut
+        return report.result(of: startOrder.orderID)?.outcome == .migratedOut || mutation.sourceFreedEarly
     }
 
     /// The failure that the source host reports for the migration to `successor`; nil if there is none.
     func refusal(of successor: StartOrder, by source: StartOrder) -> String? {
         guard let report = reports[source.host], report.number == source.number,
-            let result = report.result(of: successor.orderID), result.outcome == .notMigrated
+            let result = report.result(of: successor.orderID), result.outcome == .notMigrated,
+            !mutation.failedMigrationIgnored
         else { return nil }
         return result.text
     }
@@ -108,7 +114,8 @@ struct Evidence {
     /// incarnation proves the same for lower ones ([DEAD-3]). In that case, without the certificate itself,
     /// the master waits for the new life's report.
     func deathProof(of startOrder: StartOrder, on vm: String) -> CertificateReport? {
-        if let certificate = liveset.certificate(for: startOrder.host, number: startOrder.number) { return certificate }
+        let number = mutation.certificateOfEarlierLife ? 0 : startOrder.number
+        if let certificate = liveset.certificate(for: startOrder.host, number: number) { return certificate }
         func proof(_ clause: CertificateWord) -> CertificateReport {
             CertificateReport(
                 index: startOrder.host,
@@ -118,8 +125,13 @@ struct Evidence {
                 by: liveset.name(liveset.own)
             )
         }
+        if mutation.restartWithoutCertificate, liveset.members[startOrder.host] == nil {
+            return proof(.carriedByView)
+        }
         guard liveset.liveset.contains(startOrder.host) else { return proof(.carriedByView) }
-        guard let admitted = liveset.members[startOrder.host], admitted > startOrder.number else { return nil }
+        guard let admitted = liveset.members[startOrder.host], admitted > startOrder.number else {
+            return nil
+        }
         guard let report = hasShownEpoch(startOrder.host), !report.runs(vm) else { return nil }
         return proof(.newerIncarnation)
     }

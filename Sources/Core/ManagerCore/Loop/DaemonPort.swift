@@ -25,4 +25,3 @@ package struct DaemonTrouble: Error, Hashable, Sendable, CustomStringConvertible
 
     package init(_ description: String) { self.description = description }
 }
-

@@ -1,6 +1,5 @@
 import AdminProtocol
 
-
 extension ManagerLoop {
     /// Logs one decision of this host as master, with the figures behind it.
     func tell(_ change: RecordChange) {

@@ -90,11 +90,13 @@ extension ManagerLoop {
     /// Reports a running guest before it asks for the permit, so that the host cannot leave in between.
     private func permit(_ order: StartOrder) throws(StartRefusal) -> MonotonicInstant {
         tell(running: true)
+        if settings.mutation.permitSkipped { return .distantFuture }
         return try daemon.permit(epoch: order.permitEpoch, masterNumber: order.masterNumber)
     }
 
     private func carryOut(
-        _ spec: GuestSpec, _ order: StartOrder,
+        _ spec: GuestSpec,
+        _ order: StartOrder,
         _ deed: String,
         _ body: () throws(HypervisorError) -> Void
     ) {
@@ -170,7 +172,6 @@ extension ManagerLoop {
         }
     }
 }
-
 
 extension StartOrderResult.Outcome {
     /// The end as the driver reports it.

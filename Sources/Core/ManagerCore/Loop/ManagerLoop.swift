@@ -14,6 +14,7 @@ package final class ManagerLoop {
         package var boot: String
         /// How often the record areas are read: half a statefile round.
         package var readInterval: TimeSpan
+        package var mutation = Mutation()
 
         package init(host: String, boot: String, readInterval: TimeSpan) {
             self.host = host
@@ -73,6 +74,7 @@ package final class ManagerLoop {
         self.operators = operators
         self.log = log
         view = ManagerView(host: settings.host)
+        troubles["record-opening"] = "the daemon has not begun to join the pool; 'holdfast status' says why"
     }
 
     /// Finds the guests that run already.
@@ -103,6 +105,13 @@ package final class ManagerLoop {
 
     /// How many guests run here, or may.
     package var guestCount: Int { driver.guests().count }
+
+    /// Whether this host's record area may be opened and written ([REC-1]).
+    ///
+    /// Until the daemon has a number, another machine with this host's name may be using the area ([INC-2]).
+    package var ownsRecordArea: Bool {
+        (view.liveset?.ownNumber ?? 0) != 0 || settings.mutation.areaOfAnotherLife
+    }
 
     // MARK: Storage
 
@@ -146,7 +155,8 @@ package final class ManagerLoop {
                 host: opened.own,
                 boot: settings.boot,
                 content: opened.areas[opened.own],
-                budgetBytes: limit / 4 * 3
+                budgetBytes: limit / 4 * 3,
+                mutation: settings.mutation
             )
         core.areasChanged()
         if let liveset = view.liveset, isOfOpenAreas(liveset) { core.learn(liveset) }
@@ -183,7 +193,7 @@ package final class ManagerLoop {
 
     private func exchange(_ now: MonotonicInstant) {
         guard core != nil, !isMoving else { return }
-        if let write = core?.nextWrite() { store.write(write.payload) }
+        if ownsRecordArea, let write = core?.nextWrite() { store.write(write.payload) }
         guard !isReading, now >= nextReading, let number = core?.beginReading() else { return }
         isReading = true
         nextReading = now + settings.readInterval

@@ -27,4 +27,3 @@ package struct ManagerView: Sendable {
     /// The view of a host that knows nothing yet.
     package init(host: String) { self.host = host }
 }
-

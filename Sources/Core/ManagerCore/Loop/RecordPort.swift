@@ -41,12 +41,18 @@ package struct OpenedAreas: Sendable {
     /// The generation of the statefile.
     package var generation: PoolGeneration
 
-package init(hostNames: [String], own: Int, areas: [AreaContent], payloadLimit: Int, generation: PoolGeneration) {
-self.hostNames = hostNames
-self.own = own
-self.areas = areas
-self.payloadLimit = payloadLimit
-self.generation = generation
-}
+    package init(
+        hostNames: [String],
+        own: Int,
+        areas: [AreaContent],
+        payloadLimit: Int,
+        generation: PoolGeneration
+    ) {
+        self.hostNames = hostNames
+        self.own = own
+        self.areas = areas
+        self.payloadLimit = payloadLimit
+        self.generation = generation
+    }
 
 }

@@ -79,5 +79,7 @@ package struct AgentReport: Codable, Hashable, Sendable {
     package func runs(_ vm: String) -> Bool { running.contains { $0.name == vm } }
 
     /// The outcome of an order.
-    package func result(of orderID: StartOrderID) -> StartOrderResult? { results.first { $0.orderID == orderID } }
+    package func result(of orderID: StartOrderID) -> StartOrderResult? {
+        results.first { $0.orderID == orderID }
+    }
 }

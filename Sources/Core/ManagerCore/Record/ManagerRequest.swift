@@ -59,9 +59,6 @@ package struct ManagerRequest: Codable, Hashable, Sendable {
     }
 }
 
-
-
-
 /// A host's maintenance, begun or ended.
 package struct MaintenanceRequest: Codable, Hashable, Sendable {
     /// The host's row.

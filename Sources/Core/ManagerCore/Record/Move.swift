@@ -115,7 +115,12 @@ extension PoolRecord {
             precondition(startOrders.count == 1, "a VM is moved from one host to one other")
             update(vm) { $0.startOrders.append(startOrder) }
             let from = startOrders.first.map { name($0.host) } ?? "?"
-            tell(.moving, startOrder.host, startOrder.orderID, "is to move from \(from) to \(name(startOrder.host))")
+            tell(
+                .moving,
+                startOrder.host,
+                startOrder.orderID,
+                "is to move from \(from) to \(name(startOrder.host))"
+            )
         case .renewed(let orderID):
             alter(vm, orderID) { startOrder in
                 startOrder.arrival?.epoch = epoch

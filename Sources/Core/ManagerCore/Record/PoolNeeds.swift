@@ -26,4 +26,3 @@ struct PoolNeeds: Hashable {
         return gaps
     }
 }
-

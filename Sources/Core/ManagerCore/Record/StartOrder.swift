@@ -90,7 +90,6 @@ package struct Release: Codable, Hashable, Sendable {
     }
 }
 
-
 extension StartOrder {
     /// The epoch that the daemon checks before it permits the start ([ACT-1]).
     package var permitEpoch: UInt64 { arrival?.epoch ?? orderID.epoch }
@@ -98,6 +97,12 @@ extension StartOrder {
 
 extension GuestSpec {
     init(_ vm: VMEntry, _ order: StartOrder, definition: String) {
-        self.init(name: vm.name, memoryMiB: vm.memoryMiB, definition: definition, orderID: "\(order.orderID)", incarnation: IncarnationNumber(order.number))
+        self.init(
+            name: vm.name,
+            memoryMiB: vm.memoryMiB,
+            definition: definition,
+            orderID: "\(order.orderID)",
+            incarnation: IncarnationNumber(order.number)
+        )
     }
 }

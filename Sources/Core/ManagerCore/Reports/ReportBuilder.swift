@@ -1,6 +1,5 @@
 package import AdminProtocol
 import FailoverPlanner
-
 import HypervisorAPI
 package import PoolModel
 
@@ -102,7 +101,9 @@ package struct ReportBuilder {
             return startOrder.isRunning ? "runs it" : "is to start it"
         }
         let transaction = transaction(record)
-        if let objection = transaction.targetObjection(row) ?? transaction.fitness.objection(entry.needs, on: row) {
+        if let objection = transaction.targetObjection(row)
+            ?? transaction.fitness.objection(entry.needs, on: row)
+        {
             return objection
         }
         let free = transaction.plannerHosts().first { $0.index.row == row }?.freeMiB ?? 0

@@ -11,12 +11,12 @@ struct VMArguments {
     ///
     /// The emulator creates the sockets.
     func words(monitor: String, shell: String, reports: String) -> [String] {
-        vm + clock + console(shell) + ["-qmp", "unix:\(monitor),server=on,wait=off"] + channel(reports)
+        machine + clock + console(shell) + ["-qmp", "unix:\(monitor),server=on,wait=off"] + channel(reports)
             + network
             + disks + watchdog
     }
 
-    private var vm: [String] {
+    private var machine: [String] {
         [
             // A processor without vector instructions beyond SSE: emulating those costs a third of a boot.
             "-nodefaults", "-no-user-config", "-display", "none", "-machine", "q35", "-accel", "tcg", "-cpu",

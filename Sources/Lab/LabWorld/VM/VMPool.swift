@@ -89,8 +89,9 @@ package final class VMPool {
     }
 
     /// Runs a command on a host; nil when it gives no answer in time.
-    package func ask(_ host: VMHost, _ command: String, seconds: Double = 20) -> (status: Int, output: String)?
-    {
+    package func ask(_ host: VMHost, _ command: String, seconds: Double = 20) -> (
+        status: Int, output: String
+    )? {
         guard let number = host.ask(command) else { return nil }
         var found: (status: Int, output: String)?
         _ = wait(seconds: seconds) {

@@ -14,17 +14,20 @@ struct HostLeave: DaemonOrder {
             host has left, its watchdog is disarmed. No VM is restarted and no alert is raised. 'holdfast host \
             stay' cancels a leave that has not finished.
 
-            With --stop-machines the VMs that run here are stopped first, and stay off. With --wait the \
+            With --stop-vms the VMs that run here are stopped first, and stay off. With --wait the \
             command ends only once the host has left. With --or-fence a host that has not left by then fences \
             itself: its VMs are killed and it resets, so that they can be restarted elsewhere at once. A \
             system shutdown uses these options.
 
             EXAMPLE: holdfast host leave
-            EXAMPLE: holdfast host leave --stop-machines --wait 180
+            EXAMPLE: holdfast host leave --stop-vms --wait 180
             """
     )
 
-    @Flag(help: "Stop the VMs that run on this host first; they stay off.")
+    @Flag(
+        name: [.customLong("stop-vms"), .customLong("stop-machines")],
+        help: "Stop the VMs that run on this host first; they stay off."
+    )
     var stopVMs = false
 
     @Option(help: ArgumentHelp("Seconds to wait until this host has left.", valueName: "seconds"))

@@ -1,5 +1,5 @@
-import ArgumentParser
 import AdminProtocol
+import ArgumentParser
 
 /// `holdfast pool set`.
 struct PoolSet: VMRequest {

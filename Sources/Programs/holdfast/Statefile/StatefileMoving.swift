@@ -1,5 +1,5 @@
-import ByteFormat
 import AdminProtocol
+import ByteFormat
 import LinuxPlatform
 import MessageAuthentication
 import PoolModel

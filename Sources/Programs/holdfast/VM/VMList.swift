@@ -1,5 +1,5 @@
-import ArgumentParser
 import AdminProtocol
+import ArgumentParser
 
 /// `holdfast vm list`.
 struct VMList: ParsableCommand {
@@ -7,7 +7,7 @@ struct VMList: ParsableCommand {
         commandName: "list",
         abstract:
             "List every VM of the pool: where it runs, how it is protected, and why it does not run.",
-        discussion: "EXAMPLE: holdfast vm list --json | jq -r '.machines[].name'"
+        discussion: "EXAMPLE: holdfast vm list --json | jq -r '.vms[].name'"
     )
 
     @OptionGroup var connection: Connection

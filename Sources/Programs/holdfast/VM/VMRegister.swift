@@ -1,5 +1,5 @@
-import ArgumentParser
 import AdminProtocol
+import ArgumentParser
 import DomainXML
 import FoundationEssentials
 

@@ -1,5 +1,5 @@
-import ArgumentParser
 import AdminProtocol
+import ArgumentParser
 
 /// `holdfast vm set`.
 struct VMSet: VMRequest {
@@ -36,7 +36,8 @@ struct VMSet: VMRequest {
         command.by = asker.name
         for setting in settings {
             switch setting {
-            case .priority(let priority): command.change.priority = RestartPriority(rawValue: priority.rawValue)
+            case .priority(let priority):
+                command.change.priority = RestartPriority(rawValue: priority.rawValue)
             case .order(let order): command.change.order = order
             case .startDelay(let delay): command.change.startDelaySeconds = delay.seconds
             case .memory(let size): command.change.memoryMiB = size.mebibytes

@@ -85,6 +85,7 @@ struct GracefulRestart {
     /// Blocks a restart without storage, because a vouched or all-lost lease does not pass to a new daemon.
     static func storageObstacle(_ status: EngineStatus?, isArmed: Bool) -> String? {
         guard isArmed, let status, !status.isStorageLive else { return nil }
-        return "the statefile does not answer, and without it the new daemon could not take over the membership"
+        return
+            "the statefile does not answer, and without it the new daemon could not take over the membership"
     }
 }

@@ -27,7 +27,8 @@ enum DaemonRouter {
         return router
     }
 
-    private static func addReports(_ router: inout AdminRouter, _ shared: DaemonSharedState, _ log: DaemonLog) {
+    private static func addReports(_ router: inout AdminRouter, _ shared: DaemonSharedState, _ log: DaemonLog)
+    {
         router.on(StatusCommand.self) { _, _ throws(AdminFailure) in StatusReport(shared.facts()) }
         router.on(EventsCommand.self) { command, _ throws(AdminFailure) in
             log.history.report(since: command.since, limit: command.limit)

@@ -1,6 +1,6 @@
-import DaemonRules
 import AdminProtocol
 import DaemonConfig
+import DaemonRules
 import HeartbeatWire
 import JournalLog
 import LinuxPlatform
@@ -216,7 +216,7 @@ struct Assembly {
             pingTargets,
             link: parts.engine,
             shared: shared,
-            networkTimeout: timing.networkTimeout
+            timing: timing
         )
     }
 
@@ -262,7 +262,9 @@ struct Assembly {
 
     private func pingTargets() -> [(network: Int, pingTarget: SocketAddress, source: SocketAddress)] {
         shared.settings.heartbeat.networks.enumerated().compactMap { index, network in
-            guard let pingTarget = network.pingTarget, let source = SocketAddress(network.bind) else { return nil }
+            guard let pingTarget = network.pingTarget, let source = SocketAddress(network.bind) else {
+                return nil
+            }
             guard let address = SocketAddress(bytes: pingTarget.bytes, port: 0, zone: pingTarget.zone) else {
                 return nil
             }
@@ -315,7 +317,9 @@ struct Assembly {
             warn(warning)
         }
         if let warning = SafetyWarnings.moved(shared.settings) { warn(warning) }
-        if let warning = SafetyWarnings.repeatsDenied(shared.settings.statefile, found.facts) { warn(warning) }
+        if let warning = SafetyWarnings.repeatsDenied(shared.settings.statefile, found.facts) {
+            warn(warning)
+        }
         guard !found.facts.isDirect else { return }
         warn(
             WarningReport(

@@ -159,7 +159,7 @@ struct HostCheck {
 
     private mutating func lookAtPeers(_ header: StatefileHeader, _ own: HostIndex) {
         let networks = settings.heartbeat.networks
-        let patience = settings.timing.derived.heartbeatInterval * 3
+        let patience = settings.timing.derived.hearingWait
         let hearing: HeartbeatHearing
         do throws(SystemError) {
             hearing = try HeartbeatHearing(networks, header, own: own, keys: keys, patience: patience)

@@ -18,7 +18,7 @@ struct CarrierDisplay: ~Copyable {
         networks = settings.heartbeat.networks
         file = settings.file
         watch = try? CarrierWatch(networks: networks.map(\.interfaces))
-        pingTargetsDue = now + settings.timing.derived.networkTimeout * 2
+        pingTargetsDue = now + settings.timing.derived.firstPingWait
     }
 
     /// Updates the shared state and logs each new link warning.

@@ -83,4 +83,3 @@ struct DaemonFacts: Sendable {
     /// The pool generation's UUID, empty before the header was read.
     var generation: String { header?.generation.uuid ?? "" }
 }
-

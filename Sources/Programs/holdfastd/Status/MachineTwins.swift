@@ -6,7 +6,12 @@ import PoolModel
 /// Names the hosts that have this host's machine-id: one disk was cloned for both ([INC-2]).
 enum MachineTwins {
     /// Keeps the warning in the status while there is such a host, and logs a new one.
-    static func show(_ status: EngineStatus?, _ hosts: [String], on shared: DaemonSharedState, _ log: DaemonLog) {
+    static func show(
+        _ status: EngineStatus?,
+        _ hosts: [String],
+        on shared: DaemonSharedState,
+        _ log: DaemonLog
+    ) {
         let names = status.map { twins(in: $0) }?.map { hosts[$0.row] } ?? []
         let warnings = names.isEmpty ? [] : [warning(names)]
         for warning in shared.replacePassing(warnings, of: .clones) { log.weakened(warning) }

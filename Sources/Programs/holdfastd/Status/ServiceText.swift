@@ -1,5 +1,5 @@
-import DaemonRules
 import AdminProtocol
+import DaemonRules
 import LivesetEngine
 import PoolModel
 

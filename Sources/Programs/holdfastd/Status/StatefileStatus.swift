@@ -19,7 +19,7 @@ extension AdminProtocol.StatefileReport {
         activity = words
         activityAgeMilliseconds = age.inMilliseconds
         // A round may take its deadline, plus half of that to connect the path.
-        isHanging = age > facts.settings.timing.derived.ioDeadline * 2
+        isHanging = age > facts.settings.timing.derived.hangingIOAge
         guard isHanging else { return }
         let hang =
             "the storage thread hangs \(words), so far for \(age); rounds wait for it; the fence and the engine do not"

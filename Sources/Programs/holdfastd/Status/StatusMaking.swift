@@ -1,6 +1,6 @@
-import DaemonRules
 import AdminProtocol
 import DaemonConfig
+import DaemonRules
 import HeartbeatWire
 import JournalLog
 import LinuxPlatform
@@ -200,7 +200,9 @@ extension HostReport {
         hears = facts.names(row.hears)
         vouches = facts.names(row.vouches)
         slotVerdict = SlotVerdictWord(row.slotVerdict)
-        certificate = row.certificate.map { CertificateReport($0, name: facts.name($0.host), by: facts.settings.host.name) }
+        certificate = row.certificate.map {
+            CertificateReport($0, name: facts.name($0.host), by: facts.settings.host.name)
+        }
         recentRemovals = Int(row.recentRemovals)
         selfFences = Int(row.selfFences)
         lastFence = row.lastFence.map { SelfFenceWord($0) }

@@ -16,9 +16,12 @@ enum SafetyWarnings {
             list.append(WarningReport(code: code, message: message))
         }
         if settings.heartbeat.networks.contains(where: \.usesFormerKey) {
-warn("former-key", "heartbeat.network.witness still works, but is now called ping-target; rename it")
-}
-if settings.policy.removalLimit == 0 {
+            warn(
+                "former-key",
+                "heartbeat.network.witness still works, but is now called ping-target; rename it"
+            )
+        }
+        if settings.policy.removalLimit == 0 {
             warn(
                 "removal-limit-off",
                 "policy.removal-limit = 0: a host that flaps is let in again and again, and its VMs are"

@@ -1,6 +1,6 @@
-import DaemonRules
 import AdminProtocol
 import DaemonConfig
+import DaemonRules
 import FoundationEssentials
 import JournalLog
 import LinuxPlatform
@@ -336,7 +336,9 @@ struct Bridge {
         {
             _ = parts.engineClient.request(.giveUp)
         }
-        guard isHeldOut, returns.decide().holdOut == nil, parts.engineClient.request(.clearHoldOut) else { return }
+        guard isHeldOut, returns.decide().holdOut == nil, parts.engineClient.request(.clearHoldOut) else {
+            return
+        }
         isHeldOut = false
         log.note(.heldOut, .notice, "the hold-out is over: this host joins as soon as it can")
     }

@@ -1,5 +1,5 @@
-import DaemonRules
 import DaemonConfig
+import DaemonRules
 import JournalLog
 import LinuxPlatform
 import LivesetEngine
@@ -154,13 +154,13 @@ enum ServiceThreads {
         _ list: [(network: Int, pingTarget: SocketAddress, source: SocketAddress)],
         link: EngineLink,
         shared: DaemonSharedState,
-        networkTimeout: TimeSpan
+        timing: Timing
     ) throws(SystemError) {
         guard !list.isEmpty else { return }
-        _ = try PlatformThread.start(name: "hf-witness") {
+        _ = try PlatformThread.start(name: "hf-ping") {
             let clock = BootClock()
             let pairs = list.map { (pingTarget: $0.pingTarget, source: Optional($0.source)) }
-            var probe = PingProbe(pairs, networkTimeout: networkTimeout, now: clock.now())
+            var probe = PingProbe(pairs, timing: timing, now: clock.now())
             var untold: Bool?
             while true {
                 let now = clock.now()
@@ -168,10 +168,12 @@ enum ServiceThreads {
                 for (place, entry) in list.enumerated() {
                     let last = probe.lastAnswer(of: place)
                     // A target that never answered is not counted; `CarrierDisplay` warns about it.
-                    let answers = last == .distantPast ? nil : now - last < networkTimeout * 3 / 4
+                    let answers = last == .distantPast ? nil : now - last < timing.pingTimeout
                     shared.note(pingTargetAnswers: answers, of: entry.network)
                 }
-                if let allAnswer = untold, link.post(.pingTargetsObserved(allAnswer: allAnswer), by: .pingTarget) {
+                if let allAnswer = untold,
+                    link.post(.pingTargetsObserved(allAnswer: allAnswer), by: .pingTarget)
+                {
                     untold = nil
                 }
                 probe.waitForWork(limit: .milliseconds(200))

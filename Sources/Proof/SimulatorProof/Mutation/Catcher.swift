@@ -5,6 +5,8 @@
         case template(String, seed: UInt64)
         /// A swarm seed.
         case swarm(hosts: Int, seed: UInt64)
+        /// A swarm of three hosts with managers, and mostly their faults.
+        case managers(seed: UInt64)
         /// No run, because the mutant is equivalent; docs/MUTANTS.md proves this under the mutant's name.
         case equivalent
 
@@ -13,6 +15,7 @@
             switch self {
             case .template(let name, let seed): "`\(name)` \(seed)"
             case .swarm(let hosts, let seed): "swarm of \(hosts), seed \(seed)"
+            case .managers(let seed): "swarm with managers, seed \(seed)"
             case .equivalent: "equivalent, see below"
             }
         }

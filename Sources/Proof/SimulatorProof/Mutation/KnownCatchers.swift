@@ -1,5 +1,5 @@
 #if HOLDFAST_MUTANTS
-    package import LivesetEngine
+    package import PoolModel
 
     extension Mutant {
         /// The run that caught this mutant in the last search; `holdfast-sim mutants --search` repeats it.
@@ -71,6 +71,29 @@
             case .netOKAtOnce: .template("carrier-blinks", seed: 4)
             case .staleVouchCounts: .template("mutual-vouch", seed: 1)
             case .holdStopsRemovals: .template("death-in-hold", seed: 1)
+            case .restartWithoutCertificate: .managers(seed: 1)
+            case .certificateOfEarlierLife: .managers(seed: 1)
+            case .oldReportTrusted: .managers(seed: 1)
+            case .pendingOrderLapses: .managers(seed: 1)
+            case .voidOrderKept: .managers(seed: 1)
+            case .resultsIgnored: .managers(seed: 1)
+            case .sourceFreedEarly: .managers(seed: 1)
+            case .failedMigrationIgnored: .managers(seed: 1)
+            case .resumeWithoutSource: .managers(seed: 1)
+            case .withdrawnGuestKept: .managers(seed: 1)
+            case .migrationNotRenewed: .managers(seed: 1)
+            case .finishedOrderRepeated: .managers(seed: 1)
+            case .orderOfAnotherHost: .managers(seed: 1)
+            case .permitSkipped: .managers(seed: 1)
+            case .certificateUnrecorded: .managers(seed: 1)
+            case .protectedLeftOff: .managers(seed: 1)
+            case .takeoverFromOwnCopy: .managers(seed: 1)
+            case .ownReportForgotten: .managers(seed: 1)
+            case .failedWriteNotRepeated: .managers(seed: 1)
+            case .areaOfAnotherLife: .managers(seed: 1)
+            case .silenceUnwitnessed: .template("clone-while-all-lost", seed: 1)
+            case .hearingForgotten: .template("clone-of-vouched", seed: 1)
+            case .unguardedReplaced: .template("clone-of-unguarded", seed: 1)
             }
         }
     }

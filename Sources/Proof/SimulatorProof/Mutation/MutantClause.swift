@@ -1,10 +1,20 @@
 #if HOLDFAST_MUTANTS
-    package import LivesetEngine
+    package import PoolModel
 
     extension Mutant {
         /// The clause that it breaks.
         package var clause: String {
             switch self {
+            case .finishedOrderRepeated, .orderOfAnotherHost, .permitSkipped, .ownReportForgotten: "ACT-1"
+            case .sourceFreedEarly, .resumeWithoutSource, .certificateUnrecorded: "ACT-2"
+            case .oldReportTrusted, .pendingOrderLapses: "ACT-3"
+            case .unguardedReplaced: "DEAD-3"
+            case .silenceUnwitnessed, .hearingForgotten: "INC-2"
+            case .voidOrderKept, .resultsIgnored, .failedMigrationIgnored, .withdrawnGuestKept,
+                .migrationNotRenewed, .protectedLeftOff:
+                "LIVE-1"
+            case .takeoverFromOwnCopy, .failedWriteNotRepeated, .areaOfAnotherLife: "REC-1"
+            case .restartWithoutCertificate, .certificateOfEarlierLife: "SAFE-1"
             case .deadAfterGraceAndHalfW, .deadAfterGraceAndW, .feedUnchecked, .longOverUnnoticed: "TIME-1"
             case .inheritedUnread, .largerTimesAtOnce: "LEASE-G"
             case .readIssuedTooEarly, .vouchersIgnored, .departureUnseen, .agesUnstated,

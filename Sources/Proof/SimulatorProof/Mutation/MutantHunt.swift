@@ -1,7 +1,7 @@
 import PoolModel
 
 #if HOLDFAST_MUTANTS
-    package import LivesetEngine
+    package import PoolModel
 
     /// Looks for a run in which a mutant breaks a promise.
     package enum MutantHunt {
@@ -57,6 +57,7 @@ import PoolModel
             switch catcher {
             case .template(let name, _): (1...otherSeeds).map { .template(name, seed: $0) }
             case .swarm(let hosts, _): (1...otherSeeds).map { .swarm(hosts: hosts, seed: $0) }
+            case .managers: (1...otherSeeds * 5).map { .managers(seed: $0) }
             case .equivalent: []
             }
         }
@@ -85,7 +86,7 @@ import PoolModel
         private static func candidates(seeds: UInt64) -> some Sequence<Catcher> {
             (1...max(1, seeds)).lazy.flatMap { seed in
                 Template.all.map { Catcher.template($0.name, seed: seed) }
-                    + (2...4).map { Catcher.swarm(hosts: $0, seed: seed) }
+                    + (2...4).map { Catcher.swarm(hosts: $0, seed: seed) } + [Catcher.managers(seed: seed)]
             }
         }
 
@@ -94,6 +95,7 @@ import PoolModel
             case .template(let name, let seed):
                 Template.named(name)?.run(seed: seed, mutation: mutation).failure
             case .swarm(let hosts, let seed): SwarmRun(hosts: hosts, seed: seed, mutation: mutation).failure
+            case .managers(let seed): SwarmRun(managersWithSeed: seed, mutation: mutation).failure
             case .equivalent: nil
             }
         }

@@ -12,4 +12,13 @@ package struct SwarmRun: Sendable {
         let scenario = Swarm.scenario(of: Swarm.Plan(seed: seed, hosts: hosts))
         failure = scenario.play(mutation: mutation).failures.first?.reason
     }
+
+    package init(managersWithSeed seed: UInt64, mutation: Mutation = Mutation()) {
+        var plan = Swarm.Plan(seed: seed, hosts: 3)
+        plan.hasManagers = true
+        plan.without = Set(SwarmFault.allCases).subtracting(
+            SwarmFault.ofManagers + [.freeze, .storage, .network, .clone]
+        )
+        failure = Swarm.scenario(of: plan).play(mutation: mutation).failures.first?.reason
+    }
 }

@@ -41,8 +41,7 @@ extension Template {
             world.setGuests(1, running: false)
             stage.mend(world)
         },
-        Template("disabled-and-forgotten", "a disabled host with VMs no longer knows its number (0039)")
-        {
+        Template("disabled-and-forgotten", "a disabled host with VMs no longer knows its number (0039)") {
             stage in
             guard let world = stage.disabledPool() else { return }
             world.spoilOwnFile(1)

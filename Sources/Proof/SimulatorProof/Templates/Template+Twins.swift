@@ -82,5 +82,47 @@ extension Template {
             stage.expect(world.phase(of: 2) == .joining, "it wants to join after all", in: world)
             stage.keeps(world)
         },
+        cloneOfHostWithoutStorage("clone-while-all-lost", "a clone has storage while no member has") {
+            world in
+            for host in 1...2 { world.cutStorage(of: host) }
+        },
+        cloneOfHostWithoutStorage("clone-of-vouched", "a clone watches a host that lives on vouches") { _ in
+        },
+        cloneOfHostWithoutStorage("clone-of-unguarded", "a clone watches a host that runs unguarded") {
+            world in
+            world.run(for: .seconds(5))
+            world.request(.emergencyDisable, of: 0)
+        },
     ]
+
+    /// Host 0 runs guests without its storage. A clone watches its row, and then host 0 loses its network too.
+    private static func cloneOfHostWithoutStorage(
+        _ name: String,
+        _ summary: String,
+        _ prepare: @escaping @Sendable (World) -> Void
+    ) -> Template {
+        Template(name, summary) { stage in
+            guard let world = stage.pool(hosts: 3) else { return }
+            world.setGuests(0, running: true)
+            world.cutStorage(of: 0)
+            prepare(world)
+            world.startClone(of: 0, reachesOnlyStorage: true)
+            world.run(for: .seconds(40))
+            stage.expect(
+                !world.hasCloneWithNumber,
+                "the clone takes no number while its original lives",
+                in: world
+            )
+            world.cutNetwork(of: 0)
+            for host in 1...2 { world.healStorage(of: host) }
+            world.run(for: .seconds(8))
+            stage.expect(
+                !world.hasCloneWithNumber,
+                "the clone waits for D after its original was heard",
+                in: world
+            )
+            world.run(for: .seconds(40))
+            stage.keeps(world)
+        }
+    }
 }

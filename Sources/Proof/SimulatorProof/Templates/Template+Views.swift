@@ -156,8 +156,8 @@ extension Template {
             stage.expect(world.agrees(on: world.rows(0, 1)), "the two go on without the third", in: world)
             stage.mend(world)
         },
-        Template("frozen-joiner", "a joiner stalls when it is let in, is removed, and comes back (H5)")
-        { stage in
+        Template("frozen-joiner", "a joiner stalls when it is let in, is removed, and comes back (H5)") {
+            stage in
             guard let world = stage.pool(hosts: 3) else { return }
             world.powerOff(2)
             world.run(atMost: .seconds(40)) { $0.agrees(on: $0.rows(0, 1)) }

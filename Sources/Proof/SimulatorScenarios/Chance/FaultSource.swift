@@ -122,6 +122,12 @@ struct FaultSource {
             act(.ask(host, .disable))
             act(.enableDisabled, after: length() * 2)
         case .forcedForming: forceForming(host)
+        case .manager: managerFault(host)
+        case .hypervisor: manager(host, .stopHypervisor, then: .startHypervisor)
+        case .vm: vmFault(host)
+        case .migration: migration(host)
+        case .maintenance: manager(host, .beginMaintenance, then: .endMaintenance)
+        case .recordArea: act(.manager(.spoilRecord, host))
         }
     }
 

@@ -27,6 +27,8 @@ package enum Swarm {
         package var timing = TimingChoice.fast
         /// Datagrams, rounds and feeds appear in the trace as well.
         package var tracesChatter = false
+        /// The pool has VMs, and every host runs the shipped manager.
+        package var hasManagers = false
 
         /// The timing profiles by name.
         package static let profiles: [String: TimingChoice] = Dictionary(
@@ -83,7 +85,7 @@ package enum Swarm {
         let world = scenario.makeWorld()
         let boot = world.settings.hosts.bootTime.upperBound + .seconds(8)
         let stretch = stretch(plan.timing)
-        var without = plan.without
+        var without = plan.hasManagers ? plan.without : plan.without.union(SwarmFault.ofManagers)
         if chance.oneIn(2) {
             scenario.acts.append(TimedAct(.zero, FaultSource.bothKeys))
         } else {

@@ -1,5 +1,5 @@
 /// The kinds of faults that a swarm chooses from.
-package enum SwarmFault: UInt8, CaseIterable, Sendable {
+package enum SwarmFault: String, CaseIterable, Sendable {
     /// Power off, and on again later.
     case power
     /// A reset.
@@ -64,4 +64,18 @@ package enum SwarmFault: UInt8, CaseIterable, Sendable {
     case forcedForming
     /// One host, or all, are configured with another policy, and their daemons are restarted.
     case configuration
+    /// A manager crashes or hangs.
+    case manager
+    /// libvirtd is down for a while.
+    case hypervisor
+    /// A VM crashes, fails to start, or is stopped and started.
+    case vm
+    /// VMs migrate, and often a fault strikes meanwhile.
+    case migration
+    case maintenance
+    case recordArea
+
+    package static let ofManagers: [SwarmFault] = [
+        .manager, .hypervisor, .vm, .migration, .maintenance, .recordArea,
+    ]
 }

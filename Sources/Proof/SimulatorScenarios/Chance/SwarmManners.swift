@@ -60,7 +60,8 @@ struct SwarmManners {
         if chance.oneIn(5) { addSpans("guest-stop-time {span} to {span}", 0.05, 2) }
         if chance.oneIn(5) { addSpans("own-file-time {span} to {span}", 0.01, 0.3) }
         if chance.oneIn(4) { addSpans("wake-time {span} to {span}", 0, 0.003) }
-        if chance.oneIn(2) { add("machines {number62}", .number(UInt64(min(plan.hosts, 62)))) }
+        let vms = min(plan.hosts + (chance.oneIn(2) ? 0 : 2), 62)
+        if plan.hasManagers { add("vms {number62}", .number(UInt64(vms))) }
         let slow = chance.oneIn(2)
         addSpans("boot-time {span} to {span}", slow ? 3 : 0.5, slow ? 20 : 2)
     }

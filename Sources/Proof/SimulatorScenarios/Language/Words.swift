@@ -80,7 +80,7 @@ enum Words {
         ("the statefile", .noStatefile), ("its quarantine", .quarantine), ("being heard", .notHeard),
         ("all hosts", .waitingForHosts), ("certificates", .notCertified), ("its hold-out", .heldOut),
         ("the pool to be enabled", .poolDisabled), ("its watchdog", .watchdog),
-        ("its machines to be stopped", .guestsFromBefore), ("a newer version", .olderVersion),
+        ("its vms to be stopped", .guestsFromBefore), ("a newer version", .olderVersion),
         ("another host of its name", .otherLife), ("an earlier life", .earlierLife),
     ])
 

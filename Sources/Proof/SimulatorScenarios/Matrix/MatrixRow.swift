@@ -68,7 +68,7 @@ package struct MatrixRow: Sendable {
         }
         if holds { parts.append("hold") }
         let restarts = playback.chronicle.lost.compactMap { $0.restart?.time }
-        if let last = restarts.max() { parts.append("machines back (\(after(start, last)))") }
+        if let last = restarts.max() { parts.append("VMs back (\(after(start, last)))") }
         return parts.joined(separator: "; ")
     }
 

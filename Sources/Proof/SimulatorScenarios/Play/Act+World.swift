@@ -6,6 +6,7 @@ extension Act {
     func carryOut(in world: World) {
         switch self {
         case .each(let fault, let hosts): world.each(hosts) { fault.strike($0, in: world) }
+        case .manager(let fault, let hosts): world.each(hosts) { world.strike(fault, on: $0) }
         case .link(let fault, let one, let other):
             world.pairs(one, other) { fault.strike($0, $1, in: world) }
         case .network(let fault, let number, let hosts):

@@ -118,11 +118,11 @@ struct EventJudge {
         if lost.isEmpty { return "they lost none" }
         for vm in lost {
             guard let restart = vm.restart else {
-                return "machine \(vm.vm) did not start again"
+                return "vm \(vm.vm) did not start again"
             }
             let place = HostNames.name(restart.host)
             guard period.contains(restart.time), targets?.contains(restart.host) ?? true else {
-                return "machine \(vm.vm) started again on \(place) at \(restart.time)"
+                return "vm \(vm.vm) started again on \(place) at \(restart.time)"
             }
         }
         return nil
@@ -130,7 +130,7 @@ struct EventJudge {
 
     private func earlyRestart(_ hosts: HostSet, _ period: Period) -> String? {
         chronicle.restarts.first { hosts.contains($0.from) && period.contains($0.time) }.map {
-            "machine \($0.vm) started again on \(HostNames.name($0.host)) at \($0.time)"
+            "vm \($0.vm) started again on \(HostNames.name($0.host)) at \($0.time)"
         }
     }
 }

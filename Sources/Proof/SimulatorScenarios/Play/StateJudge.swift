@@ -25,7 +25,7 @@ struct StateJudge {
             first(hosts) { world.isArmed($0) == isArmed }.map { "\($0) is \(isArmed ? "disarmed" : "armed")" }
         case .phase(let hosts, let phase): phaseObjection(hosts, phase)
         case .waits(let hosts, let obstacle): waitObjection(hosts, obstacle)
-        case .vmsRun: vmObjection
+        case .vmsRun: world.vmObjection
         }
     }
 
@@ -70,10 +70,4 @@ struct StateJudge {
         return nil
     }
 
-    private var vmObjection: String? {
-        for vm in 0..<world.settings.hosts.guests where chronicle.vms[vm] == nil {
-            return "machine \(vm) runs nowhere"
-        }
-        return world.areGuestsPlaced ? nil : "a machine was stopped and not started again"
-    }
 }

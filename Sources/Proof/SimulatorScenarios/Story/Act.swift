@@ -6,6 +6,8 @@ package import Simulator
 package enum Act: Equatable, Sendable {
     /// Applies the fault to each of these hosts.
     case each(HostFault, HostSet)
+    /// A fault or request for the managers of these hosts.
+    case manager(ManagerFault, HostSet)
     /// Applies the fault to each pair of different hosts from the two sets.
     case link(LinkFault, HostSet, HostSet)
     /// Applies the fault to one network, numbered from 1, of each of these hosts.
@@ -61,6 +63,7 @@ package enum Act: Equatable, Sendable {
     var isMending: Bool {
         switch self {
         case .each(let fault, _): fault.isMending
+        case .manager(let fault, _): ManagerFault.repairs.contains(fault)
         case .link(let fault, _, _): fault.isMending
         case .network(let fault, _, _): fault.isMending
         case .linkOnNetwork(_, let isCut, _, _): !isCut

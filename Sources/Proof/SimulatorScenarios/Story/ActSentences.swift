@@ -6,7 +6,7 @@ import Simulator
 enum ActSentences {
     static let all = Sentences<Act>(
         HostFault.allCases.map(each) + standstills + DeviceSentences.all + NetworkSentences.all + changes
-            + configurations + interruptions + wishes + mendings
+            + configurations + interruptions + wishes + mendings + managers
     )
 
     private static func each(_ fault: HostFault) -> Sentence<Act> {
@@ -14,6 +14,14 @@ enum ActSentences {
             "\(fault.rawValue) {hosts}",
             read: { .each(fault, $0.hosts(0)) },
             write: { if case .each(fault, let hosts) = $0 { [.hosts(hosts)] } else { nil } }
+        )
+    }
+
+    private static let managers: [Sentence<Act>] = ManagerFault.allCases.map { fault in
+        Sentence(
+            "\(fault.rawValue) {hosts}",
+            read: { .manager(fault, $0.hosts(0)) },
+            write: { if case .manager(fault, let hosts) = $0 { [.hosts(hosts)] } else { nil } }
         )
     }
 

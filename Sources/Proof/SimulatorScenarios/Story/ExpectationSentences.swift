@@ -108,20 +108,20 @@ enum ExpectationSentences {
 
     private static let vms: [Sentence<Expectation>] = [
         Sentence(
-            "machines of {hosts} restart on {hosts} {period}",
+            "vms of {hosts} restart on {hosts} {period}",
             read: { .event(.restart($0.hosts(0), $0.hosts(1)), $0.period(2)) },
             write: {
                 guard case .event(.restart(let lost, let targets?), let period) = $0 else { return nil }
                 return [.hosts(lost), .hosts(targets), .period(period)]
             }
         ),
-        event("machines of {hosts} restart", { .restart($0, nil) }) {
+        event("vms of {hosts} restart", { .restart($0, nil) }) {
             if case .restart(let hosts, nil) = $0 { hosts } else { nil }
         },
-        event("machines of {hosts} do not restart", EventClaim.noRestart) {
+        event("vms of {hosts} do not restart", EventClaim.noRestart) {
             if case .noRestart(let hosts) = $0 { hosts } else { nil }
         },
-        state("every machine runs", .vmsRun),
+        state("every vm runs", .vmsRun),
     ]
 
     /// A state that names no host.

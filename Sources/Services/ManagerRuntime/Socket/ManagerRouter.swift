@@ -11,7 +11,6 @@ import PoolModel
 /// answers in the pool record. No handler waits for that, because one thread serves all callers. The request
 /// is *pending*, and the caller polls with its id.
 package enum ManagerRouter {
-    
 
     /// Creates the router over the shared state.
     package static func make(_ shared: ManagerSharedState) -> AdminRouter {
@@ -25,7 +24,9 @@ package enum ManagerRouter {
             return ReportBuilder(view).hosts(now: BootClock().now(), wallSeconds: WallClock.secondsSince1970)
         }
         router.on(VMWhyCommand.self) { command, _ throws(AdminFailure) in
-            guard let report = ReportBuilder(shared.view).why(command.vm, time: timeText) else { throw unknown(command.vm) }
+            guard let report = ReportBuilder(shared.view).why(command.vm, time: timeText) else {
+                throw unknown(command.vm)
+            }
             return report
         }
         router.on(HostWhyCommand.self) { command, _ throws(AdminFailure) in
@@ -35,7 +36,9 @@ package enum ManagerRouter {
         router.on(LedgerCommand.self) { command, _ in
             ReportBuilder(shared.view).ledger(vm: command.vm, since: command.since ?? 0)
         }
-        router.on(ManagerStatusCommand.self) { _, _ in ReportBuilder(shared.view).status(now: BootClock().now()) }
+        router.on(ManagerStatusCommand.self) { _, _ in
+            ReportBuilder(shared.view).status(now: BootClock().now())
+        }
         return router
     }
 
@@ -80,7 +83,9 @@ package enum ManagerRouter {
     ) throws(AdminFailure) -> RequestStatus {
         let view = shared.view
         guard view.core != nil else { throw notOpen(view) }
-        guard view.liveset?.poolState != .disabled else { throw AdminFailure(.wrongPhase, RequestRules.whileDisabled) }
+        guard view.liveset?.poolState != .disabled else {
+            throw AdminFailure(.wrongPhase, RequestRules.whileDisabled)
+        }
         return try status(of: shared.ask(kind, by: by ?? "user \(peer.userID)"), shared)
     }
 
@@ -89,7 +94,9 @@ package enum ManagerRouter {
         return AdminFailure(.notReady, "the pool's record areas cannot be used yet: \(reason)")
     }
 
-    private static func status(of id: String, _ shared: ManagerSharedState) throws(AdminFailure) -> RequestStatus {
+    private static func status(of id: String, _ shared: ManagerSharedState) throws(AdminFailure)
+        -> RequestStatus
+    {
         switch shared.progress(of: id) {
         case .answered(let answer):
             guard answer.isAccepted else {
@@ -98,7 +105,11 @@ package enum ManagerRouter {
             }
             return RequestStatus(id: id, state: .accepted, message: answer.text)
         case .waiting:
-            return RequestStatus(id: id, state: .pending, message: ReportBuilder(shared.view).whatRequestsWaitFor())
+            return RequestStatus(
+                id: id,
+                state: .pending,
+                message: ReportBuilder(shared.view).whatRequestsWaitFor()
+            )
         case .unknown:
             throw AdminFailure(
                 .unknownRequest,

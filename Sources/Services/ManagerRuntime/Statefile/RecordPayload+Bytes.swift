@@ -48,7 +48,10 @@ extension RecordPayload {
     package init(decoding bytes: [UInt8], of row: Int, hostCount: Int) throws {
         let payload: RecordPayload
         do {
-            payload = try FormerKeys.recordDecoder().decode(RecordPayload.self, from: Data(try RecordPayload.plain(bytes)))
+            payload = try FormerKeys.recordDecoder().decode(
+                RecordPayload.self,
+                from: Data(try RecordPayload.plain(bytes))
+            )
         } catch let error as RecordPayloadError {
             throw error
         } catch {

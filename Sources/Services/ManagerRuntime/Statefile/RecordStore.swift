@@ -4,7 +4,6 @@ import PoolModel
 package import StatefileMedium
 import Synchronization
 
-
 /// The storage thread of the manager: one reading and one write at a time, each on demand.
 ///
 /// It may hang as long as the storage does; the loop continues without it. The first thing it does is to make
@@ -50,10 +49,10 @@ package final class RecordStore: RecordPort, Sendable {
 
     /// Reopens the record areas on another statefile, which sends a new `opened` event.
     package func move(to address: String) -> Bool {
-guard let place = try? StatefileAddress(address) else { return false }
-jobs.withLock { $0.place = place }
-ownWaker.wake()
-return true
+        guard let place = try? StatefileAddress(address) else { return false }
+        jobs.withLock { $0.place = place }
+        ownWaker.wake()
+        return true
     }
 
     /// Works until the areas are to be opened elsewhere.

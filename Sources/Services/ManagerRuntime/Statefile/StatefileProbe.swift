@@ -27,7 +27,8 @@ package final class StatefileProbe: Sendable {
         waker = try Waker()
         _ = try PlatformThread.start(name: "hf-probe") { [self] in
             while true {
-                if let trial = shared.withLock({ $0.wanted }), shared.withLock({ $0.answer?.id }) != trial.id {
+                if let trial = shared.withLock({ $0.wanted }), shared.withLock({ $0.answer?.id }) != trial.id
+                {
                     let trouble = trouble(with: trial)
                     shared.withLock { $0.answer = StatefileTrialAnswer(id: trial.id, trouble: trouble) }
                 }

@@ -47,7 +47,9 @@ extension LibvirtDriver {
             // Another host would wait for the registered domain and never see it come.
             run.migrationBlocker = "its domain has another uuid than the registered one"
         }
-        if let migrationBlocker = run.migrationBlocker { throw .preparing(name: order.name, reason: migrationBlocker) }
+        if let migrationBlocker = run.migrationBlocker {
+            throw .preparing(name: order.name, reason: migrationBlocker)
+        }
         run.follow(order, boot: settings.boot)
         run.migrationBlocker = definition?.migrationBlocker
         try enclose(run)

@@ -1,0 +1,60 @@
+import AdminProtocol
+import HypervisorAPI
+import ManagerCore
+import PoolModel
+
+/// Faults and operators' requests that concern a host's manager or VMs, with their words in scenarios.
+package enum ManagerFault: String, CaseIterable, Sendable {
+    case crashManager = "crash manager of"
+    case stopManager = "stop manager of"
+    case continueManager = "continue manager of"
+    case stopHypervisor = "stop hypervisor of"
+    case startHypervisor = "start hypervisor of"
+    case failStart = "fail next start on"
+    case crashVM = "crash a vm on"
+    case cycleVMs = "stop and start vms of"
+    case migrateVMs = "migrate vms of"
+    case beginMaintenance = "begin maintenance of"
+    case endMaintenance = "end maintenance of"
+    /// All copies in the area become unreadable. Skipped unless another area holds the record.
+    case spoilRecord = "spoil record area of"
+
+    package static let repairs: [ManagerFault] = [.continueManager, .startHypervisor, .endMaintenance]
+}
+
+extension World {
+    /// Does nothing in a world without VMs.
+    package func strike(_ fault: ManagerFault, on row: Int) {
+        guard hasManagers else { return }
+        let host = hosts[row]
+        let names = newestRecord?.vms.filter { $0.startOrders.first?.host == row }.map(\.name) ?? []
+        switch fault {
+        case .crashManager:
+            endManager(host)
+            let pause = managerRandom.span(.milliseconds(100), .seconds(2))
+            queue.schedule(.managerTurn, at: time + pause.nanoseconds, host: host.place, run: host.managerRun)
+        case .stopManager, .continueManager: host.manager?.isStopped = fault == .stopManager
+        case .stopHypervisor, .startHypervisor: host.hypervisor?.isDown = fault == .stopHypervisor
+        case .failStart: host.hypervisor?.failsNextStart = true
+        case .crashVM: host.hypervisor?.crashOne()
+        case .cycleVMs:
+            wishes.stopped.formUnion(names)
+            wishes.requests += names.map { .stop(name: $0, isForced: managerRandom.oneIn(2)) }
+        case .migrateVMs: wishes.requests += names.map { .move(name: $0, host: nil) }
+        case .beginMaintenance: wishes.maintenance.insert(host.index)
+        case .endMaintenance: wishes.maintenance = wishes.maintenance.without(host.index)
+        case .spoilRecord:
+            if hosts.indices.contains(where: { $0 != row && record(in: $0)?.vms.count == vmNames.count }) {
+                disk.areas[row] = .damaged("simulated damage")
+            }
+        }
+        wakeManagers()
+    }
+
+    func repairManagers() {
+        wishes.requests = []
+        for row in hosts.indices {
+            for repair in ManagerFault.repairs { strike(repair, on: row) }
+        }
+    }
+}

@@ -1,0 +1,69 @@
+import AdminProtocol
+import DaemonRules
+import HypervisorAPI
+import LivesetEngine
+import ManagerCore
+import NodeRuntime
+import PoolModel
+
+/// The control socket of a simulated daemon. It answers by the shipped `DaemonRules`.
+final class SimulatedDaemonSocket: DaemonPort {
+    private unowned let world: World
+    private unowned let host: SimulatedHost
+    private var published: (run: UInt32, liveset: LivesetSnapshot)?
+
+    init(of host: SimulatedHost, in world: World) { (self.host, self.world) = (host, world) }
+
+    private func answeringRun() throws(DaemonTrouble) -> DaemonRun {
+        guard let run = host.run, !run.isStoppedAtOrder, !host.isFrozen(.engine) else {
+            throw DaemonTrouble("the daemon does not answer")
+        }
+        return run
+    }
+
+    func liveset() throws(DaemonTrouble) -> LivesetSnapshot {
+        // While the engine's thread hangs, the socket's thread answers with the last published status.
+        if host.isFrozen(.engine), let published, published.run == host.runNumber { return published.liveset }
+        let run = try answeringRun()
+        let liveset = LivesetSnapshot(
+            LivesetReport(run.engineLoop.status(), hosts: world.hostNames, isFencing: run.isFencing)
+        )
+        published = (host.runNumber, liveset)
+        return liveset
+    }
+
+    func report(guestsRunning: Bool) throws(DaemonTrouble) {
+        let run = try answeringRun()
+        run.guestLedger.managerReported(running: guestsRunning)
+        if world.mayRunGuests(host) != run.toldGuests { world.tellGuests(host) }
+    }
+
+    func permit(epoch: UInt64, masterNumber: UInt32) throws(StartRefusal) -> MonotonicInstant {
+        do {
+            // The engine learns of the guest first, so that it cannot leave or disarm unaware of it.
+            try report(guestsRunning: true)
+            world.runNow(.engine, of: host)
+            let run = try answeringRun()
+            let command = PermitStartCommand(epoch: epoch, masterIncarnation: masterNumber)
+            let permit = try PermitRule.decide(
+                command,
+                status: run.engineLoop.status(),
+                isFencing: run.isFencing,
+                now: host.now
+            )
+            return MonotonicInstant(nanoseconds: permit.leaseUntilNanoseconds)
+        } catch {
+            world.passed.insert(.act1Refused)
+            throw StartRefusal("the daemon gives no permit")
+        }
+    }
+
+    func leave(by: String) throws(DaemonTrouble) {
+        guard world.request(.leave, of: host) == .accepted else { throw DaemonTrouble("the daemon refuses") }
+    }
+
+    func rejoin() throws(DaemonTrouble) {
+        guard host.phase == .left else { throw DaemonTrouble("this host has not left") }
+        world.restart(host)
+    }
+}

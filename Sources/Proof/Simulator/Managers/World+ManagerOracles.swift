@@ -1,0 +1,106 @@
+import AdminProtocol
+import HypervisorAPI
+import LivesetEngine
+import ManagerCore
+import PoolModel
+
+/// The checks on managers: one copy of each VM, a ledger line for each start, and recovery after repairs.
+extension World {
+    func record(in row: Int) -> PoolRecord? {
+        if case .payload(_, let payload) = disk.areas[row] { payload.master } else { nil }
+    }
+
+    var newestRecord: PoolRecord? { hosts.indices.compactMap(record).max { $0.version < $1.version } }
+
+    /// A guest begins to run, and so to write its disk.
+    func guestRuns(_ domain: SimulatedHypervisor.Domain, on host: SimulatedHost) {
+        let (bit, what) = (UInt64(1) << UInt64(domain.vm), "\(domain.guest.name) starts on \(host.index)")
+        for other in hosts + clones where other.guests & bit != 0 {
+            broken("TWICE", "\(what) and still runs on \(other.index)")
+        }
+        if oracle.certifiedUpTo[host.index.row] >= host.number, !oracle.claimedDead[host.index.row] {
+            broken("SAFE-1", "\(what), which is certified dead")
+        }
+        if !host.watchdog.isArmed || host.now >= host.run?.leaseEnd ?? .distantPast {
+            broken("ACT-1", "\(what) without a lease")
+        }
+        if let orderID = domain.guest.orderID.flatMap(StartOrderID.init) {
+            if !explainedOrders.contains(
+                LedgerKey(orderID: orderID, vm: domain.guest.name, host: host.index.row)
+            ) {
+                broken(
+                    "LEDGER",
+                    "\(what) by order \(orderID), which no ledger on the statefile has explained"
+                )
+            }
+            if finishedOrders.contains(orderID) {
+                broken("ACT-1", "\(what) by the finished order \(orderID)")
+            }
+        }
+        host.guests |= bit
+        vmRuns[domain.vm] += 1
+        passed.insert(.act1Started)
+        note(.guestStarted(guest: domain.vm), on: host)
+    }
+
+    /// A migrated guest corrupts its disk if the VM has run anywhere since its memory was copied.
+    func checkMemory(of domain: SimulatedHypervisor.Domain, on host: SimulatedHost) {
+        guard domain.memoryOfRun != vmRuns[domain.vm] else { return }
+        broken(
+            "STALE",
+            "\(domain.guest.name) resumes on \(host.index) with memory that is older than its disk"
+        )
+    }
+
+    struct LedgerKey: Hashable {
+        let orderID: StartOrderID
+        let vm: String
+        let host: Int
+    }
+
+    /// Checks and remembers what a write has put on the statefile.
+    func checkWritten(_ payload: RecordPayload, by host: SimulatedHost) {
+        if !host.hasHadNumber {
+            broken("REC-1", "a machine that never was \(host.index) writes its record area")
+        }
+        for result in payload.report.results where result.outcome != .notMigrated {
+            // An order can also be reported as failed while its guest is still there.
+            if !payload.report.runs(result.vm) { finishedOrders.insert(result.orderID) }
+        }
+        guard let record = payload.master, record.master == host.index.row else { return }
+        for vm in record.vms {
+            for order in vm.startOrders {
+                if order.isRunning, order.orderID.epoch < record.version.epoch {
+                    passed.insert(.act3Reported)
+                }
+                let key = LedgerKey(orderID: order.orderID, vm: vm.name, host: order.host)
+                guard !explainedOrders.contains(key) else { continue }
+                let isExplained = record.ledger.entries.reversed().contains {
+                    $0.orderID == order.orderID && (order.cause != .hostLost || !$0.proofs.isEmpty)
+                }
+                if isExplained { explainedOrders.insert(key) }
+            }
+        }
+    }
+
+    /// Why the VMs have not recovered; nil when each one runs or has a valid reason not to.
+    ///
+    /// Every host has room for all VMs. So the only valid reason is the stated back-off after repeated failures.
+    package var vmObjection: String? {
+        guard hasManagers else { return nil }
+        let record = newestRecord
+        for (index, name) in vmNames.enumerated() {
+            guard let vm = record?.vm(name) else { return "\(name) is not in the pool record" }
+            if vm.needsStart, vm.failures > 1, vm.note.contains("wait") { continue }
+            guard let host = (hosts + clones).first(where: { $0.guests & (1 << UInt64(index)) != 0 }) else {
+                return "\(name) runs nowhere; the record says: \(vm.note)"
+            }
+            guard vm.startOrders.map(\.host) == [host.index.row] else {
+                return "\(name) runs on \(hostNames[host.index.row]); the record says: \(vm.note)"
+            }
+        }
+        return nil
+    }
+
+    package var areGuestsPlaced: Bool { vmObjection == nil }
+}

@@ -1,0 +1,109 @@
+import AdminProtocol
+import DaemonRules
+import LivesetEngine
+import ManagerCore
+import PoolModel
+
+/// One run of a host's manager: the shipped loop over simulated ports.
+final class ManagerRun {
+    let loop: ManagerLoop
+    let store: SimulatedRecordStore
+    /// When its next turn is due, in nanoseconds of the world.
+    var dueAt = Int64.max
+    /// Its loop hangs. I/O in flight still completes.
+    var isStopped = false
+
+    private struct Clocks: HostPort {
+        let clock: BootClock
+        let time: WorldTime
+
+        func now() -> MonotonicInstant { clock.now }
+        var wallSeconds: Int64 { time.nanoseconds / 1_000_000_000 }
+        func missingStorages(of wanted: Set<String>) -> Set<String> { [] }
+        func answer(to trial: StatefileTrial) -> StatefileTrialAnswer? { nil }
+    }
+
+    init(of host: SimulatedHost, _ hypervisor: SimulatedHypervisor, in world: World) {
+        let name = world.hostNames[host.index.row]
+        var settings = ManagerLoop.Settings(
+            host: name,
+            boot: "\(host.boot.rawValue)",
+            readInterval: host.timing.recordReadInterval
+        )
+        settings.mutation = host.settings.mutation
+        store = SimulatedRecordStore(of: host, in: world)
+        loop = ManagerLoop(
+            settings: settings,
+            daemon: SimulatedDaemonSocket(of: host, in: world),
+            driver: hypervisor,
+            store: store,
+            host: Clocks(clock: host.bootClock, time: world.course),
+            operators: SimulatedOperator(of: host, in: world),
+            log: LoopLog { [unowned world] _, text, _ in
+                if world.managerLog.count == 200 { world.managerLog.removeFirst(100) }
+                world.managerLog.append((world.now, name, text))
+            }
+        )
+    }
+}
+
+/// The managers of a world that has VMs.
+extension World {
+    /// How long a manager sleeps while nothing changes. A slow host could delay it as much, and swarms run faster.
+    private static let idlePause = TimeSpan.seconds(5)
+
+    var hasManagers: Bool { !vmNames.isEmpty }
+
+    func startManager(_ host: SimulatedHost) {
+        guard let hypervisor = host.hypervisor, host.manager == nil else { return }
+        host.manager = ManagerRun(of: host, hypervisor, in: self)
+        scheduleManager(host, at: time)
+    }
+
+    func endManager(_ host: SimulatedHost) {
+        host.manager.take()?.store.abandon()
+        host.managerRun &+= 1
+    }
+
+    func managerEvent(_ event: WorldEvent, on host: SimulatedHost) {
+        guard event.run == host.managerRun else { return }
+        guard let manager = host.manager else { return startManager(host) }
+        guard event.kind == .managerTurn ? manager.dueAt == time : manager.store.complete() else { return }
+        manager.dueAt = .max
+        guard !manager.isStopped else { return }
+        guard host.asleepUntil <= time else { return scheduleManager(host, at: host.asleepUntil) }
+        let next = host.clock.worldTime(of: manager.loop.turn())
+        if manager.loop.ownsRecordArea { manager.store.start() }
+        scheduleManager(
+            host,
+            at: time < managersBusyUntil ? max(next, time + 1) : time + World.idlePause.nanoseconds
+        )
+    }
+
+    /// Something changed, so all managers run at their own pace until each has read the record.
+    func wakeManagers() {
+        guard hasManagers else { return }
+        let poll = ManagerLoop.pollInterval
+        managersBusyUntil = time + (settings.timing.recordReadInterval + poll).nanoseconds
+        for host in hosts + clones where (host.manager?.dueAt ?? 0) > time + poll.nanoseconds {
+            scheduleManager(host, at: time + managerRandom.span(.zero, poll).nanoseconds)
+        }
+    }
+
+    private func scheduleManager(_ host: SimulatedHost, at instant: Int64) {
+        guard let manager = host.manager, instant < manager.dueAt else { return }
+        manager.dueAt = instant
+        queue.schedule(.managerTurn, at: instant, host: host.place, run: host.managerRun)
+    }
+
+    /// What the daemon believes, from its manager's reports and from the guests' cgroup.
+    func mayRunGuests(_ host: SimulatedHost) -> Bool {
+        host.guests != 0 || host.run?.guestLedger.mayRun == true
+    }
+
+    /// Kills all guests of a host, without its manager.
+    func killGuests(_ host: SimulatedHost) {
+        host.hypervisor?.killAll()
+        host.guests = 0
+    }
+}
