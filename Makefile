@@ -4,7 +4,7 @@ SHELL := /bin/bash
 .DEFAULT_GOAL := help
 
 # Where SwiftPM builds. Two checkouts of one tree at work need two.
-SCRATCH ?= .build
+export SCRATCH ?= .build
 # Where `make install` puts things. DESTDIR is put in front of every path, for packagers.
 PREFIX ?= /usr/local
 SYSCONFDIR ?= /etc
@@ -20,14 +20,14 @@ swift_build := swift build --scratch-path $(SCRATCH)
 release_build := $(swift_build) -c release --static-swift-stdlib
 binaries = $(SCRATCH)/release
 
-.PHONY: help deps build debug demo test test-libvirt mutants exhaust lint format storm bench matrix swarm test-vm install uninstall clean
+.PHONY: help deps build debug demo test test-all test-libvirt mutants exhaust lint format storm bench matrix swarm test-vm install uninstall clean
 
 help:  ## Say what each target does
-	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | expand -t 12
+	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | expand -t 14
 	@echo
 	@echo "Settings: SCRATCH=$(SCRATCH) PREFIX=$(PREFIX) SYSCONFDIR=$(SYSCONFDIR) DESTDIR=$(DESTDIR) FAULTS=$(FAULTS) SEED=$(SEED)"
 
-deps:  ## Install the Debian packages that are missing (apt, with sudo where not root)
+deps:  ## Install the missing Debian packages for the build and the lab (apt, with sudo where not root)
 	@scripts/install-deps.sh
 
 build: deps  ## Build everything for release
@@ -36,16 +36,22 @@ build: deps  ## Build everything for release
 debug: deps  ## Build everything for debugging, with the tests
 	$(swift_build) --build-tests
 
-demo: build  ## Pull the plug, the storage cable and the network cable of a pool on this machine
-	@scripts/demo.sh $(binaries)
+demo: deps  ## Pull the plug, the storage cable and the network cable of a pool on this machine
+	@scripts/demo.sh
 
-test: deps  ## Run every test that this machine can run, and say which it cannot
-	@scripts/test.sh $(SCRATCH)
+test: deps  ## Run the unit tests, a short swarm and one storm in the lab
+	@scripts/test.sh
 
-test-libvirt: deps  ## Test the libvirt driver on real libvirtds with emulated machines, in trouble as well (root)
-	swift test --scratch-path $(SCRATCH)-test -c release -Xswiftc -enable-testing --no-parallel --filter HypervisorLibvirtTests
+test-all: test  ## Run the long tests as well: real servers, libvirt, real kernels, searches, mutants
+	@scripts/install-deps.sh --servers
+	@scripts/test-more.sh
+
+test-libvirt:  ## Test the libvirt driver on real libvirtds with QEMU guests, also under faults (root)
+	@scripts/install-deps.sh --servers
+	scripts/quick.sh test --no-parallel --filter HypervisorLibvirtTests
 
 test-vm: build  ## Prove fencing on real kernels in virtual machines, and the units under systemd (root)
+	@scripts/install-deps.sh --servers
 	@scripts/test-vm.sh $(binaries)
 
 mutants: deps  ## Break the protocol on purpose, one clause at a time, and see that the proof notices
@@ -79,4 +85,4 @@ uninstall:  ## Remove what make install installed; configuration, keys and state
 	@scripts/install.sh uninstall $(binaries) "$(DESTDIR)" "$(PREFIX)" "$(SYSCONFDIR)"
 
 clean:  ## Remove everything that was built
-	rm -rf $(SCRATCH) $(SCRATCH)-test $(SCRATCH)-mutants
+	rm -rf $(SCRATCH) $(SCRATCH)-quick $(SCRATCH)-mutants

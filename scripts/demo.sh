@@ -1,8 +1,7 @@
 #!/usr/bin/env bash
-# Plays the demo: pulls the plug, the storage cable and the network cable of a pool on this machine.
+# Builds and plays the demo: pulls the plug, the storage cable and the network cable of a pool on this machine.
 #
-# usage: scripts/demo.sh BINARIES      (make demo)
-#   BINARIES   the folder with the release build
+# usage: scripts/demo.sh      (make demo)
 #
 # As root each host is a network namespace with links to pull; else the pool lives on loopback addresses.
 # Exit status: that of the demo: not 0 when a guest ran twice or did not come back.
@@ -10,9 +9,12 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 . scripts/lab-access.sh
 
-binaries=${1:?usage: scripts/demo.sh BINARIES}
-lab=$binaries/holdfast-lab
-[ -x "$lab" ] || { echo "demo: no $lab; run 'make build' first" >&2; exit 2; }
+products=(holdfast-manager holdfastd holdfast holdfast-lab holdfast-lab-host holdfast-lab-guest holdfast-lab-clock)
+for index in "${!products[@]}"; do
+    echo "demo: building ${products[index]} ($((index + 1)) of ${#products[@]}, $SECONDS s elapsed)"
+    scripts/quick.sh build --product "${products[index]}"
+done
+lab=${SCRATCH:-.build}-quick/release/holdfast-lab
 
 mode=netns
 if reason=$(lab_obstacle); then

@@ -1,19 +1,22 @@
 #!/usr/bin/env bash
 # Installs the Debian packages that building, testing and the lab need, and only those that are missing.
 #
-# usage: scripts/install-deps.sh [--check]
+# usage: scripts/install-deps.sh [--servers] [--check]
+#   --servers also the iSCSI and NFS servers, libvirtd and QEMU, for the long tests
 #   --check   say what is missing and install nothing; exit status 1 when something is
 #
 # Exit status: 0 everything is there; 1 something is missing; 2 this machine is not one that the script knows.
 set -euo pipefail
 
-# What the build links against, then what tests and lab run.
+# The libraries of the build, then the tools of the lab.
 packages=(
-    pkg-config libssl-dev libsystemd-dev libfuse3-dev libiscsi-dev libnfs-dev
-    fuse3 nftables iproute2 procps util-linux make git tgt
-    nfs-ganesha nfs-ganesha-vfs rpcbind
-    libvirt-dev libvirt-daemon libvirt-daemon-driver-qemu libvirt-clients qemu-system-x86
+    pkg-config libssl-dev libfuse3-dev libiscsi-dev libnfs-dev libvirt-dev
+    fuse3 nftables iproute2 procps util-linux make git
 )
+if [ "${1:-}" = --servers ]; then
+    packages+=(tgt nfs-ganesha nfs-ganesha-vfs rpcbind libvirt-daemon libvirt-daemon-driver-qemu libvirt-clients qemu-system-x86)
+    shift
+fi
 swift_needed="6.2"
 
 say() { printf '%s\n' "deps: $*"; }

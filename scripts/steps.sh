@@ -1,71 +1,71 @@
-# Runs the steps of a check one after the other, says what each came to, and sums up. Sourced by test.sh and .ci/run.
+# Runs the steps of a test, shows the progress and prints a summary. The test scripts and .ci/run source this file.
 #
-# A step that fails does not stop the later ones: a run shows everything that is wrong. `finish` gives the exit status.
+# Add steps with `step`, then call `finish`. A failed step does not stop the later ones, so one run shows every failure.
+# HOLDFAST_TEST_UNTIL (seconds since 1970) skips each step whose time limit would end later than that.
+# HOLDFAST_TEST_ONLY (a regular expression) selects steps by name.
 
-steps_report=()
-steps_failed=0
+steps_names=() steps_minutes=() steps_commands=() steps_report=()
 
-# judge NAME BEGAN STATUS: keeps the verdict on what began then and ended with this status.
-judge() {
-    if [ "$3" -eq 0 ]; then
-        steps_report+=("passed   $1 ($((SECONDS - $2)) s)")
-    else
-        steps_report+=("FAILED   $1 (exit status $3 after $((SECONDS - $2)) s)")
-        steps_failed=$((steps_failed + 1))
-    fi
-}
-
-# step NAME COMMAND [ARGUMENT...]: runs the command and keeps its verdict.
+# step MINUTES NAME COMMAND [ARGUMENT...]: adds a step. It fails when it takes longer than MINUTES.
+# The command exits with status 75 when it cannot run on this machine, after it has printed the reason.
 step() {
-    local name=$1 began=$SECONDS status=0
-    shift
-    printf '\n=== %s: %s\n' "$name" "$*"
-    "$@" || status=$?
-    judge "$name" "$began" "$status"
+    [[ $2 =~ ${HOLDFAST_TEST_ONLY:-} ]] || return 0
+    steps_minutes+=("$1") steps_names+=("$2") steps_commands+=("$(printf '%q ' "${@:3}")")
 }
 
-# step_or_skip NAME COMMAND [ARGUMENT...]: the same for a command that ends with 75 where it cannot be tried here, and says
-# why on its last line.
-step_or_skip() {
-    local name=$1 began=$SECONDS status output
-    shift
-    printf '\n=== %s: %s\n' "$name" "$*"
-    output=$(mktemp)
-    "$@" 2>&1 | tee "$output"
-    status=${PIPESTATUS[0]}
-    if [ "$status" -eq 75 ]; then skip "$name" "$(tail -n 1 "$output")"; else judge "$name" "$began" "$status"; fi
-    rm -f "$output"
-}
+# skip NAME REASON: records that a step does not run, and why.
+skip() { steps_report+=("skipped  $1: $2"); }
 
-# minutes_for MINUTES NAME: whether so many minutes are left until HOLDFAST_TEST_UNTIL (seconds since 1970; unset: no
-# limit); else the step is kept as skipped. MINUTES is what it takes on a slow machine.
-minutes_for() {
-    local left=$(((${HOLDFAST_TEST_UNTIL:-9999999999} - $(date +%s)) / 60))
-    [ "$left" -ge "$1" ] || { skip "$2" "it can take $1 minutes, and this run has $left left"; return 1; }
-}
-
-# once_more_if_late COMMAND [ARGUMENT...]: for commands of holdfast-lab. Status 2 says that something did not come in
-# time, which a busy machine can cause: the command is tried once more. Any other failure, above all a machine that ran
-# twice (1), stays one: whatever ends a lab, its checker is asked before the status is chosen.
+# once_more_if_late COMMAND [ARGUMENT...]: repeats a lab command that exits with status 2 (a timeout), which a busy
+# machine can cause. The lab always asks its checker first, so a VM that ran twice gives status 1 and is never repeated.
 once_more_if_late() {
     local status=0
     "$@" || status=$?
     [ "$status" -eq 2 ] || return "$status"
-    printf '\n--- something did not come in time (load %s); once more: %s\n' "$(cut -d' ' -f1-3 /proc/loadavg)" "$*"
+    printf '\n--- timed out at load %s; trying once more: %s\n' "$(cut -d' ' -f1-3 /proc/loadavg)" "$*"
     "$@"
 }
+export -f once_more_if_late
 
-# skip NAME REASON: keeps that a step was not run, and why.
-skip() {
-    printf '\n=== %s: skipped: %s\n' "$1" "$2"
-    steps_report+=("skipped  $1: $2")
+steps_progress() {
+    printf '=== [step %d of %d, %d:%02d elapsed] %s%s\n' \
+        $(($1 + 1)) "${#steps_names[@]}" $((SECONDS / 60)) $((SECONDS % 60)) "${2:-}" "${steps_names[$1]}"
 }
 
-# finish: prints the summary; exit status 1 when any step failed.
+# steps_run INDEX: runs one step and prints a progress line every 30 s. Returns the step's exit status.
+steps_run() {
+    local pid next=$((SECONDS + 30))
+    steps_progress "$1"
+    timeout --kill-after=20 "${steps_minutes[$1]}m" bash -c "${steps_commands[$1]}" </dev/null &
+    pid=$!
+    # `timeout` has a process group of its own, which Ctrl-C does not reach.
+    trap 'kill "$pid"; wait "$pid"; exit 130' INT TERM
+    while kill -0 "$pid" 2>/dev/null; do
+        sleep 0.2
+        [ "$SECONDS" -lt "$next" ] || { steps_progress "$1" "still running: "; next=$((SECONDS + 30)); }
+    done
+    wait "$pid"
+}
+
+# finish: runs the steps, prints the summary and exits; with status 1 when a step failed.
 finish() {
-    printf '\n--- summary\n'
+    local index name minutes left began status passed=0 failed=0
+    for index in "${!steps_names[@]}"; do
+        name=${steps_names[index]} minutes=${steps_minutes[index]} began=$SECONDS status=0
+        left=$(((${HOLDFAST_TEST_UNTIL:-9999999999} - $(date +%s)) / 60))
+        if [ "$left" -lt "$minutes" ]; then
+            skip "$name" "it can take $minutes minutes, and this run has $left left; run it by hand"
+            continue
+        fi
+        steps_run "$index" || status=$?
+        case $status in
+        0) steps_report+=("passed   $name ($((SECONDS - began)) s)") passed=$((passed + 1)) ;;
+        75) skip "$name" "it cannot run on this machine; its output above says why" ;;
+        *) steps_report+=("FAILED   $name (exit status $status after $((SECONDS - began)) s)") failed=$((failed + 1)) ;;
+        esac
+    done
+    printf '\n--- summary after %d s\n' "$SECONDS"
     printf '%s\n' "${steps_report[@]}"
-    [ "$steps_failed" -eq 0 ] || { printf '%s failed\n' "$steps_failed"; exit 1; }
-    printf 'nothing failed\n'
-    exit 0
+    printf 'steps: %d passed, %d failed, %d skipped\n' "$passed" "$failed" $((${#steps_report[@]} - passed - failed))
+    exit $((failed > 0))
 }

@@ -39,11 +39,11 @@ if [ "$(id -u)" -ne 0 ]; then
     skip "virtual machines" "they need root, for their disks and their network namespace"
     finish
 fi
-step "what the machines need" scripts/install-vm-deps.sh
-step_or_skip "softdog, cloud kernel, statefile on iSCSI" "$lab" vm "${slow[@]}" --id vmcloud --statefile iscsi
-step_or_skip "i6300esb card, full kernel, statefile on NFS" "$lab" vm "${slow[@]}" \
+step 60 "what the machines need" scripts/install-vm-deps.sh
+step 60 "softdog, cloud kernel, statefile on iSCSI" "$lab" vm "${slow[@]}" --id vmcloud --statefile iscsi
+step 60 "i6300esb card, full kernel, statefile on NFS" "$lab" vm "${slow[@]}" \
     --id vmcard --statefile nfs --kernel full --hosts 2 \
     --trial sysrq --trial daemon-stopped --trial cpu-starved --trial kernel-panic --trial watchdog-test
-step_or_skip "a watchdog that cannot be stopped" "$lab" vm "${slow[@]}" --id vmnowayout --hosts 2 --nowayout
-step "units under systemd" scripts/systemd-test.sh "$binaries"
+step 60 "a watchdog that cannot be stopped" "$lab" vm "${slow[@]}" --id vmnowayout --hosts 2 --nowayout
+step 60 "units under systemd" scripts/systemd-test.sh "$binaries"
 finish

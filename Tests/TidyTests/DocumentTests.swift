@@ -41,16 +41,35 @@ struct DocumentTests {
     func namedFilesExist() throws {
         let manager = FileManager.default
         let root = SourceTree.root
+        let paths = try (SourceTree.files(in: "Sources") + SourceTree.files(in: "Tests")).map(\.path)
         for document in ["docs/PROTOCOL.md", "docs/ARCHITECTURE.md", "docs/TIMING.md"] {
             let text = try SourceTree.text(of: document)
             for word in text.split(whereSeparator: { " `|(),\n".contains($0) }) {
                 if word.hasPrefix("Sources/") || word.hasPrefix("Tests/") {
                     #expect(manager.fileExists(atPath: "\(root)/\(word)"), "\(document) names \(word)")
                 } else if word.hasSuffix(".swift"), word.contains("/") {
-                    let found = ["Sources", "Tests"].contains {
-                        manager.fileExists(atPath: "\(root)/\($0)/\(word)")
-                    }
+                    let found = paths.contains { $0.hasSuffix("/" + word) }
                     #expect(found, "\(document) names \(word)")
+                }
+            }
+        }
+    }
+
+    @Test("every document, script or source file that a comment names exists")
+    func filesInCommentsExist() throws {
+        var paths = try FileManager.default.contentsOfDirectory(atPath: SourceTree.root).map { "/" + $0 }
+        for folder in ["docs", "scripts", "scenarios", "Benchmarks", "Sources", "Tests"] {
+            paths += try FileManager.default.subpathsOfDirectory(atPath: "\(SourceTree.root)/\(folder)").map {
+                "/\(folder)/\($0)"
+            }
+        }
+        for file in try SourceTree.files(in: "Sources") + SourceTree.files(in: "Tests") {
+            for line in file.lines where line.drop(while: { $0 == " " }).hasPrefix("//") {
+                for var word in line.split(whereSeparator: { " `'\"(),;:[]".contains($0) }) {
+                    if word.hasSuffix(".") { word.removeLast() }
+                    guard [".md", ".swift", ".sh"].contains(where: word.hasSuffix) else { continue }
+                    let exists = paths.contains { $0.hasSuffix("/" + word) }
+                    #expect(exists, "\(file.path) names \(word)")
                 }
             }
         }
@@ -61,8 +80,9 @@ struct DocumentTests {
         let text = try SourceTree.text(of: "Sources/Programs/holdfast/Version.swift")
         let version = try #require(text.split(separator: "\"").dropFirst().first)
         let files = [
-            "holdfastd/HoldfastVersion", "holdfast-manager/Main", "holdfast-sim/Version",
-            "holdfast-lab/Version",
+            "Programs/holdfastd/HoldfastVersion", "Programs/holdfast-manager/Main",
+            "Proof/holdfast-sim/Version",
+            "Lab/holdfast-lab/Version",
         ]
         for file in files {
             let text = try SourceTree.text(of: "Sources/\(file).swift")

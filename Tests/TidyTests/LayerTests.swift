@@ -11,6 +11,24 @@ struct LayerTests {
         }
     }
 
+    @Test("Sources/Core holds only layers 0 to 2")
+    func coreIsPure() throws {
+        for file in try SourceTree.files(in: "Sources") where file.path.hasPrefix("Sources/Core/") {
+            #expect((Layers.level[file.target] ?? 9) <= 2, "\(file.path)")
+        }
+    }
+
+    @Test("the command line and the lab do not link the manager")
+    func managerStaysInItsProgram() throws {
+        for file in try SourceTree.files(in: "Sources")
+        where file.imports.contains(where: { $0.module.hasPrefix("Manager") }) {
+            #expect(
+                ["ManagerRuntime", "holdfast-manager", "Simulator"].contains(file.target),
+                "\(file.path)"
+            )
+        }
+    }
+
     @Test("a target imports only from its own layer and below")
     func importsGoDown() throws {
         for file in try SourceTree.files(in: "Sources") {

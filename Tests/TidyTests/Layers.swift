@@ -5,14 +5,15 @@ enum Layers {
         "PoolModel": 0,
         "ByteFormat": 1, "HeartbeatWire": 1, "StatefileLayout": 1, "LivesetEngine": 1, "FailoverPlanner": 1,
         "FlightFormat": 1, "DomainXML": 1,
-        "NodeRuntime": 2,
+        "HypervisorAPI": 1, "AdminProtocol": 1, "DaemonRules": 1,
+        "NodeRuntime": 2, "ManagerCore": 2,
         "LinuxPlatform": 3, "MessageAuthentication": 3, "StatefileMedium": 3, "StatefileBlock": 3,
         "LibvirtClient": 3, "StatefileISCSI": 3, "StatefileNFS": 3, "StatefileTransports": 3,
         "Simulator": 3, "SimulatorScenarios": 3, "SimulatorProof": 3, "Explorer": 3, "RuntimeFakes": 3,
-        "LabPlatform": 3, "LocalServices": 3,
-        "DaemonConfig": 4, "JournalLog": 4, "AdminProtocol": 4, "HypervisorAPI": 4, "HypervisorProcess": 4,
+        "LabPlatform": 3,
+        "DaemonConfig": 4, "JournalLog": 4, "AdminSocket": 4, "HypervisorProcess": 4,
         "HypervisorContract": 4, "FlightReplay": 4,
-        "HypervisorLibvirt": 4, "HypervisorXAPI": 4, "ControlPlane": 4, "LabWorld": 4, "ClusterStack": 4,
+        "HypervisorLibvirt": 4, "HypervisorXAPI": 4, "ManagerRuntime": 4, "LabWorld": 4, "ClusterStack": 4,
         "holdfastd": 5, "holdfast-manager": 5, "holdfast": 5, "holdfast-lab": 5, "holdfast-sim": 5,
         "holdfast-cluster-stack": 5, "holdfast-alloc-check": 5,
         "holdfast-silence-check": 5, "holdfast-lab-host": 5, "holdfast-lab-guest": 5,
@@ -20,14 +21,14 @@ enum Layers {
 
     /// Folders below `Sources` that hold C or module maps.
     static let cModules: Set<String> = [
-        "CLinux", "CLab", "CLocalServices", "CAllocationCount", "CCrypto", "CSystemd", "CFuse", "CISCSI",
+        "CLinux", "CLab", "CAllocationCount", "CCrypto", "CSystemd", "CFuse", "CISCSI",
         "CNFS", "CLibvirt",
     ]
 
     /// The one Swift target that may import each C library.
     static let owner: [String: String] = [
         "CCrypto": "MessageAuthentication", "CSystemd": "JournalLog", "CFuse": "LabPlatform",
-        "CLab": "LabPlatform", "CLocalServices": "LocalServices", "CAllocationCount": "holdfast-alloc-check",
+        "CLab": "LabPlatform", "CAllocationCount": "holdfast-alloc-check",
         "CISCSI": "StatefileISCSI", "CNFS": "StatefileNFS", "CLibvirt": "LibvirtClient",
     ]
 

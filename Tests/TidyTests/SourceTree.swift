@@ -1,8 +1,9 @@
 import FoundationEssentials
+import Synchronization
 
 /// One file of the source tree.
 struct SourceFile {
-    /// The target that it belongs to: the folder below `Sources` or `Tests`.
+    /// The target that it belongs to: the second folder below `Sources` or `Tests`.
     let target: String
     /// The path from the package's root.
     let path: String
@@ -66,12 +67,24 @@ enum SourceTree {
 
     /// Every source file below `folder`, in the order of the paths.
     static func files(in folder: String, suffixes: [String] = [".swift"]) throws -> [SourceFile] {
+        try cache.withLock { cache in
+            let key = [folder] + suffixes
+            let files = try cache[key] ?? read(folder, suffixes)
+            cache[key] = files
+            return files
+        }
+    }
+
+    private static let cache = Mutex<[[String]: [SourceFile]]>([:])
+
+    private static func read(_ folder: String, _ suffixes: [String]) throws -> [SourceFile] {
         let base = root + "/" + folder + "/"
         let names = try FileManager.default.subpathsOfDirectory(atPath: base).sorted()
         return try names.filter { name in suffixes.contains { name.hasSuffix($0) } }.map { name in
             let path = folder + "/" + name
             let text = try text(of: path)
-            let target = String(name.split(separator: "/").first ?? "")
+            let parts = name.split(separator: "/")
+            let target = String(parts[parts.count > 2 ? 1 : 0])
             let code = name.hasSuffix(".swift") ? CodeText.of(text) : text
             return SourceFile(target: target, path: path, text: text, code: code)
         }

@@ -55,40 +55,6 @@ extension Engine {
         return record.isHeard(at: now, timing) && record.newest.number == adopted.entries[host].number
     }
 
-    private mutating func judgePartition(now: MonotonicInstant) -> PartitionVerdict {
-        var picture = PartitionRule.Picture()
-        picture.members = members
-        picture.master = adopted.master
-        for host in members {
-            if host == own {
-                picture.hosts[own] = PartitionHost(netOK: health.isPublishedOK, weight: settings.weight)
-                picture.live.insert(own)
-                for other in members where other != own && hearsMember(other, at: now) {
-                    picture.hears[own].insert(other)
-                }
-                continue
-            }
-            let record = peers[host.row]
-            picture.hosts[host] = PartitionHost(netOK: record.slot.netOK, weight: record.slot.weight)
-            let isPresent = record.slot.incarnation.number == adopted.entries[host].number
-            guard isPresent, isStorageLive(host, at: now) else { continue }
-            picture.live.insert(host)
-            picture.oldestRow = min(picture.oldestRow, record.freshAt)
-            if record.slot.hold { picture.someoneHolds = true }
-            let hears = record.slot.hears
-            for other in members where other != host && hears[other] == adopted.entries[other].number {
-                picture.hears[host].insert(other)
-            }
-        }
-        return partition.judge(
-            &picture,
-            policy: settings.onEvenPartition,
-            timing: timing,
-            now: now,
-            mutation
-        )
-    }
-
     /// The next view with all needed changes; nil if there are none.
     private mutating func desiredView(_ verdict: PartitionVerdict, now: MonotonicInstant) -> Desire? {
         var view = nextView()

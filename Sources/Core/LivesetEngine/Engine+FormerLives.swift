@@ -148,8 +148,8 @@ extension Engine {
 
     /// Whether the earlier life may hold a lease although its row does not change ([INC-2]).
     ///
-    /// It can live on vouches, or on [LEASE-A] while no member reaches the statefile. Only another member that
-    /// writes its slot, and does not hear that life, rules both out.
+    /// It can live on vouches, or on [LEASE-A] while no member reaches the statefile. Only another member
+    /// that writes its slot, and does not hear that life, rules both out.
     private func mayLiveWithoutStorage(_ former: Slot, _ newest: IncarnationNumber, now: MonotonicInstant)
         -> Bool
     {

@@ -40,6 +40,9 @@ struct PartitionRule: BitwiseCopyable {
     /// The clauses reached so far.
     private(set) var reached = ClauseSet()
 
+    /// No hold is in force, and no lost connection is being watched.
+    var isIdle: Bool { !isHolding && firstLossAt == nil }
+
     /// Forgets the hold and the hear-graph, but keeps the reached clauses.
     mutating func reset() {
         let passed = reached

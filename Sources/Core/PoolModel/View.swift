@@ -119,6 +119,7 @@ public struct View: BitwiseCopyable, Equatable, Sendable {
     /// Whether this incarnation number of `host` is a member.
     @inline(__always)
     public func includes(_ host: HostIndex, _ number: IncarnationNumber) -> Bool {
-        entries[host].standing == .member && entries[host].number == number
+        let entry = entries[host]
+        return entry.standing == .member && entry.number == number
     }
 }

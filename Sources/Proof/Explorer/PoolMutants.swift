@@ -1,7 +1,6 @@
-import PoolModel
-
 #if HOLDFAST_MUTANTS
-    package import LivesetEngine
+    import LivesetEngine
+    package import PoolModel
 
     /// Runs the bounded search of whole engines against mutants (docs/MUTANTS.md).
     package enum PoolMutants {

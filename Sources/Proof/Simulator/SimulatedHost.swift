@@ -103,6 +103,8 @@ final class SimulatedHost {
     var asleepUntil: Int64 = 0
     /// A daemon on this machine has taken a number at some time.
     var hasHadNumber = false
+    /// When the last event of this machine was noted, in nanoseconds of the world.
+    var announcedAt: Int64 = 0
     var selfFencesInRow: UInt8 = 0
     var triggers: [Interruption] = []
 

@@ -1,6 +1,7 @@
 import AdminProtocol
 import HeartbeatWire
 package import LivesetEngine
+import ManagerCore
 package import PoolModel
 import RuntimeFakes
 import StatefileLayout
@@ -32,7 +33,9 @@ package final class World {
     let heartbeatCodec: HeartbeatCodec
     var oracle: OracleMemory
     let hostNames: [String]
-    /// The protected VMs. A world without any has no managers.
+    /// The protected VMs.
+    ///
+    /// A world without any has no managers.
     let vmNames: [String]
     /// Managers have their own random numbers, so that they do not shift those of the engines.
     var managerRandom: SeededRandom
@@ -206,6 +209,7 @@ package final class World {
 
     /// Adds a host's event to the trace; only `World+Clones.swift` logs events of clones.
     func note(_ what: Happening, on host: SimulatedHost) {
+        host.announcedAt = time
         switch what {
         case .started, .phaseChanged, .viewAdopted, .certified, .mastership, .storageBack: wakeManagers()
         default: break

@@ -3,6 +3,7 @@ import Explorer
 import FoundationEssentials
 import Glibc
 import LivesetEngine
+import PoolModel
 
 /// Searches all interleavings within bounds and prints what was seen.
 struct Exhaust: ParsableCommand {

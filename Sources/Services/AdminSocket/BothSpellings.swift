@@ -1,6 +1,7 @@
 import FoundationEssentials
 
-/// A value as JSON in which each renamed key also appears in its former spelling, so that scripts keep working.
+/// A value as JSON in which each renamed key also appears in its former spelling, so that scripts keep
+/// working.
 ///
 /// An object with such keys lists them under `deprecatedKeys`, each with its replacement.
 package struct BothSpellings: Encodable {

@@ -1,6 +1,8 @@
 package import FoundationEssentials
 
-/// JSON keys that were renamed. CHANGELOG.md has the same table.
+/// JSON keys that were renamed.
+///
+/// CHANGELOG.md has the same table.
 ///
 /// The pool record keeps the former keys on the statefile, so that managers of two versions can share a pool.
 package enum FormerKeys {

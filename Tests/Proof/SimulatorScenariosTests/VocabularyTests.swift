@@ -42,7 +42,7 @@ struct VocabularyTests {
         let players = try Self.players()
         for file in ["Faults", "NetworkFaults", "DiskFaults", "HostFaults"] {
             let names = try Self.names(
-                after: "public func ",
+                after: "package func ",
                 in: "Sources/Proof/Simulator/World+\(file).swift"
             )
             try #require(names.count > 5, "World+\(file).swift")
@@ -58,7 +58,7 @@ struct VocabularyTests {
         let players = try Self.players()
         let path = "Sources/Proof/Simulator/WorldSettings.swift"
         let own: Set = ["seed", "hostCount", "timing", "storage", "network", "hosts", "tracesChatter"]
-        let names = try Self.names(after: "public var ", in: path).subtracting(own)
+        let names = try Self.names(after: "package var ", in: path).subtracting(own)
         try #require(names.count > 20)
         for name in names { #expect(players.contains(".\(name) = "), "\(name) has no sentence") }
     }
@@ -66,7 +66,7 @@ struct VocabularyTests {
     @Test("each moment at which a fault may strike has a word")
     func moments() throws {
         let text = try ScenarioFolder.text(of: "Sources/Proof/Simulator/Interruption.swift")
-        let enumeration = text.split(separator: "public enum Act").first.map(String.init) ?? ""
+        let enumeration = text.split(separator: "package enum Act").first.map(String.init) ?? ""
         let moments = enumeration.split(separator: "\n").compactMap { line -> String? in
             let words = line.drop { $0 == " " }
             return words.hasPrefix("case ") ? String(words.dropFirst(5).prefix { $0.isLetter }) : nil

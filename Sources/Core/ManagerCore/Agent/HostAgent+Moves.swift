@@ -1,5 +1,6 @@
 import AdminProtocol
 import HypervisorAPI
+import PoolModel
 
 extension HostAgent {
     /// What to do about an incoming guest, or one that another host has prepared for.

@@ -1,5 +1,6 @@
 import AdminProtocol
 import HypervisorAPI
+import PoolModel
 
 /// Unmanaged guests, for which the master creates a start order afterwards.
 extension HostAgent {

@@ -63,7 +63,8 @@ extension RestartDecider {
             startOrder.isRunning || startOrder.arrival != nil
         else { return }
         let text =
-            "its host \(transaction.name(startOrder.host)) is lost and it is not protected: it stays off until it is started"
+            "its host \(transaction.name(startOrder.host)) is lost and it is not protected:"
+            + " it stays off until it is started"
         leaveOff(vm, text, &transaction)
     }
 

@@ -1,7 +1,9 @@
 package import AdminProtocol
 package import PoolModel
 
-/// The clocks and probes of the host that a manager runs on. No call blocks.
+/// The clocks and probes of the host that a manager runs on.
+///
+/// No call blocks.
 package protocol HostPort {
     func now() -> MonotonicInstant
     /// Seconds since 1970. They are shown to people and decide nothing.

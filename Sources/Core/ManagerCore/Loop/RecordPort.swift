@@ -1,12 +1,20 @@
 package import PoolModel
 
-/// The record areas on the statefile. No call blocks; results arrive as events.
+/// The record areas on the statefile.
+///
+/// No call blocks; results arrive as events.
 package protocol RecordPort: AnyObject {
-    /// Asks for a reading of all areas. Its event carries `number`.
+    /// Asks for a reading of all areas.
+    ///
+    /// Its event carries `number`.
     func read(_ number: UInt64)
-    /// Asks for a write of this host's area. At most one write is in flight.
+    /// Asks for a write of this host's area.
+    ///
+    /// At most one write is in flight.
     func write(_ payload: RecordPayload)
-    /// Opens the areas on another statefile. Returns false when the address is invalid.
+    /// Opens the areas on another statefile.
+    ///
+    /// Returns false when the address is invalid.
     func move(to address: String) -> Bool
     /// The events since the last call, in order.
     func takeEvents() -> [RecordEvent]

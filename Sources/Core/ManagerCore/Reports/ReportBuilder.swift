@@ -81,7 +81,8 @@ package struct ReportBuilder {
                     entry.release?.text ?? startOrder.cause.rawValue
                 }
             sentences.append(
-                "\(name(startOrder.host)) was chosen by order \(startOrder.orderID) at \(time(startOrder.wallSeconds)): \(cause)"
+                "\(name(startOrder.host)) was chosen by order \(startOrder.orderID)"
+                    + " at \(time(startOrder.wallSeconds)): \(cause)"
             )
         } else if let release = entry.release {
             sentences.append("before that: \(release.text)")

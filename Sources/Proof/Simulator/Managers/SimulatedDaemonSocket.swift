@@ -6,11 +6,13 @@ import ManagerCore
 import NodeRuntime
 import PoolModel
 
-/// The control socket of a simulated daemon. It answers by the shipped `DaemonRules`.
+/// The control socket of a simulated daemon.
+///
+/// It answers by the shipped `DaemonRules`.
 final class SimulatedDaemonSocket: DaemonPort {
     private unowned let world: World
     private unowned let host: SimulatedHost
-    private var published: (run: UInt32, liveset: LivesetSnapshot)?
+    private var published: (run: UInt32, at: Int64, liveset: LivesetSnapshot)?
 
     init(of host: SimulatedHost, in world: World) { (self.host, self.world) = (host, world) }
 
@@ -22,13 +24,17 @@ final class SimulatedDaemonSocket: DaemonPort {
     }
 
     func liveset() throws(DaemonTrouble) -> LivesetSnapshot {
-        // While the engine's thread hangs, the socket's thread answers with the last published status.
-        if host.isFrozen(.engine), let published, published.run == host.runNumber { return published.liveset }
+        // Like the real socket, it answers with the last published status, also while the engine hangs.
+        if let published, published.run == host.runNumber,
+            published.at > max(host.announcedAt, world.time - 2_000_000_000) || host.isFrozen(.engine)
+        {
+            return published.liveset
+        }
         let run = try answeringRun()
         let liveset = LivesetSnapshot(
             LivesetReport(run.engineLoop.status(), hosts: world.hostNames, isFencing: run.isFencing)
         )
-        published = (host.runNumber, liveset)
+        published = (host.runNumber, world.time, liveset)
         return liveset
     }
 

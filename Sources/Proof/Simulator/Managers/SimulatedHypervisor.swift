@@ -1,7 +1,9 @@
 import HypervisorAPI
 import PoolModel
 
-/// The hypervisor of one boot of a host. Like libvirt, it works on its own and outlives the manager.
+/// The hypervisor of one boot of a host.
+///
+/// Like libvirt, it works on its own and outlives the manager.
 final class SimulatedHypervisor: HypervisorDriver {
     struct Domain {
         let vm: Int

@@ -2,12 +2,16 @@ import AdminProtocol
 import ManagerCore
 import PoolModel
 
-/// What the operator of a world wants. It outlives every manager.
+/// What the operator of a world wants.
+///
+/// It outlives every manager.
 struct OperatorWishes {
     /// Requests that are made once.
     var requests: [ManagerRequest.Kind] = []
     var maintenance = HostSet()
-    /// VMs that the operator has ever stopped. The operator starts each one again, and no others.
+    /// VMs that the operator has ever stopped.
+    ///
+    /// The operator starts each one again, and no others.
     var stopped: Set<String> = []
     var requestCount = 0
     var isRegistered = false
@@ -20,6 +24,8 @@ final class SimulatedOperator: OperatorPort {
     private unowned let world: World
     private unowned let host: SimulatedHost
     private var unanswered = 0
+    /// The operator waits for this before the first start, so that the VMs spread over all hosts.
+    private var haveAllReported = false
     private var nextLook = MonotonicInstant.distantPast
     /// The record that this host's manager acts on.
     private var record: PoolRecord?
@@ -29,13 +35,19 @@ final class SimulatedOperator: OperatorPort {
 
     func trial(now: MonotonicInstant) -> StatefileTrial? { nil }
     func settle(_ answer: ManagerCore.RequestAnswer) { unanswered -= 1 }
-    func publish(_ view: ManagerView) { record = view.core?.agent.record }
+    func publish(_ view: ManagerView) {
+        record = view.core?.agent.record
+        guard !world.wishes.isRegistered, let core = view.core, let liveset = view.liveset else { return }
+        haveAllReported =
+            liveset.poolState == .active
+            && liveset.members.keys.allSatisfy { core.payloads[$0]?.report.epoch == liveset.epoch }
+    }
 
     func takeInbox(most count: Int) -> [(request: ManagerRequest, at: MonotonicInstant)] {
         guard host.isActing, unanswered == 0, let record else { return [] }
         var kinds = world.wishes.requests
         world.wishes.requests = []
-        if host.now >= nextLook {
+        if host.now >= nextLook, haveAllReported || world.wishes.isRegistered {
             nextLook = host.now + .seconds(5)
             kinds += corrections(record)
         }

@@ -4,8 +4,9 @@ import PoolModel
 
 /// The storage thread of one manager run: one I/O at a time, over its host's storage path.
 ///
-/// Areas hold values instead of bytes. An area has several copies, so a torn write leaves the previous copy in
-/// force, and a late write counts only while its sequence is the highest. RecordMediumTests checks the bytes.
+/// Areas hold values instead of bytes. An area has several copies, so a torn write leaves the previous copy
+/// in force, and a late write counts only while its sequence is the highest. RecordMediumTests checks the
+/// bytes.
 final class SimulatedRecordStore: RecordPort {
     struct Write {
         let sequence: UInt64
@@ -58,7 +59,9 @@ final class SimulatedRecordStore: RecordPort {
         return events
     }
 
-    /// Gives up the I/O in flight. A write either tears, or lands later.
+    /// Gives up the I/O in flight.
+    ///
+    /// A write either tears, or lands later.
     func abandon() {
         guard case .write(let write) = job.take(),
             world.managerRandom.oneIn(world.settings.storage.lateWriteLandsOneIn)
@@ -69,7 +72,9 @@ final class SimulatedRecordStore: RecordPort {
         world.queue.schedule(.recordWriteLands, at: at, host: host.place)
     }
 
-    /// Completes the I/O in flight. Returns false when it has to wait.
+    /// Completes the I/O in flight.
+    ///
+    /// Returns false when it has to wait.
     func complete() -> Bool {
         guard let job else { return false }
         let manners = world.settings.storage
@@ -111,7 +116,9 @@ final class SimulatedRecordStore: RecordPort {
         return true
     }
 
-    /// The areas as they are now. Like `RecordMedium`, the store continues from the sequence that it reads.
+    /// The areas as they are now.
+    ///
+    /// Like `RecordMedium`, the store continues from the sequence that it reads.
     private func areas() -> [AreaContent] {
         let areas = world.disk(of: host).areas
         switch areas[host.index.row] {

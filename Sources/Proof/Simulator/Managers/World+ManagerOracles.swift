@@ -85,7 +85,8 @@ extension World {
 
     /// Why the VMs have not recovered; nil when each one runs or has a valid reason not to.
     ///
-    /// Every host has room for all VMs. So the only valid reason is the stated back-off after repeated failures.
+    /// Every host has room for all VMs. So the only valid reason is the stated back-off after repeated
+    /// failures.
     package var vmObjection: String? {
         guard hasManagers else { return nil }
         let record = newestRecord

@@ -10,7 +10,9 @@ final class ManagerRun {
     let store: SimulatedRecordStore
     /// When its next turn is due, in nanoseconds of the world.
     var dueAt = Int64.max
-    /// Its loop hangs. I/O in flight still completes.
+    /// Its loop hangs.
+    ///
+    /// I/O in flight still completes.
     var isStopped = false
 
     private struct Clocks: HostPort {
@@ -49,7 +51,9 @@ final class ManagerRun {
 
 /// The managers of a world that has VMs.
 extension World {
-    /// How long a manager sleeps while nothing changes. A slow host could delay it as much, and swarms run faster.
+    /// How long a manager sleeps while nothing changes.
+    ///
+    /// A slow host could delay it as much, and swarms run faster.
     private static let idlePause = TimeSpan.seconds(5)
 
     var hasManagers: Bool { !vmNames.isEmpty }

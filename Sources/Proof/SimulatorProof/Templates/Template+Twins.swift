@@ -95,7 +95,9 @@ extension Template {
         },
     ]
 
-    /// Host 0 runs guests without its storage. A clone watches its row, and then host 0 loses its network too.
+    /// Host 0 runs guests without its storage.
+    ///
+    /// A clone watches its row, and then host 0 loses its network too.
     private static func cloneOfHostWithoutStorage(
         _ name: String,
         _ summary: String,

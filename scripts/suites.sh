@@ -1,0 +1,10 @@
+# The test suites that `make test` leaves to `make test-all`, as regular expressions. Both scripts source this file.
+
+# These talk to real servers and have deadlines, so they run without the others.
+server_suites='StatefileISCSITests|StatefileNFSTests'
+libvirt_suites='HypervisorLibvirtTests'
+# These simulate or search for minutes.
+long_suites='ExplorerTests|SimulatorProofTests|SwarmScenarioTests'
+
+# A seed gives the same simulated run only if dictionaries keep their order.
+export SWIFT_DETERMINISTIC_HASHING=1
