@@ -255,6 +255,10 @@ extension Engine {
             for host in members where host != own && !peers[host.row].hasAdopted(adopted, host) {
                 return false
             }
+            // In an active pool, silence has to prove any host dead, even if its slot is lost later.
+            for host in view.removed where mayRunGuestsUnarmed(host, view.entries[host].number) {
+                return false
+            }
             view.state = .active
             return true
         }

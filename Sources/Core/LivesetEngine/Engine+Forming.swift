@@ -2,6 +2,15 @@ import PoolModel
 
 // Forming the first view of a pool, and the next one after a full outage ([JOIN-3], [JOIN-4]).
 extension Engine {
+    /// Whether a host may run VMs under `number` without a watchdog, so that its silence proves nothing.
+    ///
+    /// Its slot says so. An unreadable slot may have said so, unless the pool is active
+    /// (docs/decisions/0091).
+    func mayRunGuestsUnarmed(_ host: HostIndex, _ number: IncarnationNumber) -> Bool {
+        let isUnknown = known.state != .active && peers[host.row].verdict != .valid
+        return isUnknown || peers[host.row].runsGuestsUnarmed(number)
+    }
+
     /// Whether this host waits to be readmitted under its current number (docs/decisions/0039).
     ///
     /// Such a host runs VMs without a watchdog in a pool that is not enabled yet.

@@ -254,7 +254,7 @@ extension Engine {
             mark(.dead1Unguarded)
             return nil
         }
-        guard !record.runsGuestsUnarmed(entry.number) || mutation.unarmedExpires else {
+        guard !mayRunGuestsUnarmed(host, entry.number) || mutation.unarmedExpires else {
             mark(.dead1Unarmed)
             return nil
         }

@@ -43,7 +43,7 @@ struct SwarmTests {
     @Test("every kind of fault is drawn, by itself")
     func kinds() {
         var plan = Swarm.Plan(seed: 1, hosts: 3)
-        plan.faultTime = .seconds(200)
+        (plan.faultTime, plan.hasManagers) = (.seconds(200), true)
         for fault in SwarmFault.allCases {
             plan.without = Set(SwarmFault.allCases).subtracting([fault])
             // Keys are rotated in the worlds of some seeds only.
@@ -58,7 +58,9 @@ struct SwarmTests {
 
     @Test("no kind of fault alone breaks a promise", arguments: SwarmFault.allCases)
     func kindsAlone(fault: SwarmFault) {
-        var plan = Swarm.Plan(seed: UInt64(fault.rawValue) + 1, hosts: 3)
+        let index = SwarmFault.allCases.firstIndex(of: fault) ?? 0
+        var plan = Swarm.Plan(seed: UInt64(index) + 1, hosts: 3)
+        plan.hasManagers = SwarmFault.ofManagers.contains(fault)
         plan.without = Set(SwarmFault.allCases).subtracting([fault])
         let playback = Swarm.run(plan)
         #expect(playback.failure == nil, "\(playback.failure ?? "")")

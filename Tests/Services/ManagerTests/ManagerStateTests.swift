@@ -238,6 +238,26 @@ struct ManagerStateTests {
         core.learn(next, now: now + .seconds(21))
         #expect(core.silentHosts(now: now + .seconds(22)).isEmpty)
     }
+
+    @Test("a host rejoins when its maintenance was ended and forgotten while it was leaving")
+    func maintenanceEndsWhileLeaving() {
+        var pool = PoolFixture()
+        var agent = HostAgent(host: 0, boot: "b", previous: nil)
+        func actions(_ phase: String) -> [AgentAction] {
+            pool.liveset.phase = phase
+            agent.learn(pool.liveset)
+            agent.learn(pool.record)
+            return agent.actions([])
+        }
+        pool.record.maintenance = [Maintenance(host: 0, by: "anna", wallSeconds: 0)]
+        #expect(actions("member") == [.leave(by: "anna")])
+        pool.record.maintenance = nil
+        #expect(actions("leaving").isEmpty)
+        #expect(actions("left") == [.rejoin])
+        // A later leave is the operator's own.
+        #expect(actions("member").isEmpty)
+        #expect(actions("left").isEmpty)
+    }
 }
 
 extension PoolRecord {
@@ -252,4 +272,5 @@ extension PoolRecord {
         self = pool.record
         self.version = version
     }
+
 }

@@ -1,0 +1,60 @@
+import LivesetEngine
+import PoolModel
+import Simulator
+
+/// Situations for the manager's rules that random faults rarely reach.
+extension Template {
+    static let managers: [Template] = [
+        withVMs("removed-and-running", "a removed host runs its VMs until its watchdog resets it") { world in
+            world.setGuestStopProof(2, false)
+            world.breakSysrq(2)
+            world.strike(.stopManager, on: 2)
+            world.cutStorage(of: 2)
+            world.cutNetwork(of: 2)
+            world.run(for: .seconds(30))
+        },
+        withVMs("vms-for-a-new-life", "a host that was certified dead comes back and gets VMs again") {
+            world in
+            world.powerOff(2)
+            world.run(for: .seconds(20))
+            world.powerOn(2)
+            world.run(for: .seconds(30))
+            world.powerOff(1)
+            world.run(for: .seconds(20))
+        },
+        withVMs("unreported-start", "a host starts a VM and cannot report it; then the master changes") {
+            world in
+            world.changeStorage { $0.lateWriteLandsOneIn = 0 }
+            world.strike(.crashVM, on: 2)
+            world.run(atMost: .seconds(10)) { $0.areGuestsPlaced }
+            world.failStorage(of: 2)
+            world.request(.moveMaster(HostIndex(1)), of: 0)
+            world.run(for: .seconds(20))
+        },
+        withVMs("void-order", "a start order waits for libvirtd while the master changes") { world in
+            world.strike(.stopHypervisor, on: 2)
+            world.strike(.crashVM, on: 2)
+            world.run(for: .seconds(5))
+            world.request(.moveMaster(HostIndex(1)), of: 0)
+            world.run(for: .seconds(5))
+        },
+        withVMs("vm-crashes", "a VM crashes on a healthy host") { $0.strike(.crashVM, on: 2) },
+    ]
+
+    /// Plays `faults` on three hosts with six VMs, repairs everything, and expects every VM to run.
+    private static func withVMs(
+        _ name: String,
+        _ summary: String,
+        _ faults: @escaping @Sendable (World) -> Void
+    ) -> Template {
+        Template(name, summary) { stage in
+            guard let world = stage.pool(hosts: 3, .fast, { $0.hosts.guests = 6 }) else { return }
+            world.run(for: .seconds(10))
+            faults(world)
+            stage.mend(world)
+            world.run(for: .seconds(20))
+            stage.keeps(world)
+            stage.expect(world.areGuestsPlaced, "every VM runs", in: world)
+        }
+    }
+}
