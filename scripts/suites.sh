@@ -4,7 +4,8 @@
 server_suites='StatefileISCSITests|StatefileNFSTests'
 libvirt_suites='HypervisorLibvirtTests'
 # These simulate or search for minutes.
-long_suites='ExplorerTests|SimulatorProofTests|SwarmScenarioTests'
+long_suites='ExplorerTests|SimulatorProofTests|SwarmScenarioTests|NeverTwiceTests|FailureTimelineTests|MoveSearchTests'
+long_suites+='|ToleranceBruteForceTests|SimulatorScenariosTests.(DeadPeer|Player|Printer)Tests'
 
 # A seed gives the same simulated run only if dictionaries keep their order.
 export SWIFT_DETERMINISTIC_HASHING=1

@@ -91,7 +91,8 @@ struct FormerLifeTests {
     )
     func cloneBesideStoppedOriginal(seed: UInt64) throws {
         let world = try Scenario.whole(seed: seed, hosts: 3) { $0.hosts.guests = 3 }
-        world.startClone(of: 0)
+        // With a network it would take heartbeats away by chance; the template `clone` covers that.
+        world.startClone(of: 0, reachesOnlyStorage: true)
         world.run(for: .seconds(5))
         world.freeze(0, for: world.timing.watchdog - world.timing.feedPeriod - .milliseconds(100))
         world.run(for: .seconds(60))

@@ -112,7 +112,7 @@ struct HostFaultTests {
         CalmPool.keeps(world)
         // Alone, without its file, in another boot: nothing distinguishes it from a clone, until the operator
         // does.
-        #expect(world.obstacle(of: 0) == .notCertified, Comment(rawValue: world.report))
+        #expect(world.obstacle(of: 0) == .earlierLife, Comment(rawValue: world.report))
         world.request(.confirmDead(HostIndex(0)), of: 0)
         #expect(world.runUntilWhole(atMost: world.convergenceBound), Comment(rawValue: world.report))
     }

@@ -68,8 +68,8 @@ extension World {
             if !payload.report.runs(result.vm) { finishedOrders.insert(result.orderID) }
         }
         guard let record = payload.master, record.master == host.index.row else { return }
-        if record.nextOrderID > UInt64(vmNames.count) * UInt64(10 + now.inSeconds) {
-            broken("LIVE-1", "the master gives start orders without end: \(record.nextOrderID) so far")
+        if record.ledger.count > UInt64(4 * vmNames.count) * UInt64(10 + now.inSeconds) {
+            broken("LIVE-1", "the master decides without end: \(record.ledger.count) ledger lines")
         }
         for vm in record.vms {
             for order in vm.startOrders {

@@ -36,9 +36,12 @@ extension Template {
             isolate(1, world)
             world.run(for: world.settings.timing.certainlyDead * 3)
             stage.expect(!world.isCertified(1), "nobody counts its VMs as lost", in: world)
+            stage.expect(world.view(of: 0).state != .active, "the pool is not active without it", in: world)
             world.healEverything()
             world.run(for: .seconds(20))
             world.setGuests(1, running: false)
+            world.run(for: .seconds(5))
+            enable(world)
             stage.mend(world)
         },
         Template("disabled-and-forgotten", "a disabled host with VMs no longer knows its number (0039)") {

@@ -5,13 +5,14 @@ import Simulator
 /// Situations for the manager's rules that random faults rarely reach.
 extension Template {
     static let managers: [Template] = [
-        withVMs("removed-and-running", "a removed host runs its VMs until its watchdog resets it") { world in
-            world.setGuestStopProof(2, false)
-            world.breakSysrq(2)
-            world.strike(.stopManager, on: 2)
+        withVMs("removed-and-running", "a removed host runs its VMs unguarded, until it is rebooted") {
+            world in
+            world.request(.emergencyDisable, of: 2)
+            world.run(for: .seconds(5))
             world.cutStorage(of: 2)
             world.cutNetwork(of: 2)
             world.run(for: .seconds(30))
+            world.reboot(2)
         },
         withVMs("vms-for-a-new-life", "a host that was certified dead comes back and gets VMs again") {
             world in

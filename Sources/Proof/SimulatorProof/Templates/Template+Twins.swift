@@ -21,15 +21,15 @@ extension Template {
             stage in
             let pool = stage.pool(hosts: 3) { $0.hosts.guests = 3 }
             guard let world = pool else { return }
-            world.startClone(
-                of: 1,
-                withFile: stage.chance.oneIn(2),
-                reachesOnlyStorage: stage.chance.oneIn(3)
-            )
+            let isOffline = stage.chance.oneIn(2)
+            world.startClone(of: 1, withFile: stage.chance.oneIn(2), reachesOnlyStorage: isOffline)
             world.run(for: stage.chance.span(.seconds(2), .seconds(7)))
             world.freeze(1, for: world.settings.timing.watchdog * 3 / 4)
-            world.run(for: world.settings.timing.certainlyDead * 2)
-            stage.expect(world.fenceCount == 0, "the original is not fenced", in: world)
+            world.run(atMost: world.settings.timing.certainlyDead * 2) { $0.fenceCount > 0 }
+            stage.expect(!world.hasCloneWithNumber, "the clone takes no number", in: world)
+            // A clone with the same address receives half of the heartbeats, which can cause a real
+            // partition.
+            stage.expect(!isOffline || world.fenceCount == 0, "the original is not fenced", in: world)
             stage.mend(world)
         },
         Template("old-sequences", "a daemon restarts after an hour, and cannot read its own slot") {

@@ -6,17 +6,17 @@ import Testing
 
 /// The state as words is complete: a field that is forgotten there would make a replay another run.
 @Suite("The engine's state as words")
-struct EngineWordsTests {
+struct EngineCodingTests {
     private static func source(_ file: String) throws -> String {
         let root = #filePath.split(separator: "/", omittingEmptySubsequences: false).dropLast(4)
         let path = root.joined(separator: "/") + "/Sources/Core/LivesetEngine/" + file
         return try String(contentsOf: URL(filePath: path), encoding: .utf8)
     }
 
-    /// The fields that `text` carries: `words.carry(&name`, elements of `name` included.
-    private static func carried(in text: String) -> Set<String> {
+    /// The fields that `text` codes: `coder.code(&name`, elements of `name` included.
+    private static func coded(in text: String) -> Set<String> {
         var names: Set<String> = []
-        for piece in text.split(separator: "carry(&").dropFirst() {
+        for piece in text.split(separator: "code(&").dropFirst() {
             names.insert(String(piece.prefix { $0.isLetter || $0.isNumber }))
         }
         return names
@@ -25,7 +25,7 @@ struct EngineWordsTests {
     /// Marks show which clauses a run has passed; nothing is decided by them.
     private static let marks: Set<String> = ["marks", "reached"]
 
-    @Test("every variable of the engine is carried")
+    @Test("every variable of the engine is coded")
     func engineIsWhole() throws {
         let body = try Self.source("Engine.swift").split(separator: "public struct Engine").last ?? ""
         let end = body.split(separator: "\n}\n").first ?? ""
@@ -34,15 +34,15 @@ struct EngineWordsTests {
             variables.insert(String(line.dropFirst(8).prefix { $0.isLetter || $0.isNumber }))
         }
         #expect(variables.count > 35)
-        let carried = Self.carried(in: try Self.source("Engine+Words.swift"))
-        #expect(variables.subtracting(carried).subtracting(Self.marks).isEmpty)
+        let coded = Self.coded(in: try Self.source("Engine+Coding.swift"))
+        #expect(variables.subtracting(coded).subtracting(Self.marks).isEmpty)
     }
 
-    @Test("every field of the engine's parts is carried")
+    @Test("every field of the engine's parts is coded")
     func partsAreWhole() throws {
         let parts: [(Any, String)] = [
-            (RoundState(), "Engine+Words.swift"), (PublishedRow(), "Engine+Words.swift"),
-            (LastAnnounced(), "Engine+Words.swift"), (FenceProgress(), "Engine+Words.swift"),
+            (RoundState(), "Engine+Coding.swift"), (PublishedRow(), "Engine+Coding.swift"),
+            (LastAnnounced(), "Engine+Coding.swift"), (FenceProgress(), "Engine+Coding.swift"),
             (PeerRecord(host: HostIndex(0)), "PeerRecord.swift"), (LeaseRule(), "LeaseRule.swift"),
             (PartitionRule(), "PartitionRule.swift"), (MastershipRule(), "MastershipRule.swift"),
             (Proposer(), "Proposer.swift"), (BallotBook(owner: HostIndex(0)), "BallotBook.swift"),
@@ -51,8 +51,8 @@ struct EngineWordsTests {
         for (part, file) in parts {
             let fields = Set(Mirror(reflecting: part).children.compactMap(\.label))
             #expect(!fields.isEmpty)
-            let missing = fields.subtracting(Self.carried(in: try Self.source(file))).subtracting(Self.marks)
-            #expect(missing.isEmpty, "\(type(of: part)) does not carry \(missing.sorted())")
+            let missing = fields.subtracting(Self.coded(in: try Self.source(file))).subtracting(Self.marks)
+            #expect(missing.isEmpty, "\(type(of: part)) does not code \(missing.sorted())")
         }
     }
 
