@@ -20,7 +20,7 @@ let strict: [SwiftSetting] =
 let alwaysOptimised: Set = [
     "PoolModel", "ByteFormat", "HeartbeatWire", "StatefileLayout", "LivesetEngine", "FlightFormat",
     "NodeRuntime",
-    "FailoverPlanner", "ManagerCore", "DaemonRules", "RuntimeFakes", "Simulator", "Explorer", "TidyTests",
+    "FailoverPlanner", "RuntimeFakes", "Simulator", "Explorer", "TidyTests",
 ]
 
 func name(_ path: String) -> String { String(path.split(separator: "/").last ?? "") }

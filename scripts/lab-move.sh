@@ -25,7 +25,7 @@ together() { all_on "$(place lab1)"; }
 each_on() { for host in $hosts; do is_on "$host" || return 1; done; }
 # Prints the PID of every VM, as seen from this machine. An unchanged PID shows that the VM kept running.
 processes() { cat "$(grep cgroup2 /proc/self/mounts | head -1 | cut -d' ' -f2)/holdfast-lab-$id"/*/guests/vm-*/cgroup.procs | sort; }
-machines() { [ "$(on lab1 vm list --json 2>/dev/null | grep -c '"state" : "running"')" = 3 ]; }
+machines() { [ "$(on "${1:-lab1}" vm list --json 2>/dev/null | sed -n '/^  "vms" :/,$p' | grep -c '"state" : "running"')" = 3 ]; }
 # fail WORDS [STATUS]: use status 2 for a timeout.
 fail() {
     echo "lab-move: $1" >&2
@@ -156,8 +156,8 @@ afterwards() {
     master=$(status lab1 | sed -n 's/^  "master" : "\(.*\)",/\1/p')
     survivor=$([ "$master" = lab1 ] && echo lab2 || echo lab1)
     lab fault power-off "$master"
-    within 30 eval "! [ \"\$(on $survivor vm list --json | grep -c '\"state\" : \"running\"')\" = 3 ]"
-    within 60 eval "[ \"\$(on $survivor vm list --json | grep -c '\"state\" : \"running\"')\" = 3 ]"
+    within 30 eval "! machines $survivor"
+    within 60 machines "$survivor"
     echo "after $took s"
     lab fault power-on "$master"
     within 90 together

@@ -45,9 +45,22 @@ extension Engine {
         guard isOver(standing, former, now: now) else { return }
         round.isWanted = true
         judgeFormerEnd(now: now, into: &orders)
-        isPlaceProved = !standing.mayBeElsewhere || isFormerLifeCleared
+        isPlaceProved = !(standing.mayBeElsewhere || hasLeaptSinceLastView) || isFormerLifeCleared
         replaced = reading.verdict == .valid ? SlotMark(reading.slot) : nil
         take(numberAbove(newest, former, reading.verdict), into: &orders)
+        watch.endedAt = now
+    }
+
+    /// How many numbers a run skips, at least, when it cannot prove that the earlier life was its own.
+    private static let leastLeap: UInt32 = 1001
+
+    /// Whether the own file comes from such a run, which no view has admitted yet.
+    ///
+    /// That file proves nothing about the life in the view. Otherwise a clone would only have to restart.
+    private var hasLeaptSinceLastView: Bool {
+        let entry = known.entries[own]
+        guard let file, entry.standing != .absent, file.number > entry.number else { return false }
+        return file.number.rawValue - entry.number.rawValue >= Self.leastLeap
     }
 
     /// The highest number that the statefile shows for this host.
@@ -72,9 +85,11 @@ extension Engine {
         // and a datagram of such a life may be in flight. So skip ahead by a random amount; two hosts with
         // the same name rarely pick the same one.
         let isFirstStart = verdict == .valid && former.phase == .empty
-        guard file == nil || !isFileOwn, !isFirstStart else { return highest.next }
+        guard file == nil || !isFileOwn || !isPlaceProved, !isFirstStart else { return highest.next }
         mark(.inc1Leapt)
-        return IncarnationNumber(highest.rawValue + 1001 + UInt32(truncatingIfNeeded: nextJitter() % 1000))
+        return IncarnationNumber(
+            highest.rawValue + Self.leastLeap + UInt32(truncatingIfNeeded: nextJitter() % 1000)
+        )
     }
 
     private func judge(
@@ -133,6 +148,8 @@ extension Engine {
             mark(.inc1Unreadable)
             watch.waitsForGuests = hasGuests && !mutation.guestsForgotten
             if watch.waitsForGuests { return false }
+            // The lost slot may have said that VMs run without a watchdog on another machine.
+            if standing == .untraced, known.state != .active, !isFormerLifeCleared { return false }
             span = settings.largestD
         case .unknown:
             // Silence does not prove that VMs stopped if they ran without a watchdog.

@@ -87,6 +87,8 @@ extension Engine {
             return now < nextArmingAt ? (.watchdog, HostSet()) : nil
         case .joining:
             if !isStorageLive(at: now) {
+                // The statefile was just read, and the first write may still be in flight.
+                if now - watch.endedAt < timing.ioDeadline { return nil }
                 return (.noStatefile, round.isDivided ? elsewhere(at: now) : HostSet())
             }
             if isHeldOut { return (.heldOut, HostSet()) }
@@ -94,6 +96,8 @@ extension Engine {
             if now < nextArmingAt { return (.watchdog, HostSet()) }
             if !speaks(known) && !liveMembers(now: now).isEmpty { return (.olderVersion, HostSet()) }
             if let unheard = unheardMembers(now: now) { return (.notHeard, unheard) }
+            // Live members are about to admit this host, so it does not have to form a pool.
+            if isPlaceProved, known.state == .active, !liveMembers(now: now).isEmpty { return nil }
             return formObstacle(now: now)
         }
     }

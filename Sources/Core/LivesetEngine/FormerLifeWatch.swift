@@ -36,6 +36,8 @@ struct FormerLifeWatch: BitwiseCopyable {
     private(set) var metOther = false
     /// A round passed after this life's first slot, and nobody else had written the row.
     var isAlone = false
+    /// When the watch ended and this run took its number.
+    var endedAt = MonotonicInstant.distantPast
     /// VMs run here that an earlier life in this boot may have started.
     var waitsForGuests = false
 
@@ -72,6 +74,7 @@ extension FormerLifeWatch: StateCodable {
         coder.code(&fingerprint, .slots)
         coder.code(&quietSince)
         coder.code(&doubtedAt)
+        coder.code(&endedAt)
         coder.code(&changeCount)
         coder.code(&metOther)
         coder.code(&isAlone)

@@ -120,13 +120,18 @@ struct PeerRecord: BitwiseCopyable {
         slot.incarnation.number == number && slot.runsGuestsUnarmed
     }
 
+    /// Whether a life before the newest one was unguarded, and nothing has proved it dead.
+    private var mayEarlierLifeRunUnguarded: Bool {
+        unguarded != .none && unguarded < newest.number && unguarded >= onlyLife && !isCertified(unguarded)
+    }
+
     /// Records a life seen in a slot or heartbeat; false if it is an older one and is ignored ([INC-1]).
     mutating func meet(_ life: Incarnation) -> Bool {
         if life.number < newest.number { return false }
         if life.number > newest.number {
             olderLifeAt = max(olderLifeAt, heardAt)
             // In one boot a higher number is taken only when the lower one is over ([INC-1]).
-            if life.boot == newest.boot { onlyLife = life.number }
+            if life.boot == newest.boot, !mayEarlierLifeRunUnguarded { onlyLife = life.number }
             largestD = .zero
             heardAt = .distantPast
             (heartbeatEpoch, heartbeatPhase) = (.zero, .empty)
@@ -194,11 +199,7 @@ struct PeerRecord: BitwiseCopyable {
             return
         }
         // No silence proves that a life without a watchdog is over.
-        if !slot.isOnlyLife, unguarded != .none, unguarded < newest.number, !isCertified(unguarded),
-            unguarded >= onlyLife
-        {
-            return
-        }
+        if !slot.isOnlyLife, mayEarlierLifeRunUnguarded { return }
         let silence = slot.isOnlyLife ? timing.networkTimeout : largestD
         if now - olderLifeAt >= silence { onlyLife = newest.number }
     }

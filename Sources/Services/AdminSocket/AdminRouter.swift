@@ -26,7 +26,7 @@ package struct AdminRouter: Sendable {
             }
             let command: Command
             do {
-                command = try JSONDecoder().decode(Command.self, from: line)
+                command = try FormerKeys.decoder().decode(Command.self, from: line)
             } catch {
                 return AdminFraming.refusalLine(
                     id: id,

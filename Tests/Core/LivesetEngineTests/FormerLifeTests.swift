@@ -100,4 +100,19 @@ struct FormerLifeTests {
         #expect(world.certificates.isEmpty, Comment(rawValue: world.report))
         Scenario.becomesWhole(world)
     }
+
+    @Test("an ordinary reboot raises no alarm about the statefile or about live members")
+    func quietRejoin() throws {
+        let world = try Scenario.whole(seed: 1, hosts: 3)
+        world.reboot(2)
+        world.run(for: .seconds(30))
+        #expect(world.isWhole)
+        let alarms = world.entries {
+            switch $0 {
+            case .waitingToJoin(.noStatefile, _), .waitingToJoin(.notCertified, _): true
+            default: false
+            }
+        }
+        #expect(alarms.isEmpty, "\(alarms)")
+    }
 }
