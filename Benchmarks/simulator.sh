@@ -1,17 +1,17 @@
 #!/usr/bin/env bash
 # Measures the simulator's speed in pool-hours per second on all cores, and per second of CPU time.
 #
-# usage: Benchmarks/simulator.sh BINARIES [SEEDS]
+# usage: Benchmarks/simulator.sh BINARIES [SEEDS [--managers]]
 set -euo pipefail
 
-sim=${1:?usage: Benchmarks/simulator.sh BINARIES [SEEDS]}/holdfast-sim
+sim=${1:?usage: Benchmarks/simulator.sh BINARIES [SEEDS [--managers]]}/holdfast-sim
 seeds=${2:-1..32}
 folder=$(mktemp -d)
 trap 'rm -rf "$folder"' EXIT
 
 # Only the speed matters here, so the swarm's findings are ignored.
 TIMEFORMAT='%R %U %S'
-{ time "$sim" swarm --seeds "$seeds" --hosts 2..5 --hours 2 --keep-going --found "$folder" --json \
+{ time "$sim" swarm --seeds "$seeds" --hosts 2..5 --hours 2 --keep-going --found "$folder" --json "${@:3}" \
     >"$folder/report" 2>"$folder/errors" || [ $? = 1 ]; } 2>"$folder/time"
 [ -s "$folder/report" ] || { cat "$folder/errors" >&2; exit 1; }
 

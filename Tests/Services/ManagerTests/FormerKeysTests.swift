@@ -7,7 +7,7 @@ import Testing
 
 @Suite("Renamed JSON keys keep their former spelling")
 struct FormerKeysTests {
-    /// A record area in format 1. Its VM has the name of a renamed key.
+    /// A record area in format 1, with a VM that has the name of a renamed key.
     private static let stored = """
         {"format":1,"master":{"answers":[{"id":"a","isAccepted":false,"isUnknownMachine":true,"text":""}],\
         "definitions":{},"ledger":{"count":0,"entries":[]},"machines":[{"bond":"usb","claims":[{"cause":"host-lost",\
