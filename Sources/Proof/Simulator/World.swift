@@ -230,7 +230,7 @@ package final class World {
     /// As `report`, with `count` events.
     package func reportTail(_ count: Int) -> String {
         "seed \(settings.seed), \(settings.hostCount) hosts, \(now): \(violation ?? "no promise broken")\n"
+            + managerLog.suffix(count / 4).map { "\($0.time) manager of \($0.host): \($0.text)\n" }.joined()
             + trace.tail(count) + "\n" + standings
-            + managerLog.suffix(count / 4).map { "\n\($0.time) manager of \($0.host): \($0.text)" }.joined()
     }
 }

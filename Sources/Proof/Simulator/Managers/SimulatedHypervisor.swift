@@ -174,6 +174,8 @@ final class SimulatedHypervisor: HypervisorDriver {
         let (guest, ran) = (domain.guest, TimeSpan(nanoseconds: world.time - domain.createdAt))
         ends.append(GuestEnd(name: guest.name, orderID: guest.orderID, cause: cause, ran: ran, text: "ended"))
         host.guests &= ~(1 << UInt64(domain.vm))
+        // A disarmed host starts no guest, so it is harmless once its last one has ended.
+        if host.guests == 0, !host.watchdog.isArmed { host.dangerous = nil }
         world.wakeManagers()
     }
 }

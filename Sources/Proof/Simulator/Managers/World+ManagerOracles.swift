@@ -21,7 +21,10 @@ extension World {
         if oracle.certifiedUpTo[host.index.row] >= host.number, !oracle.claimedDead[host.index.row] {
             broken("SAFE-1", "\(what), which is certified dead")
         }
-        if !host.watchdog.isArmed || host.now >= host.run?.leaseEnd ?? .distantPast {
+        // A restarted daemon has its lease before the fence loop has reopened the watchdog ([LEASE-2]).
+        let proved = max(host.lastGoodRound, host.evidence.newestPromise) + host.timing.grace
+        if !host.watchdog.isArmed || host.run?.isFencing != false || host.now >= host.run?.leaseEnd ?? proved
+        {
             broken("ACT-1", "\(what) without a lease")
         }
         if let orderID = domain.guest.orderID.flatMap(StartOrderID.init) {
