@@ -79,7 +79,7 @@ twin() {
     at_home
     former=$(boot lab1)
     lab fault clone lab1 "$@"
-    lab fault stop-daemon lab1 --seconds 3.2
+    lab fault stop-daemon lab1 --seconds "${stall:-3.2}"
     within 40 clone_says other-life
     within 10 clone_names_host
     # Wait longer than D = 21 s. A clone that merely waited would have replaced the host by then.
@@ -94,7 +94,8 @@ twin() {
 }
 
 # The same test with an identical hardware UUID, as on some vendors' boards and on copied virtual hosts.
-twin_hardware() { twin --same-hardware; }
+# The stall is below W minus one feed period. After a reset, nothing would tell the two apart, and either could win.
+twin_hardware() { stall=2.7 twin --same-hardware; }
 
 # A clone that reaches only the statefile overwrites no slot and makes no healthy host fence itself.
 storage_only() {
