@@ -89,6 +89,7 @@ extension RoundState: StateCodable {
         coder.code(&unsettled)
         coder.code(&isQuarantineOver)
         coder.code(&hadGoodAfterQuarantine)
+        coder.code(&restartsQuarantine)
         coder.code(&acknowledgedVouches)
         coder.code(&mismatchSince, blank: .distantPast)
         coder.code(&history)

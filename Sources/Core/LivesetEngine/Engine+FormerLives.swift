@@ -44,6 +44,11 @@ extension Engine {
         }
         guard isOver(standing, former, now: now) else { return }
         round.isWanted = true
+        if standing.mayBeElsewhere, !mutation.quarantineOnlyOnce {
+            // That life may have issued writes after this run's quarantine ended ([VIEW-3]).
+            (round.isQuarantineOver, round.hadGoodAfterQuarantine) = (false, false)
+            round.restartsQuarantine = true
+        }
         judgeFormerEnd(now: now, into: &orders)
         isPlaceProved = !(standing.mayBeElsewhere || hasLeaptSinceLastView) || isFormerLifeCleared
         replaced = reading.verdict == .valid ? SlotMark(reading.slot) : nil

@@ -36,6 +36,7 @@ extension Engine {
         if round.hasSurveyed && incarnation.number != .none { request.slot = composeSlot(now: now) }
         request.yields = life == .joining || life == .holding || life == .arming
         request.replaced = replaced
+        (request.restartsQuarantine, round.restartsQuarantine) = (round.restartsQuarantine, false)
         request.ballot = prepareBallot()
         request.readsBallots = shouldReadBallots(now: now)
         round.slot = request.slot

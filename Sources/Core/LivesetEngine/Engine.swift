@@ -239,6 +239,8 @@ struct RoundState: BitwiseCopyable {
     var isQuarantineOver = false
     /// A good round was completed after the quarantine: this run may say all-lost ([LEASE-A]).
     var hadGoodAfterQuarantine = false
+    /// The next round tells the transport to begin the quarantine again.
+    var restartsQuarantine = false
     /// The vouches in this host's newest slot that is known to be on the medium.
     var acknowledgedVouches = PerHost<IncarnationNumber>(repeating: .none)
     /// When this host's slot first read back differently from what was written.

@@ -162,6 +162,8 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case formerLifeUnwatched
         /// [INC-2] An unchanged row proves an unknown life over while no other member writes.
         case silenceUnwitnessed
+        /// A run that takes over from another machine does not begin its quarantine again ([VIEW-3]).
+        case quarantineOnlyOnce
         /// [INC-2] The wait for an earlier life runs while peers still hear that life.
         case hearingForgotten
         /// [DEAD-3] Any new boot proves that an unguarded host is dead.

@@ -143,6 +143,7 @@ extension RoundRequest: StateCodable {
         )
         coder.code(&readsBallots)
         coder.code(&yields)
+        coder.code(&restartsQuarantine)
         coder.code(&replaced, blank: SlotMark(Slot(emptyFor: HostIndex(0))))
     }
 }

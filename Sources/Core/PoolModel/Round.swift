@@ -49,6 +49,8 @@ public struct RoundRequest: BitwiseCopyable, Sendable {
     public var yields: Bool
     /// The newest slot of an earlier life, which this one replaces.
     public var replaced: SlotMark?
+    /// Whether the quarantine begins again before this round, because another life has just ended ([VIEW-3]).
+    public var restartsQuarantine = false
 
     /// Creates a round that only reads.
     public init(id: UInt64) {

@@ -51,6 +51,11 @@ package struct Descriptor: ~Copyable, Sendable {
         guard result == 0 else { throw SystemError("fcntl(F_OFD_SETLK)", path, result: result) }
     }
 
+    /// Releases the lock at once.
+    ///
+    /// Closing is not enough: a child that another thread is starting holds a copy until it calls `exec`.
+    package func unlock() { _ = hf_unlock(number) }
+
     /// The word at the start of the file; nil if the file is shorter.
     ///
     /// The corresponding C function is `pread`.

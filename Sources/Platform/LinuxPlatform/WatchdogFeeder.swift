@@ -45,6 +45,7 @@ package struct WatchdogFeeder: Sendable {
         while true {
             do throws(SystemError) {
                 try file.lock(path: path)
+                file.unlock()
                 return hadOne
             } catch {
                 guard error.code == 11 || error.code == 13, clock.now() < deadline else { throw error }

@@ -109,6 +109,9 @@ public struct MemoryStatefile: StatefilePort {
     /// Returns `isSettled`, which the test sets.
     public mutating func formerLivesSettled(now: MonotonicInstant) -> Bool { isSettled }
 
+    /// Does nothing, because no write to memory is late.
+    public mutating func restartQuarantine(now: MonotonicInstant) {}
+
     private func write(
         _ record: borrowing AlignedBuffer,
         _ byteCount: Int,

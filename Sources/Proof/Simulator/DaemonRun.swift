@@ -142,6 +142,8 @@ struct StorageStanding: BitwiseCopyable, Sendable {
     var step = StatefileStep.end
     /// The step is decided and its I/O not issued yet.
     var hasStepInHand = false
+    /// As on real transports, the quarantine stays over until the engine restarts it.
+    var isQuarantineOver = false
     /// The I/O that is in flight, in the world's pool.
     var current: Int?
     /// A round was requested while it was frozen.

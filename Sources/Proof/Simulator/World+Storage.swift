@@ -133,10 +133,12 @@ extension World {
 
     private func endRound(_ host: SimulatedHost, _ run: DaemonRun) {
         let unsettled = unsettled(of: host)
+        if run.shared.request.restartsQuarantine { run.storage.isQuarantineOver = false }
+        if unsettled.staleWrites == 0 { run.storage.isQuarantineOver = true }
         run.round.conclude(
             into: run.shared.result,
             unsettled: unsettled.subBlocks,
-            formerLivesSettled: unsettled.staleWrites == 0
+            formerLivesSettled: run.storage.isQuarantineOver
         )
         run.shared.round = .ended
         run.shared.woken.insert(.engine)
@@ -150,7 +152,10 @@ extension World {
         where operation.host == host.index.rawValue && operation.mayLand {
             let isOfThisRun = operation.run == host.runNumber && Int(operation.machine) == host.place
             if !isOfThisRun { staleWrites += 1 }
-            if operation.kind == .ballotWrite { subBlocks |= 1 << operation.subBlock }
+            // A run cannot know which sub-block another machine writes.
+            if operation.kind == .ballotWrite, Int(operation.machine) == host.place {
+                subBlocks |= 1 << operation.subBlock
+            }
         }
         return (subBlocks, staleWrites)
     }

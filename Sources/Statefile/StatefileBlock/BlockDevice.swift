@@ -49,6 +49,8 @@ package struct BlockDevice: FlatStatefileDevice, ~Copyable, Sendable {
     package var endsFormerSession: Bool { false }
     /// Nil, because the lock covers a former process and the waiting time covers a former boot.
     package var pathOfFormerWrites: String? { nil }
+    /// Does nothing, because only a waiting time bounds late writes here.
+    package mutating func takeOverAgain() {}
 
     /// Opens the path if it is closed or has failed.
     package mutating func open(until deadline: MonotonicInstant) throws(StatefileError) -> Bool {

@@ -113,6 +113,11 @@ package struct ISCSIDevice: FlatStatefileDevice, ~Copyable {
         for portal in portals { portal.close() }
     }
 
+    package mutating func takeOverAgain() {
+        close()
+        for portal in portals { portal.isTakenOver = false }
+    }
+
     /// Only closes the device, because formatting does not create a logical unit.
     package mutating func takeBackWhatWasMade(until deadline: MonotonicInstant) { close() }
 

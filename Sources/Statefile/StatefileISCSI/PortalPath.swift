@@ -45,7 +45,7 @@ final class PortalPath {
     private var failureCount = 0
     private var markedFailureCount = 0
     /// Whether a login has succeeded in this run, which ends the commands of former runs on this portal.
-    private(set) var isTakenOver = false
+    var isTakenOver = false
     /// Whether a write of this run was given up here, and no login has succeeded since.
     private(set) var hasLateWrites = false
 

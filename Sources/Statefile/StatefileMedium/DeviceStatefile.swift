@@ -164,6 +164,11 @@ package struct DeviceStatefile<Device: StatefileDevice & ~Copyable>: StatefilePo
         return isOver
     }
 
+    package mutating func restartQuarantine(now: MonotonicInstant) {
+        staleWrites.restart(now: now)
+        device.takeOverAgain()
+    }
+
     // MARK: opening
 
     private mutating func reopen(until deadline: MonotonicInstant) {

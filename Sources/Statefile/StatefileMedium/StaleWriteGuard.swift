@@ -67,6 +67,13 @@ package struct StaleWriteGuard: ~Copyable, Sendable {
         self.init(lockPath: lockPath, bound: .sinceBoot(lateWriteWait))
     }
 
+    deinit {
+        switch lock {
+        case .some(let file): file.unlock()
+        case nil: break
+        }
+    }
+
     /// Whether all former processes of this host are gone; once true it stays true.
     ///
     /// Does not block.
@@ -80,7 +87,7 @@ package struct StaleWriteGuard: ~Copyable, Sendable {
         return true
     }
 
-    /// Whether no former life's write can land any more; once true it stays true.
+    /// Whether no former life's write can land any more; once true it stays true until `restart`.
     ///
     /// `openPath` is the device's `pathOfFormerWrites`. Does not block.
     package mutating func isOver(now: MonotonicInstant, openPath: String? = nil) -> Bool {
@@ -91,6 +98,18 @@ package struct StaleWriteGuard: ~Copyable, Sendable {
         return isSettled
     }
 
+    /// Begins the quarantine again, because a life on another machine may have written until now.
+    ///
+    /// A configured waiting time always applies then. That machine may have used another initiator name.
+    package mutating func restart(now: MonotonicInstant) {
+        isSettled = false
+        switch bound {
+        case .sinceBoot(let wait), .untilTakenOver(let wait?): formerWritesEnd = now + wait
+        case .untilTakenOver(nil): break
+        }
+        noteWrites(mayLandUntil: formerWritesEnd)
+    }
+
     private func findObstacle(now: MonotonicInstant, _ openPath: String?) -> Obstacle? {
         switch bound {
         case .sinceBoot(let wait):
@@ -98,6 +117,7 @@ package struct StaleWriteGuard: ~Copyable, Sendable {
             let end = max(MonotonicInstant(nanoseconds: 0) + wait, formerWritesEnd)
             return now < end ? .waiting(until: end) : nil
         case .untilTakenOver(let wait):
+            if now < formerWritesEnd { return .waiting(until: formerWritesEnd) }
             guard let openPath, let lockedAt else { return nil }
             guard let wait else { return .path(openPath, until: nil) }
             // Count from the moment when the last former process was known to be gone.

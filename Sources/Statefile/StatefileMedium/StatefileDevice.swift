@@ -30,6 +30,8 @@ package protocol StatefileDevice: ~Copyable {
     /// Opens the device if necessary; true means that it was newly opened and its content must be checked.
     mutating func open(until deadline: MonotonicInstant) throws(StatefileError) -> Bool
     mutating func close()
+    /// Makes the next `open` end this host's other sessions again; `pathOfFormerWrites` shows what is left.
+    mutating func takeOverAgain()
     /// Reads `byteCount` bytes at `offsetBytes` to the start of `buffer`.
     mutating func read(
         offsetBytes: Int,

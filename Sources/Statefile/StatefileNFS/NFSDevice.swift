@@ -116,6 +116,8 @@ package struct NFSDevice: StatefileDevice, ~Copyable {
         writer?.sessionEnded()
     }
 
+    package mutating func takeOverAgain() { writer?.giveUp("another machine had this host's name") }
+
     /// Looks up the main file; an empty one, left by an interrupted *format*, counts as missing.
     private mutating func findMain(deadline: MonotonicInstant) throws(NFSError) {
         let name = NFSDevice.mainName

@@ -65,6 +65,12 @@ package struct TransportDevice: StatefileDevice, ~Copyable {
         return try nfs?.open(until: deadline) ?? false
     }
 
+    package mutating func takeOverAgain() {
+        block?.takeOverAgain()
+        iscsi?.takeOverAgain()
+        nfs?.takeOverAgain()
+    }
+
     package mutating func close() {
         block?.close()
         iscsi?.close()

@@ -168,6 +168,17 @@ import Testing
         #expect(afterwards)
     }
 
+    @Test(arguments: [FormerWritesBound.sinceBoot(.seconds(60)), .untilTakenOver(orAfter: .seconds(60))])
+    func beginsAgainWhenAnotherMachineHadTheName(bound: FormerWritesBound) {
+        var lives = StaleWriteGuard(lockPath: lockPath, bound: bound)
+        let takeover = MonotonicInstant(nanoseconds: 0) + .seconds(500)
+        var answers = [lives.isOver(now: takeover)]
+        lives.restart(now: takeover)
+        answers.append(lives.isOver(now: takeover + .seconds(59)))
+        answers.append(lives.isOver(now: takeover + .seconds(60)))
+        #expect(answers == [true, false, true])
+    }
+
     @Test func lastsForTheStatedTimeAfterBoot() {
         var lives = StaleWriteGuard(lockPath: lockPath, lateWriteWait: .seconds(60))
         let boot = MonotonicInstant(nanoseconds: 0)

@@ -92,6 +92,29 @@ struct LateWriteTests {
         #expect(try first(server) == 3)
     }
 
+    @Test("nor after a clone that was logged in before takes over again")
+    func aCloneEndsIt() throws {
+        let server = try TargetServer.withUnit()
+        let cable = try Cable(to: server.hosts[0])
+        defer { cable.end() }
+        let address = try server.address(portals: [cable.portal])
+        var clone = ISCSIDevice.make(address)
+        _ = try clone.open(until: clock.now() + .seconds(20))
+        do {
+            var original = ISCSIDevice.make(address)
+            try giveUp(&original, cable)
+        }
+        cable.plug(.holding)
+        clone.takeOverAgain()
+        #expect(clone.pathOfFormerWrites != nil)
+        _ = try clone.open(until: clock.now() + .seconds(20))
+        #expect(clone.pathOfFormerWrites == nil)
+        try write(&clone, 3, within: .seconds(20))
+        cable.plug(.delivering)
+        pause(.milliseconds(300))
+        #expect(try first(server) == 3)
+    }
+
     @Test("a portal that was not reached keeps a new run's quarantine, until it is reached")
     func quarantine() throws {
         let server = try TargetServer.withUnit()

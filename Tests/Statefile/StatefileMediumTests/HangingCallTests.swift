@@ -35,6 +35,7 @@ private struct HangingDevice: FlatStatefileDevice, ~Copyable {
         return !isOpen
     }
 
+    func takeOverAgain() {}
     mutating func close() { isOpen = false }
 
     mutating func read(

@@ -92,6 +92,7 @@
             case .failedWriteNotRepeated: .managers(seed: 12)
             case .areaOfAnotherLife: .managers(seed: 1)
             case .silenceUnwitnessed: .template("clone-while-all-lost", seed: 1)
+            case .quarantineOnlyOnce: .template("clone-after-hung-ballot", seed: 1)
             case .hearingForgotten: .template("clone-of-vouched", seed: 1)
             case .unguardedReplaced: .template("clone-of-unguarded", seed: 1)
             }

@@ -35,7 +35,7 @@
             case .ballotsUnread, .higherBallotIgnored, .ownValueAlways, .membersBallotsOnly,
                 .removedForgotten:
                 "VIEW-1"
-            case .oneSubBlock, .quarantineSkipped: "VIEW-3"
+            case .oneSubBlock, .quarantineSkipped, .quarantineOnlyOnce: "VIEW-3"
             case .sameNumberAgain: "JOIN-1"
             case .removalIgnored: "VIEW-5"
             case .masterAtOnce, .masterAfterGraceAndW, .masterUnpublished, .masterWithoutStorage,

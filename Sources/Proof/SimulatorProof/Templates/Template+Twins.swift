@@ -82,6 +82,25 @@ extension Template {
             stage.expect(world.phase(of: 2) == .joining, "it wants to join after all", in: world)
             stage.keeps(world)
         },
+        Template("clone-after-hung-ballot", "a clone takes over while a ballot write of its original hangs") {
+            stage in
+            let pool = stage.pool(hosts: 3) {
+                $0.storage.lateWriteLandsOneIn = 1
+                $0.storage.latestLanding = .seconds(90)
+            }
+            guard let world = pool else { return }
+            world.startClone(of: 0, reachesOnlyStorage: false)
+            world.run(for: .seconds(2))
+            world.interrupt(0, Interruption(before: .ballotWrite, .stallStorage))
+            world.request(.moveMaster(HostIndex(1)), of: 0)
+            world.run(for: .seconds(3))
+            world.powerOff(0)
+            world.run(for: .seconds(40))
+            world.healStorage(of: 0)
+            world.run(for: .seconds(100))
+            stage.expect(world.hasCloneWithNumber, "the clone takes over", in: world)
+            stage.keeps(world)
+        },
         cloneOfHostWithoutStorage("clone-while-all-lost", "a clone has storage while no member has") {
             world in
             for host in 1...2 { world.cutStorage(of: host) }
