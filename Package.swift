@@ -127,14 +127,15 @@ let package = Package(
         ),
 
         system("Hypervisors/CLibvirt", pkgConfig: "libvirt", apt: "libvirt-dev"),
-        library("Hypervisors/DomainXML", []),
+        system("Hypervisors/CXML", pkgConfig: "libxml-2.0", apt: "libxml2-dev"),
+        library("Hypervisors/DomainXML", ["CXML"]),
         library("Hypervisors/HypervisorContract", ["HypervisorAPI", "LinuxPlatform", "PoolModel"]),
         library(
             "Hypervisors/HypervisorLibvirt",
             ["DomainXML", "HypervisorAPI", "LibvirtClient", "LinuxPlatform", "PoolModel"]
         ),
         library("Hypervisors/HypervisorProcess", ["HypervisorAPI", "LinuxPlatform", "PoolModel"]),
-        library("Hypervisors/LibvirtClient", ["CLibvirt", "LinuxPlatform", "PoolModel"]),
+        library("Hypervisors/LibvirtClient", ["CLibvirt", "HypervisorAPI", "LinuxPlatform", "PoolModel"]),
 
         library("Services/AdminSocket", ["AdminProtocol", "LinuxPlatform", "PoolModel"]),
         library(
@@ -154,7 +155,7 @@ let package = Package(
         program(
             "Programs/holdfast",
             [
-                "AdminProtocol", "AdminSocket", "ByteFormat", "DaemonConfig", "DomainXML", "FailoverPlanner",
+                "AdminProtocol", "AdminSocket", "ByteFormat", "DaemonConfig", "FailoverPlanner",
                 "LinuxPlatform", "MessageAuthentication", "NodeRuntime", "PoolModel", "StatefileLayout",
                 "StatefileMedium", "StatefileTransports", argumentParser,
             ]
@@ -278,6 +279,7 @@ let package = Package(
             ]
         ),
         tests("Hypervisors/DomainXMLTests", ["DomainXML"]),
+        tests("Hypervisors/GuestFilesTests", ["HypervisorLibvirt"]),
         tests(
             "Hypervisors/HypervisorLibvirtTests",
             [

@@ -10,7 +10,7 @@ set -euo pipefail
 
 # The libraries of the build, then the tools of the lab.
 packages=(
-    pkg-config libssl-dev libfuse3-dev libiscsi-dev libnfs-dev libvirt-dev
+    pkg-config libssl-dev libfuse3-dev libiscsi-dev libnfs-dev libvirt-dev libxml2-dev
     fuse3 nftables iproute2 procps util-linux make git
 )
 if [ "${1:-}" = --servers ]; then

@@ -4,11 +4,11 @@ enum Layers {
     static let level: [String: Int] = [
         "PoolModel": 0,
         "ByteFormat": 1, "HeartbeatWire": 1, "StatefileLayout": 1, "LivesetEngine": 1, "FailoverPlanner": 1,
-        "FlightFormat": 1, "DomainXML": 1,
+        "FlightFormat": 1,
         "HypervisorAPI": 1, "AdminProtocol": 1, "DaemonRules": 1,
         "NodeRuntime": 2, "ManagerCore": 2,
         "LinuxPlatform": 3, "MessageAuthentication": 3, "StatefileMedium": 3, "StatefileBlock": 3,
-        "LibvirtClient": 3, "StatefileISCSI": 3, "StatefileNFS": 3, "StatefileTransports": 3,
+        "LibvirtClient": 3, "DomainXML": 3, "StatefileISCSI": 3, "StatefileNFS": 3, "StatefileTransports": 3,
         "Simulator": 3, "SimulatorScenarios": 3, "SimulatorProof": 3, "Explorer": 3, "RuntimeFakes": 3,
         "LabPlatform": 3,
         "DaemonConfig": 4, "JournalLog": 4, "AdminSocket": 4, "HypervisorProcess": 4,
@@ -22,14 +22,14 @@ enum Layers {
     /// Folders below `Sources` that hold C or module maps.
     static let cModules: Set<String> = [
         "CLinux", "CLab", "CAllocationCount", "CCrypto", "CSystemd", "CFuse", "CISCSI",
-        "CNFS", "CLibvirt",
+        "CNFS", "CLibvirt", "CXML",
     ]
 
     /// The one Swift target that may import each C library.
     static let owner: [String: String] = [
         "CCrypto": "MessageAuthentication", "CSystemd": "JournalLog", "CFuse": "LabPlatform",
         "CLab": "LabPlatform", "CAllocationCount": "holdfast-alloc-check",
-        "CISCSI": "StatefileISCSI", "CNFS": "StatefileNFS", "CLibvirt": "LibvirtClient",
+        "CISCSI": "StatefileISCSI", "CNFS": "StatefileNFS", "CLibvirt": "LibvirtClient", "CXML": "DomainXML",
     ]
 
     /// Who may import the thin C layer over the kernel, which is ours and no library.

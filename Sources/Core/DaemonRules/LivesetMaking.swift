@@ -31,5 +31,6 @@ extension LivesetReport {
         isStorageLive = engine.isStorageLive
         hold = engine.hold
         self.isFencing = isFencing
+        isVouched = engine.leaseGround == .vouched
     }
 }

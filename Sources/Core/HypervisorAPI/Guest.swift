@@ -33,6 +33,15 @@ package struct Guest: Hashable, Sendable {
     package var address: String?
     /// Why it cannot migrate to another host (a local disk, a device passed through); nil when it can.
     package var migrationBlocker: String?
+    /// Its identity; nil if the driver knows only its name.
+    package var uuid: String?
+    /// Why it is paused, or was a moment ago.
+    package var pause: Pause?
+    /// It got an error from a disk, so its file systems may refuse writes.
+    package var hadDiskErrors = false
+
+    /// Why a guest is paused.
+    package enum Pause: String, Codable, Sendable { case diskError, sleep, person }
 
     package init(
         name: String,
@@ -61,6 +70,8 @@ package struct GuestEnd: Hashable, Sendable {
         case shutDown
         /// It crashed, or nobody knows why it ended.
         case crashed
+        /// Somebody ended it through the hypervisor, and may be about to start it again.
+        case destroyed
         /// Somebody saved it to a file or migrated it manually; the pool leaves it alone.
         case saved
         /// It has migrated completely and can never resume on this host.
@@ -88,7 +99,7 @@ package struct GuestEnd: Hashable, Sendable {
 
 /// A migration that failed; the guest keeps running here.
 package struct FailedMigration: Hashable, Sendable {
-    /// The VM's name.
+    /// The VM's UUID, or its name if it has none.
     package var name: String
     /// What went wrong, as text.
     package var text: String

@@ -16,6 +16,20 @@ package struct GuestNeeds: Codable, Hashable, Sendable {
     ///
     /// It is nil if it can, or if an earlier version registered the VM.
     package var migrationBlocker: String?
+    /// The VM's identity; nil for a driver that knows only names.
+    package var uuid: String?
+    /// The memory that the definition asks for, in MiB; nil if it does not say.
+    package var memoryMiB: Int?
+    /// How it uses each disk, by path or network address.
+    package var disks: [String: DiskUse]?
+    /// The files with its UEFI variables and TPM state.
+    package var firmware: [String]?
+
+    package enum DiskUse: String, Codable, Sendable {
+        case read, write, share
+
+        package func conflicts(with other: DiskUse) -> Bool { self == .write || other == .write }
+    }
 
     /// No needs.
     package init() {}

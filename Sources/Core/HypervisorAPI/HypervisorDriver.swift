@@ -5,6 +5,8 @@ package import PoolModel
 /// One thread owns the driver and also reports what runs. Reports and starts therefore never overlap, and a
 /// report lists every start that has begun ([ACT-1]). No call waits for a guest. A start may wait for the
 /// hypervisor, up to a limit that the driver states. `HypervisorContract` tests these rules for every driver.
+///
+/// Calls name a guest by its UUID if it has one.
 package protocol HypervisorDriver: AnyObject {
     /// A description for log and status: `process driver, guests in /var/lib/holdfast/guests`.
     var summary: String { get }
@@ -19,6 +21,11 @@ package protocol HypervisorDriver: AnyObject {
 
     /// What a VM with this definition needs from a host; empty if the definition cannot be read.
     func needs(of definition: String) -> GuestNeeds
+    /// Checks a definition from an operator, and returns the text for the pool record.
+    ///
+    /// `former` is the definition that it replaces. Does not block.
+    func accept(_ definition: String, named name: String, replacing former: FormerDefinition?)
+        throws(HypervisorError) -> String
 
     /// Finds the guests that an earlier run of the manager left running.
     ///
@@ -56,7 +63,7 @@ package protocol HypervisorDriver: AnyObject {
     ///
     /// Afterwards its end is reported, it can migrate, and a fence stops it.
     ///
-    /// It is not an error if the guest is absent or already has an order. After an error the guest keeps
+    /// It is not an error if the guest already has an order. After an error the guest keeps
     /// running. A driver that is not ready throws `preparing`, and the caller retries.
     func adopt(_ order: GuestSpec) throws(HypervisorError)
 
@@ -123,6 +130,10 @@ package enum HypervisorError: Error, Hashable, Sendable, CustomStringConvertible
     case failed(name: String, reason: String)
     /// The driver itself cannot work.
     case unusable(String)
+    /// Another process, possibly on a dead host, has locked a disk; nothing runs.
+    case locked(name: String, reason: String)
+    /// A start could destroy the guest's data, so it needs the operator's word; nothing runs.
+    case doubted(name: String, reason: String)
 
     /// The message for log and ledger.
     package var description: String {
@@ -132,8 +143,17 @@ package enum HypervisorError: Error, Hashable, Sendable, CustomStringConvertible
         case .stillRuns(let name, let detail):
             "'\(name)' still runs here (\(detail)); a second one is never started"
         case .badDefinition(let name, let reason): "the definition of '\(name)' cannot be used: \(reason)"
-        case .failed(let name, let reason): "'\(name)': \(reason)"
+        case .failed(let name, let reason), .locked(let name, let reason), .doubted(let name, let reason):
+            "'\(name)': \(reason)"
         case .unusable(let reason): "the driver cannot work: \(reason)"
         }
     }
+}
+
+/// The definition that an edit replaces.
+package struct FormerDefinition: Sendable {
+    package var text: String
+    package var isRunning: Bool
+
+    package init(text: String, isRunning: Bool) { (self.text, self.isRunning) = (text, isRunning) }
 }

@@ -22,8 +22,9 @@ extension Engine {
     /// Whether `host` waits to be readmitted, according to its slot.
     private func isWaitingToComeBack(_ host: HostIndex, now: MonotonicInstant) -> Bool {
         let record = peers[host.row]
+        let number = known.epoch == .zero ? record.newest.number : known.entries[host].number
         return isPresent(host, now: now) && record.slot.phase == .disabled && record.slot.epoch == known.epoch
-            && record.runsGuestsUnarmed(known.entries[host].number)
+            && record.runsGuestsUnarmed(number)
     }
 
     /// Whether the next view must include every host ([JOIN-3]).

@@ -65,7 +65,12 @@ extension Engine {
                 mark(.view5Resumed)
                 beginFence(.removedFromView, now: now, into: &orders)
             } else if isNumberUnknown(now: now) {
-                take(incarnation.number.next, into: &orders)
+                if !hasGuests {
+                    take(incarnation.number.next, into: &orders)
+                } else if known.epoch == .zero, round.hasSurveyed, watchdog == .closed, !fence.isUnguarding {
+                    // Its VMs run unarmed, so it enters the first view as from a disabled pool ([JOIN-3]).
+                    life = .disabled
+                }
             }
         case .joining:
             if isIn {
@@ -99,7 +104,7 @@ extension Engine {
     ///
     /// After D, no watchdog that was armed under that number remains (docs/decisions/0008).
     private func isNumberUnknown(now: MonotonicInstant) -> Bool {
-        !hasGuests && isStorageLive(at: now) && now - startedAt > settings.largestD
+        isStorageLive(at: now) && now - startedAt > settings.largestD
     }
 
     /// Adopts `view`, in which this host is a member.

@@ -1,5 +1,5 @@
 #pragma once
-#include <stddef.h>
+#include <stdlib.h>
 #include <libvirt/libvirt.h>
 #include <libvirt/virterror.h>
 
@@ -12,6 +12,58 @@ static inline int hf_libvirt_watch(
     return virConnectDomainEventRegisterAny(
         connection, NULL, VIR_DOMAIN_EVENT_ID_LIFECYCLE, VIR_DOMAIN_EVENT_CALLBACK(changed), context, release
     );
+}
+
+/* Other events go to the lifecycle callback too, under these event numbers. */
+enum { HF_LIBVIRT_CHANGED = 1000, HF_LIBVIRT_DISK_ERROR = 1001 };
+
+struct hf_libvirt_relay {
+    virConnectDomainEventCallback changed;
+    void *context;
+    virFreeCallback release;
+};
+
+static inline void hf_libvirt_relay(virConnectPtr c, virDomainPtr d, int event, void *opaque) {
+    struct hf_libvirt_relay *relay = opaque;
+    relay->changed(c, d, event, 0, relay->context);
+}
+
+static inline void hf_libvirt_on_device(virConnectPtr c, virDomainPtr d, const char *alias, void *relay) {
+    hf_libvirt_relay(c, d, HF_LIBVIRT_CHANGED, relay);
+}
+
+static inline void hf_libvirt_on_job(
+    virConnectPtr c, virDomainPtr d, const char *disk, int type, int status, void *relay
+) {
+    hf_libvirt_relay(c, d, HF_LIBVIRT_CHANGED, relay);
+}
+
+static inline void hf_libvirt_on_error(
+    virConnectPtr c, virDomainPtr d, const char *path, const char *alias, int action, void *relay
+) {
+    if (action != VIR_DOMAIN_EVENT_IO_ERROR_PAUSE) hf_libvirt_relay(c, d, HF_LIBVIRT_DISK_ERROR, relay);
+}
+
+static inline void hf_libvirt_end_relay(void *opaque) {
+    struct hf_libvirt_relay *relay = opaque;
+    relay->release(relay->context);
+    free(relay);
+}
+
+/* Registers `changed` for device, block job or I/O error events. `release` is called in any case. */
+static inline void hf_libvirt_watch_also(
+    virConnectPtr connection, virDomainEventID id, virConnectDomainEventCallback changed, void *context,
+    virFreeCallback release
+) {
+    struct hf_libvirt_relay *relay = malloc(sizeof *relay);
+    if (!relay) return release(context);
+    *relay = (struct hf_libvirt_relay){changed, context, release};
+    virConnectDomainEventGenericCallback callback =
+        id == VIR_DOMAIN_EVENT_ID_IO_ERROR      ? VIR_DOMAIN_EVENT_CALLBACK(hf_libvirt_on_error)
+        : id == VIR_DOMAIN_EVENT_ID_BLOCK_JOB_2 ? VIR_DOMAIN_EVENT_CALLBACK(hf_libvirt_on_job)
+                                                : VIR_DOMAIN_EVENT_CALLBACK(hf_libvirt_on_device);
+    if (virConnectDomainEventRegisterAny(connection, NULL, id, callback, relay, hf_libvirt_end_relay) < 0)
+        hf_libvirt_end_relay(relay);
 }
 
 static inline void hf_libvirt_ignore_error(void *context, virErrorPtr error) { (void)context; (void)error; }

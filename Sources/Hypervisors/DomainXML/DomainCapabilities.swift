@@ -5,17 +5,7 @@ package struct DomainCapabilities: Hashable, Sendable {
 
     /// Reads what `virsh domcapabilities` shows.
     package init(_ text: String) throws(DomainXMLError) {
-        var walk = XMLWalk(text)
-        var models: Set<String> = []
-        var isUsable = false
-        while let event = try walk.next() {
-            guard walk.place == ["domainCapabilities", "cpu", "mode", "model"] else { continue }
-            switch event {
-            case .open(_, let attributes): isUsable = attributes["usable"] == "yes"
-            case .text(let name): if isUsable { models.insert(name) }
-            case .close: break
-            }
-        }
-        cpuModels = models
+        let models = try XMLTree(parsing: text)["cpu"]?.all("mode").flatMap { $0.all("model") } ?? []
+        cpuModels = Set(models.filter { $0.attributes["usable"] == "yes" }.map(\.text))
     }
 }

@@ -1,25 +1,168 @@
-/// Collects what a domain's devices need from the host.
-struct DomainDevices {
-    private(set) var ties: [String] = []
-    private(set) var disks: [String] = []
-    private(set) var networks: [String] = []
+/// One `<disk>` of a domain.
+package struct DomainDisk {
+    package let tree: XMLTree
 
-    /// The attributes of a device's source that name a host resource.
-    private static let diskSources = ["file", "dev", "dir"]
-    private static let networkSources = ["bridge", "network", "dev"]
+    package init(_ tree: XMLTree) { self.tree = tree }
 
-    /// An element opens at `place`.
-    mutating func meet(_ place: [String], _ attributes: [String: String]) {
-        guard place.count >= 3, place[0] == "domain", place[1] == "devices" else { return }
-        switch (place.count, place[2], place.last) {
-        case (3, "hostdev", _): ties.append("hostdev of type \(attributes["type"] ?? "unknown")")
-        case (4, "disk", "source"):
-            // An optional disk is not a requirement.
-            guard attributes["startupPolicy"].map({ $0 == "mandatory" }) ?? true else { return }
-            disks += DomainDevices.diskSources.compactMap { attributes[$0] }.prefix(1)
-        case (4, "interface", "source"):
-            networks += DomainDevices.networkSources.compactMap { attributes[$0] }.prefix(1)
-        default: break
+    package var target: String { tree["target"]?.attributes["dev"] ?? "" }
+    package var format: String? { (tree["driver"] ?? tree["format"])?.attributes["type"] }
+    package var isRemovable: Bool { ["cdrom", "floppy"].contains(tree.attributes["device"]) }
+    /// The VM starts without it.
+    package var isOptional: Bool { isRemovable || source["startupPolicy"] == "optional" }
+    package var isWritable: Bool {
+        tree["readonly"] == nil && tree["transient"] == nil && tree.attributes["device"] != "cdrom"
+    }
+    package var isShareable: Bool { tree["shareable"] != nil }
+    /// Its file or device on the host.
+    package var path: String? { source["file"] ?? source["dev"] ?? source["dir"] }
+    package var volume: (pool: String, name: String)? { source["pool"].map { ($0, source["volume"] ?? "") } }
+    /// Its path, and those of the backing images that the definition lists.
+    package var chain: [String] {
+        (path.map { [$0] } ?? []) + (tree["backingStore"].map { DomainDisk($0).chain } ?? [])
+    }
+
+    /// The same for two definitions that name one disk in the same way; nil for an empty drive.
+    package var identity: String? {
+        if let path {
+            let parts = path.split(separator: "/").reduce(into: [Substring]()) { parts, part in
+                if part == ".." { _ = parts.popLast() } else if part != "." { parts.append(part) }
+            }
+            return "/" + parts.joined(separator: "/")
         }
+        if let volume { return "volume \(volume.pool)/\(volume.name)" }
+        let host = tree["source"]?["host"]?.attributes ?? [:]
+        let server = ["name", "port", "socket"].compactMap { host[$0] }.joined(separator: ":")
+        return source["protocol"].map { "\($0)://\(server)/\(source["name"] ?? "")" }
+    }
+
+    private var source: [String: String] { tree["source"]?.attributes ?? [:] }
+}
+
+/// What a domain's devices need from the host.
+extension DomainXML {
+    private var devices: XMLTree { tree["devices"] ?? XMLTree("devices") }
+
+    package var disks: [DomainDisk] { devices.all("disk").map(DomainDisk.init) }
+
+    /// The host's files and devices without which it cannot start.
+    package var storages: [String] {
+        let boot = ["loader", "kernel", "initrd", "dtb"].compactMap { tree["os"]?[$0]?.text.trimmed }
+        return disks.filter { !$0.isOptional }.flatMap(\.chain) + boot.filter { $0.hasPrefix("/") }
+    }
+
+    /// The bridges, networks and interfaces of the host that it is on.
+    package var networks: [String] {
+        devices.all("interface").compactMap { $0["source"]?.attributes }.compactMap {
+            $0["network"] ?? $0["bridge"] ?? $0["dev"]
+        }
+    }
+
+    /// The files in which libvirt keeps its UEFI variables and TPM state.
+    package var firmware: [String] {
+        let tpms = devices.all("tpm").compactMap { $0["backend"]?.attributes }.filter {
+            $0["type"] == "emulator"
+        }
+        let states = tpms.map {
+            "/var/lib/libvirt/swtpm/\(uuid)/"
+                + ($0["version"] == "1.2" ? "tpm1.2/tpm-00.permall" : "tpm2/tpm2-00.permall")
+        }
+        return (nvram.map { [$0] } ?? []) + states
+    }
+
+    /// libvirt derives the default from the domain's name.
+    var nvram: String? {
+        guard let os = tree["os"] else { return nil }
+        if let source = os["nvram"]?["source"] { return source.attributes["file"] }
+        if let path = os["nvram"]?.text.trimmed, !path.isEmpty { return path }
+        let loader = os["loader"]?.attributes ?? [:]
+        let isUEFI =
+            os.attributes["firmware"] == "efi" || loader["type"] == "pflash" && loader["readonly"] == "yes"
+        return isUEFI && loader["stateless"] != "yes" ? "/var/lib/libvirt/qemu/nvram/\(name)_VARS.fd" : nil
+    }
+
+    /// What ties it to one host: passed-through devices, in the words of the definition.
+    package var ties: [String] {
+        devices.children.compactMap { device in
+            let kinds = [device.attributes["type"], device["backend"]?.attributes["type"]].compactMap { $0 }
+            let isHosts =
+                device.name == "hostdev"
+                || device.name != "smartcard" && kinds.contains(where: DomainXML.hostKinds.contains)
+            return isHosts ? "\(device.name) of type \(kinds.first ?? "unknown")" : nil
+        }
+    }
+
+    private static let hostKinds: Set = ["hostdev", "passthrough", "evdev", "nvme", "vdpa"]
+
+    /// What keeps it from migrating.
+    ///
+    /// A kind of device that is not known to migrate counts too.
+    package var migrationBlockers: [String] {
+        var found =
+            ties
+            + devices.children.filter { !DomainXML.migratable.contains($0.name) }.map {
+                "<\($0.name)> device"
+            }
+        let arguments = tree["qemu:commandline"]?.children ?? []
+        if arguments.contains(where: { $0.attributes["value"] == "-device" }) {
+            found.append("device on QEMU's command line")
+        }
+        if tree["launchSecurity"] != nil { found.append("<launchSecurity> element") }
+        if devices.all("video").contains(where: {
+            $0["model"]?["acceleration"]?.attributes["accel3d"] == "yes"
+        }) {
+            found.append("video card with 3D acceleration")
+        }
+        let hasFixedClock = tree["cpu"]?.all("feature").contains {
+            $0.attributes["name"] == "invtsc" && $0.attributes["policy"] != "disable"
+        }
+        if hasFixedClock == true,
+            tree["clock"]?.children.contains(where: { $0.attributes["frequency"] != nil }) != true
+        {
+            found.append("CPU with the feature invtsc")
+        }
+        return found
+    }
+
+    private static let migratable: Set = [
+        "emulator", "disk", "controller", "lease", "interface", "smartcard", "serial", "parallel", "console",
+        "channel",
+        "input", "tpm", "graphics", "sound", "audio", "video", "redirdev", "redirfilter", "hub", "watchdog",
+        "memballoon",
+        "rng", "nvram", "panic", "memory", "iommu", "vsock",
+    ]
+
+    /// The definition as it is given to libvirt, with the defaults that keep a guest's data and uptime.
+    package func forStart(named name: String, isProtected: Bool) -> XMLTree {
+        var tree = renamed(name)
+        tree["devices"]?.changeAll("tpm") { tpm in
+            if tpm["backend"]?.attributes["type"] == "emulator" {
+                tpm["backend"]?.attributes["persistent_state"] = "yes"
+            }
+        }
+        tree["devices"]?.changeAll("disk") { disk in
+            if DomainDisk(disk).isRemovable {
+                guard ["file", "volume"].contains(disk.attributes["type"]), DomainDisk(disk).identity != nil
+                else { return }
+                disk["source"]?.attributes["startupPolicy"] = "optional"
+            } else if isProtected, disk["driver"]?.attributes["error_policy"] == nil,
+                disk.attributes["type"] != "vhostuser"
+            {
+                var driver = disk["driver"] ?? XMLTree("driver")
+                driver.attributes.merge(["error_policy": "stop", "rerror_policy": "stop"]) { own, _ in own }
+                disk["driver"] = driver
+            }
+        }
+        return tree
+    }
+
+    /// The definition under another name, with the same UEFI variables.
+    package func renamed(_ newName: String) -> XMLTree {
+        var tree = tree
+        tree["name"]?.text = newName
+        if newName != name, let nvram, tree["os"]?["nvram"]?["source"] == nil {
+            let attributes = tree["os"]?["nvram"]?.attributes ?? [:]
+            tree["os"]?["nvram"] = XMLTree("nvram", attributes, text: nvram)
+        }
+        return tree
     }
 }

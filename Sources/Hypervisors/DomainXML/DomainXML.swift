@@ -6,58 +6,38 @@ package struct DomainXML: Hashable, Sendable {
     package let uuid: String
     /// The most memory that it may take, in MiB, rounded up.
     package let memoryMiB: Int
-    /// What ties it to one host: passed-through devices, in the words of the definition.
-    package let ties: [String]
-    /// How many processors it has; nil where it does not say.
-    package let cpuCount: Int?
-    /// The processor model that the host must support; nil accepts any.
-    package let cpuModel: String?
-    /// The files and devices of the host that hold its disks; not those that may be missing.
-    package let disks: [String]
-    /// The bridges, networks and interfaces of the host that it is on.
-    package let networks: [String]
+    package let tree: XMLTree
 
     /// Reads a definition.
     package init(_ text: String) throws(DomainXMLError) {
-        var walk = XMLWalk(text)
-        var values: [String: String] = [:]
-        var unit = "KiB"
-        var devices = DomainDevices()
-        var isEmulated = false
-        while let event = try walk.next() {
-            switch event {
-            case .open(let name, let attributes):
-                if walk.place == ["domain", "memory"] { unit = attributes["unit"] ?? unit }
-                if walk.place.count == 1 {
-                    guard name == "domain" else { throw .malformed("it begins with <\(name)>") }
-                    isEmulated = attributes["type"] != "kvm"
-                }
-                devices.meet(walk.place, attributes)
-            case .text(let text):
-                if walk.place == ["domain", "cpu", "model"] { values["cpu model", default: ""] += text }
-                guard walk.place.count == 2, walk.place[0] == "domain" else { continue }
-                values[walk.place[1], default: ""] += text
-            case .close: break
-            }
-        }
+        let tree = try XMLTree(parsing: text)
+        guard tree.name == "domain" else { throw .malformed("it begins with <\(tree.name)>") }
         func value(_ name: String) throws(DomainXMLError) -> String {
-            let text = values[name].map(DomainXML.trimmed) ?? ""
-            guard !text.isEmpty else { throw .missing(name) }
+            guard let text = tree[name]?.text.trimmed, !text.isEmpty else { throw .missing(name) }
             return text
         }
         name = try value("name")
         uuid = try DomainXML.checked(uuid: value("uuid"))
-        memoryMiB = try DomainXML.mebibytes(value("memory"), unit: unit)
-        (ties, disks, networks) = (devices.ties, devices.disks, devices.networks)
-        cpuCount = values["vcpu"].flatMap { Int(DomainXML.trimmed($0)) }
-        // An emulated processor can be of any model.
-        cpuModel = isEmulated ? nil : values["cpu model"].map(DomainXML.trimmed)
+        memoryMiB = try DomainXML.mebibytes(
+            value("memory"),
+            unit: tree["memory"]?.attributes["unit"] ?? "KiB"
+        )
+        self.tree = tree
     }
 
-    private static func trimmed(_ text: String) -> String {
-        var rest = text[...].drop(while: \.isWhitespace)
-        while rest.last?.isWhitespace == true { rest.removeLast() }
-        return String(rest)
+    /// How many processors it starts with; nil where it does not say.
+    package var cpuCount: Int? { tree["vcpu"].flatMap { Int($0.attributes["current"] ?? $0.text.trimmed) } }
+
+    /// The processor model that the host must support; nil accepts any, as an emulated processor does.
+    package var cpuModel: String? {
+        tree.attributes["type"] == "kvm" ? tree["cpu"]?["model"]?.text.trimmed : nil
+    }
+
+    /// The size of its huge pages in MiB, 0 for the host's default size; nil if it uses none.
+    package var hugePageMiB: Int? {
+        guard let pages = tree["memoryBacking"]?["hugepages"] else { return nil }
+        let page = pages["page"]?.attributes ?? [:]
+        return (try? DomainXML.mebibytes(page["size"] ?? "", unit: page["unit"] ?? "KiB")) ?? 0
     }
 
     private static func checked(uuid text: String) throws(DomainXMLError) -> String {

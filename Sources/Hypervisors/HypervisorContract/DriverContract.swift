@@ -170,7 +170,8 @@ final class DriverTrial {
         } catch {
             switch error {
             case .badDefinition, .failed: break
-            case .notPermitted, .preparing, .stillRuns, .unusable: expect(false, "it gave: \(error)")
+            case .notPermitted, .preparing, .stillRuns, .unusable, .locked, .doubted:
+                expect(false, "it gave: \(error)")
             }
         }
         expect(eventually { state(drivers[0]) == nil }, "an impossible definition left a guest")

@@ -1,3 +1,4 @@
+import HypervisorAPI
 import LibvirtClient
 import Synchronization
 
@@ -5,14 +6,17 @@ import Synchronization
 final class Answers: Sendable {
     enum Answer: Sendable {
         /// The result of creating a domain.
-        case made(Result<LibvirtDomain, LibvirtError>)
+        case made(Result<LibvirtDomain, HypervisorError>)
         /// The result of resuming it; nil on success.
         case released(LibvirtError?)
         /// The result of migrating it; nil on success.
         case migratedOut(LibvirtError?)
+        case unpaused
+        /// Whether the guest agent has answered.
+        case agent(Bool)
     }
     struct Letter: Sendable {
-        let name: String
+        let uuid: String
         let orderID: String
         let answer: Answer
     }

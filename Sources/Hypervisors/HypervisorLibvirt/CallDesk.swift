@@ -40,12 +40,14 @@ final class CallDesk: Sendable {
                 (jobs.waiting.isEmpty ? nil : jobs.waiting.removeFirst(), jobs.isClosed)
             }
             if let job {
+                // One wake-up may stand for several jobs.
+                waker.wake()
                 job()
             } else if isClosed {
                 // Wake the next thread, so that it ends too.
                 return waker.wake()
             } else {
-                _ = waker.wait(until: clock.now() + .seconds(5))
+                _ = waker.wait(until: clock.now() + .seconds(60))
             }
         }
     }

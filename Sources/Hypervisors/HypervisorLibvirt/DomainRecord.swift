@@ -56,7 +56,9 @@ extension DomainRecord {
     }
 }
 
-/// The files of the domains: one each, `NAME.domain` in the guest directory.
+/// The files of the domains: one each, `UUID.domain` in the guest directory.
+///
+/// Earlier versions named them after the domain.
 struct DomainFiles {
     let directory: String
 
@@ -78,7 +80,8 @@ struct DomainFiles {
     /// Writes and syncs.
     func write(_ record: DomainRecord) throws(HypervisorError) {
         var pairs = [
-            ("name", record.name), ("uuid", record.uuid), ("boot", record.boot), ("intent", record.orderID),
+            ("name", String(record.name.unicodeScalars.filter { $0.value >= 0x20 })), ("uuid", record.uuid),
+            ("boot", record.boot), ("intent", record.orderID),
             ("incarnation", "\(record.incarnation.rawValue)"), ("memory-mib", "\(record.memoryMiB)"),
             ("started-ns", "\(record.startedAt.nanoseconds)"), ("phase", record.phase.rawValue),
         ]
@@ -87,7 +90,7 @@ struct DomainFiles {
         }
         if let sentAt = record.sentAt { pairs.append(("sent-ns", "\(sentAt.nanoseconds)")) }
         do throws(OwnFileError) {
-            try file(record.name).write(pairs)
+            try file(record.uuid).write(pairs)
         } catch {
             throw .failed(name: record.name, reason: "its runtime file: \(error)")
         }
@@ -95,7 +98,7 @@ struct DomainFiles {
 
     /// Reads the file of `name`; nil when it is damaged or not there.
     func read(_ name: String) -> DomainRecord? {
-        guard let pairs = try? file(name).read(), pairs["name"] == name, let uuid = pairs["uuid"],
+        guard let pairs = try? file(name).read(), let name = pairs["name"], let uuid = pairs["uuid"],
             let boot = pairs["boot"], let orderID = pairs["intent"],
             let incarnation = pairs["incarnation"].flatMap({ UInt32($0) }),
             let memory = pairs["memory-mib"].flatMap({ Int($0) }),
@@ -123,5 +126,9 @@ struct DomainFiles {
     }
 
     /// Removes the file; if it reappears after a crash, it only describes a domain that has ended.
-    func remove(_ name: String) { try? FileManager.default.removeItem(atPath: file(name).path) }
+    func remove(_ name: String) {
+        for path in [file(name).path, "\(directory)/\(name).baseline"] {
+            try? FileManager.default.removeItem(atPath: path)
+        }
+    }
 }

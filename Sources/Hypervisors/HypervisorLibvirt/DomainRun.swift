@@ -72,8 +72,16 @@ final class DomainRun {
 
     /// Since when nothing of it is left, and libvirt has not said how it ended.
     var goneSince: MonotonicInstant?
-    /// Somebody paused it.
     var isPaused = false
+    var pause: Guest.Pause?
+    /// When a disk error last had it paused.
+    var diskErrorAt = MonotonicInstant.distantPast
+    var hadDiskErrors = false
+    /// This run of the manager made it and has never asked libvirt to resume it.
+    var isNeverResumed = false
+    var agent: (dueAt: MonotonicInstant, answeredAt: MonotonicInstant?, isSilent: Bool) = (
+        .distantPast, nil, true
+    )
     /// All of it was sent to another host.
     var hasMigratedOut = false
     /// Why its migration failed; kept until a list shows whether it is still here.
@@ -88,11 +96,11 @@ final class DomainRun {
     var state: Guest.State {
         if wasStopped { return .stopping }
         return switch step {
-        case .creating, .parked, .released: .starting
+        case .creating, .parked, .released, .failing: .starting
         case .running: isPaused ? .paused : .running
         case .incoming: .incoming
         case .migratingOut: .leaving
-        case .failing, .leaving: .stopping
+        case .leaving: .stopping
         }
     }
 
@@ -114,6 +122,8 @@ final class DomainRun {
             detail: record.process.map { "pid \($0.pid)" } ?? "domain \(record.uuid)"
         )
         (guest.address, guest.migrationBlocker) = (address, migrationBlocker)
+        guest.uuid = record.uuid.isEmpty ? nil : record.uuid
+        if step == .running, !isStranded { (guest.pause, guest.hadDiskErrors) = (pause, hadDiskErrors) }
         return guest
     }
 }

@@ -1,3 +1,4 @@
+import DomainXML
 import FoundationEssentials
 import Glibc
 import HypervisorAPI
@@ -28,13 +29,20 @@ struct Emulator {
         return files.filter { $0.hasSuffix(".xml") }.map { String($0.dropLast(4)) }.sorted()
     }
 
+    /// The UUID of a running domain according to libvirt's files.
+    func uuid(of name: String) -> String? {
+        guard let runDirectory, let bytes = try? SmallFile.read("\(runDirectory)/\(name).xml", limit: 1 << 20)
+        else { return nil }
+        return (try? XMLTree(parsing: String(decoding: bytes, as: UTF8.self)))?["domain"]?["uuid"]?.text
+    }
+
     /// Puts the process below the guest cgroup unless libvirt has done so.
     ///
     /// With systemd, libvirt creates a scope in machine.slice for each domain, and `guest-cgroup` names that
     /// slice. Without systemd, the emulator is in libvirtd's cgroup, which a fence does not kill.
-    func enclose(_ process: ProcessIdentity, name: String) throws(HypervisorError) {
+    func enclose(_ process: ProcessIdentity, name: String, uuid: String) throws(HypervisorError) {
         guard let guestCgroup, !holds(process.pid, guestCgroup) else { return }
-        let own = guestCgroup + "/" + name
+        let own = guestCgroup + "/" + uuid
         do {
             try FileManager.default.createDirectory(atPath: own, withIntermediateDirectories: true)
             // The kernel moves a process with all its threads.

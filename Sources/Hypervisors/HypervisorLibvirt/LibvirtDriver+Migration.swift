@@ -12,13 +12,13 @@ package import PoolModel
 extension LibvirtDriver {
     /// Expects a domain, which libvirt creates when the source sends it.
     package func prepareIncoming(_ order: GuestSpec) throws(HypervisorError) {
-        if let run = runs[order.name] {
+        let definition = try definition(of: order)
+        if let run = runs[definition.uuid] {
             guard run.step == .incoming, run.record.orderID == order.orderID else {
                 throw .stillRuns(name: order.name, detail: run.guest.detail)
             }
             return
         }
-        let definition = try definition(of: order)
         let now = clock.now()
         let record = DomainRecord(
             order,
@@ -27,15 +27,17 @@ extension LibvirtDriver {
             now: now,
             phase: .incoming
         )
-        try files.write(record)
         let run = DomainRun(record, .incoming, now: now)
         run.address = address.migrationURI
-        runs[order.name] = run
+        _ = watch.takeEnding(definition.uuid)
+        files.remove(definition.uuid)
+        try files.write(record)
+        runs[definition.uuid] = run
     }
 
     /// Asks libvirt to migrate the domain; returns at once.
     package func migrateOut(_ name: String, to address: String) throws(HypervisorError) {
-        guard let run = runs[name], run.step == .running, !run.wasStopped else {
+        guard let run = run(name), run.step == .running, !run.wasStopped else {
             throw .failed(name: name, reason: "it does not run here, so it cannot be migrated")
         }
         guard let connection = watch.connection else {
@@ -53,7 +55,7 @@ extension LibvirtDriver {
             do throws(LibvirtError) { try connection.migrate(uuid, to: address) } catch {
                 failure = error
             }
-            answers.put(Answers.Letter(name: name, orderID: orderID, answer: .migratedOut(failure)))
+            answers.put(Answers.Letter(uuid: uuid, orderID: orderID, answer: .migratedOut(failure)))
             watch.look()
         }
     }
@@ -74,9 +76,9 @@ extension LibvirtDriver {
         (run.step, run.record.sentAt) = (.running, nil)
         // If the write fails, the file marks the domain as sent by the pool for an hour.
         try? files.write(run.record)
-        lostMigrations.append(FailedMigration(name: run.record.name, text: reason))
+        lostMigrations.append(FailedMigration(name: run.record.uuid, text: reason))
         // libvirt resumes the domain itself, unless libvirt was interrupted too.
-        if domain.state == .paused { run.isStranded = true }
+        if domain.state == .paused, domain.pause != .diskError { run.isStranded = true }
     }
 
     /// Resumes a domain that an interrupted migration left paused.
@@ -109,7 +111,7 @@ extension LibvirtDriver {
         throws(HypervisorError)
     {
         takeAnswers()
-        guard let run = runs[name], run.step == .incoming || run.step == .released, !run.wasStopped else {
+        guard let run = run(name), run.step == .incoming || run.step == .released, !run.wasStopped else {
             throw .failed(name: name, reason: "it has not arrived")
         }
         guard run.step == .incoming else {
@@ -130,7 +132,10 @@ extension LibvirtDriver {
     private func hasArrived(_ run: DomainRun) -> Bool {
         let deadline = clock.now() + LibvirtDriver.releaseLimit
         while true {
-            if let domain = watch.sight?.domain(run.record.uuid), !domain.isIncoming { return true }
+            if let domain = watch.sight?.domain(run.record.uuid), !domain.isIncoming {
+                run.record.name = domain.name
+                return true
+            }
             guard clock.now() < deadline else { return false }
             watch.look()
             clock.sleep(until: clock.now() + .milliseconds(50))

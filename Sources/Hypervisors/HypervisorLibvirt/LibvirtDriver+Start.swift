@@ -14,8 +14,9 @@ extension LibvirtDriver {
         throws(HypervisorError)
     {
         takeAnswers()
-        guard let run = runs[order.name] else {
-            try begin(order, permit)
+        let definition = try definition(of: order)
+        guard let run = runs[definition.uuid] else {
+            try begin(order, definition, permit)
             throw .preparing(name: order.name, reason: "libvirt is creating its domain")
         }
         let now = clock.now()
@@ -25,8 +26,7 @@ extension LibvirtDriver {
         run.askedAt = now
         switch run.step {
         case .creating:
-            let span = TimeSpan.milliseconds((now - run.record.startedAt).inMilliseconds)
-            throw .preparing(name: order.name, reason: "libvirt is creating its domain, for \(span) now")
+            throw .preparing(name: order.name, reason: "libvirt is creating its domain")
         case .parked: try release(run, permit)
         case .released:
             throw .preparing(
@@ -46,13 +46,16 @@ extension LibvirtDriver {
 
     // MARK: Creating
 
-    private func begin(_ order: GuestSpec, _ permit: () throws(StartRefusal) -> MonotonicInstant)
+    private func begin(
+        _ order: GuestSpec,
+        _ definition: DomainXML,
+        _ permit: () throws(StartRefusal) -> MonotonicInstant
+    )
         throws(HypervisorError)
     {
-        if let failure = failures.removeValue(forKey: order.name), failure.orderID == order.orderID {
+        if let failure = failures.removeValue(forKey: definition.uuid), failure.orderID == order.orderID {
             throw failure.error
         }
-        let definition = try definition(of: order)
         let now = clock.now()
         guard let connection = watch.connection, watch.trouble(now: now) == nil else {
             throw silence(order.name, now)
@@ -68,17 +71,27 @@ extension LibvirtDriver {
             now: now,
             phase: .starting
         )
+        files.remove(definition.uuid)
         try files.write(record)
         let run = DomainRun(record, .creating, now: now)
         run.migrationBlocker = definition.migrationBlocker
         // Discard a late event from an earlier run of this domain.
         _ = watch.takeEnding(definition.uuid)
-        run.isAwaited = true
-        runs[order.name] = run
-        let (answers, watch, xml) = (answers, watch, order.definition)
+        (run.isAwaited, run.isNeverResumed) = (true, true)
+        runs[definition.uuid] = run
+        let (answers, watch) = (answers, watch)
+        let firmware = definition.firmwareFiles(order.firmware, ownStore: settings.directory)
         desk.add {
-            let result = Result { () throws(LibvirtError) in try connection.createPaused(xml) }
-            answers.put(Answers.Letter(name: record.name, orderID: record.orderID, answer: .made(result)))
+            let result = Result { () throws(HypervisorError) in
+                let xml = try StartChecks(domain: definition, connection: connection).prepare(
+                    order,
+                    firmware: firmware
+                )
+                do throws(LibvirtError) { return try connection.createPaused(xml) } catch {
+                    throw error.atStart(of: order.name)
+                }
+            }
+            answers.put(Answers.Letter(uuid: record.uuid, orderID: record.orderID, answer: .made(result)))
             watch.look()
         }
     }
@@ -88,15 +101,12 @@ extension LibvirtDriver {
         do throws(DomainXMLError) { definition = try DomainXML(order.definition) } catch {
             throw .badDefinition(name: order.name, reason: error.description)
         }
-        guard definition.name == order.name else {
-            throw .badDefinition(name: order.name, reason: "its <name> is '\(definition.name)'")
-        }
         guard definition.memoryMiB <= order.memoryMiB else {
             throw .badDefinition(
                 name: order.name,
                 reason:
                     "it takes \(definition.memoryMiB) MiB, and the pool reserves \(order.memoryMiB) MiB for it; "
-                    + "register it with --memory \(definition.memoryMiB)MiB"
+                    + "run 'holdfast vm set' with memory=\(definition.memoryMiB)MiB"
             )
         }
         return definition
@@ -120,11 +130,14 @@ extension LibvirtDriver {
         try LeaseCheck.require(for: name, permit, now: clock.now)
         // From here on it may run, whatever libvirt answers.
         (run.step, run.isAwaited, run.changedAt) = (.released, true, clock.now())
+        run.isNeverResumed = false
         let (answers, watch, record) = (answers, watch, run.record)
         desk.add {
             var failure: LibvirtError?
             do throws(LibvirtError) { try connection.resume(record.uuid) } catch { failure = error }
-            answers.put(Answers.Letter(name: name, orderID: record.orderID, answer: .released(failure)))
+            answers.put(
+                Answers.Letter(uuid: record.uuid, orderID: record.orderID, answer: .released(failure))
+            )
             watch.look()
         }
         let deadline = clock.now() + LibvirtDriver.releaseLimit
@@ -141,13 +154,18 @@ extension LibvirtDriver {
 
     func takeAnswers() {
         for letter in answers.takeAll() {
-            guard let run = runs[letter.name], run.record.orderID == letter.orderID else { continue }
+            guard let run = runs[letter.uuid], run.record.orderID == letter.orderID else { continue }
+            if case .agent(let hasAnswered) = letter.answer {
+                agentAnswered(run, hasAnswered)
+                continue
+            }
             (run.isAwaited, run.changedAt) = (false, clock.now())
             do throws(HypervisorError) {
                 switch letter.answer {
                 case .made(let result): try made(run, result)
                 case .released(let failure): try released(run, failure)
                 case .migratedOut(let failure): migratedOut(run, failure)
+                case .unpaused, .agent: break
                 }
             } catch {
                 run.step = .failing(error)
@@ -157,14 +175,10 @@ extension LibvirtDriver {
         }
     }
 
-    private func made(_ run: DomainRun, _ result: Result<LibvirtDomain, LibvirtError>) throws(HypervisorError)
+    private func made(_ run: DomainRun, _ result: Result<LibvirtDomain, HypervisorError>)
+        throws(HypervisorError)
     {
-        let name = run.record.name
-        do throws(LibvirtError) { _ = try result.get() } catch {
-            throw error.kind == .definition
-                ? .badDefinition(name: name, reason: error.description)
-                : .failed(name: name, reason: "libvirt could not create it: \(error)")
-        }
+        run.record.name = try result.get().name
         run.isMade = true
         try enclose(run)
         run.step = run.wasStopped ? .leaving : .parked
@@ -181,7 +195,7 @@ extension LibvirtDriver {
                 )
             }
             run.record.process = process
-            try emulator.enclose(process, name: name)
+            try emulator.enclose(process, name: name, uuid: run.record.uuid)
         }
         try files.write(run.record)
     }
@@ -200,5 +214,18 @@ extension LibvirtDriver {
         (run.step, run.record.phase) = (.running, .running)
         // A failed write is harmless: the next run of the manager checks whether the domain runs.
         try? files.write(run.record)
+    }
+}
+
+extension LibvirtError {
+    fileprivate func atStart(of name: String) -> HypervisorError {
+        if kind == .definition { return .badDefinition(name: name, reason: description) }
+        let reason =
+            "libvirt could not create it: \(description.split(separator: "\n").joined(separator: " ").prefix(600))"
+        // QEMU's words, then those of virtlockd. libvirt has no error code for the first.
+        let isLock =
+            description.contains("Is another process using the image")
+            || description.contains("Lockspace resource")
+        return isLock ? .locked(name: name, reason: reason) : .failed(name: name, reason: reason)
     }
 }

@@ -7,7 +7,7 @@ package import PoolModel
 extension LibvirtDriver {
     /// Presses the power button, repeatedly, and ends the domain after `grace`.
     package func stop(_ name: String, grace: TimeSpan) throws(HypervisorError) {
-        guard let run = runs[name], !run.wasStopped else { return }
+        guard let run = run(name), !run.wasStopped else { return }
         let now = clock.now()
         (run.wasStopped, run.killAt) = (true, now + grace)
         if run.step == .parked { run.step = .leaving }
@@ -16,7 +16,7 @@ extension LibvirtDriver {
 
     /// Ends the emulator's process, and the domain.
     package func kill(_ name: String) throws(HypervisorError) {
-        guard let run = runs[name] else { return }
+        guard let run = run(name) else { return }
         (run.wasStopped, run.killAt) = (true, nil)
         press(run, clock.now())
     }
@@ -44,7 +44,7 @@ extension LibvirtDriver {
         }
         guard let sight, sight.begun > run.changedAt, !run.isAwaited else { return }
         let domain = sight.domain(run.record.uuid)
-        run.isPaused = domain?.state == .paused
+        take(domain, for: run, now)
         if run.step == .incoming, let domain {
             run.isMade = true
             // It was resumed manually or by an earlier run of the manager.
@@ -69,11 +69,28 @@ extension LibvirtDriver {
         if now - run.pressedAt > LibvirtDriver.pressInterval { press(run, now) }
     }
 
+    private func take(_ domain: LibvirtDomain?, for run: DomainRun, _ now: MonotonicInstant) {
+        run.isPaused = domain?.state == .paused
+        if domain?.pause == .diskError { run.diskErrorAt = now }
+        // A guest that was resumed too early pauses again at once. That is still the same trouble.
+        run.pause = domain?.pause ?? (!run.isPaused && now - run.diskErrorAt < .seconds(3) ? .diskError : nil)
+        guard let domain else { return }
+        (run.record.name, run.hadDiskErrors) = (domain.name, watch.hadDiskErrors(domain.uuid))
+        run.record.memoryMiB = max(run.record.memoryMiB, domain.memoryMiB)
+        // Somebody has ended it and started it again. A fence must stop the new emulator too.
+        guard run.step == .running, run.record.process?.isRunning != true,
+            let process = emulator.process(of: domain.name),
+            process.isRunning
+        else { return }
+        _ = watch.takeEnding(domain.uuid)
+        if run.isUnmanaged { run.record.process = process } else { try? enclose(run) }
+    }
+
     private func disown(_ run: DomainRun, _ domain: LibvirtDomain, _ now: MonotonicInstant) {
-        if case .failing(let error) = run.step { failures[run.record.name] = (run.record.orderID, error) }
-        files.remove(run.record.name)
+        if case .failing(let error) = run.step { failures[run.record.uuid] = (run.record.orderID, error) }
+        files.remove(run.record.uuid)
         let process = emulator.process(of: domain.name)
-        runs[run.record.name] = DomainRun(unmanaged: domain, process: process, now: now)
+        runs[run.record.uuid] = DomainRun(unmanaged: domain, process: process, now: now)
     }
 
     /// Nothing of it is left: libvirt does not list it, and its emulator has ended.
@@ -89,10 +106,16 @@ extension LibvirtDriver {
     /// The event can arrive after a list without the domain. Without this wait, a manually migrated domain
     /// would look crashed and be started a second time.
     func isToldOrLate(_ run: DomainRun, _ now: MonotonicInstant) -> Bool {
-        guard !watch.knowsEnding(run.record.uuid) else { return true }
+        guard !run.isNeverResumed else { return true }
         let since = run.goneSince ?? now
         run.goneSince = since
-        return now - since > LibvirtDriver.wordLimit
+        guard now - since <= LibvirtDriver.endLimit else { return true }
+        // The next host needs the last firmware state.
+        guard carrier.hasPassed(since) else { return false }
+        guard let how = watch.ending(of: run.record.uuid) else {
+            return now - since > LibvirtDriver.wordLimit
+        }
+        return how != .destroyed || run.wasStopped || run.isUnmanaged
     }
 
     /// The end to report for a domain that is gone; nil if none is reported.
@@ -102,7 +125,7 @@ extension LibvirtDriver {
         guard !run.isUnmanaged else { return nil }
         if case .failing(let error) = run.step, !run.wasStopped {
             // The agent asks for the start again, and is given the reason.
-            failures[record.name] = (record.orderID, error)
+            failures[record.uuid] = (record.orderID, error)
             return nil
         }
         guard run.step != .leaving || run.wasStopped else { return nil }
@@ -126,7 +149,8 @@ extension LibvirtDriver {
         return switch how {
         case .shutDown: .shutDown
         case .saved: .saved
-        case .destroyed, .crashed, .migrated, .failed, .unknown: .crashed
+        case .destroyed: .destroyed
+        case .crashed, .migrated, .failed, .unknown: .crashed
         }
     }
 }

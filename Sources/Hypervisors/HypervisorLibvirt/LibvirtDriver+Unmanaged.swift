@@ -12,10 +12,11 @@ extension LibvirtDriver {
     /// Finds libvirt's domains that have no start order.
     func findUnmanaged(_ sight: Sight?, _ now: MonotonicInstant) {
         for domain in sight?.domains ?? [] where !domain.isIncoming {
-            // One that was known by libvirt's files alone is now known by its uuid.
-            guard runs[domain.name]?.record.uuid.isEmpty ?? true else { continue }
+            // Drop the entry that libvirt's files gave without a UUID.
+            if runs[domain.name]?.record.uuid == "" { runs[domain.name] = nil }
+            guard runs[domain.uuid] == nil else { continue }
             let process = emulator.process(of: domain.name)
-            runs[domain.name] = DomainRun(unmanaged: domain, process: process, now: now)
+            runs[domain.uuid] = DomainRun(unmanaged: domain, process: process, now: now)
         }
     }
 
@@ -25,13 +26,13 @@ extension LibvirtDriver {
     /// them.
     func meetUnlisted() -> [String] {
         emulator.domains().compactMap { name in
-            guard runs[name] == nil, let process = emulator.process(of: name), process.isRunning else {
+            let uuid = emulator.uuid(of: name)
+            guard run(uuid ?? name) == nil, let process = emulator.process(of: name), process.isRunning else {
                 return nil
             }
-            let domain = LibvirtDomain(name: name, uuid: "", id: 0, state: .running)
-            let run = DomainRun(unmanaged: domain, process: process, now: clock.now())
-            run.migrationBlocker = "libvirt there does not answer"
-            runs[name] = run
+            let domain = LibvirtDomain(name: name, uuid: uuid ?? "", id: 0, state: .running)
+            let found = DomainRun(unmanaged: domain, process: process, now: clock.now())
+            runs[uuid ?? name] = found
             return "'\(name)' runs as process \(process.pid), as libvirt's files say; it does not answer yet"
         }
     }
@@ -41,15 +42,12 @@ extension LibvirtDriver {
     /// If the file is not written, the next run of the manager finds the domain unmanaged and adopts it
     /// again.
     package func adopt(_ order: GuestSpec) throws(HypervisorError) {
-        guard let run = runs[order.name], run.isUnmanaged else { return }
         let definition = try? DomainXML(order.definition)
-        if run.migrationBlocker == nil, definition?.uuid != run.record.uuid {
-            // Another host would wait for the registered domain and never see it come.
-            run.migrationBlocker = "its domain has another uuid than the registered one"
+        guard let run = runs[definition?.uuid ?? order.id], watch.sight != nil else {
+            throw .preparing(name: order.name, reason: "libvirt does not list a domain with its uuid")
         }
-        if let migrationBlocker = run.migrationBlocker {
-            throw .preparing(name: order.name, reason: migrationBlocker)
-        }
+        guard run.isUnmanaged else { return }
+        files.remove(run.record.uuid)
         run.follow(order, boot: settings.boot)
         run.migrationBlocker = definition?.migrationBlocker
         try enclose(run)
@@ -58,5 +56,5 @@ extension LibvirtDriver {
 
 extension DomainXML {
     /// What keeps the domain on its host, as a sentence; nil when nothing does.
-    var migrationBlocker: String? { ties.first.map { "it has a \($0)" } }
+    var migrationBlocker: String? { migrationBlockers.first.map { "it has a \($0)" } }
 }

@@ -19,6 +19,15 @@ package final class LibvirtDriver: HypervisorDriver {
     let watch: LibvirtWatch
     let desk: CallDesk
     let clock = BootClock()
+    /// For calls that must neither wait for starts and migrations, nor hold them up.
+    let sideDesk: CallDesk
+    let inspector: Inspector
+    let carrier: FirmwareCarrier
+    /// By start order.
+    var lives: [String: LiveDomain] = [:]
+    /// When the list that `runs` reflects was asked for.
+    var listedAt = MonotonicInstant.distantPast
+    /// By UUID.
     var runs: [String: DomainRun] = [:]
     /// Starts that failed, until they are asked for again.
     var failures: [String: (orderID: String, error: HypervisorError)] = [:]
@@ -35,18 +44,29 @@ package final class LibvirtDriver: HypervisorDriver {
     static let parkingLimit = TimeSpan.seconds(20)
     /// How long libvirt has to say how a domain ended, once nothing is left of it.
     static let wordLimit = TimeSpan.seconds(1)
+    /// How long the report of an end waits for a `virsh create` after `virsh destroy`, or for a firmware
+    /// copy.
+    static let endLimit = TimeSpan.seconds(3)
     /// How often libvirt is asked again to shut a domain down or to end it.
     static let pressInterval = TimeSpan.seconds(5)
 
-    /// A driver that begins to connect to libvirt.
-    package init(_ address: LibvirtAddress, _ settings: DriverSettings) throws(HypervisorError) {
+    /// A driver that begins to connect to libvirt; `changed` is called on another thread when a domain
+    /// changes.
+    package init(
+        _ address: LibvirtAddress,
+        _ settings: DriverSettings,
+        changed: @escaping @Sendable () -> Void = {}
+    ) throws(HypervisorError) {
         self.address = address
         self.settings = settings
         files = DomainFiles(directory: settings.directory)
         emulator = Emulator(runDirectory: address.runDirectory, guestCgroup: settings.guestCgroup)
         do throws(SystemError) {
-            watch = try LibvirtWatch(uri: address.uri)
+            watch = try LibvirtWatch(address, changed: changed)
             desk = try CallDesk(threadCount: 8)
+            sideDesk = try CallDesk(threadCount: 4)
+            inspector = try Inspector(watch: watch, ownStore: settings.directory)
+            carrier = try FirmwareCarrier { [inspector] in inspector.checkAgain($0) }
         } catch {
             throw .unusable("no threads for libvirt: \(error)")
         }
@@ -55,6 +75,9 @@ package final class LibvirtDriver: HypervisorDriver {
     deinit {
         watch.close()
         desk.close()
+        sideDesk.close()
+        inspector.close()
+        carrier.close()
     }
 
     /// A description for log and status.
@@ -75,15 +98,11 @@ package final class LibvirtDriver: HypervisorDriver {
 
     /// What the domain XML names.
     package func needs(of definition: String) -> GuestNeeds {
-        var needs = GuestNeeds()
-        guard let domain = try? DomainXML(definition) else { return needs }
-        (needs.cpuCount, needs.cpuModel) = (domain.cpuCount, domain.cpuModel)
-        needs.overheadMiB = domain.overheadMiB
-        (needs.storages, needs.networks, needs.migrationBlocker) = (
-            domain.disks, domain.networks, domain.migrationBlocker
-        )
-        return needs
+        (try? DomainXML(definition).needs) ?? GuestNeeds()
     }
+
+    /// The run with this UUID. A VM that an earlier version registered is asked for by name.
+    func run(_ id: String) -> DomainRun? { runs[id] ?? runs.values.first { $0.record.name == id } }
 
     /// What is wrong with libvirt; what ran counts as running meanwhile.
     package var trouble: String? {
@@ -96,7 +115,7 @@ package final class LibvirtDriver: HypervisorDriver {
     /// Turns off libvirt's autostart for these VMs.
     package func disableAutostart(_ vms: Set<String>) -> [String] {
         watch.guardNames(vms)
-        return watch.takeSentences()
+        return watch.takeSentences() + carrier.takeSentences()
     }
 
     // MARK: Adopting
@@ -136,14 +155,23 @@ package final class LibvirtDriver: HypervisorDriver {
         let steps: [DomainRecord.Phase: DomainRun.Step] = [.running: .running, .incoming: .incoming]
         let run = DomainRun(record, steps[record.phase] ?? .released, now: clock.now())
         if record.phase == .incoming { run.address = address.migrationURI }
-        runs[name] = run
-        return "'\(name)' may still run as domain \(record.uuid), order \(record.orderID)"
+        runs[record.uuid] = run
+        if name != record.uuid, (try? files.write(record)) != nil { files.remove(name) }
+        return "'\(record.name)' may still run as domain \(record.uuid), order \(record.orderID)"
     }
 
     // MARK: Listing
 
     /// Every domain that runs or may run, including unmanaged ones.
-    package func guests() -> [Guest] { runs.values.map(\.guest).sorted { $0.name < $1.name } }
+    package func guests() -> [Guest] {
+        runs.values.filter { !isAbandoned($0) }.map(\.guest).sorted { $0.name < $1.name }
+    }
+
+    /// A start that was given up and has no emulator never runs, so its order need not wait for libvirt.
+    private func isAbandoned(_ run: DomainRun) -> Bool {
+        run.isNeverResumed && (run.isCondemned || run.wasStopped) && (run.isAwaited || trouble != nil)
+            && (run.record.process ?? emulator.process(of: run.record.name))?.isRunning != true
+    }
 
     /// The guests that are gone since the last call.
     package func ended() -> [GuestEnd] {
@@ -151,16 +179,18 @@ package final class LibvirtDriver: HypervisorDriver {
         let now = clock.now()
         let sight = watch.sight
         findUnmanaged(sight, now)
+        followDefinitions(sight, now)
+        listedAt = sight?.begun ?? listedAt
         var ends: [GuestEnd] = []
-        for (name, run) in runs {
+        for (id, run) in runs {
             follow(run, sight, now)
             guard isGone(run, sight) else {
                 run.goneSince = nil
                 continue
             }
             guard isToldOrLate(run, now) else { continue }
-            runs[name] = nil
-            if !run.isUnmanaged { files.remove(name) }
+            runs[id] = nil
+            if !run.isUnmanaged { files.remove(id) }
             if let end = ending(of: run, now) { ends.append(end) }
         }
         return ends

@@ -9,6 +9,8 @@ struct Sight: Sendable {
     /// When it was asked for: what was begun later may be missing.
     let begun: MonotonicInstant
     let domains: [LibvirtDomain]
+    /// By UUID.
+    let texts: [String: DomainTexts]
 
     func domain(_ uuid: String) -> LibvirtDomain? { domains.first { $0.uuid == uuid } }
 }
@@ -16,6 +18,8 @@ struct Sight: Sendable {
 /// Keeps the connection to libvirt and a list of what runs, on a thread of its own.
 ///
 /// The list is made again for each event that libvirt sends, and every ten seconds in case one was lost.
+/// A disk snapshot sends no event. But libvirt then rewrites the domain's file in its run directory, so the
+/// time of that directory is checked twice a second.
 final class LibvirtWatch: Sendable {
     private struct SharedState {
         var connection: LibvirtConnection?
@@ -29,8 +33,12 @@ final class LibvirtWatch: Sendable {
         var sentences: [String] = []
         var capabilities = HostCapabilities()
         var isClosed = false
+        var diskErrors: Set<String> = []
+        var isListWanted = false
     }
     private let uri: String
+    private let runDirectory: String?
+    private let changed: @Sendable () -> Void
     private let shared: Mutex<SharedState>
     private let waker: Waker
     private let clock = BootClock()
@@ -41,15 +49,18 @@ final class LibvirtWatch: Sendable {
     private static let silenceLimit = TimeSpan.seconds(10)
     private static let endingLimit = 1000
 
-    init(uri: String) throws(SystemError) {
-        self.uri = uri
+    init(_ address: LibvirtAddress, changed: @escaping @Sendable () -> Void) throws(SystemError) {
+        (uri, runDirectory, self.changed) = (address.uri, address.runDirectory, changed)
         shared = Mutex(SharedState(troubleSince: BootClock().now()))
         waker = try Waker()
         _ = try PlatformThread.start(name: "hf-virt-watch") { [self] in run() }
     }
 
     /// Refreshes the list at once.
-    func look() { waker.wake() }
+    func look() {
+        shared.withLock { $0.isListWanted = true }
+        waker.wake()
+    }
 
     func close() {
         shared.withLock { $0.isClosed = true }
@@ -73,8 +84,10 @@ final class LibvirtWatch: Sendable {
         }
     }
 
-    /// Whether libvirt has said how a domain ended.
-    func knowsEnding(_ uuid: String) -> Bool { shared.withLock { $0.endings[uuid] != nil } }
+    /// How a domain ended, if libvirt has said so.
+    func ending(of uuid: String) -> DomainEnding.How? { shared.withLock { $0.endings[uuid] } }
+
+    func hadDiskErrors(_ uuid: String) -> Bool { shared.withLock { $0.diskErrors.contains(uuid) } }
 
     /// Removes and returns how a domain ended, if libvirt reported it.
     func takeEnding(_ uuid: String) -> DomainEnding.How? {
@@ -106,10 +119,16 @@ final class LibvirtWatch: Sendable {
                 let connection = try connect()
                 var surroundings = LibvirtSurroundings()
                 while connection.isAlive, !shared.withLock({ $0.isClosed }) {
+                    let modified = directoryTime
                     try list(connection)
                     let capabilities = surroundings.capabilities(connection)
                     shared.withLock { $0.capabilities = capabilities }
-                    _ = waker.wait(until: clock.now() + LibvirtWatch.resyncInterval)
+                    let due = clock.now() + LibvirtWatch.resyncInterval
+                    while clock.now() < due, connection.isAlive, directoryTime == modified,
+                        !shared.withLock({ exchange(&$0.isListWanted, with: false) })
+                    {
+                        _ = waker.wait(until: clock.now() + .milliseconds(500))
+                    }
                 }
                 lose("the connection to \(uri) was closed")
             } catch {
@@ -122,7 +141,7 @@ final class LibvirtWatch: Sendable {
 
     private func connect() throws(LibvirtError) -> LibvirtConnection {
         ask()
-        return try LibvirtConnection(uri: uri) { [weak self] ending in self?.heard(ending) }
+        return try LibvirtConnection(uri: uri) { [weak self] event in self?.heard(event) }
     }
 
     private func ask() {
@@ -130,23 +149,51 @@ final class LibvirtWatch: Sendable {
         shared.withLock { $0.askedAt = now }
     }
 
-    private func heard(_ ending: DomainEnding?) {
-        if let ending {
+    private var directoryTime: Int64? { runDirectory.flatMap { try? FileStatus.of($0).modified } }
+
+    private func heard(_ event: DomainEvent) {
+        switch event {
+        case .ended(let ending):
             shared.withLock { shared in
                 if shared.endings.count >= LibvirtWatch.endingLimit { shared.endings = [:] }
                 shared.endings[ending.uuid] = ending.how
+                shared.diskErrors.remove(ending.uuid)
             }
+        case .diskError(let uuid):
+            guard shared.withLock({ $0.diskErrors.insert(uuid).inserted }) else { return }
+        case .changed: break
         }
-        waker.wake()
+        look()
+    }
+
+    private func texts(of domain: LibvirtDomain, _ connection: LibvirtConnection) throws(LibvirtError)
+        -> DomainTexts
+    {
+        var texts = sight?.texts[domain.uuid] ?? DomainTexts(state: "", live: "")
+        let state = try connection.text(of: domain.uuid, .state)
+        if state != texts.state {
+            (texts.state, texts.live) = (state, try connection.text(of: domain.uuid, .live))
+        }
+        texts.stored = domain.isPersistent ? try connection.text(of: domain.uuid, .stored) : nil
+        return texts
     }
 
     private func list(_ connection: LibvirtConnection) throws(LibvirtError) {
         ask()
         let begun = clock.now()
-        let sight = Sight(begun: begun, domains: try connection.domains())
+        let (former, domains) = (self.sight, try connection.domains())
+        var found: [String: DomainTexts] = [:]
+        for domain in domains { found[domain.uuid] = try? texts(of: domain, connection) }
+        if found != former?.texts {
+            // A persistent domain that has just ended answers with its stored definition, which may be stale.
+            let active = Set(try connection.domains().map(\.uuid))
+            found = found.filter { active.contains($0.key) }
+        }
+        let sight = Sight(begun: begun, domains: domains, texts: found)
         shared.withLock { shared in
             (shared.connection, shared.sight, shared.trouble, shared.askedAt) = (connection, sight, nil, nil)
         }
+        if domains != former?.domains || found != former?.texts { changed() }
         try forbidAutostart(connection)
     }
 
@@ -154,7 +201,8 @@ final class LibvirtWatch: Sendable {
     private func forbidAutostart(_ connection: LibvirtConnection) throws(LibvirtError) {
         let guarded = shared.withLock { $0.guarded }
         guard !guarded.isEmpty else { return }
-        for domain in try connection.autostarted() where guarded.contains(domain.name) {
+        for domain in try connection.autostarted()
+        where guarded.contains(domain.uuid) || guarded.contains(domain.name) {
             try connection.forbidAutostart(domain.uuid)
             shared.withLock {
                 $0.sentences.append(

@@ -61,6 +61,16 @@ package final class ProcessDriver: HypervisorDriver {
         return needs
     }
 
+    package func accept(_ definition: String, named name: String, replacing former: FormerDefinition?)
+        throws(HypervisorError) -> String
+    {
+        let parsed = try? JSONDecoder().decode(GuestDefinition.self, from: Data(definition.utf8))
+        guard parsed?.command.first?.hasPrefix("/") == true else {
+            throw .badDefinition(name: name, reason: "it is not like \(GuestDefinition.example)")
+        }
+        return definition
+    }
+
     /// The kernel always answers.
     package var trouble: String? { nil }
 

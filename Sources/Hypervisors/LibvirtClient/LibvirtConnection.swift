@@ -1,5 +1,6 @@
 import CLibvirt
 private import Glibc
+import HypervisorAPI
 
 /// A connection to libvirt; any thread may call it, and each call waits for libvirt.
 ///
@@ -18,7 +19,7 @@ private import Glibc
     /// Connects; `changed` is called on a thread of libvirt's for each change of a domain's life.
     ///
     /// The corresponding C function is `virConnectOpen`.
-    package init(uri: String, changed: @escaping @Sendable (DomainEnding?) -> Void) throws(LibvirtError) {
+    package init(uri: String, changed: @escaping @Sendable (DomainEvent) -> Void) throws(LibvirtError) {
         try LibvirtEvents.begin()
         guard let connection = unsafe virConnectOpen(uri) else {
             throw LibvirtError.last("connect to \(uri)")
@@ -41,6 +42,19 @@ private import Glibc
             // The registration failed, so release the listener here. `deinit` closes the connection.
             unsafe listener.release()
             throw LibvirtError.last("watch domains")
+        }
+        for id in [
+            VIR_DOMAIN_EVENT_ID_DEVICE_ADDED, VIR_DOMAIN_EVENT_ID_DEVICE_REMOVED,
+            VIR_DOMAIN_EVENT_ID_BLOCK_JOB_2, VIR_DOMAIN_EVENT_ID_IO_ERROR,
+        ] {
+            // Each registration holds the listener once.
+            unsafe hf_libvirt_watch_also(
+                connection,
+                id,
+                DomainListener.callback,
+                listener.retain().toOpaque(),
+                DomainListener.release
+            )
         }
     }
 
@@ -103,7 +117,7 @@ private import Glibc
         default: known = .running
         }
         let isIncoming = known == .paused && reason == Int32(VIR_DOMAIN_PAUSED_MIGRATION.rawValue)
-        return unsafe LibvirtDomain(
+        var described = unsafe LibvirtDomain(
             name: String(cString: name),
             uuid: uuid,
             id: Int32(bitPattern: virDomainGetID(domain)),
@@ -111,6 +125,14 @@ private import Glibc
             isIncoming: isIncoming,
             memoryMiB: Int(virDomainGetMaxMemory(domain) / 1024)
         )
+        described.isPersistent = unsafe virDomainIsPersistent(domain) == 1
+        if state == VIR_DOMAIN_PMSUSPENDED.rawValue {
+            described.pause = .sleep
+        } else if known == .paused {
+            if reason == VIR_DOMAIN_PAUSED_IOERROR.rawValue { described.pause = .diskError }
+            if reason == VIR_DOMAIN_PAUSED_USER.rawValue { described.pause = .person }
+        }
+        return described
     }
 
     static func uuid(of domain: OpaquePointer) -> String? {
@@ -172,7 +194,7 @@ private import Glibc
     package func migrate(_ uuid: String, to uri: String) throws(LibvirtError) {
         let flags =
             VIR_MIGRATE_LIVE.rawValue | VIR_MIGRATE_PEER2PEER.rawValue | VIR_MIGRATE_PAUSED.rawValue
-            | VIR_MIGRATE_ABORT_ON_ERROR.rawValue
+            | VIR_MIGRATE_ABORT_ON_ERROR.rawValue | VIR_MIGRATE_AUTO_CONVERGE.rawValue
         try unsafe call(uuid, "migrate") { unsafe virDomainMigrateToURI3($0, uri, nil, 0, flags) }
     }
 

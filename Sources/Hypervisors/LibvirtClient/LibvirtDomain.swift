@@ -1,4 +1,5 @@
 import CLibvirt
+package import HypervisorAPI
 
 /// A domain that is active on a host: libvirt's word for a guest.
 package struct LibvirtDomain: Hashable, Sendable {
@@ -25,6 +26,10 @@ package struct LibvirtDomain: Hashable, Sendable {
     package var isIncoming: Bool
     /// The most memory that it may take, in MiB.
     package var memoryMiB: Int
+    /// Nil also while libvirt has paused it for work of its own, such as a snapshot.
+    package var pause: Guest.Pause?
+    /// libvirt keeps a definition of it.
+    package var isPersistent = false
 
     package init(
         name: String,
@@ -84,4 +89,11 @@ package struct DomainEnding: Hashable, Sendable {
         default: .unknown
         }
     }
+}
+
+package enum DomainEvent: Sendable {
+    case ended(DomainEnding)
+    /// The guest was given an I/O error, instead of being paused.
+    case diskError(uuid: String)
+    case changed
 }

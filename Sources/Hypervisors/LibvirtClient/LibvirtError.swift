@@ -10,6 +10,8 @@ package struct LibvirtError: Error, Hashable, Sendable, CustomStringConvertible 
         case noDomain
         /// The definition cannot be used on any host.
         case definition
+        /// This host's libvirt or emulator does not support the definition.
+        case unsupported
         /// Anything else: it was not done.
         case refused
     }
@@ -44,6 +46,7 @@ package struct LibvirtError: Error, Hashable, Sendable, CustomStringConvertible 
             .connection
         case VIR_ERR_NO_DOMAIN: .noDomain
         case VIR_ERR_XML_ERROR, VIR_ERR_XML_DETAIL, VIR_ERR_XML_INVALID_SCHEMA: .definition
+        case VIR_ERR_CONFIG_UNSUPPORTED: .unsupported
         default: .refused
         }
     }

@@ -41,18 +41,22 @@ enum LibvirtEvents {
 
 /// Receives the domain lifecycle events of a connection.
 final class DomainListener: Sendable {
-    let changed: @Sendable (DomainEnding?) -> Void
+    let changed: @Sendable (DomainEvent) -> Void
 
-    init(_ changed: @escaping @Sendable (DomainEnding?) -> Void) { self.changed = changed }
+    init(_ changed: @escaping @Sendable (DomainEvent) -> Void) { self.changed = changed }
 
     /// libvirt's callback, on the thread of its events.
     static let callback: virConnectDomainEventCallback = { _, domain, event, detail, context in
         guard let context = unsafe context, let domain = unsafe domain else { return 0 }
         // The registration holds the listener until libvirt calls `release`, after the last event.
         let listener = unsafe Unmanaged<DomainListener>.fromOpaque(context).takeUnretainedValue()
-        let isEnd = event == Int32(VIR_DOMAIN_EVENT_STOPPED.rawValue)
-        let ending = unsafe isEnd ? LibvirtConnection.uuid(of: domain) : nil
-        listener.changed(ending.map { DomainEnding(uuid: $0, how: DomainEnding.how(detail: detail)) })
+        let uuid = unsafe LibvirtConnection.uuid(of: domain) ?? ""
+        switch Int(event) {
+        case Int(VIR_DOMAIN_EVENT_STOPPED.rawValue):
+            listener.changed(.ended(DomainEnding(uuid: uuid, how: DomainEnding.how(detail: detail))))
+        case Int(HF_LIBVIRT_DISK_ERROR): listener.changed(.diskError(uuid: uuid))
+        default: listener.changed(.changed)
+        }
         return 0
     }
 

@@ -100,7 +100,10 @@ digit:
 next_number:
     incl AT(number)
 again:
+    movzbw AT(ticks), %cx
+pause:
     hlt
+    loop pause
     movw $0x600, %dx
     inw %dx, %ax
     testb $1, %ah
@@ -174,7 +177,9 @@ packet_offset: .word 0
 packet_segment: .word 0
 packet_block: .long 0, 0
 
-    .org clab_boot_guest + 510, 0
+    // Timer ticks per record. A test with many guests raises it in its copy of the sector.
+    .org clab_boot_guest + 509, 0
+ticks: .byte 1
     .byte 0x55, 0xAA
 #else
 // Other processors have no PC BIOS. The lab detects the empty sector and reports it.

@@ -64,8 +64,13 @@ extension Supervisor {
             )
         }
         guard plan.driver == .libvirt else { return product }
-        let command = LibvirtHome(plan: plan, host: host.index).command
-        return [HostService(name: "libvirtd", path: command.path, arguments: command.arguments)] + product
+        let home = LibvirtHome(plan: plan, host: host.index)
+        var manager = product[1]
+        (manager.path, manager.arguments) = home.beside([manager.path] + manager.arguments)
+        return [
+            HostService(name: "libvirtd", path: home.command.path, arguments: home.command.arguments),
+            product[0], manager,
+        ]
     }
 
     /// Cleans up after a reset or power-off.

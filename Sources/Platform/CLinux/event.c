@@ -128,7 +128,7 @@ struct start {
     sem_t started;
 };
 
-/* Touches the stack once to avoid later page faults. It leaves out 96 KiB for the frames above. */
+/* Touches a real-time stack once to avoid later page faults. It leaves out 96 KiB for the frames above. */
 static __attribute__((noinline)) void touch_stack(size_t stack_size) {
     if (stack_size <= 128 * 1024) return;
     size_t size = stack_size - 96 * 1024;
@@ -153,7 +153,7 @@ static void *trampoline(void *argument) {
     if (start->priority > 0) start->realtime_error = -hf_thread_set_realtime(start->priority);
     hf_thread_body body = start->body;
     void *context = start->context;
-    size_t stack_size = start->stack_size;
+    size_t stack_size = start->priority > 0 ? start->stack_size : 0;
     sem_post(&start->started);
     touch_stack(stack_size);
     body(context);

@@ -131,6 +131,7 @@ static int store_status(int result, const struct stat *found, struct hf_file_sta
     status->inode = found->st_ino;
     status->filesystem_major = major(found->st_dev);
     status->filesystem_minor = minor(found->st_dev);
+    status->modified = (int64_t)found->st_mtim.tv_sec * 1000000000 + found->st_mtim.tv_nsec;
     return 0;
 }
 

@@ -4,6 +4,8 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
+#include <malloc.h>
+#include <netdb.h>
 #include <poll.h>
 #include <signal.h>
 #include <stdio.h>
@@ -211,3 +213,22 @@ void ls_error_text(int code, void *text, size_t size) {
 uint32_t ls_own_user(void) { return geteuid(); }
 
 int32_t ls_own_process(void) { return getpid(); }
+
+bool ls_tcp_accepts(const char *host, const char *port, int milliseconds) {
+    struct addrinfo hints = {.ai_socktype = SOCK_STREAM}, *found;
+    if (getaddrinfo(host, port, &hints, &found) != 0) return false;
+    struct timeval limit = {milliseconds / 1000, milliseconds % 1000 * 1000};
+    bool accepts = false;
+    for (struct addrinfo *address = found; address && !accepts; address = address->ai_next) {
+        int fd = socket(address->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+        if (fd < 0) continue;
+        setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
+        accepts = connect(fd, address->ai_addr, address->ai_addrlen) == 0;
+        close(fd);
+    }
+    freeaddrinfo(found);
+    return accepts;
+}
+
+void ls_trim_heap(void) { malloc_trim(0); }
+void ls_share_heap(void) { mallopt(M_ARENA_MAX, 1); }

@@ -1,3 +1,4 @@
+import ByteFormat
 import CLinux
 
 /// A file descriptor that is closed with its owner.
@@ -55,6 +56,17 @@ package struct Descriptor: ~Copyable, Sendable {
     ///
     /// Closing is not enough: a child that another thread is starting holds a copy until it calls `exec`.
     package func unlock() { _ = hf_unlock(number) }
+
+    /// Up to `count` bytes from `offset`.
+    ///
+    /// The corresponding C function is `pread`.
+    package func read(_ count: Int, at offset: Int, path: String) throws(SystemError) -> [UInt8] {
+        // Aligned, so that it works with direct I/O too.
+        let buffer = AlignedBuffer(minimumByteCount: count)
+        let got = unsafe hf_pread(number, buffer.baseAddress, count, numericCast(offset))
+        guard got >= 0 else { throw SystemError("pread", path, result: got) }
+        return buffer.withBytes(in: 0..<got) { bytes in bytes.indices.map { bytes[$0] } }
+    }
 
     /// The word at the start of the file; nil if the file is shorter.
     ///
@@ -129,6 +141,8 @@ package struct FileStatus: BitwiseCopyable, Sendable, Equatable {
     package let inode: UInt64
     /// The numbers of the device that holds the file; major is 0 if there is no block device.
     package let filesystem: (major: UInt32, minor: UInt32)
+    /// When the content last changed, in nanoseconds since 1970.
+    package let modified: Int64
 
     init(_ status: hf_file_status) {
         switch Int(status.kind) {
@@ -143,6 +157,7 @@ package struct FileStatus: BitwiseCopyable, Sendable, Equatable {
         byteCount = Int(clamping: status.size)
         device = (status.device_major, status.device_minor)
         inode = status.inode
+        modified = status.modified
         filesystem = (status.filesystem_major, status.filesystem_minor)
     }
 

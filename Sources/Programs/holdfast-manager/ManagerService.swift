@@ -33,6 +33,7 @@ final class ManagerService {
     init(settings: DaemonSettings, keys: RecordKeys) throws(ManagerFailure) {
         self.settings = settings
         self.keys = keys
+        Heap.shareBetweenThreads()
         do {
             signals = try StopSignals()
             log = try ManagerLog(host: settings.host.name)
@@ -52,7 +53,7 @@ final class ManagerService {
             } catch {
                 throw ManagerFailure(
                     .cannotCreate,
-                    "the directory \(directory) cannot be made; make it, for root only"
+                    "the directory \(directory) cannot be made (\(error)); make it, for root only"
                 )
             }
         }
@@ -137,7 +138,7 @@ final class ManagerService {
             unstartedStore = store
             let shared = ManagerSharedState(host: settings.host.name, waker: waker)
             let probe = try StatefileProbe(source: settings.statefile.source, keys: keys)
-            let loop = makeLoop(store, try StorageProbe(), probe, shared, try makeDriver())
+            let loop = makeLoop(store, try StorageProbe(), probe, shared, try makeDriver(waker))
             try loop.begin()
             let monitor = try startMonitor(shared)
             try serve(shared, monitor.0, monitor.1, trouble, waker)
@@ -154,6 +155,13 @@ final class ManagerService {
         let clock = BootClock()
         let deadline = clock.now() + .seconds(10)
         while !guestLock.isOver(now: clock.now()) {
+            if case .noLockFile(let error) = guestLock.obstacle {
+                throw ManagerFailure(
+                    .cannotCreate,
+                    "\(error): the manager cannot write its guest-directory, so this host starts no VM; repair that"
+                        + " file system"
+                )
+            }
             guard clock.now() < deadline else {
                 throw ManagerFailure(
                     .alreadyRuns,
@@ -165,7 +173,7 @@ final class ManagerService {
         }
     }
 
-    private func makeDriver() throws(HypervisorError) -> any HypervisorDriver {
+    private func makeDriver(_ waker: Waker) throws(HypervisorError) -> any HypervisorDriver {
         let manager = settings.manager
         let common = DriverSettings(
             boot: boot,
@@ -181,7 +189,7 @@ final class ManagerService {
                 runDirectory: manager.libvirtRunDirectory,
                 migrationURI: manager.migrationURI ?? "qemu+tls://\(settings.host.name)/system"
             )
-            return try LibvirtDriver(address, common)
+            return try LibvirtDriver(address, common) { waker.wake() }
         }
     }
 

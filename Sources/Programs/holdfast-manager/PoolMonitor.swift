@@ -23,6 +23,8 @@ final class PoolMonitor: Sendable {
 
     /// How often it looks.
     private static let interval = TimeSpan.seconds(1)
+    /// The same while the loop is idle.
+    private static let idleInterval = TimeSpan.seconds(5)
 
     init(
         settings: DaemonSettings,
@@ -39,23 +41,26 @@ final class PoolMonitor: Sendable {
     ///
     /// The planner has its own thread, because it can be slow on a large pool just when a host is lost.
     func start() throws(SystemError) {
+        let (planner, monitor) = (try shared.makeActivityWaker(), try shared.makeActivityWaker())
         _ = try PlatformThread.start(name: "hf-planner", stackByteCount: 8 << 20) {
-            let clock = BootClock()
             while true {
+                let isIdle = self.shared.view.isIdle
                 self.plan()
-                clock.sleep(until: clock.now() + PoolMonitor.interval)
+                if isIdle { Heap.trim() }
+                _ = planner.wait(until: BootClock().now() + (isIdle ? .seconds(600) : PoolMonitor.interval))
             }
         }
-        _ = try PlatformThread.start(name: "hf-monitor", stackByteCount: 8 << 20) { self.run() }
+        _ = try PlatformThread.start(name: "hf-monitor", stackByteCount: 8 << 20) { self.run(monitor) }
     }
 
-    private func run() {
+    private func run(_ waker: Waker) {
         let clock = BootClock()
         let daemon = AdminClient(path: settings.paths.daemonSocket, timeout: .seconds(2))
         var survey = HostSurvey(settings)
         var alerts = PoolAlerts()
         var owed = OwedEvents()
         var next: UInt64?
+        var busyAt = clock.now()
         while true {
             shared.note(survey.look(daemon, now: clock.now()))
             let view = shared.view
@@ -65,7 +70,10 @@ final class PoolMonitor: Sendable {
             if speaks(view.liveset, survey.status) { owed.takeAll().forEach(tell) }
             next = follow(daemon, from: next)
             if let status = survey.status { rearm(daemon, status, clock.now()) }
-            clock.sleep(until: clock.now() + PoolMonitor.interval)
+            if !view.isIdle { busyAt = clock.now() }
+            // Alerts wait a few seconds for their condition to last.
+            let isCalm = clock.now() - busyAt > PoolMonitor.idleInterval
+            _ = waker.wait(until: clock.now() + (isCalm ? PoolMonitor.idleInterval : PoolMonitor.interval))
         }
     }
 
@@ -99,11 +107,16 @@ final class PoolMonitor: Sendable {
             case .vmDown: (.vmDown, .error)
             case .vmBack: (.vmBack, .notice)
             case .vmTwice: (.vmTwice, .critical)
+            case .vmAtRisk: (.vmAtRisk, .warning)
+            case .managerSilent: (.managerSilent, .error)
+            case .managerBack: (.managerBack, .notice)
             case .overcommitted: (.overcommitted, .warning)
             case .planHolds: (.planHolds, .notice)
             case .planDropped: (.planDropped, .notice)
             }
-        return makeEvent(kind, level, alert.sentence, subject: alert.subject)
+        var event = makeEvent(kind, level, alert.sentence, subject: alert.subject)
+        event.fields["UUID"] = alert.uuid
+        return event
     }
 
     private func makeEvent(

@@ -1,3 +1,5 @@
+import PoolModel
+
 #if HOLDFAST_MUTANTS
     import LivesetEngine
     package import PoolModel

@@ -23,7 +23,7 @@ package final class World {
     let hosts: [SimulatedHost]
     /// Extra machines that run under the name of an existing host (World+Clones.swift).
     var clones: [SimulatedHost] = []
-    let disk: SharedDisk
+    var disk: SharedDisk
     /// The newest snapshot of the statefile.
     var snapshot: SharedDisk?
     let operations: OperationPool

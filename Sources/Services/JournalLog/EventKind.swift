@@ -89,6 +89,12 @@ package enum EventKind: String, Sendable, CaseIterable {
     case vmBack = "machine-back"
     /// A VM runs on two hosts.
     case vmTwice = "machine-twice"
+    /// A protected VM would not be restarted if its host failed.
+    case vmAtRisk = "machine-at-risk"
+    /// A member's manager shows no sign of life.
+    case managerSilent = "manager-silent"
+    /// That manager works again.
+    case managerBack = "manager-back"
     /// The pool cannot tolerate the configured failures.
     case overcommitted = "over-committed"
     /// The pool can tolerate the configured failures again.
@@ -154,6 +160,9 @@ package enum EventKind: String, Sendable, CaseIterable {
         case .vmDown: "8e2f64b0c9d14f6fa3d7152a7be90c44"
         case .vmBack: "b71d9c3a52e84e0d8c06fa4e913d27f5"
         case .vmTwice: "10ebfda990a748608da2d3fb7d268632"
+        case .managerBack: "0dc44240b48b46b6b96d31d4de75cd78"
+        case .managerSilent: "e2ec7a9e1bc342a69f3f1976860c4f8e"
+        case .vmAtRisk: "0f5dc263f4d54d7195b13eb4575a375f"
         case .overcommitted: "2c95e8d7f1064ab1b3a8c47d60fe59b2"
         case .planHolds: "f4a6130bd78e4d9c9e21b05c8fd3a76e"
         case .hostFenced: "46e8746b2ac5459394134706fce98246"

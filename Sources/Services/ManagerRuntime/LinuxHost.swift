@@ -9,6 +9,8 @@ package struct LinuxHost: HostPort {
     private let clock = BootClock()
     private let storages: StorageProbe?
     private let statefiles: StatefileProbe?
+    private let readiness = ReadinessProbe()
+    private let watchdog = ServiceWatchdog()
 
     package init(storages: StorageProbe? = nil, statefiles: StatefileProbe? = nil) {
         (self.storages, self.statefiles) = (storages, statefiles)
@@ -18,9 +20,13 @@ package struct LinuxHost: HostPort {
     package var wallSeconds: Int64 { WallClock.secondsSince1970 }
     package func answer(to trial: StatefileTrial) -> StatefileTrialAnswer? { statefiles?.answer(to: trial) }
 
-    package func missingStorages(of wanted: Set<String>) -> Set<String> {
-        storages?.missing(of: wanted, now: now()) ?? []
+    package func missingStorages(of wanted: Set<String>) -> MissingStorages {
+        storages?.missing(of: wanted, now: now()) ?? MissingStorages()
     }
+    package func isReady(_ check: ReadinessCheck, vm: String, orderID: StartOrderID) -> Bool {
+        readiness.hasPassed(check, vm: vm, orderID: orderID)
+    }
+    package func showLife() { watchdog.feed(now: now()) }
 }
 
 extension LoopLog {

@@ -13,6 +13,7 @@ package final class ManagerSharedState: OperatorPort, Sendable {
         var waiting: [String] = []
         var answers: [RequestAnswer] = []
         var count: UInt64 = 0
+        var sleepers: [Waker] = []
         var outlook: PoolOutlook?
         var facts: HostFacts?
         var trial: (question: StatefileTrial, until: MonotonicInstant)?
@@ -104,9 +105,22 @@ package final class ManagerSharedState: OperatorPort, Sendable {
         }
     }
 
+    /// A waker that is called whenever the loop stops being idle.
+    package func makeActivityWaker() throws(SystemError) -> Waker {
+        let waker = try Waker()
+        content.withLock { $0.sleepers.append(waker) }
+        return waker
+    }
+
     // MARK: For the loop
 
-    package func publish(_ view: ManagerView) { content.withLock { $0.view = view } }
+    package func publish(_ view: ManagerView) {
+        let wakers = content.withLock { content in
+            defer { content.view = view }
+            return content.view.isIdle && !view.isIdle ? content.sleepers : []
+        }
+        for waker in wakers { waker.wake() }
+    }
 
     /// Removes up to `count` of the oldest requests, each with its arrival time.
     package func takeInbox(most count: Int) -> [(request: ManagerRequest, at: MonotonicInstant)] {

@@ -1,14 +1,15 @@
 package import LinuxPlatform
+package import ManagerCore
 package import PoolModel
 import Synchronization
 
-/// Checks that the files and devices for the VMs' disks exist.
+/// Checks that the files and devices for the VMs' disks exist and can be read.
 ///
 /// It has its own thread, because a dead server can block a call indefinitely.
 package final class StorageProbe: Sendable {
     private struct SharedState {
         var wanted: Set<String> = []
-        var missing: Set<String> = []
+        var missing = MissingStorages()
         /// The path being checked, and since when.
         var current: (path: String, since: MonotonicInstant)?
     }
@@ -26,7 +27,9 @@ package final class StorageProbe: Sendable {
         _ = try PlatformThread.start(name: "hf-storages") { [self] in
             while true {
                 look()
-                _ = waker.wait(until: BootClock().now() + StorageProbe.interval)
+                // The end of an outage must be seen before any host acts on it.
+                let pause = shared.withLock { $0.missing.all.isEmpty } ? StorageProbe.interval : .seconds(2)
+                _ = waker.wait(until: BootClock().now() + pause)
             }
         }
     }
@@ -34,15 +37,18 @@ package final class StorageProbe: Sendable {
     /// Which of the `wanted` paths are not there.
     ///
     /// A path that was not checked yet counts as present. Does not block.
-    package func missing(of wanted: Set<String>, now: MonotonicInstant) -> Set<String> {
+    package func missing(of wanted: Set<String>, now: MonotonicInstant) -> MissingStorages {
         let (isNew, missing) = shared.withLock { shared in
             let isNew = shared.wanted != wanted
             shared.wanted = wanted
-            var missing = shared.missing.intersection(wanted)
+            shared.missing.all.formIntersection(wanted)
+            shared.missing.failing.formIntersection(wanted)
+            var missing = shared.missing
             if let current = shared.current, now - current.since > StorageProbe.patience {
                 // Other paths in the same folder are on the same server.
                 let folder = StorageProbe.folder(of: current.path)
-                missing.formUnion(wanted.filter { StorageProbe.folder(of: $0) == folder })
+                missing.failing.formUnion(wanted.filter { StorageProbe.folder(of: $0) == folder })
+                missing.all.formUnion(missing.failing)
             }
             return (isNew, missing)
         }
@@ -55,10 +61,28 @@ package final class StorageProbe: Sendable {
         for path in shared.withLock({ $0.wanted }).sorted() {
             let since = clock.now()
             shared.withLock { $0.current = (path, since) }
-            let isThere = (try? FileStatus.of(path)) != nil
+            let error = StorageProbe.error(of: path)
             shared.withLock { shared in
                 shared.current = nil
-                if isThere { shared.missing.remove(path) } else { shared.missing.insert(path) }
+                shared.missing.all.remove(path)
+                shared.missing.failing.remove(path)
+                guard let error else { return }
+                shared.missing.all.insert(path)
+                if error != "ENOENT" { shared.missing.failing.insert(path) }
+            }
+        }
+    }
+
+    /// Reads the first block past the cache.
+    ///
+    /// Errors that say nothing about the storage do not count.
+    private static func error(of path: String) -> String? {
+        do throws(SystemError) {
+            _ = try Descriptor.open(path, [.read, .direct, .nonblocking]).read(4096, at: 0, path: path)
+            return nil
+        } catch {
+            return ["ENOENT", "EIO", "ESTALE", "ENXIO", "ENODEV", "ENOTCONN", "ETIMEDOUT"].first {
+                $0 == error.name
             }
         }
     }

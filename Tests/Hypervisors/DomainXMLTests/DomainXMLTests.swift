@@ -59,7 +59,7 @@ struct DomainXMLTests {
         #expect(domain.cpuCount == 4 && domain.cpuModel == "Haswell")
         // 64 for the emulator, 8 for each processor, a 512th of 512.
         #expect(domain.overheadMiB == 97)
-        #expect(domain.disks == ["/srv/a.img", "/dev/vg/b"])
+        #expect(domain.storages == ["/srv/a.img", "/srv/b", "/dev/vg/b"])
         #expect(domain.networks == ["br0", "default"])
         #expect(try DomainXML(definition(inner).replacing("kvm", with: "qemu")).cpuModel == nil)
     }

@@ -153,7 +153,7 @@ extension LibvirtTests {
             #expect(guest(try makeDriver())?.orderID == "e3-17")
             #expect(ground.ask(0, "destroy", "contract").contains("destroyed"))
             let end = end(driver)
-            #expect(end?.cause == .crashed)
+            #expect(end?.cause == .destroyed)
             #expect(end?.orderID == "e3-17")
         }
 
@@ -272,7 +272,6 @@ struct TestDriverTests {
         _ = other.ended()
         #expect(throws: HypervisorError.self) { try other.adopt(order(definition())) }
         #expect(other.guests().first?.orderID == nil)
-        #expect(other.guests().first?.migrationBlocker?.contains("uuid") == true)
         // Shown as "domain UUID", because it has no emulator.
         let uuid = try #require(driver.guests().first?.detail.split(separator: " ").last)
         try driver.adopt(order(definition(uuid: String(uuid))))

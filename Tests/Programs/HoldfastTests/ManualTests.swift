@@ -30,6 +30,15 @@ struct ManualTests {
         for command in known { #expect(page.contains(command.words), "holdfast \(command.words)") }
     }
 
+    @Test("the commands in the systemd units are valid", arguments: ["leave", "evacuate"])
+    func units(name: String) throws {
+        let root = #filePath.split(separator: "/").dropLast(4).joined(separator: "/")
+        let unit = try String(contentsOfFile: "/\(root)/systemd/holdfast-\(name).service", encoding: .utf8)
+        let line = try #require(unit.split(separator: "\n").first { $0.hasPrefix("ExecStop=") })
+        let command = try Holdfast.parseAsRoot(line.split(separator: " ").dropFirst().map(String.init))
+        #expect(type(of: command)._commandName == name)
+    }
+
     @Test("every command's help has an example")
     func everyExample() {
         for command in commands(of: Holdfast.self) {

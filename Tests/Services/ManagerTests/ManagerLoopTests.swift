@@ -65,6 +65,10 @@ private final class AgreedDaemon: DaemonPort {
     func report(guestsRunning: Bool) throws(DaemonTrouble) { saysRunning = guestsRunning }
     func leave(by: String) throws(DaemonTrouble) { throw DaemonTrouble("not in this test") }
     func rejoin() throws(DaemonTrouble) { throw DaemonTrouble("not in this test") }
+    func takeMastership(host: String, why: String) throws(DaemonTrouble) {
+        throw DaemonTrouble("not in this test")
+    }
+    func fence(host: String, why: String) throws(DaemonTrouble) { throw DaemonTrouble("not in this test") }
     func permit(epoch: UInt64, masterNumber: UInt32) throws(StartRefusal) -> MonotonicInstant {
         let view = pool.view.withLock { $0 }
         guard epoch == view.epoch, saysRunning == true else { throw StartRefusal("not now") }

@@ -228,15 +228,21 @@ struct ManagerStateTests {
         #expect(isIdle)
     }
 
-    @Test("a manager that does not change its area for long is silent")
+    @Test("a manager is silent if its area does not change while this host keeps reading")
     func silence() {
         var core = core()
-        core.learn(AreaReading(number: core.beginReading(), areas: [.blank, other(nil), .blank]), now: now)
-        #expect(core.silentHosts(now: now + .seconds(20)).isEmpty)
-        #expect(core.silentHosts(now: now + .seconds(21)) == [1])
-        let next = AreaReading(number: core.beginReading(), areas: [.blank, other(nil, sequence: 2), .blank])
-        core.learn(next, now: now + .seconds(21))
-        #expect(core.silentHosts(now: now + .seconds(22)).isEmpty)
+        func read(at seconds: Double, sequence: UInt64 = 1) -> Set<Int> {
+            let reading = AreaReading(
+                number: core.beginReading(),
+                areas: [.blank, other(nil, sequence: sequence), .blank]
+            )
+            core.learn(reading, now: now + .seconds(seconds))
+            return core.silentHosts
+        }
+        #expect([0, 10, 20, 21].map { read(at: $0) } == [[], [], [], [1, 2]])
+        #expect(read(at: 22, sequence: 2) == [2])
+        // The storage was away for all.
+        #expect(read(at: 90, sequence: 2) == [2])
     }
 
     @Test("a host rejoins when its maintenance was ended and forgotten while it was leaving")

@@ -126,6 +126,49 @@ struct RecordMediumTests {
         #expect(beat(try statefile.medium("lab3").readAreas()[0]) == 5)
     }
 
+    @Test("an idle host writes only beats, and its record survives them, a restart and a torn write")
+    func beats() throws {
+        let statefile = try TemporaryStatefile()
+        var written = payload(0, beat: 0, vms: 5)
+        (written.report.hypervisor, written.report.beatWallSeconds) = (HypervisorReport(), 7)
+        let writer = try statefile.medium("lab1")
+        _ = try writer.readAreas()
+        for number in UInt64(1)...10 {
+            written.report.beat = number
+            try writer.write(written)
+            #expect(try statefile.medium("lab2").readAreas()[0] == .payload(sequence: number, written))
+        }
+        // The record is in copy 1 and the newest beat in copy 0, so the next run must write copy 2.
+        let next = try statefile.medium("lab1")
+        _ = try next.readAreas()
+        try next.write(payload(0, beat: 11))
+        try statefile.tear(0, copy: 2)
+        #expect(try statefile.medium("lab2").readAreas()[0] == .payload(sequence: 10, written))
+        try statefile.tear(0, copy: 1)
+        #expect(
+            try statefile.medium("lab2").readAreas()[0]
+                == .damaged("the copy with its last report is not whole")
+        )
+    }
+
+    @Test("a request or a live definition that does not fit is left out, and the record is written")
+    func shedding() throws {
+        var full = payload(0, beat: 1, vms: 5)
+        let noise = (0..<2000).map { ContentHash.of(ContentHash.of("\($0)")) }.joined()
+        let small = ManagerRequest(id: "small", by: "", kind: .remove(name: "m1"))
+        full.report.requests = [ManagerRequest(id: "large", by: noise, kind: small.kind), small]
+        full.report.hypervisor = HypervisorReport()
+        full.report.hypervisor?.drifts = [
+            .init(
+                orderID: StartOrderID(epoch: 7, number: 1),
+                definition: NewDefinition(text: noise, basedOn: nil)
+            )
+        ]
+        let read = try RecordPayload(decoding: full.encoded(limitBytes: 16_000), of: 0, hostCount: 3)
+        #expect(read.master == full.master && read.report.requests == [small])
+        #expect(read.report.hypervisor?.drifts.first?.doubt != nil)
+    }
+
     @Test("an area without a whole copy is damaged, and the others are read all the same")
     func damaged() throws {
         let statefile = try TemporaryStatefile()

@@ -44,6 +44,8 @@ package struct LivesetReport: Codable, Sendable, Equatable {
     package var generation = ""
     /// This host is stopping itself: every guest here must be stopped at once, and `guests` reported.
     package var isFencing = false
+    /// Peers that reach the statefile keep this host alive without it ([LEASE-M]).
+    package var isVouched: Bool?
 
     /// Creates an empty value.
     package init() {}

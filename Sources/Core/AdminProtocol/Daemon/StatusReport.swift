@@ -54,6 +54,10 @@ package struct StatusReport: Codable, Sendable, Equatable {
     package var rejections: [RejectionReport] = []
     /// What currently weakens protection here.
     package var warnings: [WarningReport] = []
+    /// What keeps managers from restarting VMs.
+    ///
+    /// The command line adds it; the daemon does not know.
+    package var managerFaults: [String]?
 
     /// Creates an empty value.
     package init() {}

@@ -49,7 +49,7 @@ package struct VMRegisterCommand: AdminCommand {
     package static let name = "vm-register"
     /// The VM's name. (`name` is the command's own.)
     package var vm: String
-    /// The memory it takes, in MiB.
+    /// The memory it takes, in MiB; 0 takes it from the definition.
     package var memoryMiB: Int
     /// Process driver: the program and its arguments, `program` on the wire.
     ///
@@ -115,6 +115,8 @@ package struct VMStartCommand: AdminCommand {
     package var vm: String
     /// The host to run it on, by name; nil for the emptiest.
     package var host: String?
+    /// The operator confirms that it runs nowhere, and that its disks and firmware state are right.
+    package var force: Bool?
     /// The operator, for the ledger.
     package var by: String?
 

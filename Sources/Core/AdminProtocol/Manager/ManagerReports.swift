@@ -26,6 +26,12 @@ package struct VMReport: Codable, Sendable, Equatable {
     package var failures = 0
     /// Why it is where it is, or why it does not run.
     package var note = ""
+    package var uuid: String?
+    package var policy: VMPolicy?
+    /// Why it is not started without `vm start --force`.
+    package var doubt: String?
+    /// It runs, and its readiness check has not passed yet.
+    package var awaitsReadiness: Bool?
 
     /// Creates an empty value.
     package init() {}
@@ -119,6 +125,8 @@ package struct ManagerStatusReport: Codable, Sendable, Equatable {
     package var writeAgeMilliseconds: Int64?
     /// Hosts whose manager is silent.
     package var silent: [String] = []
+    /// What keeps this manager or another member's from restarting VMs.
+    package var faults: [String]?
     /// What is wrong, as text; empty when all is well.
     package var warnings: [String] = []
 

@@ -103,6 +103,10 @@ package struct HostMaintenanceCommand: AdminCommand {
     package var isOn: Bool
     /// When maintenance ends, migrate the evacuated VMs back.
     package var movesBack: Bool?
+    /// The host shuts down: VMs that cannot migrate are stopped, and the maintenance ends with its next boot.
+    package var isShutdown: Bool?
+    /// Only notes that the host, if it is in maintenance, is switched off.
+    package var confirmsOff: Bool?
     /// The operator, for the ledger.
     package var by: String?
 
@@ -163,6 +167,8 @@ package struct EvacuationReport: Codable, Sendable, Equatable {
         package var reason: String?
         /// It moves at this moment.
         package var isMoving: Bool
+        /// What a shutdown of the host does to it.
+        package var atShutdown: String?
 
         package init(vm: String, target: String?, reason: String?, isMoving: Bool = false) {
             (self.vm, self.target, self.reason, self.isMoving) = (vm, target, reason, isMoving)
@@ -177,6 +183,8 @@ package struct EvacuationReport: Codable, Sendable, Equatable {
     package var isMember = false
     /// Why maintenance would be refused now; nil if it would be accepted or has begun.
     package var refusal: String?
+    /// How long the evacuation for a shutdown takes at most, in seconds.
+    package var shutdownSeconds: Int?
 
     /// Creates an empty value.
     package init() {}
@@ -192,6 +200,12 @@ package struct PoolSettingsChange: Codable, Hashable, Sendable {
     package var parallelMoves: Int?
     /// How long a guest may take to shut down before it is killed, in seconds.
     package var stopGraceSeconds: Int?
+    /// The shared folder for copies of UEFI variables and TPM state; empty for none.
+    package var guestStateDirectory: String?
+    /// How long a VM stays on the only host that has lost its disks, in seconds; 0 for as long as it takes.
+    package var storageLossSeconds: Int?
+    /// How long a migration may take before it is cancelled, in seconds.
+    package var migrationLimitSeconds: Int?
 
     /// No change.
     package init() {}

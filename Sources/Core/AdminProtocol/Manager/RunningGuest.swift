@@ -15,6 +15,16 @@ package struct RunningGuest: Codable, Hashable, Sendable {
     package var address: String?
     /// Why it cannot migrate to another host; nil when it can.
     package var migrationBlocker: String?
+    /// Its identity; nil if the driver knows only its name.
+    package var uuid: String?
+    package var pause: Guest.Pause?
+    /// Why it does not serve, although it exists; the text continues a sentence about the VM.
+    package var trouble: String?
+    /// Its readiness check has not passed yet, so later restart groups wait.
+    package var awaitsReadiness: Bool?
+
+    /// What identifies it in calls to the driver.
+    package var id: String { uuid ?? name }
 
     package init(name: String, orderID: StartOrderID?, state: Guest.State, memoryMiB: Int, detail: String) {
         self.name = name

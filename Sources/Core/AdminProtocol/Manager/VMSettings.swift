@@ -48,6 +48,11 @@ package struct Registration: Codable, Hashable, Sendable {
     package var migrationBlocker: String?
     /// What it needs besides memory, according to the driver of the host that receives the request.
     package var needs: GuestNeeds?
+    package var policy: VMPolicy?
+    /// From a backup: the newest serial of each firmware file.
+    package var firmwareSerials: [String: Int]?
+    /// From a backup: why it must not start without the operator's word.
+    package var doubt: String?
 
     /// A VM with the defaults for everything that is a choice.
     package init(name: String, memoryMiB: Int, definition: String) {
@@ -76,7 +81,27 @@ package struct VMSettingsChange: Codable, Hashable, Sendable {
     package var affinity: Int?
     /// Whether it can run on any host.
     package var isAgile: Bool?
+    package var policy: VMPolicy?
+    package var newName: String?
+    package var definition: NewDefinition?
+    /// Aborts its migration.
+    package var cancelsMove: Bool?
 
     /// No change.
     package init(name: String) { self.name = name }
+}
+
+/// A definition that replaces the recorded one.
+package struct NewDefinition: Codable, Hashable, Sendable {
+    package var text: String
+    /// The hash of the definition that it was made from.
+    ///
+    /// It is refused if the record has another by then.
+    package var basedOn: String?
+    /// Filled in by the driver.
+    package var needs: GuestNeeds?
+
+    package init(text: String, basedOn: String?, needs: GuestNeeds? = nil) {
+        (self.text, self.basedOn, self.needs) = (text, basedOn, needs)
+    }
 }

@@ -65,6 +65,8 @@ package struct SavedPool: Codable, Equatable, Sendable {
         package var agile: Bool
         /// Why it is bound.
         package var agileObstacle: String?
+        /// By host: any other reason why it cannot start there.
+        package var obstacles: [String: String]?
         /// Which VMs are started first.
         package var order: Int
         /// How many seconds the next restart group waits after this VM runs.

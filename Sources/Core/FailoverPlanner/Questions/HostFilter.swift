@@ -47,7 +47,7 @@ package struct HostFilter {
         if let has = offer.cpuModels, let needs = vm.cpuModel, !has.contains(needs) {
             return Self.noModel(needs)
         }
-        return nil
+        return vm.obstacles?[offer.name]
     }
 
     /// Why no second host could take a VM over; nil when one could, if it had the memory.

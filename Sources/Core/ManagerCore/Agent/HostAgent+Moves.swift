@@ -5,7 +5,7 @@ import PoolModel
 extension HostAgent {
     /// What to do about an incoming guest, or one that another host has prepared for.
     func migration(_ guest: RunningGuest, _ record: PoolRecord, _ liveset: LivesetSnapshot) -> AgentAction? {
-        let vm = record.vm(guest.name)
+        let vm = record.vm(of: guest)
         let startOrder = vm?.startOrders.first {
             $0.host == host && $0.number == number && $0.orderID == guest.orderID
         }
@@ -13,7 +13,7 @@ extension HostAgent {
         case .incoming:
             guard let vm, let startOrder, let arrival = startOrder.arrival, arrival.stage != .withdrawn else {
                 if mutation.withdrawnGuestKept { return nil }
-                return .kill(vm: guest.name, why: "its move to this host was cancelled")
+                return .kill(vm: guest.id, why: "its move to this host was cancelled")
             }
             guard vm.isWantedOn, hasWord(arrival) else { return nil }
             guard liveset.isMember, record.version.epoch == epoch, arrival.epoch == epoch else { return nil }
@@ -34,12 +34,13 @@ extension HostAgent {
     /// Begins the migration when the destination is ready; it is tried once per order.
     private func successor(of startOrder: StartOrder, _ vm: VMEntry) -> AgentAction? {
         guard let next = vm.startOrders.first(where: { $0.arrival?.of == startOrder.orderID }),
-            next.arrival?.stage == .preparing, !results.contains(where: { $0.orderID == next.orderID }),
+            next.arrival?.stage == .preparing, next.arrival?.cancellation == nil,
+            !results.contains(where: { $0.orderID == next.orderID }),
             let report = reports[next.host], report.number == next.number,
-            let guest = report.running.first(where: { $0.name == vm.name }), guest.orderID == next.orderID,
+            let guest = report.guest(of: vm), guest.orderID == next.orderID,
             guest.state == .incoming, let address = guest.address
         else { return nil }
-        return .migrateOut(vm: vm.name, address: address, to: next.host)
+        return .migrateOut(vm: vm.id, address: address, to: next.host)
     }
 
     /// An empty host in maintenance leaves the liveset, and comes back when it is over.
@@ -48,7 +49,7 @@ extension HostAgent {
         _ record: PoolRecord,
         _ liveset: LivesetSnapshot
     ) -> AgentAction? {
-        guard let entry = record.maintenance(of: host) else {
+        guard let entry = record.maintenance(of: host), (entry.endingBoot ?? boot) == boot else {
             // The master forgets a maintenance that ends while its host is still leaving.
             if liveset.phase != "leaving", liveset.phase != "left" { hasAskedToLeave = false }
             return hasAskedToLeave && liveset.phase == "left" ? .rejoin : nil

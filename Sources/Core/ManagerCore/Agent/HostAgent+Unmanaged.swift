@@ -13,7 +13,7 @@ extension HostAgent {
     ///
     /// From then on it is like any other: its end is reported, and it can move.
     func takeover(_ guest: RunningGuest, _ record: PoolRecord) -> AgentAction? {
-        guard guest.orderID == nil, let vm = record.vm(guest.name), let startOrder = startOrder(on: vm),
+        guard guest.orderID == nil, let vm = record.vm(of: guest), let startOrder = startOrder(on: vm),
             startOrder.arrival == nil
         else { return nil }
         return .adopt(GuestSpec(vm, startOrder, definition: record.definition(of: vm) ?? ""), startOrder)
@@ -23,7 +23,7 @@ extension HostAgent {
     ///
     /// No order asked to start them, so the agent does not restart them. The master decides.
     mutating func reportMissingUnmanaged(_ running: [ListedGuest], _ record: PoolRecord) {
-        let names = Set(running.map(\.guest.name))
+        let names = Set(running.compactMap { record.vm(of: $0.guest)?.name })
         for vm in record.vms where vm.isWantedOn && !names.contains(vm.name) {
             guard let startOrder = startOrder(on: vm), startOrder.cause == .found else { continue }
             ended(vm.name, startOrder.orderID, .ended, ranSeconds: 0, "is gone, and nobody saw how it ended")

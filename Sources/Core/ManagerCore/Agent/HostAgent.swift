@@ -126,7 +126,7 @@ package struct HostAgent: Sendable {
     package mutating func actions(_ running: [ListedGuest]) -> [AgentAction] {
         guard let liveset else { return [] }
         if liveset.isFencing {
-            return running.map { .kill(vm: $0.guest.name, why: "this host fences itself") }
+            return running.map { .kill(vm: $0.guest.id, why: "this host fences itself") }
         }
         var actions = leftovers(running, liveset)
         waiting = [:]
@@ -136,7 +136,9 @@ package struct HostAgent: Sendable {
         actions += running.compactMap { migration($0.guest, record, liveset) }
         reportMissingUnmanaged(running, record)
         // A slow start advances only when the call is repeated.
-        let names = Set(running.filter { $0.guest.state != .starting }.map(\.guest.name))
+        let names = Set(
+            running.filter { $0.guest.state != .starting }.compactMap { record.vm(of: $0.guest)?.name }
+        )
         for vm in record.vms where vm.isWantedOn && !names.contains(vm.name) {
             if let action = start(vm, record, liveset) { actions.append(action) }
         }
@@ -150,7 +152,7 @@ package struct HostAgent: Sendable {
         return running.compactMap { listed in
             guard let started = listed.number, started < life else { return nil }
             return .kill(
-                vm: listed.guest.name,
+                vm: listed.guest.id,
                 why: "it was started in incarnation \(started) of this host, which now is in \(life)"
             )
         }
@@ -159,15 +161,16 @@ package struct HostAgent: Sendable {
     private func stops(_ running: [ListedGuest], _ record: PoolRecord) -> [AgentAction] {
         running.compactMap { listed in
             // Leave a guest alone until the master knows of it; somebody may have started it manually.
-            guard let vm = record.vm(listed.guest.name), !vm.isWantedOn,
-                startOrder(on: vm) != nil
+            guard let vm = record.vm(of: listed.guest), let order = startOrder(on: vm),
+                !vm.isWantedOn || order.mustStop == true
             else { return nil }
             if vm.isStopForced {
-                return .kill(vm: vm.name, why: "the operator stops it by force")
+                return .kill(vm: listed.guest.id, why: "the operator stops it by force")
             }
             guard listed.guest.state != .stopping else { return nil }
             let grace = record.settings.stopGraceSeconds
-            return .stop(vm: vm.name, graceSeconds: grace, why: "the operator stops it")
+            let why = vm.isWantedOn ? "this host shuts down" : "the operator stops it"
+            return .stop(vm: listed.guest.id, graceSeconds: grace, why: why)
         }
     }
 
@@ -183,6 +186,10 @@ package struct HostAgent: Sendable {
             failed(vm.name, startOrder.orderID, "its move to this host was cancelled")
             return nil
         }
+        guard startOrder.mustStop == nil else {
+            ended(vm.name, startOrder.orderID, .stopped, ranSeconds: 0, "this host shuts down")
+            return nil
+        }
         guard startOrder.orderID.epoch == epoch, record.version.epoch == epoch else { return nil }
         guard liveset.isMember else {
             waiting[vm.name] = "this host is \(liveset.phase)"
@@ -196,7 +203,8 @@ package struct HostAgent: Sendable {
             )
             return nil
         }
-        let guest = GuestSpec(vm, startOrder, definition: definition)
+        var guest = GuestSpec(vm, startOrder, definition: definition)
+        guest.firmware = record.firmwarePlan(of: vm)
         return startOrder.arrival == nil ? .start(guest, startOrder) : .prepareIncoming(guest, startOrder)
     }
 
@@ -232,7 +240,7 @@ package struct HostAgent: Sendable {
 
     /// A migration failed: the guest keeps running here, and the host that prepared for it need not wait.
     package mutating func notMigrated(_ vm: String, _ text: String) {
-        let startOrders = record?.vm(vm)?.startOrders ?? []
+        let startOrders = (record?.vm(uuid: vm) ?? record?.vm(vm))?.startOrders ?? []
         guard let successor = startOrders.first(where: { $0.arrival != nil && $0.host != host }) else {
             return
         }
@@ -245,6 +253,10 @@ package struct HostAgent: Sendable {
                 text: text
             )
         )
+    }
+
+    mutating func mark(_ orderID: StartOrderID, as mark: StartOrderResult.Mark) {
+        if let index = results.firstIndex(where: { $0.orderID == orderID }) { results[index].mark = mark }
     }
 
     private mutating func conclude(_ result: StartOrderResult) {

@@ -58,14 +58,21 @@ package struct ManagerState: Sendable {
     package var facts: HostFacts?
     /// The statefile that this host asks all hosts to test.
     package var trial: StatefileTrial?
+    package var hypervisor: HypervisorReport?
+    /// Grows whenever a reading shows more than signs of life.
+    private(set) var newsCount = 0
+    /// The last turn has left nothing to decide.
+    private(set) var hasDecided = false
+    private var readAt = MonotonicInstant.distantPast
 
-    private let budgetBytes: Int
+    let budgetBytes: Int
     private var decider = RestartDecider()
     private var part: PoolRecord?
     private var acknowledged: RecordPayload?
     private var inFlight: RecordPayload?
     private var sequences: [Int: UInt64] = [:]
     private var changedAt: [Int: MonotonicInstant] = [:]
+    private var watchedSince: [Int: MonotonicInstant] = [:]
     private var readings: UInt64 = 0
     private var isRecordComplete = true
     private let distrustsOwnArea: Bool
@@ -138,6 +145,12 @@ package struct ManagerState: Sendable {
     package mutating func learn(_ reading: AreaReading, now: MonotonicInstant) {
         damaged = [:]
         hasRead = true
+        // While this host could not read, the others may have been unable to write.
+        if now - readAt > ManagerState.silence / 2 {
+            let silent = silentHosts
+            for row in reading.areas.indices where !silent.contains(row) { watchedSince[row] = now }
+        }
+        readAt = now
         for (row, area) in reading.areas.enumerated() {
             switch area {
             case .blank: break
@@ -146,12 +159,17 @@ package struct ManagerState: Sendable {
                 // Skip a copy older than one already seen. The newer one is being written or is briefly
                 // unreadable.
                 guard sequence >= sequences[row] ?? 0 else { continue }
-                if sequence > sequences[row] ?? 0 || payloads[row] == nil { changedAt[row] = now }
+                if sequence > sequences[row] ?? 0 || payloads[row] == nil {
+                    (changedAt[row], watchedSince[row]) = (now, now)
+                }
+                if payloads[row]?.saysTheSame(as: payload) != true { newsCount += 1 }
                 sequences[row] = sequence
                 payloads[row] = payload
             }
         }
-        if let newest = newestRecord { agent.learn(newest) }
+        if let newest = newestRecord, newest.version != agent.record?.version || !agent.results.isEmpty {
+            agent.learn(newest)
+        }
         agent.learn(payloads.mapValues(\.report))
         if case .surveying(let epoch, let needed) = role, reading.number >= needed { takeOver(epoch, now) }
     }
@@ -214,6 +232,10 @@ package struct ManagerState: Sendable {
         _ text: String
     ) { agent.ended(vm, orderID, outcome, ranSeconds: ranSeconds, text) }
 
+    mutating func mark(_ orderID: StartOrderID, as mark: StartOrderResult.Mark) {
+        agent.mark(orderID, as: mark)
+    }
+
     /// A migration failed; the guest keeps running here.
     package mutating func notMigrated(_ vm: String, _ text: String) {
         agent.notMigrated(vm, text)
@@ -228,12 +250,11 @@ package struct ManagerState: Sendable {
         now: MonotonicInstant,
         wallSeconds: Int64
     ) {
-        if now - beatAt >= ManagerState.beatInterval {
-            beat += 1
-            (beatAt, beatWallSeconds) = (now, wallSeconds)
-        }
+        keepBeating(now: now, wallSeconds: wallSeconds)
+        hasDecided = role == .none
         report = agent.report(running, totalMiB: totalMiB, requests: requests, beat: beat)
         (report.beatWallSeconds, report.facts, report.trial) = (beatWallSeconds, facts, trial)
+        report.hypervisor = hypervisor
         guard case .acting(let epoch) = role, let liveset, liveset.epoch == epoch, let part else { return }
         // Decide only after the previous change is acknowledged.
         guard inFlight == nil, acknowledged?.master == part else { return }
@@ -247,21 +268,30 @@ package struct ManagerState: Sendable {
             now: now,
             wallSeconds: wallSeconds
         )
-        input.silent = silentHosts(now: now)
+        input.silent = silentHosts
         input.doubtedBefore = isRecordComplete ? nil : takenOver
         (input.budgetBytes, input.mutation) = (budgetBytes, agent.mutation)
         let decision = decider.decide(input)
-        guard !decision.changes.isEmpty else { return }
+        hasDecided = decision.changes.isEmpty
+        guard !hasDecided else { return }
         self.part = decision.record
         journal += decision.changes
+    }
+
+    /// Renews the sign of life in the report when it is due.
+    mutating func keepBeating(now: MonotonicInstant, wallSeconds: Int64) {
+        guard now - beatAt >= ManagerState.beatInterval else { return }
+        beat += 1
+        (beatAt, beatWallSeconds) = (now, wallSeconds)
+        (report.beat, report.beatWallSeconds) = (beat, wallSeconds)
     }
 
     /// When a change of a host's area was last read; nil for never.
     package func lastSign(of host: Int) -> MonotonicInstant? { changedAt[host] }
 
-    /// Hosts whose area has not changed for long.
-    package func silentHosts(now: MonotonicInstant) -> Set<Int> {
-        Set(changedAt.filter { $0.key != agent.host && now - $0.value > ManagerState.silence }.map(\.key))
+    /// Hosts whose area has not changed for long, although this host has kept reading.
+    package var silentHosts: Set<Int> {
+        Set(watchedSince.filter { $0.key != agent.host && readAt - $0.value > ManagerState.silence }.keys)
     }
 
     /// The next write of this host's area, if there is anything to say and none is in flight.

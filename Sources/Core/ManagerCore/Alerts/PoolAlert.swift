@@ -23,6 +23,12 @@ package struct PoolAlert: Hashable, Sendable {
         case vmBack = "machine-back"
         /// A VM runs on two hosts.
         case vmTwice = "machine-twice"
+        /// A protected VM runs, but would not be restarted if its host failed.
+        case vmAtRisk = "machine-at-risk"
+        /// A member's manager shows no sign of life.
+        case managerSilent = "manager-silent"
+        /// That manager works again.
+        case managerBack = "manager-back"
         /// The pool can no longer tolerate the configured failures.
         case overcommitted = "over-committed"
         /// The pool can tolerate the configured failures again.
@@ -35,6 +41,8 @@ package struct PoolAlert: Hashable, Sendable {
     package var subject: String
     /// What happened and what follows.
     package var sentence: String
+    /// The identity of the VM that it is about.
+    package var uuid: String?
 
     init(_ kind: Kind, _ subject: String, _ sentence: String) {
         (self.kind, self.subject, self.sentence) = (kind, subject, sentence)

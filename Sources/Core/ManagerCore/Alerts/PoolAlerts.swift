@@ -18,6 +18,10 @@ package struct PoolAlerts: Sendable {
     private var hosts = HostAlerts()
     private var doubles = DoubleRuns()
     private var isFirst = true
+    private var risks = OngoingCondition()
+    private var managers = OngoingCondition()
+    /// The loop's `busyTurns` at the last look, and when it last grew.
+    private var activity = (turns: -1, at: MonotonicInstant.distantPast)
 
     /// How long a protected VM must be down before an alert.
     package static let patience = TimeSpan.seconds(30)
@@ -46,10 +50,21 @@ package struct PoolAlerts: Sendable {
             return []
         }
         let events = hosts.look(status, now: now) + lostHosts(liveset, record)
-        let states =
-            doubles.look(record, liveset, now: now) + downVMs(record, now) + plan(outlook, now)
+        var states = silentManagers(core, liveset, now)
+        if !view.isIdle || view.busyTurns != activity.turns { activity = (view.busyTurns, now) }
+        // In an idle pool, every condition of a VM has been reported by then.
+        if now - activity.at < PoolAlerts.patience {
+            let transaction = ReportBuilder(view).transaction(record)
+            states +=
+                (doubles.look(record, liveset, now: now) + downVMs(transaction, now)
+                + vmsAtRisk(transaction, now)).map { alert in
+                    var alert = alert
+                    alert.uuid = record.vm(alert.subject)?.uuid
+                    return alert
+                }
+        }
         defer { isFirst = false }
-        return (isFirst ? [] : events) + states
+        return (isFirst ? [] : events) + states + plan(outlook, now)
     }
 
     private mutating func lostHosts(_ liveset: LivesetSnapshot, _ record: PoolRecord) -> [PoolAlert] {
@@ -70,20 +85,58 @@ package struct PoolAlerts: Sendable {
         }
     }
 
-    private mutating func downVMs(_ record: PoolRecord, _ now: MonotonicInstant) -> [PoolAlert] {
-        record.vms.filter { $0.priority == .restart }.compactMap { vm in
-            let name = vm.name
-            guard vm.isWantedOn, !vm.startOrders.contains(where: \.isRunning) else {
-                guard down.end(name) else { return nil }
-                return PoolAlert(.vmBack, name, "\(name) is no longer down: it \(vm.note)")
+    private mutating func downVMs(_ transaction: RecordTransaction, _ now: MonotonicInstant) -> [PoolAlert] {
+        transaction.record.vms.filter { $0.priority == .restart }.compactMap { vm in
+            let (name, trouble) = (vm.name, transaction.evidence.guest(of: vm)?.trouble)
+            guard vm.isWantedOn, trouble != nil || !vm.startOrders.contains(where: \.isRunning) else {
+                guard down.end(vm.id) else { return nil }
+                return PoolAlert(
+                    .vmBack,
+                    name,
+                    "\(name) is no longer down: it \(vm.isWantedOn ? "runs" : "is off")"
+                )
             }
-            guard down.isNews(name, after: PoolAlerts.patience, now: now) else { return nil }
-            let failure = vm.release.map { $0.cause == .failedStart ? "; \($0.text)" : "" } ?? ""
+            let patience = (trouble ?? vm.doubt) == nil ? PoolAlerts.patience : PoolAlerts.settling
+            guard down.isNews(vm.id, after: patience, now: now) else { return nil }
             return PoolAlert(
                 .vmDown,
                 name,
-                "\(name) is protected and does not run: \(vm.note)\(failure)"
+                "\(name) is protected and \(trouble ?? "does not run: \(vm.note)")"
             )
+        }
+    }
+
+    private mutating func vmsAtRisk(_ transaction: RecordTransaction, _ now: MonotonicInstant) -> [PoolAlert]
+    {
+        transaction.record.vms.filter { $0.priority == .restart }.compactMap { vm in
+            guard let order = vm.startOrders.first, order.isRunning,
+                let risk = transaction.risk(of: vm, on: order.host)
+            else {
+                risks.end(vm.id)
+                return nil
+            }
+            guard risks.isNews(vm.id, after: PoolAlerts.settling, now: now) else { return nil }
+            return PoolAlert(
+                .vmAtRisk,
+                vm.name,
+                "\(vm.name) would stay down if \(transaction.name(order.host)) failed: \(risk)"
+            )
+        }
+    }
+
+    private mutating func silentManagers(
+        _ core: ManagerState,
+        _ liveset: LivesetSnapshot,
+        _ now: MonotonicInstant
+    ) -> [PoolAlert] {
+        let silent = core.silentHosts
+        return liveset.hosts.enumerated().compactMap { row, name in
+            guard silent.contains(row), liveset.members[row] != nil, liveset.storageLive.contains(row) else {
+                return managers.end(name) && !silent.contains(row)
+                    ? PoolAlert(.managerBack, name, "the manager of \(name) works again") : nil
+            }
+            guard managers.isNews(name, after: PoolAlerts.settling, now: now) else { return nil }
+            return PoolAlert(.managerSilent, name, ReportBuilder.silence(of: name))
         }
     }
 
@@ -101,7 +154,13 @@ package struct PoolAlerts: Sendable {
         let why = outlook.answer.breach.map { ": \($0.sentence)" } ?? ""
         if present.isBroken != former.isBroken {
             guard present.isBroken else {
-                return [PoolAlert(.planHolds, "", "the pool can tolerate \(wanted) host failures again")]
+                return [
+                    PoolAlert(
+                        .planHolds,
+                        "",
+                        "the pool can tolerate \(PoolAnswer.Explanation.words(wanted)) again"
+                    )
+                ]
             }
             let text = "the pool can tolerate \(present.most) host failures, not \(wanted)\(why)"
             return [PoolAlert(.overcommitted, "", text)]

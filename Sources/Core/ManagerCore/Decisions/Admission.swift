@@ -1,5 +1,6 @@
 import AdminProtocol
 import FailoverPlanner
+import HypervisorAPI
 import PoolModel
 
 /// Checks that the pool still tolerates the configured failures after a request.
@@ -73,14 +74,17 @@ enum Admission {
     private static func isHeavier(_ request: ManagerRequest, _ record: PoolRecord) -> Bool {
         switch request.kind {
         case .register(let wish): return wish.isStarted
-        case .start(let name, _): return record.vm(name)?.isWantedOn == false
+        case .start(let name, _, _): return record.vm(name)?.isWantedOn == false
         case .set(let settings):
             guard let entry = record.vm(settings.name), entry.isWantedOn else { return false }
             let isRaised = settings.priority == .restart && entry.priority != .restart
-            return isRaised || (settings.memoryMiB ?? 0) > entry.memoryMiB
+            return isRaised
+                || (settings.memoryMiB ?? settings.definition?.needs?.memoryMiB ?? 0) > entry.memoryMiB
         case .pool(let wish):
             return (wish.failuresToTolerate ?? -1) > (record.settings.failuresToTolerate ?? -1)
-        case .maintenance(let wish): return wish.isOn && !record.isInMaintenance(wish.host)
+        case .maintenance(let wish):
+            return wish.isOn && wish.endingBoot == nil && wish.confirmsOff != true
+                && !record.isInMaintenance(wish.host)
         case .stop, .remove, .move, .restore: return false
         }
     }

@@ -40,7 +40,7 @@ package struct Evacuation: Codable, Hashable, Sendable {
         }
         // Unmanaged guests also keep the host from leaving.
         let running = transaction.evidence.report(of: host)?.running ?? []
-        for guest in running where transaction.record.vm(guest.name) == nil {
+        for guest in running where transaction.record.vm(of: guest) == nil {
             let reason = "the pool does not know it: stop it there, or register it"
             steps.append(Step(vm: guest.name, target: nil, reason: reason))
         }
@@ -66,6 +66,7 @@ extension RecordTransaction {
     func hindrance(of vm: VMEntry) -> String? {
         if let migrationBlocker = migrationBlocker(of: vm) { return migrationBlocker }
         guard evidence.guest(of: vm)?.state == .paused else { return nil }
-        return "somebody paused it: resume it, or stop it"
+        return evidence.guest(of: vm)?.pause == .diskError
+            ? "a disk error has paused it" : "somebody paused it: resume it, or stop it"
     }
 }

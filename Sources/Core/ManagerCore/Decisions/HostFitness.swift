@@ -9,11 +9,13 @@ struct HostFitness {
     ///
     /// If every reporting host lacks something, the probe is assumed to be wrong and the gap is ignored.
     private let gaps: [HostGaps]
+    private let inspections: [Inspection?]
 
     /// Uses the newest reports, including those of dead hosts, so what only a dead host had counts as
     /// missing.
     init(_ reports: [Int: AgentReport], hostCount: Int) {
         facts = (0..<hostCount).map { reports[$0]?.facts }
+        inspections = (0..<hostCount).map { reports[$0]?.hypervisor?.inspection }
         var nowhere: HostGaps?
         for gaps in facts.compactMap({ $0?.gaps }) {
             guard let common = nowhere else {
@@ -51,6 +53,35 @@ struct HostFitness {
         if let model = needs.cpuModel, gaps.cpuModels.contains(model) { return HostFilter.noModel(model) }
         return nil
     }
+
+    /// Why `host` must not start the VM, ignoring memory; nil if it may.
+    func objection(to vm: VMEntry, on host: Int) -> String? {
+        objection(vm.needs, on: host) ?? firmwareObjection(vm, on: host)
+    }
+
+    /// Why the driver of `host` expects a start to fail.
+    func warning(_ vm: VMEntry, on host: Int) -> String? {
+        vm.uuid.flatMap { inspections[host]?.obstacles[$0] }
+    }
+
+    /// The objection, or else the warning.
+    func obstacle(_ vm: VMEntry, on host: Int) -> String? {
+        objection(to: vm, on: host) ?? warning(vm, on: host)
+    }
+
+    func firmwareObjection(_ vm: VMEntry, on host: Int) -> String? {
+        guard vm.isStartForced != true else { return nil }
+        let stale = vm.needs?.firmware?.first {
+            (inspections[host]?.firmware[$0] ?? 0) < (vm.firmwareSerials?[$0] ?? 0)
+        }
+        return stale.map {
+            "does not have the current UEFI variables or TPM state (\($0)); share that place, or set the pool's"
+                + " guest-state-directory"
+        }
+    }
+
+    /// The newest serial of a firmware file that any host has reported.
+    func newestSerial(of path: String) -> Int? { inspections.compactMap { $0?.firmware[path] }.max() }
 
     /// How many processors a host has; nil when it does not say.
     func cpuCount(of host: Int) -> Int? { facts[host]?.cpuCount }

@@ -41,6 +41,8 @@ package struct LivesetSnapshot: Hashable, Sendable {
     package var generation = ""
     /// Where that statefile is.
     package var statefile = ""
+    /// Peers that reach the statefile keep this host alive without it.
+    package var isVouched = false
 
     /// The snapshot of a host that knows of nobody yet.
     package init(hosts: [String], own: Int, boot: String) {
@@ -80,6 +82,7 @@ extension LivesetSnapshot {
         masterNumber = report.masterIncarnation ?? 0
         isActingMaster = report.isActingMaster
         isFencing = report.isFencing
+        isVouched = report.isVouched == true
         (generation, statefile) = (report.generation, report.statefilePath)
         certificates = report.certificates
     }

@@ -40,7 +40,8 @@ enum MoveRules {
         let liveset = transaction.input.liveset
         if let reason = RequestRules.wrongHost(wish.host, liveset) { return reason }
         let name = transaction.name(wish.host)
-        guard wish.isOn else { return nil }
+        // A shutdown happens in any case.
+        guard wish.isOn, wish.endingBoot == nil, wish.confirmsOff != true else { return nil }
         guard !transaction.record.isInMaintenance(wish.host) else { return nil }
         guard transaction.isActive else { return "the pool is \(liveset.poolState.rawValue), not active" }
         guard liveset.members[wish.host] != nil else {
@@ -61,6 +62,8 @@ enum MoveRules {
     /// What happens now, as text.
     static func acceptance(_ wish: MaintenanceRequest, _ transaction: RecordTransaction) -> String {
         let name = transaction.name(wish.host)
+        if wish.confirmsOff == true { return "first starts no longer wait for \(name)" }
+        if wish.endingBoot != nil { return "\(name) is being emptied for its shutdown" }
         guard wish.isOn else {
             return transaction.record.maintenance(of: wish.host) == nil
                 ? "\(name) is not in maintenance"

@@ -115,7 +115,7 @@ struct Placement {
     /// Where a VM that runs could be started again, now or later.
     private func fitting(_ entry: VMEntry, _ alive: HostSet) -> HostSet {
         var fitting = HostSet()
-        for host in alive where transaction.fitness.objection(entry.needs, on: host.row) == nil {
+        for host in alive where transaction.fitness.obstacle(entry, on: host.row) == nil {
             fitting.insert(host)
         }
         return fitting
@@ -137,8 +137,15 @@ extension RecordTransaction {
     ) -> PlannerVM {
         var barred: [HostIndex: String] = [:]
         for (host, reason) in own { barred[HostIndex(host)] = reason }
+        // A driver's check can be wrong. If it rules out every target, the start is tried anyway.
+        let heedsWarnings =
+            !vm.needsStart
+            || input.liveset.hosts.indices.contains {
+                targetObjection($0) == nil && fitness.obstacle(vm, on: $0) == nil
+            }
         for host in input.liveset.hosts.indices {
-            if let reason = targetObjection(host) ?? fitness.objection(vm.needs, on: host) {
+            let warning = heedsWarnings ? fitness.warning(vm, on: host) : nil
+            if let reason = targetObjection(host) ?? fitness.objection(to: vm, on: host) ?? warning {
                 barred[HostIndex(host)] = reason
             }
         }

@@ -26,6 +26,12 @@ package enum RecordChange: Hashable, Sendable {
     case answer(ManagerRequest, RequestAnswer)
     /// Answers that nobody waits for any more.
     case forgetAnswers([String])
+    /// The definition follows what runs.
+    case redefine(vm: String, NewDefinition)
+    /// The name follows what runs.
+    case rename(vm: String, to: String)
+    /// Other fields of a VM's entry change; `text` explains that in the ledger.
+    case amend(VMEntry, text: String?)
 }
 
 extension PoolRecord {
@@ -34,20 +40,7 @@ extension PoolRecord {
         let version = self.version
         switch change {
         case .order(let vm, let startOrder):
-            precondition(
-                self.vm(vm)?.startOrders.isEmpty == true,
-                "a VM that may be running is not ordered again"
-            )
-            update(vm) { $0.startOrders = [startOrder] }
-            ledger.add(
-                .ordered,
-                vm: vm,
-                host: startOrder.host,
-                orderID: startOrder.orderID,
-                proofs: startOrder.proofs,
-                text: "\(name(startOrder.host)) is to start it: \(orderReason(vm, startOrder))",
-                wallSeconds: wallSeconds
-            )
+            give(startOrder, to: vm, wallSeconds, name)
         case .running(let vm, let orderID, let detail):
             markRunning(vm, orderID, detail, wallSeconds, name)
         case .release(let vm, let orderID, let release, let kind, let failures):
@@ -66,7 +59,9 @@ extension PoolRecord {
                 wallSeconds: wallSeconds
             )
         case .found(let vm, let startOrder):
-            update(vm) { $0.startOrders.append(startOrder) }
+            update(vm) { ($0.startOrders, $0.search) = ($0.startOrders + [startOrder], nil) }
+            // The order may come from a former generation of the pool. Its number must not be given again.
+            nextOrderID = max(nextOrderID, startOrder.orderID.number + 1)
             ledger.add(
                 .found,
                 vm: vm,
@@ -95,6 +90,13 @@ extension PoolRecord {
             answers.append(answer)
         case .forgetAnswers(let ids):
             answers.removeAll { ids.contains($0.id) }
+        case .redefine(let vm, let definition): redefine(vm, definition)
+        case .rename(let vm, let newName): rename(vm, to: newName)
+        case .amend(let entry, let text):
+            update(entry.name) { $0 = entry }
+            if let text {
+                ledger.add(.found, vm: entry.name, host: nil, text: text, wallSeconds: wallSeconds)
+            }
         }
     }
 
@@ -102,6 +104,28 @@ extension PoolRecord {
     ///
     /// At this limit no further request is answered, so that none is carried out twice.
     static let answerLimit = 64
+
+    private mutating func give(
+        _ startOrder: StartOrder,
+        to vm: String,
+        _ wallSeconds: Int64,
+        _ name: (Int) -> String
+    ) {
+        precondition(
+            self.vm(vm)?.startOrders.isEmpty == true,
+            "a VM that may be running is not ordered again"
+        )
+        update(vm) { ($0.startOrders, $0.search) = ([startOrder], nil) }
+        ledger.add(
+            .ordered,
+            vm: vm,
+            host: startOrder.host,
+            orderID: startOrder.orderID,
+            proofs: startOrder.proofs,
+            text: "\(name(startOrder.host)) is to start it: \(orderReason(vm, startOrder))",
+            wallSeconds: wallSeconds
+        )
+    }
 
     private func orderReason(_ vm: String, _ startOrder: StartOrder) -> String {
         switch startOrder.cause {
@@ -123,6 +147,7 @@ extension PoolRecord {
             guard let index = entry.startOrders.firstIndex(where: { $0.orderID == orderID }) else { return }
             entry.startOrders[index].isRunning = true
             entry.startOrders[index].arrival = nil
+            entry.isStartForced = nil
             host = entry.startOrders[index].host
             if entry.moveTo?.host == host { entry.moveTo = nil }
         }

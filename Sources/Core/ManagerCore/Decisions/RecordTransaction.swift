@@ -32,6 +32,14 @@ struct RecordTransaction {
         changes.append(change)
     }
 
+    /// Changes fields of a VM's entry, if that makes a difference.
+    mutating func amend(_ name: String, _ text: String? = nil, _ change: (inout VMEntry) -> Void) {
+        guard let former = record.vm(name) else { return }
+        var entry = former
+        change(&entry)
+        if entry != former { add(.amend(entry, text: text)) }
+    }
+
     func startOrder(
         host: Int,
         number: UInt32,
@@ -85,6 +93,7 @@ struct RecordTransaction {
             return "its manager has not reported in epoch \(liveset.epoch)"
         }
         guard !input.silent.contains(host) else { return "its manager is silent" }
+        guard report.hypervisor?.isDown != true else { return "its hypervisor does not answer" }
         return report.totalMiB > 0 ? nil : "takes no VMs"
     }
 
@@ -98,11 +107,11 @@ struct RecordTransaction {
     private func freeMiB(_ row: Int) -> Int {
         guard let report = evidence.report(of: row) else { return 0 }
         var taken: [String: Int] = [:]
-        for guest in report.running { taken[guest.name] = guest.memoryMiB }
-        for vm in record.vms where taken[vm.name] == nil {
+        for guest in report.running { taken[record.vm(of: guest)?.id ?? guest.id] = guest.memoryMiB }
+        for vm in record.vms where taken[vm.id] == nil {
             for startOrder in vm.startOrders
             where startOrder.host == row && startOrder.number == report.number {
-                taken[vm.name] = vm.memoryMiB
+                taken[vm.id] = vm.memoryMiB
             }
         }
         return report.totalMiB - taken.values.reduce(0, +)

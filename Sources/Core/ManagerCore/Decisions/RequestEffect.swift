@@ -1,4 +1,5 @@
 import AdminProtocol
+import HypervisorAPI
 
 extension PoolRecord {
     /// Carries out a request that was accepted.
@@ -6,12 +7,12 @@ extension PoolRecord {
         switch request.kind {
         case .register(let wish): register(wish)
         case .set(let settings): set(settings)
-        case .start(let name, let host): start(name, on: host)
+        case .start(let name, let host, let isForced): start(name, on: host, isForced: isForced == true)
         case .stop(let name, let isForced):
             let version = self.version
             update(name) { entry in
                 (entry.isWantedOn, entry.wantedSince, entry.isStopForced) = (false, version, isForced)
-                (entry.moveTo, entry.movedFrom) = (nil, nil)
+                (entry.moveTo, entry.movedFrom, entry.isStartForced) = (nil, nil, nil)
             }
         case .remove(let name): remove(name)
         case .move(let name, let host): update(name) { $0.moveTo = MoveRequest(host: host) }
@@ -29,11 +30,10 @@ extension PoolRecord {
     }
 
     private mutating func register(_ wish: Registration) {
-        var entry = VMEntry(
-            name: wish.name,
-            memoryMiB: wish.memoryMiB,
-            definitionHash: ContentHash.of(wish.definition)
-        )
+        var entry = VMEntry(wish)
+        (entry.policy, entry.firmwareSerials, entry.doubt) = (wish.policy, wish.firmwareSerials, wish.doubt)
+        // Only a VM with a UUID can have been started by somebody else.
+        if entry.uuid != nil { (entry.search, entry.checkedFrom) = (.everyHost, version) }
         (entry.priority, entry.order, entry.startDelaySeconds) = (
             wish.priority, wish.order, wish.startDelaySeconds
         )
@@ -41,12 +41,28 @@ extension PoolRecord {
         (entry.onGuestShutdown, entry.antiAffinityGroup, entry.migrationBlocker) = (
             wish.onGuestShutdown, wish.antiAffinityGroup, wish.migrationBlocker
         )
-        (entry.affinity, entry.needs) = (wish.affinity, wish.needs)
+        entry.affinity = wish.affinity
         add(entry, definition: wish.definition)
     }
 
     private mutating func set(_ settings: VMSettingsChange) {
+        let version = self.version
+        if let definition = settings.definition {
+            let disks = vm(settings.name)?.needs?.disks
+            redefine(settings.name, definition)
+            update(settings.name) { entry in
+                (entry.checkedFrom, entry.failures) = (version, 0)
+                if entry.startOrders.isEmpty, entry.needs?.disks != disks { entry.doubt = nil }
+            }
+        }
+        defer { if let newName = settings.newName { rename(settings.name, to: newName) } }
         update(settings.name) { entry in
+            if let change = settings.policy {
+                var policy = entry.policy ?? VMPolicy()
+                policy.apply(change)
+                entry.policy = policy
+            }
+            if settings.cancelsMove == true { entry.cancelMove("the operator cancelled it") }
             if let priority = settings.priority { entry.priority = priority }
             if let order = settings.order { entry.order = order }
             if let delay = settings.startDelaySeconds { entry.startDelaySeconds = delay }
@@ -68,12 +84,19 @@ extension PoolRecord {
         }
     }
 
-    private mutating func start(_ name: String, on host: Int?) {
+    private mutating func start(_ name: String, on host: Int?, isForced: Bool) {
         let version = self.version
         update(name) { entry in
             // A named host applies to one start; the next start follows the VM's affinity.
             if host != nil || entry.affinity != nil { entry.homeHost = host }
             if !entry.isWantedOn { entry.release = nil }
+            if entry.startOrders.isEmpty {
+                if isForced { (entry.isStartForced, entry.doubt) = (true, nil) }
+                if entry.uuid != nil {
+                    (entry.search, entry.checkedFrom) = (entry.search ?? .answeringHosts, version)
+                }
+                if entry.release?.cause == .moved { entry.release?.cause = .requested }
+            }
             // An operator's start overrides the hold that reserves memory for failover.
             if entry.priority == .bestEffort { entry.release?.cause = .requested }
             (entry.isWantedOn, entry.wantedSince, entry.isStopForced, entry.failures) = (
@@ -89,9 +112,20 @@ extension PoolRecord {
         if let allows = wish.allowsOvercommit { settings.allowsOvercommit = allows ? true : nil }
         if let moves = wish.parallelMoves { settings.parallelMoves = moves }
         if let grace = wish.stopGraceSeconds { settings.stopGraceSeconds = grace }
+        if let path = wish.guestStateDirectory { settings.guestStateDirectory = path.isEmpty ? nil : path }
+        if let limit = wish.storageLossSeconds { settings.storageLossSeconds = limit }
+        if let limit = wish.migrationLimitSeconds { settings.migrationLimitSeconds = limit }
     }
 
     private mutating func setMaintenance(_ wish: MaintenanceRequest, by: String, _ wallSeconds: Int64) {
+        guard wish.confirmsOff != true else {
+            if let index = maintenance?.firstIndex(where: { $0.host == wish.host }) {
+                maintenance?[index].isConfirmedOff = true
+            }
+            return
+        }
+        // A reboot does not end the maintenance of an empty host.
+        if wish.endingBoot != nil, isInMaintenance(wish.host), vms(toLeave: wish.host).isEmpty { return }
         guard wish.isOn else {
             guard let index = maintenance?.firstIndex(where: { $0.host == wish.host }) else { return }
             maintenance?[index].isOver = true
@@ -106,14 +140,17 @@ extension PoolRecord {
         var entries = maintenance ?? []
         entries.removeAll { $0.host == wish.host }
         entries.append(Maintenance(host: wish.host, by: by, wallSeconds: wallSeconds))
+        entries[entries.count - 1].endingBoot = wish.endingBoot
         maintenance = entries
     }
 
     /// Imports the VMs that are missing; existing VMs are not changed.
     private mutating func restore(_ backup: PoolBackup) {
         set(backup.settings)
-        for wish in backup.vms where vm(wish.name) == nil { register(wish) }
-        restoredIn = version
+        for wish in backup.vms where !has(wish) {
+            register(wish)
+            restoredIn = version
+        }
     }
 }
 
@@ -122,8 +159,11 @@ extension ManagerRequest {
     var words: String {
         switch kind {
         case .register(let wish): "register it (\(wish.memoryMiB) MiB, \(wish.priority.label))"
-        case .set: "change its settings"
-        case .start: "start it"
+        case .set(let change) where change.definition != nil: "replace its definition"
+        case .set(let change) where change.cancelsMove == true: "cancel its migration"
+        case .set(let change): change.newName.map { "rename it to \($0)" } ?? "change its settings"
+        case .start(_, _, let isForced): isForced == true ? "start it despite any doubt" : "start it"
+        case .maintenance(let wish) where wish.confirmsOff == true: "note that a host is switched off"
         case .stop(_, let isForced): isForced ? "stop it by force" : "stop it"
         case .remove: "remove it"
         case .move: "move it to another host"
@@ -131,5 +171,13 @@ extension ManagerRequest {
         case .maintenance(let wish): wish.isOn ? "take a host into maintenance" : "end a host's maintenance"
         case .restore(let backup): "import \(backup.vms.count) VMs from a backup"
         }
+    }
+}
+
+extension VMEntry {
+    /// An entry with the identity and the needs of `wish`, and default settings.
+    init(_ wish: Registration) {
+        self.init(name: wish.name, memoryMiB: wish.memoryMiB, definitionHash: ContentHash.of(wish.definition))
+        needs = wish.needs
     }
 }

@@ -7,9 +7,6 @@ package enum RequestRules {
         "high availability is off, so no host acts as master, and VMs and settings of the pool stay as they are;"
         + " 'holdfast pool ha-enable' switches it on"
 
-    /// The longest definition, in bytes.
-    static let definitionLimitBytes = 64 << 10
-
     /// The answer to `request`; an accepted one is then carried out by `PoolRecord.apply`.
     static func answer(_ request: ManagerRequest, _ transaction: RecordTransaction) -> RequestAnswer {
         let (record, liveset, budgetBytes) = (
@@ -32,8 +29,11 @@ package enum RequestRules {
                 delay: settings.startDelaySeconds,
                 memory: settings.memoryMiB
             )
-            accepted = "changed; a running VM keeps the memory it started with"
-        case .start(let name, let host):
+            refusal =
+                refusal
+                ?? record.vm(settings.name).flatMap { DefinitionRules.refusal(settings, of: $0, transaction) }
+            accepted = DefinitionRules.acceptance(settings)
+        case .start(let name, let host, _):
             refusal = wrongHost(host, liveset)
             accepted = record.vm(name).map { startText($0, on: host, transaction) } ?? ""
         case .stop(let name, let isForced):
@@ -53,7 +53,9 @@ package enum RequestRules {
         case .restore(let backup):
             refusal = refusalOf(backup, on: record, liveset: liveset, budgetBytes: budgetBytes)
             accepted =
-                "imported; the VMs start once every host has reported what it runs; existing VMs were kept"
+                backup.vms.allSatisfy(record.has)
+                ? "the pool has all these VMs already; the settings were imported"
+                : "imported; the VMs start once every host has reported what it runs; existing VMs were kept"
         }
         if refusal == nil { refusal = Admission.refusal(of: request, transaction) }
         if let refusal { return RequestAnswer(id: request.id, isAccepted: false, text: refusal) }
@@ -62,7 +64,7 @@ package enum RequestRules {
 
     private static func registeredText(_ wish: Registration, _ transaction: RecordTransaction) -> String {
         // A VM that already runs is neither restarted nor stopped, whatever `isStarted` says.
-        if let host = transaction.evidence.hosts(running: wish.name).first {
+        if let host = transaction.evidence.hosts(running: VMEntry(wish)).first {
             return "registered; it runs on \(transaction.name(host)) already, and keeps running there"
         }
         return wish.isStarted
@@ -114,6 +116,16 @@ package enum RequestRules {
         if let moves = wish.parallelMoves, !(1...32).contains(moves) {
             return "parallel-moves = \(moves) is not in 1 ... 32"
         }
+        if let limit = wish.migrationLimitSeconds, !(5...7200).contains(limit) {
+            return "migration-limit = \(limit) s is not in 5 s ... 120 min"
+        }
+        if let limit = wish.storageLossSeconds, !(0...86_400).contains(limit) {
+            return "on-guest-storage-loss = \(limit) s is not in 0 ... 86400 s"
+        }
+        if let path = wish.guestStateDirectory, !path.isEmpty, !path.hasPrefix("/") || path.utf8.count > 1024
+        {
+            return "guest-state-directory must be an absolute path of at most 1024 bytes"
+        }
         if let grace = wish.stopGraceSeconds, !(1...1200).contains(grace) {
             return "stop-grace = \(grace) s is not in 1 s ... 20 min"
         }
@@ -127,18 +139,22 @@ package enum RequestRules {
         budgetBytes: Int
     ) -> String? {
         if let reason = refusalOf(backup.settings, liveset) { return reason }
-        for wish in backup.vms where record.vm(wish.name) == nil {
+        let added = backup.vms.filter { !record.has($0) }
+        guard !added.isEmpty else { return nil }
+        var others = record.vms
+        for wish in added {
+            defer { others.append(VMEntry(wish)) }
             let values = valueRefusal(
                 order: wish.order,
                 delay: wish.startDelaySeconds,
                 memory: wish.memoryMiB
             )
-            if let reason = nameRefusal(wish.name) ?? wrongHost(wish.host, liveset) ?? values {
+            if let reason = identityRefusal(wish, others) ?? wrongHost(wish.host, liveset) ?? values {
                 return "\(wish.name): \(reason); nothing was imported"
             }
         }
-        let texts = Set(backup.vms.map(\.definition)).union(record.definitions.values)
-        let needed = usedBytes(record.vms.count + backup.vms.count, texts)
+        let texts = Set(added.map(\.definition)).union(record.definitions.values)
+        let needed = DefinitionRules.usedBytes(record.vms.count + added.count, texts)
         guard needed <= budgetBytes else {
             return "the pool record would need \(needed) of \(budgetBytes) bytes; format a larger statefile"
         }
@@ -158,23 +174,18 @@ package enum RequestRules {
         liveset: LivesetSnapshot,
         budgetBytes: Int
     ) -> String? {
-        if let reason = nameRefusal(wish.name) { return reason }
         if record.vm(wish.name) != nil {
             return
                 "there is a VM '\(wish.name)' already; change it with 'holdfast vm set', or remove it first"
         }
-        if let reason = wrongHost(wish.host, liveset) { return reason }
+        if let reason = identityRefusal(wish, record.vms) ?? wrongHost(wish.host, liveset) { return reason }
         if let reason = valueRefusal(order: wish.order, delay: wish.startDelaySeconds, memory: wish.memoryMiB)
         {
             return reason
         }
-        let bytes = wish.definition.utf8.count
-        guard bytes <= definitionLimitBytes else {
-            return "the definition has \(bytes) bytes, at most \(definitionLimitBytes) are taken"
-        }
         let texts = Set(record.definitions.values)
-        let used = usedBytes(record.vms.count, texts)
-        let needed = usedBytes(record.vms.count + 1, texts.union([wish.definition]))
+        let used = DefinitionRules.usedBytes(record.vms.count, texts)
+        let needed = DefinitionRules.usedBytes(record.vms.count + 1, texts.union([wish.definition]))
         guard needed <= budgetBytes else {
             return
                 "the pool record is full: \(used) of \(budgetBytes) bytes are used and '\(wish.name)' needs"
@@ -183,24 +194,14 @@ package enum RequestRules {
         return nil
     }
 
-    /// What one VM takes in the compressed record besides its definition, at most.
-    private static let entryBytes = 512
-
-    /// Definitions are much alike, and compressed together.
-    private static func usedBytes(_ vmCount: Int, _ definitions: Set<String>) -> Int {
-        let text = definitions.sorted().joined(separator: "\n")
-        return vmCount * entryBytes + BlockCompression.compress(Array(text.utf8)).count
-    }
-
-    private static func nameRefusal(_ name: String) -> String? {
-        let letters = Set("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-")
-        let isGood =
-            (1...64).contains(name.count) && name.allSatisfy(letters.contains)
-            && !".-".contains(name.first ?? ".")
-        return isGood
-            ? nil
-            : "'\(name)' is not a valid VM name: 1 to 64 letters, digits, '.', '_' or '-',"
-                + " not beginning with '.' or '-'"
+    private static func identityRefusal(_ wish: Registration, _ others: [VMEntry]) -> String? {
+        if let reason = DefinitionRules.nameRefusal(wish.name, wish.needs) ?? wish.policy?.refusal {
+            return reason
+        }
+        return DefinitionRules.lengthRefusal(wish.definition) ?? DefinitionRules.memoryRefusal(
+            wish.memoryMiB,
+            wish.needs
+        ) ?? DefinitionRules.clash(wish.needs, with: others)
     }
 
     private static func valueRefusal(order: Int?, delay: Int?, memory: Int?) -> String? {

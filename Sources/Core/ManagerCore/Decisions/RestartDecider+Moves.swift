@@ -51,8 +51,9 @@ extension RestartDecider {
 
     private func isToMove(_ vm: VMEntry, _ transaction: RecordTransaction) -> Bool {
         guard vm.isWantedOn, vm.startOrders.count == 1, let startOrder = vm.startOrders.first,
-            startOrder.isRunning
+            startOrder.isRunning, startOrder.mustStop == nil
         else { return false }
+        if transaction.isShuttingDown(startOrder.host), !vm.migratesAtShutdown { return false }
         if let wish = vm.moveTo { return wish.host != startOrder.host }
         return transaction.record.isInMaintenance(startOrder.host)
     }
@@ -106,8 +107,9 @@ extension RestartDecider {
     }
 
     private func comeBack(_ transaction: inout RecordTransaction) {
-        for entry in transaction.record.maintenance ?? [] where entry.isOver {
-            if transaction.evidence.hasShownEpoch(entry.host) != nil {
+        for entry in transaction.record.maintenance ?? [] {
+            guard let report = transaction.evidence.hasShownEpoch(entry.host) else { continue }
+            if entry.isOver || (entry.endingBoot ?? report.boot) != report.boot {
                 transaction.add(.returned(host: entry.host))
             }
         }
@@ -133,6 +135,10 @@ extension RestartDecider {
                 !transaction.input.mutation.migrationNotRenewed
             {
                 transaction.add(.move(vm: name, .renewed(orderID)))
+            }
+            let limit = transaction.record.settings.migrationLimit
+            if pacing.age(of: orderID, now: transaction.input.now) > .milliseconds(limit * 1000) {
+                transaction.amend(name) { $0.cancelMove("it took longer than migration-limit = \(limit) s") }
             }
             return withdrawInVain(vm, startOrder, arrival, source, isSilent: false, &transaction)
         }

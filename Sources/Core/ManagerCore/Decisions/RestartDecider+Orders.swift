@@ -17,12 +17,16 @@ extension RestartDecider {
 
     mutating func orders(_ transaction: inout RecordTransaction) -> Ordering {
         var ordering = Ordering()
-        let waiting = transaction.record.vms.filter(\.needsStart)
+        var waiting = transaction.record.vms.filter(\.needsStart)
         guard transaction.isActive, !waiting.isEmpty else { return ordering }
-        if let doubt = transaction.doubtAboutRecord() {
-            for vm in waiting { ordering.reasons[vm.name] = doubt }
-            return ordering
+        let doubt = transaction.doubtAboutRecord()
+        for vm in waiting {
+            // An import casts no doubt on VMs that the pool has run itself.
+            let isDoubted = transaction.input.doubtedBefore != nil || vm.release == nil
+            ordering.reasons[vm.name] = (isDoubted ? doubt : nil) ?? transaction.startObstacle(vm)
         }
+        waiting.removeAll { ordering.reasons[$0.name] != nil }
+        guard !waiting.isEmpty else { return ordering }
         let now = transaction.input.now
         let held = waiting.filter { pacing.mustWait($0.name, now: now) }
         for vm in held {
@@ -49,7 +53,7 @@ extension RestartDecider {
     ) {
         let now = transaction.input.now
         var starting = transaction.record.vms.flatMap(\.startOrders).filter {
-            !$0.isRunning && $0.arrival == nil
+            !$0.isRunning && $0.arrival == nil && pacing.holdsBack($0.orderID, now: now)
         }
         .count
         var blocker: String?
@@ -88,6 +92,9 @@ extension RestartDecider {
             {
                 return "waits for \(place), which is being started"
             }
+            if transaction.evidence.guest(of: vm)?.awaitsReadiness == true {
+                return "waits until \(place) is ready"
+            }
             if pacing.isInStartDelay(vm.name, now: now) {
                 return "waits for the start-delay of \(place), \(vm.startDelaySeconds) s"
             }
@@ -117,9 +124,11 @@ extension RestartDecider {
         var preferred: Int?
         switch vm.release?.cause {
         case nil: preferred = vm.homeHost
-        case .crashed, .found: preferred = vm.affinity == nil ? vm.release?.host : nil
+        // Whoever ended it by hand may start it there again. One hypervisor never runs a UUID twice.
+        case .crashed, .found: preferred = vm.affinity == nil || vm.search != nil ? vm.release?.host : nil
         case .requested: preferred = vm.homeHost
-        case .hostLost, .failedStart, .orderVoid, .moved: preferred = nil
+        case .moved: preferred = vm.release?.host
+        case .hostLost, .failedStart, .orderVoid: preferred = nil
         }
         return transaction.need(of: vm, preferred: preferred, barred: barred)
     }

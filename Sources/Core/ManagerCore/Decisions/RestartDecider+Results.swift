@@ -37,7 +37,7 @@ extension RestartDecider {
             // Outside *active* nothing is restarted, so nothing needs to be known dead ([JOIN-3], [LEAVE-2]).
             if transaction.isActive { hostLost(vm, startOrder, proof, &transaction) }
         case .running(let guest):
-            guard !startOrder.isRunning, guest.state != .starting, guest.state != .incoming else { return }
+            guard !startOrder.isRunning, guest.isExecuting, guest.state != .stopping else { return }
             transaction.add(.running(vm: vm.name, startOrder.orderID, detail: guest.detail))
             let delay = TimeSpan.milliseconds(vm.startDelaySeconds * 1000)
             pacing.running(vm.name, delay: delay, now: transaction.input.now)
@@ -70,7 +70,7 @@ extension RestartDecider {
 
     /// Marks the VM as off, unless another host already runs it.
     private func leaveOff(_ vm: VMEntry, _ text: String, _ transaction: inout RecordTransaction) {
-        guard vm.isWantedOn, transaction.evidence.hosts(running: vm.name).isEmpty else { return }
+        guard vm.isWantedOn, transaction.evidence.hosts(running: vm).isEmpty else { return }
         transaction.add(.leaveOff(vm: vm.name, text: text))
     }
 
@@ -84,6 +84,7 @@ extension RestartDecider {
         let text = "on \(transaction.name(startOrder.host)): \(result.text)"
         switch result.outcome {
         case .failed:
+            if result.mark == .doubted { transaction.amend(vm.name) { $0.doubt = result.text } }
             let failures = vm.failures + 1
             // The certificate that allowed this start allows the next one, and is kept with it.
             let release = Release(
@@ -101,7 +102,12 @@ extension RestartDecider {
                 now: transaction.input.now
             )
         case .stopped:
-            let release = Release(cause: .requested, host: startOrder.host, text: text)
+            var release = Release(cause: .requested, host: startOrder.host, text: text)
+            if startOrder.mustStop == true {
+                (release.cause, release.text) = (
+                    .moved, "it was stopped for the shutdown of \(transaction.name(startOrder.host))"
+                )
+            }
             transaction.add(.release(vm: vm.name, startOrder.orderID, release, .stopped, failures: 0))
         case .saved:
             // It may run outside the pool, so only an operator may start it again.
@@ -134,6 +140,14 @@ extension RestartDecider {
         transaction.add(.release(vm: vm.name, startOrder.orderID, release, .ended, failures: failures))
         let longest = transaction.record.settings.longestWaitSeconds
         pacing.ended(vm.name, failures: failures, longestSeconds: longest, now: transaction.input.now)
+        let (version, wallSeconds) = (transaction.record.version, transaction.input.wallSeconds)
+        if result.mark == .byHand {
+            transaction.amend(vm.name) { ($0.search, $0.checkedFrom) = (.answeringHosts, version) }
+        } else if result.mark == .heartbeat {
+            transaction.amend(vm.name) {
+                $0.heartbeatRestarts = $0.heartbeatRestarts(before: wallSeconds) + [wallSeconds]
+            }
+        }
         if vm.priority == .unprotected {
             let stays = "it ended by itself and is not protected: it stays off until it is started"
             leaveOff(vm, stays, &transaction)

@@ -47,6 +47,8 @@ package struct DecisionInput: Sendable {
 package struct RestartDecider: Sendable {
     var pacing = StartPacing()
     var room = KeptRoom()
+    /// When this master first saw the shutdown of each host.
+    var shutdownSince: [Int: MonotonicInstant] = [:]
 
     package init() {}
 
@@ -60,6 +62,8 @@ package struct RestartDecider: Sendable {
         }
         var transaction = RecordTransaction(input)
         answerRequests(&transaction)
+        transaction.followDefinitions()
+        transaction.followFirmware()
         settleStartOrders(&transaction)
         followFacts(&transaction)
         if transaction.record.restoredIn != nil, transaction.doubtAboutRecord() == nil {
@@ -67,6 +71,7 @@ package struct RestartDecider: Sendable {
         }
         var ordering = orders(&transaction)
         moves(&transaction, &ordering)
+        shutdowns(&transaction, ordering)
         takeNotes(&transaction, ordering)
         let orderIDs = transaction.record.vms.flatMap(\.startOrders).map(\.orderID)
         pacing.keep(vms: Set(transaction.record.vms.map(\.name)), orderIDs: Set(orderIDs))
@@ -92,6 +97,7 @@ package struct RestartDecider: Sendable {
                 guard answer.isAccepted else { continue }
                 switch request.kind {
                 case .start, .move: pacing.forgive(request.vm)
+                case .set(let change) where change.definition != nil: pacing.forgive(request.vm)
                 case .register, .set, .stop, .remove, .pool, .maintenance, .restore: break
                 }
             }
@@ -103,7 +109,7 @@ package struct RestartDecider: Sendable {
         for (host, report) in transaction.input.reports.sorted(by: { $0.key < $1.key })
         where transaction.evidence.report(of: host) != nil {
             for guest in report.running {
-                guard let vm = transaction.record.vm(guest.name) else { continue }
+                guard let vm = transaction.record.vm(of: guest) else { continue }
                 guard !vm.startOrders.contains(where: { $0.host == host && $0.number == report.number })
                 else { continue }
                 let orderID = guest.orderID ?? transaction.record.takeOrderID()
@@ -114,8 +120,9 @@ package struct RestartDecider: Sendable {
                     cause: .found,
                     proofs: []
                 )
-                transaction.add(.found(vm: guest.name, startOrder))
+                transaction.add(.found(vm: vm.name, startOrder))
                 followWish(vm, guest, on: host, &transaction)
+                transaction.followName(of: vm, guest)
             }
         }
     }
@@ -132,8 +139,13 @@ package struct RestartDecider: Sendable {
     private func note(for vm: VMEntry, _ transaction: RecordTransaction, _ ordering: Ordering) -> String {
         guard let startOrder = vm.startOrders.first else {
             guard vm.isWantedOn else { return "is off" }
-            return ordering.reasons[vm.name]
+            let reason =
+                ordering.reasons[vm.name]
                 ?? "is to be started; the pool is \(transaction.input.liveset.poolState.rawValue)"
+            guard let release = vm.release, release.cause == .failedStart, vm.doubt == nil else {
+                return reason
+            }
+            return "\(release.text); \(reason)"
         }
         let host = transaction.name(startOrder.host)
         if let next = vm.startOrders.first(where: { $0.arrival != nil }) {
@@ -149,8 +161,17 @@ package struct RestartDecider: Sendable {
                 ?? ordering.delays[vm.name].map { "; it is to move, and waits: \($0)" } ?? ""
             switch guest.state {
             case .stopping: return "is being stopped on \(host)"
-            case .paused: return "is paused on \(host), by somebody else, and left alone"
-            case .starting, .running, .incoming, .leaving: return "runs on \(host)" + stays
+            case .starting:
+                let reason = transaction.input.reports[startOrder.host]?.waiting[vm.name]
+                return reason.map { "\(host) waits: \($0)" } ?? "is being started on \(host)"
+            case .paused: return "on \(host): it \(guest.trouble ?? "is paused")"
+            case .running, .incoming, .leaving:
+                let remarks = [
+                    guest.trouble.map { "; it \($0)" },
+                    guest.awaitsReadiness.map { _ in "; it is not ready yet" },
+                    vm.doubt.map { "; it would not be restarted: \($0)" },
+                ]
+                return "runs on \(host)" + remarks.compactMap { $0 }.joined() + stays
             }
         case .pending(let text), .unknown(let text): return text
         case .hostDead(let proof): return proof.sentence

@@ -29,7 +29,13 @@ extension SavedPool {
         }
         var vms: [VM] = []
         for entry in record.vms {
-            let vm = VM(entry, liveset, evidence)
+            var vm = VM(entry, liveset, evidence)
+            for row in hosts.indices {
+                guard
+                    let reason = fitness.firmwareObjection(entry, on: row) ?? fitness.warning(entry, on: row)
+                else { continue }
+                vm.obstacles = (vm.obstacles ?? [:]).merging([liveset.name(row): reason]) { $1 }
+            }
             vms.append(vm)
             // A VM that moves takes its memory on both hosts.
             for startOrder in entry.startOrders.dropFirst() where hosts.indices.contains(startOrder.host) {
@@ -38,7 +44,7 @@ extension SavedPool {
         }
         // Guests that the record does not know take memory anyway.
         for row in hosts.indices {
-            for guest in evidence.report(of: row)?.running ?? [] where record.vm(guest.name) == nil {
+            for guest in evidence.report(of: row)?.running ?? [] where record.vm(of: guest) == nil {
                 hosts[row].memoryOverheadBytes += guest.memoryMiB << 20
             }
         }
@@ -50,7 +56,7 @@ extension SavedPool.VM {
     fileprivate init(_ entry: VMEntry, _ liveset: LivesetSnapshot, _ evidence: Evidence) {
         let startOrder = entry.startOrders.first
         let guest = evidence.guest(of: entry)
-        let migrationBlocker = entry.agileObstacle ?? guest?.migrationBlocker
+        let migrationBlocker = entry.doubt ?? entry.agileObstacle ?? guest?.migrationBlocker
         self.init(
             id: entry.name,
             memoryBytes: entry.memoryMiB << 20,
@@ -67,7 +73,7 @@ extension SavedPool.VM {
             affinity: entry.affinity.map(liveset.name),
             cpuCount: entry.needs?.cpuCount,
             cpuModel: entry.needs?.cpuModel,
-            storages: entry.needs?.storages ?? [],
+            storages: entry.isWantedOn ? entry.needs?.storages ?? [] : [],
             networks: entry.needs?.networks ?? []
         )
     }

@@ -54,7 +54,7 @@ struct Evidence {
 
     /// The status of `startOrder` for `vm`.
     func standing(of startOrder: StartOrder, on vm: VMEntry) -> StartOrderStatus {
-        if let proof = deathProof(of: startOrder, on: vm.name) { return .hostDead(proof) }
+        if let proof = deathProof(of: startOrder, on: vm) { return .hostDead(proof) }
         let name = liveset.name(startOrder.host)
         guard let report = report(of: startOrder.host), report.number == startOrder.number else {
             return .unknown(
@@ -62,7 +62,7 @@ struct Evidence {
             )
         }
         // A running guest counts, whatever epoch the report shows.
-        if let guest = report.running.first(where: { $0.name == vm.name }) { return .running(guest) }
+        if let guest = report.guest(of: vm) { return .running(guest) }
         guard report.epoch == liveset.epoch || mutation.oldReportTrusted else {
             return .unknown(
                 "\(name) is alive and its manager has shown epoch \(report.epoch), not yet \(liveset.epoch)"
@@ -83,13 +83,13 @@ struct Evidence {
 
     /// The guest that the VM's host reports of it; nil where it runs nowhere, or nothing is known.
     func guest(of vm: VMEntry) -> RunningGuest? {
-        vm.startOrders.first.flatMap { report(of: $0.host) }?.running.first { $0.name == vm.name }
+        vm.startOrders.first.flatMap { report(of: $0.host) }?.guest(of: vm)
     }
 
     /// The members that report a VM as running, whoever started it there.
-    func hosts(running vm: String) -> [Int] {
+    func hosts(running vm: VMEntry) -> [Int] {
         liveset.members.keys.sorted().filter { host in
-            report(of: host)?.running.contains { $0.name == vm && $0.isExecuting } == true
+            report(of: host)?.running.contains { $0.isRun(of: vm) && $0.isExecuting } == true
         }
     }
 
@@ -113,7 +113,7 @@ struct Evidence {
     /// If the liveset omits a host, all its lives are certified dead ([SAFE-1]). A higher admitted
     /// incarnation proves the same for lower ones ([DEAD-3]). In that case, without the certificate itself,
     /// the master waits for the new life's report.
-    func deathProof(of startOrder: StartOrder, on vm: String) -> CertificateReport? {
+    func deathProof(of startOrder: StartOrder, on vm: VMEntry) -> CertificateReport? {
         let number = mutation.certificateOfEarlierLife ? 0 : startOrder.number
         if let certificate = liveset.certificate(for: startOrder.host, number: number) { return certificate }
         func proof(_ clause: CertificateWord) -> CertificateReport {
@@ -132,7 +132,7 @@ struct Evidence {
         guard let admitted = liveset.members[startOrder.host], admitted > startOrder.number else {
             return nil
         }
-        guard let report = hasShownEpoch(startOrder.host), !report.runs(vm) else { return nil }
+        guard let report = hasShownEpoch(startOrder.host), report.guest(of: vm) == nil else { return nil }
         return proof(.newerIncarnation)
     }
 }

@@ -45,6 +45,8 @@ struct StartPacing: Sendable {
             now + StartPacing.wait(failures: count + 2, longestSeconds: longestSeconds)
     }
 
+    func failedMoveCount(_ vm: String) -> Int { failedMoves[vm] ?? 0 }
+
     /// Whether it must stay on its host for now.
     func mustStay(_ vm: String, now: MonotonicInstant) -> Bool {
         (stayUntil[vm] ?? .distantPast) > now
@@ -90,9 +92,13 @@ struct StartPacing: Sendable {
 
     /// Whether a start order still holds back later restart groups; an unknown order is timed from now.
     mutating func holdsBack(_ orderID: StartOrderID, now: MonotonicInstant) -> Bool {
+        age(of: orderID, now: now) < StartPacing.longestHold
+    }
+
+    mutating func age(of orderID: StartOrderID, now: MonotonicInstant) -> TimeSpan {
         let since = orderedAt[orderID] ?? now
         orderedAt[orderID] = since
-        return now < since + StartPacing.longestHold
+        return now - since
     }
 
     /// Drops the state of VMs and orders that no longer exist.

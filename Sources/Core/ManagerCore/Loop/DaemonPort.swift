@@ -16,6 +16,10 @@ package protocol DaemonPort: AnyObject {
     func leave(by: String) throws(DaemonTrouble)
     /// Asks a daemon that has left to join again.
     func rejoin() throws(DaemonTrouble)
+    /// Asks for a view in which this host, called `host`, is the master ([VIEW-6]).
+    func takeMastership(host: String, why: String) throws(DaemonTrouble)
+    /// Makes this host fence itself ([FAULT-6]).
+    func fence(host: String, why: String) throws(DaemonTrouble)
 }
 
 /// The daemon did not answer.

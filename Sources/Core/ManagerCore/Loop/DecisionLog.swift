@@ -40,6 +40,12 @@ extension ManagerLoop {
             log.notice(
                 "\(request.by) asked to \(request.words) ('\(request.vm)'): \(verdict): \(answer.text)"
             )
+        case .redefine(let vm, _):
+            log.info("'\(vm)': the pool record follows its live definition", metadata: ["vm": vm])
+        case .rename(let vm, let newName):
+            log.notice("'\(vm)' runs as '\(newName)' and is renamed", metadata: ["vm": newName])
+        case .amend(let vm, let text):
+            if let text { log.notice("'\(vm.name)': \(text)", metadata: ["vm": vm.name]) }
         case .forgetAnswers:
             break
         }

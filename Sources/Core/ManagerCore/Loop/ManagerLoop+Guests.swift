@@ -8,43 +8,57 @@ extension ManagerLoop {
         guard core != nil else { return }
         for end in earlyEnds {
             log.notice("'\(end.name)' \(end.text)", metadata: ["vm": end.name, "reason": "ended"])
+            guard let orderID = end.orderID.flatMap({ StartOrderID($0) }) else { continue }
+            let kill = supervisor.states[orderID]?.kill
             core?.ended(
                 end.name,
-                end.orderID.flatMap { StartOrderID($0) },
-                StartOrderResult.Outcome(end.cause),
+                orderID,
+                kill == nil ? StartOrderResult.Outcome(end.cause) : .ended,
                 ranSeconds: end.ran.nanoseconds / 1_000_000_000,
-                end.text
+                kill?.why ?? end.text
             )
+            if let mark = end.cause == .destroyed ? .byHand : kill?.mark { core?.mark(orderID, as: mark) }
         }
         earlyEnds = []
         for failure in driver.failedMigrations() {
             log.warning(
-                "'\(failure.name)' failed to migrate and keeps running here: \(failure.text)",
-                metadata: ["vm": failure.name, "reason": "move-failed"]
+                "'\(label(failure.name))' failed to migrate and keeps running here: \(failure.text)",
+                metadata: ["vm": label(failure.name), "reason": "move-failed"]
             )
-            core?.notMigrated(failure.name, failure.text)
+            let arrival = digest.own.first { $0.vm.id == failure.name }?.vm.startOrders.last?.arrival
+            core?.notMigrated(failure.name, arrival?.cancellation ?? failure.text)
         }
     }
 
-    func listed() -> [ListedGuest] { driver.guests().map { ListedGuest($0) } }
+    func listed() -> [ListedGuest] {
+        driver.guests().map { guest in
+            var listed = ListedGuest(guest)
+            guard let (vm, order) = digest.own.first(where: { $0.order.orderID == listed.guest.orderID })
+            else { return listed }
+            listed.guest.trouble = supervisor.states[order.orderID]?.trouble
+            if supervisor.awaitsReadiness(vm, order) { listed.guest.awaitsReadiness = true }
+            return listed
+        }
+    }
+
+    /// The name to log for a guest that the driver knows by this id.
+    private func label(_ id: String) -> String { core?.agent.record?.vm(uuid: id)?.name ?? id }
 
     func dealWithGuests() {
-        settle("hypervisor", driver.trouble)
-        if let record = core?.agent.record {
-            for text in driver.disableAutostart(Set(record.vms.map(\.name))) { log.warning(text) }
-        }
         let running = listed()
         for action in core?.actions(running) ?? earlyActions(running) {
+            host.showLife()
             switch action {
-            case .start(let spec, let order): start(spec, order)
+            case .start(let spec, let order):
+                start(spec, order, hasBegun: running.contains { $0.guest.orderID == order.orderID })
             case .adopt(let spec, let order): adopt(spec, order)
             case .stop(let vm, let grace, let why):
-                log.notice("'\(vm)' is asked to stop: \(why)", metadata: ["vm": vm])
+                log.notice("'\(label(vm))' is asked to stop: \(why)", metadata: ["vm": label(vm)])
                 attempt(vm) { () throws(HypervisorError) in
                     try driver.stop(vm, grace: .milliseconds(grace * 1000))
                 }
             case .kill(let vm, let why):
-                log.warning("'\(vm)' is stopped at once: \(why)", metadata: ["vm": vm])
+                log.warning("'\(label(vm))' is stopped at once: \(why)", metadata: ["vm": label(vm)])
                 attempt(vm) { () throws(HypervisorError) in try driver.kill(vm) }
             case .prepareIncoming(let spec, let order): prepareIncoming(spec, order)
             case .resume(let spec, let order): resume(spec, order)
@@ -63,9 +77,9 @@ extension ManagerLoop {
         return agent.actions(running)
     }
 
-    private func attempt(_ vm: String, _ body: () throws(HypervisorError) -> Void) {
+    func attempt(_ vm: String, _ body: () throws(HypervisorError) -> Void) {
         do throws(HypervisorError) { try body() } catch {
-            log.error("'\(vm)': \(error)", metadata: ["vm": vm])
+            log.error("'\(label(vm))': \(error)", metadata: ["vm": label(vm)])
         }
     }
 
@@ -81,7 +95,19 @@ extension ManagerLoop {
         }
     }
 
-    private func start(_ spec: GuestSpec, _ order: StartOrder) {
+    private func start(_ spec: GuestSpec, _ order: StartOrder, hasBegun: Bool) {
+        switch starts.step(order.orderID, hasBegun: hasBegun, now: host.now()) {
+        case .attempt: break
+        case .wait: return wait(spec, order, "")
+        case .giveUp(let seconds):
+            let text =
+                "it did not start within \(seconds) s: \(view.core?.agent.waiting[spec.name] ?? "no reason is known")"
+            log.error("'\(spec.name)': \(text)", metadata: ["vm": spec.name])
+            // The order ends only when no guest is listed for it any more.
+            core?.failed(spec.name, order.orderID, text)
+            if hasBegun { attempt(spec.id) { () throws(HypervisorError) in try driver.kill(spec.id) } }
+            return
+        }
         carryOut(spec, order, "is started here") { () throws(HypervisorError) in
             try driver.start(spec) { () throws(StartRefusal) in try permit(order) }
         }
@@ -107,19 +133,29 @@ extension ManagerLoop {
         } catch {
             switch error {
             case .notPermitted(let reason), .preparing(_, let reason):
-                if core?.agent.waiting[spec.name] != reason {
-                    log.info("'\(spec.name)' waits: \(reason)")
-                }
-                core?.refused(spec.name, reason)
+                wait(spec, order, reason)
+            case .locked where starts.metLock(order, now: host.now(), wallSeconds: host.wallSeconds):
+                wait(spec, order, "")
+            case .doubted(_, let reason):
+                log.error("\(error)", metadata: ["vm": spec.name])
+                core?.failed(spec.name, order.orderID, reason)
+                core?.mark(order.orderID, as: .doubted)
             case .stillRuns(_, let detail):
                 core?.refused(spec.name, "its previous run is still being cleaned up (\(detail))")
-            case .badDefinition, .failed, .unusable:
+            case .badDefinition, .failed, .unusable, .locked:
                 log.error("\(error)", metadata: ["vm": spec.name, "epoch": "\(order.permitEpoch)"])
                 core?.failed(spec.name, order.orderID, error.description)
             }
         }
         // Return an unused permit at once, so that a fence need not allow for a late start.
         tell(running: !driver.guests().isEmpty)
+    }
+
+    /// Reports why an order waits; a disk lock outranks any other reason.
+    private func wait(_ spec: GuestSpec, _ order: StartOrder, _ reason: String) {
+        let reason = starts.lock(of: order.orderID) ?? reason
+        if view.core?.agent.waiting[spec.name] != reason { log.info("'\(spec.name)' waits: \(reason)") }
+        core?.refused(spec.name, reason)
     }
 
     // MARK: Moves
@@ -132,14 +168,14 @@ extension ManagerLoop {
 
     private func resume(_ spec: GuestSpec, _ order: StartOrder) {
         carryOut(spec, order, "has migrated here and was resumed") { () throws(HypervisorError) in
-            try driver.resume(spec.name) { () throws(StartRefusal) in try permit(order) }
+            try driver.resume(spec.id) { () throws(StartRefusal) in try permit(order) }
         }
     }
 
     private func migrateOut(_ vm: String, _ address: String, to host: Int) {
         do throws(HypervisorError) {
             try driver.migrateOut(vm, to: address)
-            log.notice("'\(vm)' is migrating to \(name(host))", metadata: ["vm": vm])
+            log.notice("'\(label(vm))' is migrating to \(name(host))", metadata: ["vm": label(vm)])
         } catch {
             core?.notMigrated(vm, error.description)
         }
@@ -179,7 +215,7 @@ extension StartOrderResult.Outcome {
         switch cause {
         case .stopped: self = .stopped
         case .shutDown: self = .shutDown
-        case .crashed: self = .ended
+        case .crashed, .destroyed: self = .ended
         case .saved: self = .saved
         case .migratedOut: self = .migratedOut
         }
@@ -205,5 +241,6 @@ extension RunningGuest {
             detail: guest.detail
         )
         (address, migrationBlocker) = (guest.address, guest.migrationBlocker)
+        (uuid, pause) = (guest.uuid, guest.pause)
     }
 }

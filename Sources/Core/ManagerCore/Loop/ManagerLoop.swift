@@ -35,12 +35,21 @@ package final class ManagerLoop {
     let host: any HostPort
     /// The generation of the statefile whose areas are open; nil before.
     private var generation: PoolGeneration?
-    private var needs = (of: RecordVersion.zero, all: PoolNeeds())
+    let tracker: (any GuestTracker)?
+    var digest = RecordDigest()
+    var supervisor = GuestSupervisor()
+    var starts = StartWatch()
+    var hypervisor = HypervisorReport()
+    /// The `checkedFrom` that this host works on, and since when.
+    var checking: (version: RecordVersion, since: MonotonicInstant)?
+    /// Since when the master's manager is silent, or when this host last asked to replace it.
+    var masterSilentSince: MonotonicInstant?
+    private var rest = RestWatch()
     var view: ManagerView
     var earlyEnds: [GuestEnd] = []
-    private var askedAt: [String: MonotonicInstant] = [:]
-    private var nextPoll = MonotonicInstant.distantPast
-    private var nextReading = MonotonicInstant.distantPast
+    var askedAt: [String: MonotonicInstant] = [:]
+    private var polledAt = MonotonicInstant.distantPast
+    private var readingAt = MonotonicInstant.distantPast
     private var isReading = false
     /// The areas are being opened on another statefile.
     private var isMoving = false
@@ -50,12 +59,14 @@ package final class ManagerLoop {
 
     /// How often the daemon is asked.
     package static let pollInterval = TimeSpan.milliseconds(200)
+    /// How often an idle manager asks the daemon and reads the record areas.
+    package static let idleInterval = TimeSpan.seconds(1)
     /// How often an unchanged guest report is repeated to the daemon.
     private static let retellInterval = TimeSpan.seconds(2)
     /// How long a request waits for a master before it is withdrawn.
     package static let requestPatience = TimeSpan.seconds(600)
     /// The same while high availability is off, when no host acts as master.
-    private static let disabledPatience = TimeSpan.seconds(5)
+    static let disabledPatience = TimeSpan.seconds(5)
 
     package init(
         settings: Settings,
@@ -69,6 +80,7 @@ package final class ManagerLoop {
         self.settings = settings
         self.daemon = daemon
         self.driver = driver
+        tracker = driver as? any GuestTracker
         self.store = store
         self.host = host
         self.operators = operators
@@ -87,20 +99,54 @@ package final class ManagerLoop {
 
     /// One turn; returns when the next is due unless the waker is called before.
     package func turn() -> MonotonicInstant {
+        host.showLife()
         for event in store.takeEvents() { take(event) }
         let now = host.now()
         if now >= nextPoll {
             pollDaemon(now)
-            nextPoll = now + ManagerLoop.pollInterval
+            polledAt = now
         }
         takeRequests(now)
         takeEnds()
-        dealWithGuests()
+        followHypervisor(now)
+        let missing = host.missingStorages(of: digest.needs.storages)
+        supervise(missing, now)
+        watchMaster(now)
+        let trial = operators.trial(now: now)
+        let inputs = RestWatch.Inputs(
+            liveset: view.liveset,
+            guests: listed(),
+            newsCount: core?.newsCount,
+            silent: core?.silentHosts,
+            facts: facts(missing),
+            hypervisor: hypervisor,
+            troubles: troubles
+        )
+        let isSettled =
+            digest.isSettled && core?.hasDecided == true && core?.requests.isEmpty == true
+            && trial == core?.trial
+        view.isIdle = rest.isIdle(inputs, isSettled: isSettled, now: now)
+        if view.isIdle {
+            core?.keepBeating(now: now, wallSeconds: host.wallSeconds)
+        } else {
+            view.busyTurns += 1
+            dealWithGuests()
+            decide(inputs.facts, trial, now)
+        }
         tellGuests(now)
-        decide(now)
         exchange(now)
         publish()
-        return core == nil || isReading ? nextPoll : min(nextPoll, nextReading)
+        return core == nil || isReading || isMoving ? nextPoll : min(nextPoll, nextReading)
+    }
+
+    private var nextPoll: MonotonicInstant {
+        polledAt + (view.isIdle ? ManagerLoop.idleInterval : ManagerLoop.pollInterval)
+    }
+
+    /// An idle manager reads when it has asked the daemon, so that it wakes only once.
+    private var nextReading: MonotonicInstant {
+        guard view.isIdle else { return readingAt + settings.readInterval }
+        return readingAt < polledAt ? polledAt : nextPoll
     }
 
     /// How many guests run here, or may.
@@ -133,7 +179,7 @@ package final class ManagerLoop {
             settle("record-writing", nil)
             core?.writeEnded(succeeded: true)
             // Read at once, so that this host also acts on the write without delay.
-            nextReading = .distantPast
+            if !view.isIdle { readingAt = .distantPast }
         case .writingFailed(let reason):
             settle("record-writing", reason)
             core?.writeEnded(succeeded: false)
@@ -144,8 +190,18 @@ package final class ManagerLoop {
 
     private func open(_ opened: OpenedAreas) {
         settle("record-opening", nil)
+        // A move copies the areas. A blank one means a new format, in which no old epoch or order counts.
+        if generation != opened.generation, opened.areas[opened.own] == .blank {
+            (core, digest, hypervisor, checking) = (nil, RecordDigest(), HypervisorReport(), nil)
+            for id in askedAt.keys {
+                operators.settle(
+                    RequestAnswer(id: id, isAccepted: false, text: "the statefile was formatted again")
+                )
+            }
+            askedAt = [:]
+        }
         (generation, view.hosts) = (opened.generation, opened.hostNames)
-        (isReading, isMoving, nextReading) = (false, false, .distantPast)
+        (isReading, isMoving, readingAt) = (false, false, .distantPast)
         settle("record-place", nil)
         let limit = opened.payloadLimit
         // A quarter is left for reports, the ledger and growth within an entry.
@@ -196,7 +252,7 @@ package final class ManagerLoop {
         if ownsRecordArea, let write = core?.nextWrite() { store.write(write.payload) }
         guard !isReading, now >= nextReading, let number = core?.beginReading() else { return }
         isReading = true
-        nextReading = now + settings.readInterval
+        readingAt = now
         store.read(number)
     }
 
@@ -210,7 +266,7 @@ package final class ManagerLoop {
             checkName(liveset)
             if liveset.epoch != view.liveset?.epoch || liveset.isActingMaster != view.liveset?.isActingMaster
             {
-                nextReading = .distantPast
+                readingAt = .distantPast
             }
             view.liveset = liveset
             guard isOfOpenAreas(liveset) else { return follow(liveset) }
@@ -248,80 +304,29 @@ package final class ManagerLoop {
 
     // MARK: Deciding
 
-    private func takeRequests(_ now: MonotonicInstant) {
-        guard let waiting = core?.requests.count else { return }
-        for (request, at) in operators.takeInbox(most: ManagerState.requestLimit - waiting) {
-            let isTaken = core?.ask(withNeeds(request)) ?? false
-            precondition(isTaken, "no more requests are taken than there is room for")
-            askedAt[request.id] = at
-        }
-        for request in core?.requests ?? [] {
-            if let answer = core?.answer(to: request.id) {
-                finish(request, answer)
-            } else if let reason = hopelessness(of: request, now) {
-                finish(request, RequestAnswer(id: request.id, isAccepted: false, text: reason))
-            }
-        }
-    }
-
-    private func finish(_ request: ManagerRequest, _ answer: RequestAnswer) {
-        operators.settle(answer)
-        core?.forget(request.id)
-        askedAt[request.id] = nil
-    }
-
-    /// Why the request should be abandoned; nil while an answer may still come.
-    private func hopelessness(of request: ManagerRequest, _ now: MonotonicInstant) -> String? {
-        let age = now - (askedAt[request.id] ?? now)
-        // A recent request may have been answered just before the pool was disabled.
-        if view.liveset?.poolState == .disabled, age > ManagerLoop.disabledPatience {
-            return "\(RequestRules.whileDisabled); the request was cancelled"
-        }
-        guard age > ManagerLoop.requestPatience else { return nil }
-        return "no master answered within \(ManagerLoop.requestPatience); the request was cancelled"
-    }
-
-    /// The driver alone can read a definition.
-    private func withNeeds(_ request: ManagerRequest) -> ManagerRequest {
-        var request = request
-        switch request.kind {
-        case .register(var wish):
-            wish.needs = driver.needs(of: wish.definition)
-            request.kind = .register(wish)
-        case .restore(var backup):
-            for index in backup.vms.indices {
-                backup.vms[index].needs = driver.needs(of: backup.vms[index].definition)
-            }
-            request.kind = .restore(backup)
-        case .set, .start, .stop, .remove, .move, .pool, .maintenance: break
-        }
-        return request
-    }
-
-    private func decide(_ now: MonotonicInstant) {
-        // Compute the facts before changing the core, because `facts()` reads it.
-        core?.trial = operators.trial(now: now)
-        let facts = facts()
+    private func decide(_ facts: HostFacts?, _ trial: StatefileTrial?, _ now: MonotonicInstant) {
+        core?.trial = trial
+        core?.hypervisor = hypervisor
+        let running = listed()
         core?.facts = facts
-        core?.turn(listed(), totalMiB: driver.totalMiB, now: now, wallSeconds: host.wallSeconds)
+        core?.turn(running, totalMiB: driver.totalMiB, now: now, wallSeconds: host.wallSeconds)
         for change in core?.takeJournal() ?? [] { tell(change) }
         if let role = core?.role, role != view.core?.role ?? .none { tell(role) }
     }
 
     /// This host's facts, including what it lacks for the pool's VMs.
-    private func facts() -> HostFacts? {
+    private func facts(_ missing: MissingStorages) -> HostFacts? {
         guard var facts = operators.facts else { return nil }
         facts.trial = core?.wantedTrial.flatMap { host.answer(to: $0) }
-        guard let record = core?.agent.record else { return facts }
-        if needs.of != record.version { needs = (record.version, PoolNeeds(record)) }
+        guard digest.version != nil else { return facts }
         let capabilities = driver.capabilities
         facts.cpuCount = capabilities.cpuCount
-        facts.gaps = needs.all.gaps(capabilities, missing: host.missingStorages(of: needs.all.storages))
+        facts.gaps = digest.needs.gaps(capabilities, missing: missing.all)
         return facts
     }
 
     private func publish() {
-        (view.core, view.troubles) = (core, troubles)
+        (view.core, view.troubles, view.turnedAt) = (core, troubles, host.now())
         (view.guests, view.totalMiB) = (driver.guests().map { RunningGuest($0) }, driver.totalMiB)
         operators.publish(view)
     }

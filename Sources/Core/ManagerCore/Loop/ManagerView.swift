@@ -23,6 +23,12 @@ package struct ManagerView: Sendable {
     package var writtenAt: MonotonicInstant?
     /// What is wrong, by part.
     package var troubles: [String: String] = [:]
+    /// Nothing has changed lately, and nothing is due.
+    package var isIdle = false
+    /// Grows with each turn that is not idle.
+    package var busyTurns = 0
+    /// When the loop last finished a turn.
+    package var turnedAt: MonotonicInstant?
 
     /// The view of a host that knows nothing yet.
     package init(host: String) { self.host = host }

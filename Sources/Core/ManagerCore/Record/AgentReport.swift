@@ -1,5 +1,5 @@
 package import AdminProtocol
-import HypervisorAPI
+package import HypervisorAPI
 
 /// The outcome of an order on the host that it was for; once reported, the order is never carried out again.
 package struct StartOrderResult: Codable, Hashable, Sendable {
@@ -28,6 +28,17 @@ package struct StartOrderResult: Codable, Hashable, Sendable {
     package var ranSeconds: Int64
     /// A description for operators.
     package var text: String
+    package var mark: Mark?
+
+    /// What is special about an end or a failure.
+    package enum Mark: String, Codable, Sendable {
+        /// Somebody ended the guest through the hypervisor.
+        case byHand
+        /// Its host killed it because its guest agent was silent.
+        case heartbeat
+        /// The start was refused to protect the guest's data.
+        case doubted
+    }
 
     package init(orderID: StartOrderID, vm: String, outcome: Outcome, ranSeconds: Int64, text: String) {
         self.orderID = orderID
@@ -68,6 +79,8 @@ package struct AgentReport: Codable, Hashable, Sendable {
     package var facts: HostFacts?
     /// Another statefile that every host should test; nil unless requested through this host.
     package var trial: StatefileTrial?
+    /// Nil from a manager of an earlier version.
+    package var hypervisor: HypervisorReport?
 
     /// Creates an empty value.
     package init(host: Int, boot: String) {
@@ -78,8 +91,39 @@ package struct AgentReport: Codable, Hashable, Sendable {
     /// Whether the host runs the VM, or may be.
     package func runs(_ vm: String) -> Bool { running.contains { $0.name == vm } }
 
+    package func guest(of vm: VMEntry) -> RunningGuest? { running.first { $0.isRun(of: vm) } }
+
+    /// The newest record after which the host has asked its hypervisor what runs.
+    var checked: RecordVersion { hypervisor?.checked ?? seen }
+
     /// The outcome of an order.
     package func result(of orderID: StartOrderID) -> StartOrderResult? {
         results.first { $0.orderID == orderID }
     }
+}
+
+/// What a host has learned from its hypervisor, besides what runs.
+package struct HypervisorReport: Codable, Hashable, Sendable {
+    /// A guest that differs from its entry in the pool record.
+    package struct Drift: Codable, Hashable, Sendable {
+        package var orderID: StartOrderID
+        package var definition: NewDefinition?
+        package var doubt: String?
+
+        /// Keeps the fact and drops the text, where the record area has no room for it now.
+        package mutating func shed() {
+            guard definition != nil else { return }
+            (definition, doubt) = (
+                nil, "its definition has changed, and the pool record does not have the new one"
+            )
+        }
+    }
+
+    /// The newest `VMEntry.checkedFrom` after which the host has listed its guests and checked the VMs.
+    package var checked = RecordVersion.zero
+    package var isDown = false
+    package var inspection = Inspection()
+    package var drifts: [Drift] = []
+
+    package init() {}
 }

@@ -59,6 +59,10 @@ package struct Ledger: Codable, Hashable, Sendable {
         entries = kept.reversed()
     }
 
+    mutating func rename(_ vm: String, to newName: String) {
+        for index in entries.indices where entries[index].vm == vm { entries[index].vm = newName }
+    }
+
     /// Drops the oldest lines until at most `limit` are left.
     package mutating func shorten(to limit: Int) {
         if entries.count > limit { entries.removeFirst(entries.count - limit) }

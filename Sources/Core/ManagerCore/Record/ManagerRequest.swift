@@ -10,7 +10,7 @@ package struct ManagerRequest: Codable, Hashable, Sendable {
         /// Change its settings.
         case set(VMSettingsChange)
         /// Start it, optionally on a given host.
-        case start(name: String, host: Int?)
+        case start(name: String, host: Int?, isForced: Bool? = nil)
         /// Stop it; `isForced` skips the guest's shutdown.
         case stop(name: String, isForced: Bool)
         /// Forget it; it must be off.
@@ -42,7 +42,7 @@ package struct ManagerRequest: Codable, Hashable, Sendable {
         switch kind {
         case .register(let registration): registration.name
         case .set(let settings): settings.name
-        case .start(let name, _): name
+        case .start(let name, _, _): name
         case .stop(let name, _): name
         case .remove(let name): name
         case .move(let name, _): name
@@ -67,6 +67,10 @@ package struct MaintenanceRequest: Codable, Hashable, Sendable {
     package var isOn: Bool
     /// When maintenance ends, migrate the evacuated VMs back.
     package var movesBack = false
+    /// For a shutdown: the boot that ends.
+    package var endingBoot: String?
+    /// Only notes that the host is switched off.
+    package var confirmsOff: Bool?
 
     /// Creates a request for `host`.
     package init(host: Int, isOn: Bool) {

@@ -17,6 +17,10 @@ package struct Arrival: Codable, Hashable, Sendable {
     package var epoch: UInt64
     /// The current state.
     package var stage = Stage.preparing
+    /// Why the source must abort it.
+    ///
+    /// The destination waits on, because the transfer may complete first.
+    package var cancellation: String?
 
     /// A migration that begins.
     package init(of: StartOrderID, epoch: UInt64) {
@@ -49,6 +53,12 @@ package struct Maintenance: Codable, Hashable, Sendable {
     package var wallSeconds: Int64
     /// The maintenance has ended; the entry is removed when the host is back.
     package var isOver = false
+    /// For a shutdown: the host's boot.
+    ///
+    /// The maintenance ends with the next one.
+    package var endingBoot: String?
+    /// An operator has confirmed that the host is switched off.
+    package var isConfirmedOff: Bool?
 
     /// The maintenance of `host`.
     package init(host: Int, by: String, wallSeconds: Int64) {

@@ -8,6 +8,9 @@ extension PoolBackup {
         settings.allowsOvercommit = record.settings.allowsOvercommit
         settings.parallelMoves = record.settings.parallelMoves
         settings.stopGraceSeconds = record.settings.stopGraceSeconds
+        settings.guestStateDirectory = record.settings.guestStateDirectory
+        settings.storageLossSeconds = record.settings.storageLossSeconds
+        settings.migrationLimitSeconds = record.settings.migrationLimitSeconds
         vms = record.vms.map { entry in
             var wish = Registration(
                 name: entry.name,
@@ -22,6 +25,9 @@ extension PoolBackup {
                 entry.onGuestShutdown, entry.antiAffinityGroup, entry.migrationBlocker
             )
             (wish.affinity, wish.needs) = (entry.affinity, entry.needs)
+            (wish.policy, wish.firmwareSerials, wish.doubt) = (
+                entry.policy, entry.firmwareSerials, entry.doubt
+            )
             return wish
         }
     }

@@ -10,8 +10,10 @@ struct PoolNeeds: Hashable {
     init() {}
 
     init(_ record: PoolRecord) {
-        for needs in record.vms.compactMap(\.needs) {
-            storages.formUnion(needs.storages)
+        for vm in record.vms {
+            guard let needs = vm.needs else { continue }
+            // Hosts probe these paths again and again, so VMs that are off are left out.
+            if vm.isWantedOn { storages.formUnion(needs.storages) }
             networks.formUnion(needs.networks)
             if let model = needs.cpuModel { cpuModels.insert(model) }
         }

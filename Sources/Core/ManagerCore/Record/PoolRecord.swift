@@ -1,4 +1,5 @@
 package import AdminProtocol
+import HypervisorAPI
 
 /// The pool's VMs, where each may run, and why; only the master writes it.
 package struct PoolRecord: Codable, Hashable, Sendable {
@@ -37,6 +38,23 @@ package struct PoolRecord: Codable, Hashable, Sendable {
     /// The VM of that name.
     package func vm(_ name: String) -> VMEntry? { index(of: name).map { vms[$0] } }
 
+    /// The VM that `guest` is a run of; nil for an unmanaged guest.
+    package func vm(of guest: RunningGuest) -> VMEntry? {
+        if let named = vm(guest.name), guest.isRun(of: named) { return named }
+        return guest.uuid.flatMap(vm(uuid:))
+    }
+
+    package func vm(uuid: String) -> VMEntry? { vms.first { $0.uuid == uuid } }
+
+    /// Whether the pool has this VM of a backup already, possibly under another name.
+    func has(_ wish: Registration) -> Bool { (vm(wish.name) ?? wish.needs?.uuid.flatMap(vm(uuid:))) != nil }
+
+    func firmwarePlan(of vm: VMEntry) -> FirmwarePlan {
+        var plan = FirmwarePlan()
+        (plan.serials, plan.directory) = (vm.firmwareSerials ?? [:], settings.guestStateDirectory)
+        return plan
+    }
+
     /// The VMs are in the order of their names.
     private func index(of name: String) -> Int? {
         var (low, high) = (0, vms.count)
@@ -70,6 +88,32 @@ package struct PoolRecord: Codable, Hashable, Sendable {
     /// Forgets a VM, and its definition when no other uses it.
     mutating func remove(_ name: String) {
         vms.removeAll { $0.name == name }
+        dropUnusedDefinitions()
+    }
+
+    package mutating func rename(_ name: String, to newName: String) {
+        update(name) { $0.name = newName }
+        vms.sort { $0.name < $1.name }
+        ledger.rename(name, to: newName)
+    }
+
+    /// Replaces a VM's definition.
+    ///
+    /// Its reserved memory follows, unless the operator has reserved more.
+    package mutating func redefine(_ name: String, _ new: NewDefinition) {
+        let hash = ContentHash.of(new.text)
+        definitions[hash] = new.text
+        update(name) { vm in
+            if let memory = new.needs?.memoryMiB, memory > vm.memoryMiB || vm.memoryMiB == vm.needs?.memoryMiB
+            {
+                vm.memoryMiB = memory
+            }
+            (vm.definitionHash, vm.needs) = (hash, new.needs)
+        }
+        dropUnusedDefinitions()
+    }
+
+    private mutating func dropUnusedDefinitions() {
         let used = Set(vms.map(\.definitionHash))
         definitions = definitions.filter { used.contains($0.key) }
     }
@@ -98,6 +142,14 @@ package struct PoolSettings: Codable, Hashable, Sendable {
     package var allowsOvercommit: Bool?
     /// The maximum number of VMs that migrate at once; nil: 2.
     package var parallelMoves: Int?
+    /// The shared folder for copies of UEFI variables and TPM state.
+    package var guestStateDirectory: String?
+    /// How long a VM stays on the only host that has lost its disks, in seconds; nil: 60; 0: no limit.
+    package var storageLossSeconds: Int?
+    /// How long a migration may take, in seconds; nil: 600.
+    package var migrationLimitSeconds: Int?
+
+    var migrationLimit: Int { migrationLimitSeconds ?? 600 }
 
     package init() {}
 }

@@ -12,6 +12,13 @@ package struct RecordPayload: Codable, Hashable, Sendable {
     /// The record, if this host was ever master.
     package var master: PoolRecord?
 
+    /// Whether only the sign of life differs from `other`.
+    package func saysTheSame(as other: RecordPayload) -> Bool {
+        var report = report
+        (report.beat, report.beatWallSeconds) = (other.report.beat, other.report.beatWallSeconds)
+        return master?.version == other.master?.version && report == other.report
+    }
+
     /// The payload of these parts.
     package init(report: AgentReport, master: PoolRecord?) {
         self.report = report

@@ -49,6 +49,8 @@ package struct StartOrder: Codable, Hashable, Sendable {
     package var isRunning = false
     /// The incoming migration; nil for a normal start, and once the guest runs.
     package var arrival: Arrival?
+    /// Its host shuts down and the VM does not migrate, so the guest is stopped.
+    package var mustStop: Bool?
 
     package init(
         host: Int,
@@ -104,5 +106,6 @@ extension GuestSpec {
             orderID: "\(order.orderID)",
             incarnation: IncarnationNumber(order.number)
         )
+        (uuid, isProtected, isForced) = (vm.uuid, vm.priority != .unprotected, vm.isStartForced == true)
     }
 }

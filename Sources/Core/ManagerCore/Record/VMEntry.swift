@@ -46,6 +46,28 @@ package struct VMEntry: Codable, Hashable, Sendable {
     package var moveTo: MoveRequest?
     /// The host in maintenance that it was moved away from.
     package var movedFrom: Int?
+    package var policy: VMPolicy?
+    /// Why its disks may not be those of its definition.
+    ///
+    /// It is not started until the operator decides.
+    package var doubt: String?
+    /// The operator has overruled all doubts, until it runs.
+    package var isStartForced: Bool?
+    /// Which hosts must report that they do not run it, before its next start.
+    package var search: Search?
+    /// The record version after which those reports must be made.
+    package var checkedFrom: RecordVersion?
+    /// The newest serial that any host has reported for each firmware file.
+    package var firmwareSerials: [String: Int]?
+    /// When it was last restarted for a silent guest agent, in seconds since 1970.
+    package var heartbeatRestarts: [Int64]?
+
+    package enum Search: String, Codable, Sendable {
+        /// Before its first start: every host that may be on.
+        case everyHost
+        /// Later: every host whose manager and hypervisor answer.
+        case answeringHosts
+    }
 
     /// A VM that is off and was never started.
     package init(name: String, memoryMiB: Int, definitionHash: String) {
@@ -59,4 +81,18 @@ package struct VMEntry: Codable, Hashable, Sendable {
 
     /// It should run and may be started: no host may be running it.
     package var needsStart: Bool { isWantedOn && startOrders.isEmpty }
+}
+
+extension VMEntry {
+    /// Its identity, which never changes; nil if its driver knows only names.
+    package var uuid: String? { needs?.uuid }
+    package var id: String { uuid ?? name }
+}
+
+extension RunningGuest {
+    /// Whether this guest is a run of `vm`. Names count only where a UUID is missing.
+    package func isRun(of vm: VMEntry) -> Bool {
+        guard let uuid, let other = vm.uuid else { return name == vm.name }
+        return uuid == other
+    }
 }

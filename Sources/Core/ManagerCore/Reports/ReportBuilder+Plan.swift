@@ -21,16 +21,26 @@ extension ReportBuilder {
         guard let record else { return nil }
         var report = EvacuationReport()
         report.host = name(row)
+        report.shutdownSeconds = record.settings.migrationLimit + record.settings.stopGraceSeconds + 30
         report.isInMaintenance = record.isInMaintenance(row)
         report.isMember = liveset.members[row] != nil
         report.steps = Evacuation(of: row, transaction(record)).steps.map { step in
             let next = record.vm(step.vm)?.startOrders.first { $0.arrival != nil }
-            return EvacuationReport.Step(
+            var line = EvacuationReport.Step(
                 vm: step.vm,
                 target: (next?.host ?? step.target).map(name),
                 reason: next == nil ? step.reason : nil,
                 isMoving: next != nil
             )
+            if let vm = record.vm(step.vm), vm.startOrders.first?.host == row {
+                line.atShutdown = atShutdown(
+                    vm,
+                    from: row,
+                    target: next?.host ?? step.target,
+                    transaction(record)
+                )
+            }
+            return line
         }
         report.refusal = refusal(ofMaintenance: row, record)
         return report

@@ -31,6 +31,7 @@ package struct ReportBuilder {
         (report.haRestartPriority, report.order) = (entry.priority.rawValue, entry.order)
         (report.startDelaySeconds, report.failures) = (entry.startDelaySeconds, entry.failures)
         (report.isWantedOn, report.affinity) = (entry.isWantedOn, entry.affinity.map(name))
+        (report.uuid, report.policy, report.doubt) = (entry.uuid, entry.policy, entry.doubt)
         guard let startOrder = entry.startOrders.first else {
             report.state = entry.isWantedOn ? "waiting" : "off"
             return report
@@ -40,6 +41,7 @@ package struct ReportBuilder {
         case .running(let guest):
             report.state = entry.isWantedOn ? guest.state.rawValue : "stopping"
             report.detail = guest.detail
+            report.awaitsReadiness = guest.awaitsReadiness
         case .pending: report.state = "starting"
         case .unknown(let reason):
             report.state = "unknown"
@@ -103,7 +105,7 @@ package struct ReportBuilder {
         }
         let transaction = transaction(record)
         if let objection = transaction.targetObjection(row)
-            ?? transaction.fitness.objection(entry.needs, on: row)
+            ?? transaction.fitness.obstacle(entry, on: row)
         {
             return objection
         }
@@ -115,15 +117,15 @@ package struct ReportBuilder {
 
     func transaction(_ record: PoolRecord) -> RecordTransaction {
         let reports = view.core?.payloads.mapValues(\.report) ?? [:]
-        return RecordTransaction(
-            DecisionInput(
-                liveset: liveset,
-                record: record,
-                reports: reports,
-                now: .distantPast,
-                wallSeconds: 0
-            )
+        var input = DecisionInput(
+            liveset: liveset,
+            record: record,
+            reports: reports,
+            now: .distantPast,
+            wallSeconds: 0
         )
+        input.silent = view.core?.silentHosts ?? []
+        return RecordTransaction(input)
     }
 
     // MARK: Hosts, ledger, status
@@ -180,11 +182,12 @@ package struct ReportBuilder {
         report.daemonAgeMilliseconds = age(view.daemonAnsweredAt)
         report.readAgeMilliseconds = age(view.readAt)
         report.writeAgeMilliseconds = age(view.writtenAt)
+        report.faults = faults(now: now)
         report.warnings = warnings()
         guard let core = view.core else { return report }
         report.record = record?.version ?? .zero
         (report.seen, report.epoch, report.waiting) = (core.agent.seen, core.agent.epoch, core.agent.waiting)
-        report.silent = core.silentHosts(now: now).sorted().map(name)
+        report.silent = core.silentHosts.sorted().map(name)
         report.role =
             switch core.role {
             case .none: "none"

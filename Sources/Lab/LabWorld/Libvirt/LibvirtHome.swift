@@ -46,6 +46,11 @@ package struct LibvirtHome: Sendable {
         ("/usr/bin/unshare", ["--mount", "--uts", "/bin/sh", run + "/start.sh"])
     }
 
+    /// A command that runs `program` with the same view of /var/lib/libvirt as libvirtd, as on a real host.
+    package func beside(_ program: [String]) -> (path: String, arguments: [String]) {
+        (command.path, command.arguments + program)
+    }
+
     /// What is missing on this machine, in words; nil when libvirt guests can run.
     package static var obstacle: String? {
         guard Processes.isRoot else { return "libvirtd in namespaces of its own needs root" }
@@ -110,7 +115,6 @@ package struct LibvirtHome: Sendable {
         """
         # Written by the lab: libvirtd of \(host) in its own folders.
         set -e
-        unset LD_PRELOAD HOLDFAST_LAB_CLOCK
         mount --make-rprivate /
         lay() { mkdir -p "$2"; mount --bind "$1" "$2"; }
         lay '\(run)' /run/libvirt
@@ -120,6 +124,8 @@ package struct LibvirtHome: Sendable {
         lay '\(LibvirtHome.cache)' /var/cache/libvirt
         lay '\(shared)' \(LibvirtHome.images)
         lay '\(boot)' \(LibvirtHome.bootImages)
+        [ $# -eq 0 ] || exec "$@"
+        unset LD_PRELOAD HOLDFAST_LAB_CLOCK
         # libvirtd needs a user that only its service package creates.
         for file in passwd group; do
             cp "/etc/$file" "/run/libvirt/$file"

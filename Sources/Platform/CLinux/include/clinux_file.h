@@ -33,6 +33,7 @@ struct hf_file_status {
     uint64_t inode;
     uint32_t filesystem_major; /* of the device that holds the file */
     uint32_t filesystem_minor;
+    int64_t modified;     /* nanoseconds since 1970 */
 };
 
 /* Whether -code is EAGAIN or EWOULDBLOCK. */

@@ -52,3 +52,10 @@ int ls_next_signal(int fd);
 void ls_error_text(int code, void *text, size_t size);
 uint32_t ls_own_user(void);
 int32_t ls_own_process(void);
+
+/* Whether a TCP port accepts a connection within the time. The name lookup has no limit. */
+bool ls_tcp_accepts(const char *host, const char *port, int milliseconds);
+/* Gives free heap memory back to the kernel. */
+void ls_trim_heap(void);
+/* Makes all threads share one heap, which can then be trimmed as a whole. */
+void ls_share_heap(void);

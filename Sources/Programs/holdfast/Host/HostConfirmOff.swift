@@ -28,6 +28,16 @@ struct HostConfirmOff: DaemonOrder {
         try confirmation.ask(
             "You confirm that \(host) is off. Its VMs will be restarted at once."
         )
-        try order(ConfirmOffCommand(host: host, by: asker.name))
+        // A host in maintenance has left, so only first starts wait for it. A hung manager must not delay the
+        // rest.
+        do { try order(ConfirmOffCommand(host: host, by: asker.name)) } catch {
+            let report = try? connection.ask(.manager, HostEvacuationCommand(host: host))
+            guard report?.isInMaintenance == true, report?.isMember == false else { throw error }
+            var command = HostMaintenanceCommand(host: host, isOn: true)
+            (command.confirmsOff, command.by) = (true, asker.name)
+            try output.show(connection.ask(.manager, command)) { _ in
+                "first starts of VMs no longer wait for \(host)"
+            }
+        }
     }
 }

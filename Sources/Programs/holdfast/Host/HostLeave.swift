@@ -17,7 +17,7 @@ struct HostLeave: DaemonOrder {
             With --stop-vms the VMs that run here are stopped first, and stay off. With --wait the \
             command ends only once the host has left. With --or-fence a host that has not left by then fences \
             itself: its VMs are killed and it resets, so that they can be restarted elsewhere at once. A \
-            system shutdown uses these options.
+            system shutdown uses --evacuate, --wait and --or-fence.
 
             EXAMPLE: holdfast host leave
             EXAMPLE: holdfast host leave --stop-vms --wait 180
@@ -29,6 +29,8 @@ struct HostLeave: DaemonOrder {
         help: "Stop the VMs that run on this host first; they stay off."
     )
     var stopVMs = false
+    @Flag(help: "Move the VMs away first, as 'holdfast host evacuate' does.")
+    var evacuate = false
 
     @Option(help: ArgumentHelp("Seconds to wait until this host has left.", valueName: "seconds"))
     var wait = 0.0
@@ -56,6 +58,16 @@ struct HostLeave: DaemonOrder {
             print("\(status.host) is not a member (\(status.phase.rawValue)): there is nothing to leave")
             return
         }
+        if evacuate, status.poolState == .active {
+            do throws(CommandFailure) {
+                try ShutdownEvacuation(host: status.host, connection: connection, output: output).run(
+                    by: asker.name
+                )
+            } catch {
+                guard orFence else { throw error }
+                print(error.message)
+            }
+        }
         var deadline = now + wait
         var hasStopped = false
         while true {
@@ -64,7 +76,10 @@ struct HostLeave: DaemonOrder {
                 // Stopping the VMs may have used up the whole timeout.
                 if !hasStopped { deadline = max(deadline, now + min(wait, 30)) }
                 hasStopped = true
-                try order(LeaveCommand(by: asker.name))
+                // After an evacuation the manager asks to leave too.
+                if try connection.ask(.daemon, StatusCommand()).phase == .member {
+                    try order(LeaveCommand(by: asker.name))
+                }
                 return try waitUntilLeft(deadline)
             } catch {
                 guard orFence else { throw error }

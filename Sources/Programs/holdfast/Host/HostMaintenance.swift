@@ -16,7 +16,7 @@ struct HostMaintenance: VMRequest {
             off: the host joins again; with --move-back its VMs return.
 
             EXAMPLE: holdfast host maintenance on lab2 --dry-run
-            EXAMPLE: holdfast host maintenance on lab2 --until-left 600 && systemctl reboot
+            EXAMPLE: holdfast host maintenance on lab2 && systemctl reboot
             EXAMPLE: holdfast host maintenance off lab2 --move-back
             """
     )
@@ -44,7 +44,10 @@ struct HostMaintenance: VMRequest {
             valueName: "seconds"
         )
     )
-    var untilLeft = 0.0
+    var untilLeft = 3600.0
+
+    @Flag(help: "Return once the master has accepted, instead of waiting until the host has left.")
+    var noWait = false
 
     @OptionGroup var asker: Operator
     @OptionGroup var waiting: Waiting
@@ -71,13 +74,13 @@ struct HostMaintenance: VMRequest {
         command.movesBack = moveBack
         command.by = asker.name
         try request(command)
-        if state == .on, untilLeft > 0 { try waitUntilLeft(name) }
+        if state == .on, untilLeft > 0, !noWait, waiting.wait > 0 { try waitUntilLeft(name) }
     }
 
     private func waitUntilLeft(_ name: String) throws {
         var waited = 0.0
         var most = 0
-        var told = ""
+        var progress = ProgressBar(output)
         while true {
             let report = try connection.ask(.manager, HostEvacuationCommand(host: name))
             if report.steps.isEmpty, !report.isMember {
@@ -86,8 +89,7 @@ struct HostMaintenance: VMRequest {
             }
             most = max(most, report.steps.count)
             let line = EvacuationText.progress(report, of: most)
-            if line != told, !output.json { print(line) }
-            told = line
+            progress.show(line)
             guard waited < untilLeft else {
                 throw CommandFailure(
                     .timedOut,
@@ -115,14 +117,11 @@ enum EvacuationText {
     /// `[######----]  3 of 5 VMs moved; moving: a, b`.
     static func progress(_ report: EvacuationReport, of most: Int) -> String {
         let done = most - report.steps.count
-        let width = 20
-        let filled = most == 0 ? width : done * width / most
-        let bar = String(repeating: "#", count: filled) + String(repeating: "-", count: width - filled)
         let moving = report.steps.filter(\.isMoving).map(\.vm)
         let stuck = report.steps.filter { $0.target == nil }.map {
             "\($0.vm): \($0.reason ?? "no place")"
         }
-        var line = "[\(bar)]  \(done) of \(most) VMs moved"
+        var line = "\(ProgressBar.bar(done, of: most))  \(done) of \(most) VMs moved"
         if !moving.isEmpty { line += "; moving: \(moving.joined(separator: ", "))" }
         if !stuck.isEmpty { line += "; cannot move: \(stuck.joined(separator: "; "))" }
         if report.steps.isEmpty { line += "; leaving the liveset" }

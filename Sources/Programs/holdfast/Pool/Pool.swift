@@ -5,7 +5,8 @@ struct Pool: ParsableCommand {
     static let configuration = CommandConfiguration(
         abstract: "Manage the pool: high availability, failures to tolerate, master, key and backup.",
         subcommands: [
-            PoolStatus.self, PoolSet.self, PoolComputeMax.self, PoolExport.self, PoolImport.self,
+            PoolStatus.self, PoolCheck.self, PoolSet.self, PoolComputeMax.self, PoolExport.self,
+            PoolImport.self,
             PoolDisable.self, PoolEnable.self, PoolSetMaster.self, PoolForceForm.self, PoolKey.self,
         ]
     )

@@ -101,15 +101,3 @@ struct PoolImport: VMRequest {
         }
     }
 }
-
-/// Writes text to a file or to standard output.
-enum TextFile {
-    static func write(_ text: String, to file: String) throws(CommandFailure) {
-        guard file != "-" else { return print(text) }
-        do {
-            try Data((text + "\n").utf8).write(to: URL(filePath: file), options: .atomic)
-        } catch {
-            throw CommandFailure(.notWritten, "\(file) cannot be written: \(FileWords.of(error))")
-        }
-    }
-}

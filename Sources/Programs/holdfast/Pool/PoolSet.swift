@@ -10,7 +10,10 @@ struct PoolSet: VMRequest {
             Settings: ha-host-failures-to-tolerate (a number, or none: requests that would leave too little \
             spare capacity are refused), ha-allow-overcommit (true or false), parallel-moves (how many VMs \
             migrate at once), stop-grace (how long 'vm stop' gives a guest to shut down before it is stopped; \
-            default 60s). Other settings keep their values.
+            default 60s), migration-limit (when a migration is cancelled; default 10min), guest-state-directory \
+            (an existing shared folder for copies of UEFI variables and TPM state), on-guest-storage-loss (how \
+            long a VM stays on the only host that has lost its disks; default 60s, or wait). Other settings keep \
+            their values.
 
             EXAMPLE: holdfast pool set ha-host-failures-to-tolerate=1
             EXAMPLE: holdfast pool set ha-allow-overcommit=true
@@ -34,6 +37,9 @@ struct PoolSet: VMRequest {
             case .overcommit(let isAllowed): wish.allowsOvercommit = isAllowed
             case .moves(let count): wish.parallelMoves = count
             case .stopGrace(let time): wish.stopGraceSeconds = time.seconds
+            case .migrationLimit(let time): wish.migrationLimitSeconds = time.seconds
+            case .storageLoss(let seconds): wish.storageLossSeconds = seconds
+            case .stateDirectory(let path): wish.guestStateDirectory = path
             }
         }
         var command = PoolSetCommand(wish)
@@ -48,6 +54,9 @@ enum PoolSetting: ExpressibleByArgument {
     case overcommit(Bool)
     case moves(Int)
     case stopGrace(StartDelay)
+    case migrationLimit(StartDelay)
+    case storageLoss(Int)
+    case stateDirectory(String)
 
     init?(argument: String) {
         guard let mark = argument.firstIndex(of: "=") else { return nil }
@@ -59,6 +68,9 @@ enum PoolSetting: ExpressibleByArgument {
             case "ha-allow-overcommit": Bool(value).map(PoolSetting.overcommit)
             case "parallel-moves": Int(value).map(PoolSetting.moves)
             case "stop-grace": StartDelay(argument: value).map(PoolSetting.stopGrace)
+            case "migration-limit": StartDelay(argument: value).map(PoolSetting.migrationLimit)
+            case "on-guest-storage-loss": StartDelay.storageLoss(value).map(PoolSetting.storageLoss)
+            case "guest-state-directory": .stateDirectory(value)
             default: nil
             }
         guard let setting else { return nil }
@@ -68,7 +80,8 @@ enum PoolSetting: ExpressibleByArgument {
     static var allValueStrings: [String] {
         [
             "ha-host-failures-to-tolerate=1", "ha-allow-overcommit=true", "parallel-moves=2",
-            "stop-grace=10min",
+            "stop-grace=10min", "migration-limit=10min", "on-guest-storage-loss=60s",
+            "guest-state-directory=/srv/state",
         ]
     }
 }

@@ -44,7 +44,7 @@ struct FormatStatefile: ParsableCommand {
     @Option(help: ArgumentHelp("The size of a new file. Ignored for a device.", valueName: "size"))
     var size: MemorySize?
 
-    @Flag(help: "Overwrite unknown data too. Still needs a confirmation or --yes.")
+    @Flag(help: "Overwrite unknown data, or a statefile in use. Still needs a confirmation or --yes.")
     var force = false
 
     @OptionGroup var transport: TransportAccess

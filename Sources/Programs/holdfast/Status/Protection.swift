@@ -56,7 +56,7 @@ struct Protection {
         if !gone.isEmpty, report.phase == .member {
             found.append("not in the liveset: \(gone.joined(separator: ", ")); see 'holdfast why \(gone[0])'")
         }
-        shortcomings = found
+        shortcomings = found + (report.managerFaults ?? [])
     }
 
     /// What is wrong with another member, as this host sees it.

@@ -9,7 +9,8 @@ struct Status: ParsableCommand {
         abstract: "Show the liveset, who hears whom, the statefile, the lease and the fencing of this host.",
         discussion: """
             The exit status is 0 when this host is a member of an active pool with its fencing armed, its \
-            statefile live and no hold in force. It is 3 when the daemon answers but one of these conditions \
+            statefile live, no hold in force, and every member's manager at work. \
+            It is 3 when the daemon answers but one of these conditions \
             is not met.
 
             EXAMPLE: holdfast status --watch
@@ -34,9 +35,25 @@ struct Status: ParsableCommand {
 
     func run() throws {
         guard !watch else { return try lookAgainAndAgain() }
-        let report = try connection.ask(.daemon, StatusCommand())
+        let report = withManagers(try connection.ask(.daemon, StatusCommand()))
         try output.show(report) { StatusText(report: report, ink: $0).text }
         guard Protection(of: report).isFull else { throw ExitCode(ExitStatus.reduced.rawValue) }
+    }
+
+    /// Adds what this host's manager says about itself and the others.
+    private func withManagers(_ report: StatusReport) -> StatusReport {
+        guard report.phase == .member else { return report }
+        var (report, connection) = (report, connection)
+        connection.timeout = min(connection.timeout, 2)
+        do throws(CommandFailure) {
+            report.managerFaults = try connection.ask(.manager, ManagerStatusCommand()).faults
+        } catch {
+            report.managerFaults = [
+                "the manager of this host does not answer, so no VM is started here; see"
+                    + " 'systemctl status holdfast-manager'"
+            ]
+        }
+        return report
     }
 
     /// Refreshes until interrupted.
@@ -47,7 +64,7 @@ struct Status: ParsableCommand {
         let clear = isatty(STDOUT_FILENO) == 1 && !output.json ? "\u{1B}[H\u{1B}[2J" : ""
         while true {
             do throws(CommandFailure) {
-                let report = try client.ask(.daemon, StatusCommand())
+                let report = withManagers(try client.ask(.daemon, StatusCommand()))
                 let text =
                     output.json
                     ? try Output.json(BothSpellings(report), isOneLine: true)

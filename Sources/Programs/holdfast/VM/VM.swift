@@ -7,7 +7,7 @@ struct VM: ParsableCommand {
         abstract: "List, register, start, stop and migrate VMs, and set how they are protected.",
         subcommands: [
             VMList.self, VMSet.self, VMRegister.self, VMStart.self, VMStop.self, VMMove.self, VMRemove.self,
-            VMLedger.self,
+            VMLedger.self, VMDefinition.self, VMEdit.self, VMRedefine.self, VMRename.self,
         ]
     )
 }

@@ -1,7 +1,5 @@
 import AdminProtocol
 import ArgumentParser
-import DomainXML
-import FoundationEssentials
 
 /// `holdfast vm register`.
 struct VMRegister: VMRequest {
@@ -77,10 +75,10 @@ struct VMRegister: VMRequest {
     }
 
     func run() throws {
-        let text: String? = if let definition { try text(of: definition) } else { nil }
+        let text: String? = if let definition { try TextFile.read(definition) } else { nil }
         var command = VMRegisterCommand(
             vm: name,
-            memoryMiB: try memory?.mebibytes ?? memoryMiB(of: text ?? "")
+            memoryMiB: memory?.mebibytes ?? 0
         )
         command.haRestartPriority = haRestartPriority.rawValue
         command.order = order
@@ -90,37 +88,7 @@ struct VMRegister: VMRequest {
         command.by = asker.name
         if let text { command.definition = text } else { command.command = program }
         try request(command)
+        if text != nil { try showObstacles(of: name) }
     }
 
-    /// Reads the memory size from the domain XML, and rejects early what every host would reject later.
-    private func memoryMiB(of definition: String) throws(CommandFailure) -> Int {
-        do throws(DomainXMLError) {
-            let domain = try DomainXML(definition)
-            guard domain.name == name else {
-                throw DomainXMLError.badValue("name", "\(domain.name), but the VM is named '\(name)'")
-            }
-            return domain.memoryMiB
-        } catch {
-            throw CommandFailure(
-                .usage,
-                "the definition does not state the VM's memory (\(error)); nothing was registered. Give --memory"
-            )
-        }
-    }
-
-    private func text(of file: String) throws(CommandFailure) -> String {
-        if file == "-" {
-            var text = ""
-            while let line = readLine(strippingNewline: false) { text += line }
-            return text
-        }
-        do {
-            return try String(contentsOf: URL(filePath: file), encoding: .utf8)
-        } catch {
-            throw CommandFailure(
-                .missing,
-                "\(file) cannot be read: \(FileWords.of(error)); nothing was registered"
-            )
-        }
-    }
 }

@@ -15,6 +15,11 @@ struct VMSet: VMRequest {
             (false for a VM that is bound to its host), memory (applies from the next start). Other settings \
             keep their values.
 
+            Watching: ready (agent, tcp:ADDRESS:PORT or program:/PATH: later restart groups wait until it \
+            passes), ready-timeout (default 5min), guest-heartbeat (restart the VM when its guest agent is silent \
+            this long; default off), restart-budget (such restarts per hour; default 3), on-host-shutdown \
+            (migrate, restart or wait), on-guest-storage-loss (overrides the pool's setting).
+
             EXAMPLE: holdfast vm set database ha-restart-priority=restart order=0 start-delay=30s
             EXAMPLE: holdfast vm set scratch ha-restart-priority=
             """
@@ -45,6 +50,9 @@ struct VMSet: VMRequest {
             case .group(let group): command.change.antiAffinityGroup = group
             case .affinity(let host): command.affinity = host
             case .agile(let isAgile): command.change.isAgile = isAgile
+            case .policy(let change):
+                command.change.policy = command.change.policy ?? VMPolicy()
+                command.change.policy?.apply(change)
             }
         }
         try request(command)
@@ -61,6 +69,7 @@ enum Setting: ExpressibleByArgument {
     case group(String)
     case affinity(String)
     case agile(Bool)
+    case policy(VMPolicy)
 
     init?(argument: String) {
         guard let mark = argument.firstIndex(of: "=") else { return nil }
@@ -75,7 +84,7 @@ enum Setting: ExpressibleByArgument {
             case "anti-affinity-group": .group(value)
             case "affinity": .affinity(value)
             case "agile": Bool(value).map(Setting.agile)
-            default: nil
+            default: VMPolicy(key: argument[..<mark], value: value).map(Setting.policy)
             }
         guard let setting else { return nil }
         self = setting
@@ -86,7 +95,27 @@ enum Setting: ExpressibleByArgument {
         Priority.allValueStrings.map { "ha-restart-priority=" + ($0 == "none" ? "" : $0) }
             + [
                 "order=0", "start-delay=30s", "memory=4GiB", "on-guest-shutdown=stay-off",
-                "anti-affinity-group=web", "affinity=", "agile=false",
+                "anti-affinity-group=web", "affinity=", "agile=false", "ready=agent", "ready-timeout=5min",
+                "guest-heartbeat=30s", "restart-budget=3", "on-host-shutdown=restart",
+                "on-guest-storage-loss=wait",
             ]
+    }
+}
+
+extension VMPolicy {
+    /// The change that one setting makes; nil for an unknown key or a wrong value.
+    fileprivate init?(key: Substring, value: String) {
+        self.init()
+        let seconds = StartDelay(argument: value)?.seconds
+        switch key {
+        case "ready": ready = value
+        case "ready-timeout": readyTimeoutSeconds = seconds
+        case "guest-heartbeat": heartbeatSeconds = value == "off" ? 0 : seconds
+        case "restart-budget": restartBudget = Int(value)
+        case "on-host-shutdown": onHostShutdown = HostShutdown(rawValue: value)
+        case "on-guest-storage-loss": storageLossSeconds = StartDelay.storageLoss(value)
+        default: break
+        }
+        guard self != VMPolicy() else { return nil }
     }
 }

@@ -1,5 +1,6 @@
 import AdminProtocol
 import ArgumentParser
+import Glibc
 
 /// `holdfast vm start`.
 struct VMStart: VMRequest {
@@ -14,6 +15,11 @@ struct VMStart: VMRequest {
 
     @Option(help: "The host to run it on.")
     var host: String?
+    @Flag(help: "Confirm that it runs nowhere, and that its disks and firmware state are the right ones.")
+    var force = false
+
+    @Flag(help: "Return once the master has accepted, instead of waiting until the VM runs.")
+    var noWait = false
 
     @OptionGroup var asker: Operator
     @OptionGroup var waiting: Waiting
@@ -24,6 +30,33 @@ struct VMStart: VMRequest {
         var command = VMStartCommand(vm: name)
         command.host = host
         command.by = asker.name
+        if force { command.force = true }
         try request(command)
+        if !noWait, waiting.wait > 0 { try waitUntilRunning() }
+    }
+
+    /// Waits while the start makes progress: 30 s for a host, and 15 minutes in all.
+    private func waitUntilRunning() throws(CommandFailure) {
+        var progress = ProgressBar(output)
+        var (note, unplaced) = ("", 0)
+        for _ in 0..<3600 where unplaced < 120 {
+            guard
+                let vm = try connection.ask(.manager, VMListCommand()).vms.first(where: { $0.name == name }),
+                vm.isWantedOn
+            else {
+                throw CommandFailure(.refused, "'\(name)' was stopped, renamed or removed meanwhile")
+            }
+            let runs = vm.state == "running" || vm.state == "leaving"
+            if runs, vm.awaitsReadiness != true {
+                return progress.show("\(ProgressBar.bar(3, of: 3))  runs on \(vm.host ?? "")")
+            }
+            if vm.state == "paused" || vm.state == "waiting" && (vm.failures > 0 || vm.doubt != nil) {
+                throw CommandFailure(.refused, "'\(name)' does not run: \(vm.note)")
+            }
+            (note, unplaced) = (vm.note, vm.state == "waiting" ? unplaced + 1 : 0)
+            progress.show("\(ProgressBar.bar(runs ? 2 : vm.state == "starting" ? 1 : 0, of: 3))  \(note)")
+            usleep(250_000)
+        }
+        throw CommandFailure(.timedOut, "'\(name)' does not run yet, and the pool keeps trying: \(note)")
     }
 }

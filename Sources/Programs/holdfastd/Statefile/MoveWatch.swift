@@ -10,7 +10,7 @@ import StatefileLayout
 import StatefileMedium
 import StatefileTransports
 
-/// Restarts the daemon when the statefile moves, because an engine cannot switch statefiles.
+/// Restarts the daemon when the statefile moves or is formatted, because an engine cannot switch statefiles.
 ///
 /// See docs/decisions/0055. It polls only while this host is disarmed, as in a disabled pool. It runs on a
 /// separate thread, because the storage may hang.
@@ -64,6 +64,13 @@ struct MoveWatch: Sendable {
             var device = try shared.settings.statefile.source.device(for: StatefileUse(.read, .tool))
             while isDisarmed(parts) {
                 _ = try device.open(until: ToolPatience.deadline)
+                let header = try device.readHeader(
+                    authenticator: &authenticator,
+                    until: ToolPatience.deadline
+                )
+                guard header.generation == parts.header.generation else {
+                    return restart("was formatted again", clock)
+                }
                 let reading = try device.readMoveNote(
                     of: parts.header,
                     authenticator: &authenticator,
@@ -71,7 +78,9 @@ struct MoveWatch: Sendable {
                 )
                 if case .note = reading {
                     let look = try MoveLook.read(&device, parts.header, authenticator: &authenticator)
-                    if look.standing != .stay { return restartGracefully(look, clock) }
+                    if look.standing != .stay {
+                        return restart("moves to \(look.note?.address ?? "another place")", clock)
+                    }
                 }
                 clock.sleep(until: clock.now() + MoveWatch.interval)
             }
@@ -81,11 +90,11 @@ struct MoveWatch: Sendable {
         }
     }
 
-    private func restartGracefully(_ look: MoveLook, _ clock: BootClock) {
+    private func restart(_ change: String, _ clock: BootClock) {
         log.note(
             .statefileMove,
             .notice,
-            "the pool's statefile moves to \(look.note?.address ?? "another place"): the daemon restarts to follow it"
+            "the pool's statefile \(change): the daemon restarts to follow it"
         )
         // The unit, or the lab, starts the next run at once.
         kill(getpid(), SIGTERM)

@@ -68,6 +68,13 @@ final class SimulatedDaemonSocket: DaemonPort {
         guard world.request(.leave, of: host) == .accepted else { throw DaemonTrouble("the daemon refuses") }
     }
 
+    func takeMastership(host name: String, why: String) {
+        _ = world.request(.moveMaster(host.index), of: host)
+    }
+    func fence(host name: String, why: String) {
+        world.broken("LIVE-2", "the manager of \(name) fences it: \(why)")
+    }
+
     func rejoin() throws(DaemonTrouble) {
         guard host.phase == .left else { throw DaemonTrouble("this host has not left") }
         world.restart(host)

@@ -35,7 +35,15 @@ final class SimulatedHypervisor: HypervisorDriver {
     init(of host: SimulatedHost, in world: World) { (self.host, self.world) = (host, world) }
 
     // Simulated VMs have no devices and no autostart, and each one comes from a start order.
-    func needs(of definition: String) -> GuestNeeds { GuestNeeds() }
+    func needs(of definition: String) -> GuestNeeds {
+        var needs = GuestNeeds()
+        needs.uuid = definition
+        return needs
+    }
+    /// A simulated VM's name is also its definition and its UUID.
+    func accept(_ definition: String, named name: String, replacing former: FormerDefinition?) -> String {
+        name
+    }
     func recoverGuests() -> [String] { [] }
     func disableAutostart(_ vms: Set<String>) -> [String] { [] }
     func adopt(_ order: GuestSpec) { world.broken("ACT-1", "\(order.name) has lost its start order") }

@@ -161,9 +161,7 @@ extension World {
         var isNews = true
         if case .payload(let sequence, let old) = disk(of: host).areas[host.index.row] {
             guard write.sequence > sequence else { return }
-            var report = write.payload.report
-            (report.beat, report.beatWallSeconds) = (old.report.beat, old.report.beatWallSeconds)
-            isNews = report != old.report || write.payload.master?.version != old.master?.version
+            isNews = !write.payload.saysTheSame(as: old)
         }
         disk(of: host).areas[host.index.row] = .payload(sequence: write.sequence, write.payload)
         guard isNews else { return }

@@ -21,7 +21,9 @@ final class ManagerRun {
 
         func now() -> MonotonicInstant { clock.now }
         var wallSeconds: Int64 { time.nanoseconds / 1_000_000_000 }
-        func missingStorages(of wanted: Set<String>) -> Set<String> { [] }
+        func missingStorages(of wanted: Set<String>) -> MissingStorages { MissingStorages() }
+        func isReady(_ check: ReadinessCheck, vm: String, orderID: StartOrderID) -> Bool { true }
+        func showLife() {}
         func answer(to trial: StatefileTrial) -> StatefileTrialAnswer? { nil }
     }
 
@@ -88,7 +90,8 @@ extension World {
     func wakeManagers() {
         guard hasManagers else { return }
         let poll = ManagerLoop.pollInterval
-        managersBusyUntil = time + (settings.timing.recordReadInterval + poll).nanoseconds
+        managersBusyUntil =
+            time + (max(settings.timing.recordReadInterval, ManagerLoop.idleInterval) + poll).nanoseconds
         for host in hosts + clones where (host.manager?.dueAt ?? 0) > time + poll.nanoseconds {
             scheduleManager(host, at: time + managerRandom.span(.zero, poll).nanoseconds)
         }

@@ -27,6 +27,22 @@ extension Template {
             stage.expect(world.number(of: 1) == number, "the host with VMs keeps its number", in: world)
             stage.expect(world.fenceCount == 0, "nobody fences", in: world)
         },
+        Template("formatted-with-guests", "the statefile is formatted again while VMs run") { stage in
+            guard let world = stage.pool(hosts: 3) else { return }
+            let busy = 0...stage.chance.below(3)
+            for host in busy { world.setGuests(host, running: true) }
+            world.request(.disable, of: 0)
+            world.run(for: .seconds(30))
+            let numbers = busy.map(world.number)
+            world.formatAgain()
+            if stage.chance.oneIn(2) {
+                world.run(for: stage.chance.span(.seconds(5), .seconds(14)))
+                world.crashDaemon(stage.chance.below(3))
+            }
+            stage.expect(world.runUntilWhole(atMost: .seconds(90)), "the pool forms", in: world)
+            stage.expect(busy.map(world.number) == numbers, "hosts with VMs keep their numbers", in: world)
+            stage.expect(world.fenceCount == 0, "nobody fences", in: world)
+        },
         Template("enabled-and-gone", "a host with VMs is cut off before its watchdog is open") { stage in
             guard let world = stage.disabledPool() else { return }
             world.failWatchdog(1)

@@ -91,11 +91,15 @@ extension Template {
             guard let world = pool else { return }
             world.startClone(of: 0, reachesOnlyStorage: false)
             world.run(for: .seconds(2))
-            world.interrupt(0, Interruption(before: .ballotWrite, .stallStorage))
+            world.interrupt(0, Interruption(before: .ballotWrite, .stallAfterSlot))
             world.request(.moveMaster(HostIndex(1)), of: 0)
             world.run(for: .seconds(3))
             world.powerOff(0)
-            world.run(for: .seconds(40))
+            world.run(for: .seconds(20))
+            for step in 0..<8 {
+                world.request(.moveMaster(HostIndex(1 + step % 2)), of: 1)
+                world.run(for: .seconds(3))
+            }
             world.healStorage(of: 0)
             world.run(for: .seconds(100))
             stage.expect(world.hasCloneWithNumber, "the clone takes over", in: world)

@@ -16,36 +16,34 @@ package final class DaemonClient: DaemonPort {
 
     /// `liveset`.
     package func liveset() throws(DaemonTrouble) -> LivesetSnapshot {
-        do throws(AdminClientError) {
-            return LivesetSnapshot(try client.call(LivesetCommand()))
-        } catch {
-            throw DaemonTrouble(error.description)
-        }
+        LivesetSnapshot(try call(LivesetCommand()))
     }
 
     /// `guests`.
     package func report(guestsRunning: Bool) throws(DaemonTrouble) {
-        do throws(AdminClientError) {
-            _ = try client.call(GuestsCommand(running: guestsRunning))
-        } catch {
-            throw DaemonTrouble(error.description)
-        }
+        _ = try call(GuestsCommand(running: guestsRunning))
     }
 
     /// `leave`.
     package func leave(by: String) throws(DaemonTrouble) {
-        do throws(AdminClientError) {
-            _ = try client.call(LeaveCommand(by: by))
-        } catch {
-            throw DaemonTrouble(error.description)
-        }
+        _ = try call(LeaveCommand(by: by))
     }
 
     /// `rejoin`.
     package func rejoin() throws(DaemonTrouble) {
-        do throws(AdminClientError) {
-            _ = try client.call(RejoinCommand())
-        } catch {
+        _ = try call(RejoinCommand())
+    }
+
+    package func takeMastership(host: String, why: String) throws(DaemonTrouble) {
+        _ = try call(MoveMasterCommand(host: host, by: "holdfast-manager (\(why))"))
+    }
+
+    package func fence(host: String, why: String) throws(DaemonTrouble) {
+        _ = try call(FenceCommand(host: host, by: "holdfast-manager (\(why))"))
+    }
+
+    private func call<Command: AdminCommand>(_ command: Command) throws(DaemonTrouble) -> Command.Reply {
+        do throws(AdminClientError) { return try client.call(command) } catch {
             throw DaemonTrouble(error.description)
         }
     }

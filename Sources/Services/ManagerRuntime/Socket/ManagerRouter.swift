@@ -29,6 +29,20 @@ package enum ManagerRouter {
             }
             return report
         }
+        router.on(PoolCheckCommand.self) { command, _ throws(AdminFailure) in
+            let view = shared.view
+            guard view.core?.newestRecord != nil else { throw notOpen(view) }
+            return ReportBuilder(view).check(command.vm)
+        }
+        router.on(VMDefinitionCommand.self) { command, _ throws(AdminFailure) in
+            guard let record = shared.view.core?.newestRecord, let vm = record.vm(command.vm) else {
+                throw unknown(command.vm)
+            }
+            return NewDefinition(
+                text: record.definitions[vm.definitionHash] ?? "",
+                basedOn: vm.definitionHash
+            )
+        }
         router.on(HostWhyCommand.self) { command, _ throws(AdminFailure) in
             let view = shared.view
             return ReportBuilder(view).host(try row(command.host, view))
@@ -59,7 +73,12 @@ package enum ManagerRouter {
         router.on(VMStartCommand.self) { command, peer throws(AdminFailure) in
             var host: Int?
             if let name = command.host { host = try row(name, shared.view) }
-            return try ask(.start(name: command.vm, host: host), command.by, peer, shared)
+            return try ask(
+                .start(name: command.vm, host: host, isForced: command.force),
+                command.by,
+                peer,
+                shared
+            )
         }
         router.on(VMStopCommand.self) { command, peer throws(AdminFailure) in
             try ask(.stop(name: command.vm, isForced: command.force ?? false), command.by, peer, shared)
@@ -131,7 +150,7 @@ package enum ManagerRouter {
             definition = String(decoding: data, as: UTF8.self)
         case (nil, let text?): definition = text
         case (nil, nil), (_?, _?):
-            throw AdminFailure(.malformedRequest, "vm-register needs either 'command' or 'definition'")
+            throw AdminFailure(.malformedRequest, "vm-register needs either 'program' or 'definition'")
         }
         var wish = Registration(name: command.vm, memoryMiB: command.memoryMiB, definition: definition)
         if let priority = try priority(command.haRestartPriority) { wish.priority = priority }

@@ -45,6 +45,14 @@ extension ManagerRouter {
         router.on(HostMaintenanceCommand.self) { command, peer throws(AdminFailure) in
             var wish = MaintenanceRequest(host: try row(command.host, shared.view), isOn: command.isOn)
             wish.movesBack = command.movesBack ?? false
+            wish.confirmsOff = command.confirmsOff
+            if command.isShutdown == true {
+                guard command.host == shared.view.host else {
+                    throw AdminFailure(.malformedRequest, "a host announces only its own shutdown")
+                }
+                // The loop fills it in.
+                wish.endingBoot = ""
+            }
             return try ask(.maintenance(wish), command.by, peer, shared)
         }
     }

@@ -57,12 +57,24 @@ package final class RecordMedium {
     private var lastSequence: UInt64 = 0
     private var newestCopy: Int?
     private var lastCopy = 0
+    /// The copy with this host's newest full payload, which beats refer to.
+    private var baseCopy: Int?
+    /// What this run last wrote in full; nil if the next write must be a full one.
+    private var base: (sequence: UInt64, payload: RecordPayload)?
+    /// The newest record that was decoded.
+    ///
+    /// All areas with this version share it.
+    private var newestRecord: PoolRecord?
+    /// Hosts whose manager is of an earlier version, which cannot read beats.
+    private var formerReaders: Set<Int> = []
     /// This host's lock, held as long as this medium can write.
     private var staleWrites: StaleWriteGuard?
 
     /// How often an area that changes while it is read is read again before that counts as a failure.
     private static let readingLimit = 16
     private static let headBytes = 64
+    /// An hour's worth.
+    private static let beatLimit: UInt64 = 720
     /// How long one request may take.
     private static let patience = TimeSpan.seconds(10)
 
@@ -127,7 +139,12 @@ package final class RecordMedium {
         var former: [RecordCopy]?
         for _ in 0..<RecordMedium.readingLimit {
             for copy in 0..<StatefileGeometry.poolCopies { copies[row][copy] = try readCopy(row, copy) }
-            if copies[row].allSatisfy(\.isWhole) || copies[row] == former { return content(row) }
+            if copies[row] == former { return content(row) }
+            if copies[row].allSatisfy(\.isWhole) {
+                // The payload of a beat may have been written to a copy after that was read.
+                let content = content(row)
+                guard case .damaged = content else { return content }
+            }
             former = copies[row]
         }
         throw .restless(host: hostNames[row], path: path)
@@ -174,20 +191,52 @@ package final class RecordMedium {
         guard let newest else {
             // The sequence is lost. Derive one from the wall clock, so that readers accept the next write as
             // new.
-            if row == own.row { take(0, UInt64(max(WallClock.secondsSince1970, 0)) << 20) }
+            if row == own.row {
+                take(0, UInt64(max(WallClock.secondsSince1970, 0)) << 20)
+                base = nil
+            }
             return .damaged("no copy of it is whole (\(reason))")
         }
         if row == own.row { take(newest.copy, newest.sequence) }
         guard newest.sequence > 0, !newest.bytes.isEmpty else { return .blank }
-        if let known = decoded[row], known.sequence == newest.sequence { return known.content }
+        guard let beat = RecordBeat(newest.bytes) else {
+            if row == own.row, newest.sequence != base?.sequence { base = nil }
+            return decode(row, newest.sequence, newest.bytes)
+        }
+        for (copy, found) in copies[row].enumerated() {
+            guard case .whole(beat.base, let bytes) = found.state else { continue }
+            if row == own.row { baseCopy = copy }
+            let content = decode(row, beat.base, bytes)
+            guard case .payload(_, var payload) = content else { return content }
+            (payload.report.beat, payload.report.beatWallSeconds) = (beat.beat, beat.wallSeconds)
+            return .payload(sequence: newest.sequence, payload)
+        }
+        if row == own.row { base = nil }
+        return .damaged("the copy with its last report is not whole")
+    }
+
+    private func decode(_ row: Int, _ sequence: UInt64, _ bytes: [UInt8]) -> AreaContent {
+        if let known = decoded[row], known.sequence == sequence { return known.content }
         let content: AreaContent
         do {
-            let payload = try RecordPayload(decoding: newest.bytes, of: row, hostCount: hostNames.count)
-            content = .payload(sequence: newest.sequence, payload)
-        } catch {
-            content = .damaged("\(error)")
-        }
-        decoded[row] = (newest.sequence, content)
+            let payload = try RecordPayload(
+                decoding: bytes,
+                of: row,
+                hostCount: hostNames.count,
+                known: newestRecord
+            )
+            if payload.report.hypervisor == nil {
+                // Its copy of the record lacks the fields that it does not know.
+                formerReaders.insert(row)
+            } else {
+                formerReaders.remove(row)
+                if let record = payload.master, record.version > newestRecord?.version ?? .zero {
+                    newestRecord = record
+                }
+            }
+            content = .payload(sequence: sequence, payload)
+        } catch { content = .damaged("\(error)") }
+        decoded[row] = (sequence, content)
         return content
     }
 
@@ -209,18 +258,32 @@ package final class RecordMedium {
     /// not written again until the device says that it cannot ([VIEW-3]).
     package func write(_ payload: RecordPayload) throws(RecordMediumError) {
         try reopenIfNeeded()
-        let bytes: [UInt8]
-        do {
-            bytes = try payload.encoded(limitBytes: payloadLimit)
-        } catch {
-            throw .payload("\(error)")
+        let (report, epoch) = (payload.report, Epoch(payload.master?.version.epoch ?? 0))
+        // A full write now and then repairs damage that the cached readings do not show.
+        if let former = base.take(), report.hypervisor != nil, formerReaders.isEmpty,
+            former.payload.saysTheSame(as: payload),
+            lastSequence - former.sequence < RecordMedium.beatLimit
+        {
+            let beat = RecordBeat(
+                base: former.sequence,
+                beat: report.beat,
+                wallSeconds: report.beatWallSeconds ?? 0
+            )
+            try write(beat.bytes, epoch)
+            return base = former
         }
+        let bytes: [UInt8]
+        do { bytes = try payload.encoded(limitBytes: payloadLimit) } catch { throw .payload("\(error)") }
+        try write(bytes, epoch)
+        (base, baseCopy) = ((lastSequence, payload), lastCopy)
+    }
+
+    private func write(_ bytes: [UInt8], _ epoch: Epoch) throws(RecordMediumError) {
         guard let newestCopy else { throw .payload("the own area was not read before it was written: a bug") }
         settle()
         guard let copy = nextCopy(besides: newestCopy) else { throw .unsettled(path: path) }
         lastCopy = copy
         lastSequence += 1
-        let epoch = Epoch(payload.master?.version.epoch ?? 0)
         let heading = PoolRecordHeading(
             writer: own,
             epoch: epoch,
@@ -258,7 +321,7 @@ package final class RecordMedium {
     private func nextCopy(besides newest: Int) -> Int? {
         (1...StatefileGeometry.poolCopies).lazy
             .map { (self.lastCopy + $0) % StatefileGeometry.poolCopies }
-            .first { $0 != newest && !self.latePlaces.contains($0) }
+            .first { $0 != newest && $0 != self.baseCopy && !self.latePlaces.contains($0) }
     }
 
     private func settle() {
@@ -322,39 +385,5 @@ struct RecordCopy: Equatable {
 
     var isWhole: Bool {
         if case .whole = state { true } else { false }
-    }
-}
-
-/// Why the record areas could not be read or written.
-package enum RecordMediumError: Error, Equatable, Sendable, CustomStringConvertible {
-    /// The statefile.
-    case statefile(StatefileError)
-    /// This host is not in the host table.
-    case unknownHost(name: String, path: String, table: [String])
-    /// The statefile has no record areas.
-    case noRoom(path: String)
-    /// An area changed whenever it was read.
-    case restless(host: String, path: String)
-    /// Every copy that could be written has a write in flight that may still land.
-    case unsettled(path: String)
-    /// The record does not fit, or cannot be encoded.
-    case payload(String)
-
-    /// The message, with the next step.
-    package var description: String {
-        switch self {
-        case .statefile(let error): error.description
-        case .unknownHost(let name, let path, let table):
-            "host.name = \"\(name)\" is not in the host table of the statefile \(path)"
-                + " (\(table.joined(separator: ", "))); fix the name, or format the statefile with it"
-        case .noRoom(let path):
-            "the statefile \(path) is too small for pool records, so no VM can be protected; format a larger one"
-        case .restless(let host, let path):
-            "the record area of \(host) on \(path) changed each time it was read; it is read again"
-        case .unsettled(let path):
-            "the statefile \(path) took writes of the pool record without an answer, and they may still land; the next "
-                + "one waits until the path to it is reconnected"
-        case .payload(let reason): "the pool record was not written: \(reason)"
-        }
     }
 }

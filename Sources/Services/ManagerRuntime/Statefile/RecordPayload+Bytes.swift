@@ -1,6 +1,8 @@
+import AdminProtocol
 import AdminSocket
 import FoundationEssentials
-import ManagerCore
+import HypervisorAPI
+package import ManagerCore
 
 extension RecordPayload {
     /// JSON up to this size stays uncompressed, so that people can read it.
@@ -29,8 +31,35 @@ extension RecordPayload {
         return plain
     }
 
-    /// Encodes the payload, dropping the oldest ledger lines until it fits into `limitBytes`.
+    /// Encodes the payload so that it fits into `limitBytes`.
+    ///
+    /// Requests and live definitions that do not fit wait for a later write. VMs and orders are never left
+    /// out.
     package func encoded(limitBytes: Int) throws -> [UInt8] {
+        var payload = self
+        while true {
+            do { return try payload.withShorterLedger(limitBytes: limitBytes) } catch {
+                let sizes = try payload.report.requests.map { try JSONEncoder().encode($0).count }
+                let drifts =
+                    payload.report.hypervisor?.drifts.enumerated().filter { $1.definition != nil } ?? []
+                if let largest = sizes.indices.max(by: { sizes[$0] < sizes[$1] }),
+                    sizes[largest] > RecordPayload.plainLimit || drifts.isEmpty
+                {
+                    payload.report.requests.remove(at: largest)
+                } else if !drifts.isEmpty {
+                    for (index, _) in drifts.dropFirst(drifts.count / 2) {
+                        payload.report.hypervisor?.drifts[index].shed()
+                    }
+                } else if payload.report.hypervisor?.inspection.obstacles.isEmpty == false {
+                    payload.report.hypervisor?.inspection.obstacles = [:]
+                } else {
+                    throw error
+                }
+            }
+        }
+    }
+
+    private func withShorterLedger(limitBytes: Int) throws -> [UInt8] {
         var payload = self
         var lines = payload.master?.ledger.entries.count ?? 0
         while true {
@@ -44,14 +73,29 @@ extension RecordPayload {
         }
     }
 
+    /// A payload without the bulk of its record.
+    private struct Outline: Decodable {
+        struct Record: Decodable { var version: RecordVersion }
+        var format: Int
+        var report: AgentReport
+        var master: Record?
+    }
+
     /// Reads the bytes of host `row`'s area.
-    package init(decoding bytes: [UInt8], of row: Int, hostCount: Int) throws {
-        let payload: RecordPayload
+    ///
+    /// A record with the version of `known` is not decoded again.
+    package init(decoding bytes: [UInt8], of row: Int, hostCount: Int, known: PoolRecord? = nil) throws {
+        var payload: RecordPayload
         do {
-            payload = try FormerKeys.recordDecoder().decode(
-                RecordPayload.self,
-                from: Data(try RecordPayload.plain(bytes))
-            )
+            let (decoder, data) = (FormerKeys.recordDecoder(), Data(try RecordPayload.plain(bytes)))
+            if let known, let outline = try? decoder.decode(Outline.self, from: data),
+                outline.master?.version == known.version
+            {
+                payload = RecordPayload(report: outline.report, master: known)
+                payload.format = outline.format
+            } else {
+                payload = try decoder.decode(RecordPayload.self, from: data)
+            }
         } catch let error as RecordPayloadError {
             throw error
         } catch {

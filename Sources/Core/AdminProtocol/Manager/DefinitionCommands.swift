@@ -1,0 +1,38 @@
+/// `vm-definition`: the definition from which a VM starts next.
+///
+/// It may hold secrets, so only root may ask.
+package struct VMDefinitionCommand: AdminCommand {
+    package typealias Reply = NewDefinition
+    package static let name = "vm-definition"
+    package var vm: String
+
+    package init(vm: String) { self.vm = vm }
+}
+
+/// `pool-check`: which hosts could start which VMs.
+package struct PoolCheckCommand: AdminQuestion {
+    package typealias Reply = PoolCheckReport
+    package static let name = "pool-check"
+    /// Only this VM; nil for all.
+    package var vm: String?
+
+    package init(vm: String?) { self.vm = vm }
+}
+
+package struct PoolCheckReport: Codable, Sendable, Equatable {
+    package struct Finding: Codable, Sendable, Equatable {
+        package var vm: String
+        package var text: String
+
+        package init(vm: String, text: String) { (self.vm, self.text) = (vm, text) }
+    }
+
+    package var checkedCount = 0
+    package var findings: [Finding] = []
+    /// The VMs that no host can start.
+    package var unstartable: [String] = []
+    /// The hosts that have not checked the newest definitions.
+    package var unanswered: [String] = []
+
+    package init() {}
+}

@@ -1,0 +1,77 @@
+package import PoolModel
+
+/// What a driver offers in addition if other people and programs can start and change its guests.
+///
+/// No call blocks. The thread that owns the driver makes all of them.
+package protocol GuestTracker: AnyObject {
+    /// Whether `guests()` shows all that ran at `instant`. If not, the driver asks its hypervisor again.
+    func hasListed(since instant: MonotonicInstant) -> Bool
+    /// The definition that the guest of an order needs at its next start; nil while that is unknown.
+    ///
+    /// `recorded` is the one in the pool record. The answer stays available after the guest has ended.
+    func liveDefinition(orderID: String, recorded: String) -> LiveDefinition?
+    /// Names the pool's VMs.
+    ///
+    /// The driver checks in the background whether this host could start each one.
+    func track(_ vms: [TrackedVM])
+    /// The results of those checks so far.
+    var inspection: Inspection { get }
+    /// Whether every tracked VM has been checked.
+    var hasInspectedAll: Bool { get }
+    /// Resumes a guest that a disk error paused or that went to sleep, with a permit as in `start`.
+    func unpause(_ uuid: String, permit: () throws(StartRefusal) -> MonotonicInstant) throws(HypervisorError)
+    /// Aborts an outgoing migration.
+    ///
+    /// It is then reported as failed, unless it completes first.
+    func cancelMigration(_ uuid: String)
+    /// Asks the guest's agent, and returns when it last answered; nil for never.
+    func askAgent(_ uuid: String) -> MonotonicInstant?
+}
+
+/// The definition of a guest as it runs.
+package struct LiveDefinition: Hashable, Sendable {
+    /// Nil if the recorded one is right.
+    package var text: String?
+    package var needs: GuestNeeds?
+    /// Why no definition can be trusted after a crash at this moment; nil if one can.
+    package var doubt: String?
+
+    package init() {}
+}
+
+/// A VM that this host may have to start.
+package struct TrackedVM: Hashable, Sendable {
+    package var uuid: String
+    package var definition: String
+    /// A VM that should run is checked again and again, any other only once.
+    package var isWantedOn: Bool
+    package var firmware: FirmwarePlan
+
+    package init(uuid: String, definition: String, isWantedOn: Bool, firmware: FirmwarePlan) {
+        (self.uuid, self.definition, self.isWantedOn, self.firmware) = (
+            uuid, definition, isWantedOn, firmware
+        )
+    }
+}
+
+/// Which UEFI variables and TPM state a VM needs, and where the pool keeps copies.
+package struct FirmwarePlan: Hashable, Sendable {
+    /// The newest known serial of each file.
+    ///
+    /// A copy with a lower serial is stale.
+    package var serials: [String: Int] = [:]
+    /// The pool's `guest-state-directory`.
+    package var directory: String?
+
+    package init() {}
+}
+
+/// What a host's driver has found out about the pool's VMs.
+package struct Inspection: Codable, Hashable, Sendable {
+    /// By UUID: why this host cannot start the VM.
+    package var obstacles: [String: String] = [:]
+    /// By firmware file: the serial of the newest copy that this host reaches.
+    package var firmware: [String: Int] = [:]
+
+    package init() {}
+}

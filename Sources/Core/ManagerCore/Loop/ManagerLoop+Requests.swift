@@ -1,0 +1,121 @@
+import AdminProtocol
+import HypervisorAPI
+import PoolModel
+
+/// Operators' requests, from their arrival on this host to the master's answer.
+extension ManagerLoop {
+    func takeRequests(_ now: MonotonicInstant) {
+        guard let waiting = core?.requests.count else { return }
+        for (request, at) in operators.takeInbox(most: ManagerState.requestLimit - waiting) {
+            let checked: ManagerRequest
+            do throws(HypervisorError) { checked = try check(request) } catch {
+                operators.settle(
+                    RequestAnswer(id: request.id, isAccepted: false, text: "\(error); nothing was changed")
+                )
+                continue
+            }
+            let isTaken = core?.ask(checked) ?? false
+            precondition(isTaken, "no more requests are taken than there is room for")
+            askedAt[request.id] = at
+        }
+        for request in core?.requests ?? [] {
+            if let answer = core?.answer(to: request.id) {
+                finish(request, answer)
+            } else if let reason = hopelessness(of: request, now) {
+                finish(request, RequestAnswer(id: request.id, isAccepted: false, text: reason))
+            }
+        }
+    }
+
+    private func finish(_ request: ManagerRequest, _ answer: RequestAnswer) {
+        operators.settle(answer)
+        core?.forget(request.id)
+        askedAt[request.id] = nil
+    }
+
+    /// Why the request should be abandoned; nil while an answer may still come.
+    private func hopelessness(of request: ManagerRequest, _ now: MonotonicInstant) -> String? {
+        let age = now - (askedAt[request.id] ?? now)
+        // A recent request may have been answered just before the pool was disabled.
+        if view.liveset?.poolState == .disabled, age > ManagerLoop.disabledPatience {
+            return "\(RequestRules.whileDisabled); the request was cancelled"
+        }
+        guard age > ManagerLoop.requestPatience else { return nil }
+        return "no master answered within \(ManagerLoop.requestPatience); the request was cancelled"
+    }
+
+    /// Checks sizes and definitions before a request enters the record area.
+    ///
+    /// Only the driver can read them.
+    private func check(_ request: ManagerRequest) throws(HypervisorError) -> ManagerRequest {
+        var request = request
+        request.by = String(request.by.unicodeScalars.prefix(100))
+        try checkLength(request.vm)
+        switch request.kind {
+        case .register(let wish): request.kind = .register(try check(wish))
+        case .restore(var backup):
+            backup.vms = try backup.vms.map(check)
+            let bytes = DefinitionRules.usedBytes(0, Set(backup.vms.map(\.definition)))
+            guard bytes <= core?.budgetBytes ?? 0 else {
+                throw .failed(name: "import", reason: "its \(bytes) bytes do not fit into the pool record")
+            }
+            request.kind = .restore(backup)
+        case .set(var change):
+            try checkLength(change.antiAffinityGroup, change.newName, change.policy?.ready)
+            if let new = change.definition { change.definition = try check(new, of: change.name) }
+            request.kind = .set(change)
+        case .pool(let wish): try checkLength(wish.guestStateDirectory)
+        case .maintenance(var wish) where wish.endingBoot != nil:
+            wish.endingBoot = settings.boot
+            request.kind = .maintenance(wish)
+        case .start, .stop, .remove, .move, .maintenance: break
+        }
+        return request
+    }
+
+    private func check(_ wish: Registration) throws(HypervisorError) -> Registration {
+        var wish = wish
+        try checkLength(wish.name, wish.antiAffinityGroup, wish.migrationBlocker, wish.policy?.ready)
+        wish.definition = try accept(wish.definition, wish.name, replacing: nil)
+        wish.needs = driver.needs(of: wish.definition)
+        guard wish.memoryMiB == 0 else { return wish }
+        guard let memory = wish.needs?.memoryMiB else {
+            throw .badDefinition(name: wish.name, reason: "it does not state the VM's memory; give --memory")
+        }
+        wish.memoryMiB = memory
+        return wish
+    }
+
+    private func check(_ new: NewDefinition, of name: String) throws(HypervisorError) -> NewDefinition {
+        let record = core?.newestRecord
+        let vm = record?.vm(name)
+        let isRunning = vm?.startOrders.contains(where: \.isRunning) == true
+        let former = vm.flatMap { record?.definition(of: $0) }.map {
+            FormerDefinition(text: $0, isRunning: isRunning)
+        }
+        let text = try accept(new.text, name, replacing: former)
+        return NewDefinition(
+            text: text,
+            basedOn: new.basedOn ?? vm?.definitionHash,
+            needs: driver.needs(of: text)
+        )
+    }
+
+    private func accept(_ text: String, _ name: String, replacing former: FormerDefinition?)
+        throws(HypervisorError) -> String
+    {
+        if let reason = DefinitionRules.lengthRefusal(text) {
+            throw .badDefinition(name: name, reason: reason)
+        }
+        return try driver.accept(text, named: name, replacing: former)
+    }
+
+    private func checkLength(_ texts: String?...) throws(HypervisorError) {
+        for case let text? in texts where text.utf8.count > 1024 {
+            throw .failed(
+                name: text.prefix(20) + "...",
+                reason: "it has \(text.utf8.count) bytes, at most 1024 are taken"
+            )
+        }
+    }
+}

@@ -1,0 +1,72 @@
+package import AdminProtocol
+import FailoverPlanner
+import PoolModel
+
+extension ReportBuilder {
+    /// What would keep one VM, or any, from starting on each host.
+    package func check(_ name: String?) -> PoolCheckReport {
+        var report = PoolCheckReport()
+        guard let record else { return report }
+        var transaction = transaction(record)
+        transaction.followFirmware()
+        let vms = transaction.record.vms.filter { name == nil || $0.name == name }
+        let hosts = liveset.members.keys.sorted()
+        let since = vms.compactMap(\.checkedFrom).max() ?? .zero
+        report.checkedCount = vms.count
+        report.unanswered = hosts.filter {
+            (transaction.input.reports[$0]?.checked ?? .zero) < since || transaction.input.silent.contains($0)
+        }.map(self.name)
+        for vm in vms {
+            var texts = hosts.compactMap { row in
+                transaction.fitness.obstacle(vm, on: row).map { "\(self.name(row)) \($0)" }
+            }
+            if !hosts.isEmpty, texts.count == hosts.count { report.unstartable.append(vm.name) }
+            if let doubt = vm.doubt { texts.append("it is not started without the operator: \(doubt)") }
+            if let reason = transaction.migrationBlocker(of: vm) {
+                texts.append("it cannot migrate: \(reason)")
+            }
+            report.findings += texts.map { PoolCheckReport.Finding(vm: vm.name, text: $0) }
+        }
+        return report
+    }
+
+    static func silence(of host: String) -> String {
+        "the manager of \(host) is silent: nothing is started or restarted there, and changes of its VMs are not"
+            + " followed; see 'systemctl status holdfast-manager' on \(host)"
+    }
+
+    /// What keeps this manager or another member's from restarting VMs.
+    func faults(now: MonotonicInstant) -> [String] {
+        var faults = ["record-opening", "record-writing", "hypervisor"].compactMap { view.troubles[$0] }
+        if let turnedAt = view.turnedAt, now - turnedAt > ManagerState.silence {
+            faults.append(ReportBuilder.silence(of: view.host))
+        }
+        let silent = (view.core?.silentHosts ?? []).filter {
+            liveset.members[$0] != nil && liveset.storageLive.contains($0)
+        }
+        return faults + silent.sorted().map { ReportBuilder.silence(of: name($0)) }
+    }
+
+    /// What a shutdown of its host would do to a VM that finds `target`, or none.
+    func atShutdown(_ vm: VMEntry, from row: Int, target: Int?, _ transaction: RecordTransaction) -> String {
+        if vm.migratesAtShutdown, let target { return "migrates to \(name(target))" }
+        let plan = Placement(transaction).plan([transaction.need(of: vm, barred: [row: "shuts down"])])
+        guard vm.policy?.onHostShutdown != .wait, vm.agileObstacle == nil, let host = plan.placements[vm.name]
+        else {
+            return "is shut down, and starts again when \(name(row)) is back"
+        }
+        return "is shut down, and restarted on \(name(host.row))"
+    }
+}
+
+extension RecordTransaction {
+    /// Why the loss of `host` would keep the VM down, whatever memory is free; nil if it would not.
+    func risk(of vm: VMEntry, on host: Int) -> String? {
+        if let doubt = vm.doubt { return doubt }
+        let others = input.liveset.members.keys.sorted().filter { $0 != host }
+        let obstacles = others.compactMap { row in fitness.obstacle(vm, on: row).map { "\(name(row)) \($0)" }
+        }
+        return others.isEmpty || obstacles.count < others.count
+            ? nil : obstacles.prefix(3).joined(separator: "; ")
+    }
+}

@@ -1,0 +1,81 @@
+import FoundationEssentials
+import LinuxPlatform
+
+/// One file with UEFI variables or TPM state, and the pool's copies of it.
+///
+/// Every call may block.
+///
+/// Each run of the VM gives the file a higher *serial*. `PATH.holdfast` holds it, and a copy has it as its
+/// first line. A file without a serial counts as 1, and no file as 0 (docs/decisions/0101).
+struct FirmwareFile: Hashable, Sendable {
+    let path: String
+    let uuid: String
+    /// The folders for copies: this host's own, then the pool's shared one.
+    let stores: [String]
+
+    private static let limitBytes = 64 << 20
+    private var name: String { String(path.split(separator: "/").last ?? "") }
+    private var copyName: String { uuid + (name.hasSuffix(".permall") ? "." + name : ".nvram") }
+
+    /// The serial of the file that libvirt would use.
+    var ownSerial: Int { DiskImages.isMissing(path) ? 0 : FirmwareFile.serial(in: path + ".holdfast") ?? 1 }
+
+    /// The serial of the newest state that this host reaches.
+    var bestSerial: Int { max(ownSerial, newestCopy?.serial ?? 0) }
+
+    private var newestCopy: (path: String, serial: Int)? {
+        stores.map { $0 + "/" + copyName }.compactMap { path in
+            FirmwareFile.serial(in: path).map { (path, $0) }
+        }.max { $0.1 < $1.1 }
+    }
+
+    /// Puts the newest copy in place, unless the file is as new.
+    ///
+    /// A file that it replaces is kept beside it.
+    func restore() throws(SystemError) {
+        guard let copy = newestCopy, copy.serial > ownSerial else { return }
+        let content = Array(try FirmwareFile.read(copy.path).drop { $0 != 10 }.dropFirst())
+        let folder = DiskImages.folder(of: path)
+        // The user of swtpm must pass through these, whatever this process's umask is.
+        for level in sequence(first: folder, next: DiskImages.folder).prefix(while: {
+            !$0.isEmpty && DiskImages.isMissing($0)
+        }).reversed() {
+            try? FileManager.default.createDirectory(atPath: level, withIntermediateDirectories: false)
+            try? FileManager.default.setAttributes([.posixPermissions: 0o711], ofItemAtPath: level)
+        }
+        if let former = try? FirmwareFile.read(path) {
+            try WholeFile.write([former], as: name + ".replaced", in: folder)
+        }
+        try WholeFile.write([content], as: name, in: folder)
+        try stamp(copy.serial)
+    }
+
+    func stamp(_ serial: Int) throws(SystemError) {
+        try WholeFile.write(
+            [Array("\(serial)\n".utf8)],
+            as: name + ".holdfast",
+            in: DiskImages.folder(of: path)
+        )
+    }
+
+    /// Copies `content` to a store.
+    ///
+    /// The copy of the run before is kept, and that of a later run is not touched.
+    func copy(_ content: [UInt8], serial: Int, to store: String) throws(SystemError) {
+        let target = store + "/" + copyName
+        if let present = FirmwareFile.serial(in: target), present != serial {
+            guard present < serial else { return }
+            try WholeFile.write([try FirmwareFile.read(target)], as: copyName + ".previous", in: store)
+        }
+        try WholeFile.write([Array("\(serial)\n".utf8), content], as: copyName, in: store)
+    }
+
+    static func read(_ path: String) throws(SystemError) -> [UInt8] {
+        try SmallFile.read(path, limit: min(FileStatus.of(path).byteCount + 4096, limitBytes))
+    }
+
+    private static func serial(in path: String) -> Int? {
+        guard let head = try? Descriptor.open(path, .read).read(12, at: 0, path: path) else { return nil }
+        return Int(String(decoding: head.prefix { $0 != 10 }, as: UTF8.self))
+    }
+}

@@ -1,0 +1,105 @@
+import DomainXML
+import HypervisorAPI
+import LibvirtClient
+import LinuxPlatform
+import PoolModel
+import Synchronization
+
+/// Checks whether this host could start each VM of the pool, on a thread of its own.
+final class Inspector: Sendable {
+    private struct SharedState {
+        var vms: [String: TrackedVM] = [:]
+        /// When each VM is checked next; `distantPast` for one that has changed.
+        var due: [String: MonotonicInstant] = [:]
+        var unchecked: Set<String> = []
+        var files: [String: [String]] = [:]
+        var inspection = Inspection()
+        var isClosed = false
+    }
+
+    private let shared = Mutex(SharedState())
+    private let waker: Waker
+    private let watch: LibvirtWatch
+    private let ownStore: String
+
+    private static let interval = TimeSpan.seconds(300)
+    /// For a VM that this host cannot start, so that a repair is noticed soon.
+    private static let retryInterval = TimeSpan.seconds(5)
+
+    init(watch: LibvirtWatch, ownStore: String) throws(SystemError) {
+        (self.watch, self.ownStore) = (watch, ownStore)
+        waker = try Waker()
+        _ = try PlatformThread.start(name: "hf-inspect") { [self] in
+            while !shared.withLock({ $0.isClosed }) {
+                while let connection = watch.connection, let vm = next() { inspect(vm, connection) }
+                _ = waker.wait(
+                    until: BootClock().now() + (hasInspectedAll ? Inspector.retryInterval : .seconds(1))
+                )
+            }
+        }
+    }
+
+    var inspection: Inspection { shared.withLock { $0.inspection } }
+    var hasInspectedAll: Bool { shared.withLock { $0.unchecked.isEmpty } }
+    func plan(of uuid: String) -> FirmwarePlan? { shared.withLock { $0.vms[uuid]?.firmware } }
+    func close() { shared.withLock { $0.isClosed = true } }
+
+    func track(_ vms: [TrackedVM]) {
+        shared.withLock { shared in
+            let former = exchange(&shared.vms, with: Dictionary(vms.map { ($0.uuid, $0) }) { $1 })
+            for vm in vms where former[vm.uuid] != vm {
+                shared.due[vm.uuid] = .distantPast
+                shared.unchecked.insert(vm.uuid)
+            }
+            for uuid in former.keys where shared.vms[uuid] == nil {
+                (shared.due[uuid], shared.inspection.obstacles[uuid]) = (nil, nil)
+                shared.unchecked.remove(uuid)
+                for path in shared.files.removeValue(forKey: uuid) ?? [] {
+                    shared.inspection.firmware[path] = nil
+                }
+            }
+        }
+        waker.wake()
+    }
+
+    func checkAgain(_ uuid: String) {
+        shared.withLock { if $0.vms[uuid] != nil { $0.due[uuid] = .distantPast } }
+        waker.wake()
+    }
+
+    /// VMs that should run come first.
+    private func next() -> TrackedVM? {
+        let now = BootClock().now()
+        return shared.withLock { shared in
+            let due = shared.due.filter { $0.value <= now }.sorted { $0.value < $1.value }.compactMap {
+                shared.vms[$0.key]
+            }
+            guard let vm = due.first(where: \.isWantedOn) ?? due.first else { return nil }
+            shared.due[vm.uuid] = nil
+            return vm
+        }
+    }
+
+    private func inspect(_ vm: TrackedVM, _ connection: LibvirtConnection) {
+        let domain = try? DomainXML(vm.definition)
+        let runsHere = watch.sight?.domain(vm.uuid) != nil
+        let obstacle = domain.flatMap {
+            StartChecks(domain: $0, connection: connection).obstacle(runsHere: runsHere)
+        }
+        let serials =
+            domain?.firmwareFiles(vm.firmware, ownStore: ownStore).map { ($0.path, $0.bestSerial) } ?? []
+        let isFit = obstacle == nil && serials.allSatisfy { $1 >= vm.firmware.serials[$0] ?? 0 }
+        let next =
+            BootClock().now() + (isFit || !vm.isWantedOn ? Inspector.interval : Inspector.retryInterval)
+        shared.withLock { shared in
+            guard shared.vms[vm.uuid] == vm else { return }
+            shared.inspection.obstacles[vm.uuid] = obstacle.map { String($0.prefix(300)) }
+            for path in shared.files.updateValue(serials.map(\.0), forKey: vm.uuid) ?? [] {
+                shared.inspection.firmware[path] = nil
+            }
+            for (path, serial) in serials where serial > 0 { shared.inspection.firmware[path] = serial }
+            shared.unchecked.remove(vm.uuid)
+            if vm.isWantedOn || !isFit, shared.due[vm.uuid] == nil { shared.due[vm.uuid] = next }
+        }
+    }
+}

@@ -1,0 +1,120 @@
+import DomainXML
+package import HypervisorAPI
+import LibvirtClient
+import LinuxPlatform
+package import PoolModel
+
+extension LibvirtDriver: GuestTracker {
+    private static let agentInterval = TimeSpan.seconds(2)
+
+    package func accept(_ definition: String, named name: String, replacing former: FormerDefinition?)
+        throws(HypervisorError) -> String
+    {
+        let domain: DomainXML
+        do throws(DomainXMLError) {
+            domain = try DomainXML(definition)
+            guard domain.tree["os"]?["type"] != nil else { throw .missing("os><type") }
+        } catch { throw .badDefinition(name: name, reason: error.description) }
+        guard let former, let old = try? DomainXML(former.text) else { return domain.renamed(name).document }
+        guard domain.name == name || domain.name == old.name else {
+            throw .badDefinition(
+                name: name,
+                reason: "its <name> is '\(domain.name)'; 'holdfast vm rename' renames a VM"
+            )
+        }
+        for disk in old.disks where former.isRunning && !disk.isRemovable {
+            guard let new = domain.disks.first(where: { $0.target == disk.target }),
+                new.identity != disk.identity
+            else { continue }
+            throw .badDefinition(
+                name: name,
+                reason:
+                    "the running VM uses \(disk.identity ?? "nothing") as \(disk.target); stop it first, or use"
+                    + " 'virsh blockcopy'"
+            )
+        }
+        return RecordedDomain(old.tree).replaced(by: RecordedDomain(domain.renamed(name))).text
+    }
+
+    package func hasListed(since instant: MonotonicInstant) -> Bool {
+        if listedAt < instant { watch.look() }
+        return listedAt >= instant
+    }
+
+    package func liveDefinition(orderID: String, recorded: String) -> LiveDefinition? {
+        lives[orderID]?.askedAt = clock.now()
+        return lives[orderID]?.definition(recorded: recorded)
+    }
+
+    package func track(_ vms: [TrackedVM]) { inspector.track(vms) }
+    package var inspection: Inspection { inspector.inspection }
+    package var hasInspectedAll: Bool { inspector.hasInspectedAll }
+
+    package func unpause(_ uuid: String, permit: () throws(StartRefusal) -> MonotonicInstant)
+        throws(HypervisorError)
+    {
+        guard let run = runs[uuid], run.step == .running, !run.isAwaited, let connection = watch.connection
+        else { return }
+        try LeaseCheck.require(for: run.record.name, permit, now: clock.now)
+        run.isAwaited = true
+        let (answers, watch, orderID, sleeps) = (answers, watch, run.record.orderID, run.pause == .sleep)
+        desk.add {
+            // The next list shows whether it has worked.
+            if sleeps { try? connection.wake(uuid) } else { try? connection.resume(uuid) }
+            answers.put(Answers.Letter(uuid: uuid, orderID: orderID, answer: .unpaused))
+            watch.look()
+        }
+    }
+
+    package func cancelMigration(_ uuid: String) {
+        guard let run = runs[uuid], clock.now() - run.pressedAt > .seconds(1),
+            let connection = watch.connection
+        else { return }
+        run.pressedAt = clock.now()
+        sideDesk.add { try? connection.abortJob(uuid) }
+    }
+
+    package func askAgent(_ uuid: String) -> MonotonicInstant? {
+        guard let run = runs[uuid] else { return nil }
+        let now = clock.now()
+        if now >= run.agent.dueAt, let connection = watch.connection {
+            run.agent.dueAt = .distantFuture
+            let (answers, orderID) = (answers, run.record.orderID)
+            sideDesk.add {
+                answers.put(
+                    Answers.Letter(
+                        uuid: uuid,
+                        orderID: orderID,
+                        answer: .agent(connection.agentAnswers(uuid))
+                    )
+                )
+            }
+        }
+        // A question that waits behind other guests' silent agents must not count against this one.
+        return run.agent.isSilent ? run.agent.answeredAt : now
+    }
+
+    func agentAnswered(_ run: DomainRun, _ hasAnswered: Bool) {
+        (run.agent.dueAt, run.agent.isSilent) = (clock.now() + LibvirtDriver.agentInterval, !hasAnswered)
+        if hasAnswered { run.agent.answeredAt = clock.now() }
+    }
+
+    /// Notes the definitions in `sight`, and tells the carrier which firmware files are in use.
+    func followDefinitions(_ sight: Sight?, _ now: MonotonicInstant) {
+        var jobs: [FirmwareCarrier.Job: Int] = [:]
+        for (uuid, run) in runs where !run.isUnmanaged && run.record.phase == .running {
+            let orderID = run.record.orderID
+            let live = lives[orderID] ?? LiveDomain(uuid: uuid, directory: settings.directory, now: now)
+            (lives[orderID], live.askedAt) = (live, now)
+            if let texts = sight?.texts[uuid], live.take(texts) {
+                run.migrationBlocker = live.state?.migrationBlocker
+            }
+            guard let plan = inspector.plan(of: uuid) else { continue }
+            for file in live.state?.firmwareFiles(plan, ownStore: settings.directory) ?? [] {
+                jobs[FirmwareCarrier.Job(file: file, orderID: orderID)] = plan.serials[file.path] ?? 0
+            }
+        }
+        carrier.set(jobs)
+        lives = lives.filter { now - $0.value.askedAt < .seconds(60) }
+    }
+}

@@ -1,0 +1,88 @@
+import DomainXML
+import HypervisorAPI
+import LinuxPlatform
+import PoolModel
+
+/// What libvirt says about a running domain, in the three kinds of `LibvirtConnection.TextKind`.
+struct DomainTexts: Equatable, Sendable {
+    var state: String
+    var live: String
+    /// Nil for a transient domain.
+    var stored: String?
+}
+
+/// Works out the definition that one run of a domain needs next time.
+final class LiveDomain {
+    var askedAt: MonotonicInstant
+    private(set) var state: DomainXML?
+    private var texts: DomainTexts?
+    /// libvirt's stored definition when the record last agreed; a difference from it is a `virsh edit`.
+    private var baseline: String?
+    private var answer: (recorded: String, definition: LiveDefinition)?
+    private let directory: String
+    private let fileName: String
+
+    /// The baseline is also kept in a file, so that an edit during a restart of the manager is not missed.
+    init(uuid: String, directory: String, now: MonotonicInstant) {
+        (askedAt, self.directory, fileName) = (now, directory, uuid + ".baseline")
+        baseline = (try? SmallFile.read(directory + "/" + fileName)).map {
+            String(decoding: $0, as: UTF8.self)
+        }
+    }
+
+    /// Returns whether anything has changed.
+    func take(_ texts: DomainTexts) -> Bool {
+        guard texts != self.texts else { return false }
+        (self.texts, state, answer) = (texts, try? DomainXML(texts.state), nil)
+        if baseline == nil || texts.stored == nil { keep(texts.stored ?? texts.live) }
+        return true
+    }
+
+    func definition(recorded: String) -> LiveDefinition? {
+        if let answer, answer.recorded == recorded { return answer.definition }
+        func read(_ text: String?) -> RecordedDomain? {
+            text.flatMap { try? RecordedDomain(XMLTree(parsing: $0)) }
+        }
+        guard let texts, let former = read(recorded), let live = read(texts.live) else { return nil }
+        let edit = read(texts.stored).flatMap { stored in read(baseline).map { (from: $0, to: stored) } }
+        let text = former.following(live, edit: edit).text
+        var definition = LiveDefinition()
+        if text == recorded {
+            keep(texts.stored ?? texts.live)
+        } else {
+            (definition.text, definition.needs) = (text, try? DomainXML(text).needs)
+        }
+        for disk in state?.disks ?? [] {
+            guard let mirror = disk.tree["mirror"] else { continue }
+            definition.doubt =
+                "a block job can switch its disk from \(disk.identity ?? disk.target) to"
+                + " \(DomainDisk(mirror).identity ?? "a copy") at any moment"
+        }
+        answer = (recorded, definition)
+        return definition
+    }
+
+    private func keep(_ text: String) {
+        guard text != baseline else { return }
+        baseline = text
+        try? WholeFile.write([Array(text.utf8)], as: fileName, in: directory)
+    }
+}
+
+extension DomainXML {
+    var needs: GuestNeeds {
+        var needs = GuestNeeds()
+        (needs.uuid, needs.memoryMiB, needs.overheadMiB) = (uuid, memoryMiB, overheadMiB)
+        (needs.cpuCount, needs.cpuModel, needs.storages, needs.networks) = (
+            cpuCount, cpuModel, storages, networks
+        )
+        needs.migrationBlocker = ties.first.map { "it has a \($0)" }
+        needs.firmware = firmware.isEmpty ? nil : firmware
+        needs.disks = disks.reduce(into: [:]) { uses, disk in
+            if let identity = disk.identity {
+                uses[identity] = !disk.isWritable ? .read : disk.isShareable ? .share : .write
+            }
+        }
+        return needs
+    }
+}

@@ -1,0 +1,101 @@
+import DomainXML
+import HypervisorAPI
+import LibvirtClient
+import LinuxPlatform
+
+/// Compares a definition with this host's files and emulator.
+///
+/// Every call may block.
+struct StartChecks {
+    let domain: DomainXML
+    let connection: LibvirtConnection
+
+    /// Why a start would fail on this host, as a sentence about the host; nil if nothing is known against it.
+    func obstacle(runsHere: Bool) -> String? {
+        var paths = domain.storages
+        for disk in domain.disks where !disk.isOptional {
+            do throws(LibvirtError) {
+                if let path = try path(of: disk), disk.format == "qcow2" {
+                    paths += DiskImages.chain(of: path)
+                }
+            } catch { return "does not have \(disk.identity ?? ""): \(error)" }
+        }
+        if let path = paths.first(where: DiskImages.isMissing) { return "does not reach \(path)" }
+        guard !runsHere else { return nil }
+        if let size = domain.hugePageMiB, case let free = StartChecks.freeHugeMiB(size),
+            free < domain.memoryMiB
+        {
+            return "has \(free) MiB in free huge pages, \(domain.memoryMiB) are needed"
+        }
+        do throws(LibvirtError) { try connection.validate(domain.tree.document) } catch {
+            // Other errors also occur for good definitions, because nothing is really set up.
+            if error.kind == .definition || error.kind == .unsupported {
+                return "cannot run its definition: \(error)"
+            }
+        }
+        return nil
+    }
+
+    /// Puts the firmware state in place, makes sure that the disks are current, and returns the XML to start.
+    func prepare(_ order: GuestSpec, firmware: [FirmwareFile]) throws(HypervisorError) -> String {
+        for disk in domain.disks where disk.isWritable && !order.isForced {
+            guard let path = try? path(of: disk), let overlay = DiskImages.overlay(of: path) else { continue }
+            throw .doubted(
+                name: order.name,
+                reason: "\(overlay) is an overlay of its disk \(path), and may hold newer data"
+            )
+        }
+        for file in firmware {
+            do throws(SystemError) { try file.restore() } catch {
+                throw .failed(name: order.name, reason: "its firmware state cannot be restored: \(error)")
+            }
+            guard order.isForced || file.ownSerial >= order.firmware.serials[file.path] ?? 0 else {
+                throw .failed(name: order.name, reason: "this host does not have the current \(file.path)")
+            }
+        }
+        var tree = domain.forStart(named: name(for: order), isProtected: order.isProtected)
+        tree["devices"]?.changeAll("disk") { element in
+            let disk = DomainDisk(element)
+            guard let path = disk.path else { return }
+            if disk.isRemovable, DiskImages.isMissing(path) { element["source"] = nil }
+            // A block job may have shortened the chain since it was recorded. libvirt then reads it from the
+            // images.
+            if disk.format == "qcow2", DiskImages.chain(of: path).count != disk.chain.count {
+                element["backingStore"] = nil
+            }
+        }
+        return tree.document
+    }
+
+    /// libvirt refuses a name that another domain has, and another name for a UUID that it knows.
+    private func name(for order: GuestSpec) -> String {
+        guard order.uuid != nil else { return order.name }
+        if let known = connection.name(of: domain.uuid) { return known }
+        return connection.hasDomain(named: order.name)
+            ? "\(order.name.prefix(50))-\(domain.uuid)" : order.name
+    }
+
+    private func path(of disk: DomainDisk) throws(LibvirtError) -> String? {
+        guard let volume = disk.volume else { return disk.path }
+        let path = try connection.path(ofVolume: volume.name, in: volume.pool)
+        return path.hasPrefix("/") ? path : nil
+    }
+
+    private static func freeHugeMiB(_ size: Int) -> Int {
+        let lines = String(decoding: (try? SmallFile.read("/proc/meminfo")) ?? [], as: UTF8.self).split(
+            separator: "\n"
+        )
+        let usual = lines.first { $0.hasPrefix("Hugepagesize:") }.flatMap { Int($0.filter(\.isNumber)) } ?? 0
+        let kibibytes = size == 0 ? usual : size << 10
+        let free = SmallFile.firstLine(of: "/sys/kernel/mm/hugepages/hugepages-\(kibibytes)kB/free_hugepages")
+        return (free.flatMap { Int($0) } ?? 0) * kibibytes / 1024
+    }
+}
+
+extension DomainXML {
+    func firmwareFiles(_ plan: FirmwarePlan, ownStore: String) -> [FirmwareFile] {
+        firmware.map {
+            FirmwareFile(path: $0, uuid: uuid, stores: [ownStore] + (plan.directory.map { [$0] } ?? []))
+        }
+    }
+}

@@ -1,0 +1,97 @@
+import CLibvirt
+
+/// Definitions, and calls into running guests.
+extension LibvirtConnection {
+    package enum TextKind {
+        /// Everything about the running domain, including its block jobs.
+        case state
+        /// The running domain, without what belongs to this run on this host.
+        case live
+        /// What libvirt itself would start next.
+        case stored
+    }
+
+    /// The corresponding C function is `virDomainGetXMLDesc`.
+    package func text(of uuid: String, _ kind: TextKind) throws(LibvirtError) -> String {
+        var flags = VIR_DOMAIN_XML_SECURE.rawValue
+        if kind != .state { flags |= VIR_DOMAIN_XML_MIGRATABLE.rawValue }
+        if kind == .stored { flags |= VIR_DOMAIN_XML_INACTIVE.rawValue }
+        var text: String?
+        try unsafe call(uuid, "describe") { domain in
+            text = unsafe LibvirtConnection.take(virDomainGetXMLDesc(domain, flags))
+            return text == nil ? -1 : 0
+        }
+        return text ?? ""
+    }
+
+    /// Checks a definition against this host's emulator, and starts nothing.
+    ///
+    /// The corresponding C function is `virConnectDomainXMLToNative`.
+    package func validate(_ xml: String) throws(LibvirtError) {
+        guard
+            unsafe LibvirtConnection.take(virConnectDomainXMLToNative(connection, "qemu-argv", xml, 0)) == nil
+        else { return }
+        throw LibvirtError.last("check a definition")
+    }
+
+    /// The name under which libvirt knows this UUID; nil if it does not.
+    package func name(of uuid: String) -> String? {
+        guard let domain = unsafe virDomainLookupByUUIDString(connection, uuid) else { return nil }
+        defer { unsafe virDomainFree(domain) }
+        return unsafe String(cString: virDomainGetName(domain))
+    }
+
+    package func hasDomain(named name: String) -> Bool {
+        guard let domain = unsafe virDomainLookupByName(connection, name) else { return false }
+        unsafe virDomainFree(domain)
+        return true
+    }
+
+    /// Where a volume is.
+    ///
+    /// A storage pool is refreshed if it does not list the volume, which another host made.
+    package func path(ofVolume name: String, in poolName: String) throws(LibvirtError) -> String {
+        guard let pool = unsafe virStoragePoolLookupByName(connection, poolName) else {
+            throw LibvirtError.last("look up a storage pool")
+        }
+        defer { unsafe virStoragePoolFree(pool) }
+        var found = unsafe virStorageVolLookupByName(pool, name)
+        if unsafe found == nil, unsafe virStoragePoolRefresh(pool, 0) == 0 {
+            unsafe found = virStorageVolLookupByName(pool, name)
+        }
+        guard let volume = unsafe found else { throw LibvirtError.last("look up a volume") }
+        defer { unsafe virStorageVolFree(volume) }
+        return unsafe LibvirtConnection.take(virStorageVolGetPath(volume)) ?? ""
+    }
+
+    /// The corresponding C function is `virDomainPMWakeup`.
+    package func wake(_ uuid: String) throws(LibvirtError) {
+        try unsafe call(uuid, "wake") { unsafe virDomainPMWakeup($0, 0) }
+    }
+
+    /// The corresponding C function is `virDomainAbortJob`.
+    package func abortJob(_ uuid: String) throws(LibvirtError) {
+        try unsafe call(uuid, "abort") { unsafe virDomainAbortJob($0) }
+    }
+
+    /// Whether the guest agent answers.
+    ///
+    /// It is asked for the time, because a raw ping would taint the domain.
+    package func agentAnswers(_ uuid: String) -> Bool {
+        var (seconds, nanoseconds): (Int64, UInt32) = (0, 0)
+        do throws(LibvirtError) {
+            try unsafe call(uuid, "ask the agent") { unsafe virDomainGetTime($0, &seconds, &nanoseconds, 0) }
+            return true
+        } catch {
+            // An agent refuses most commands while a backup has frozen its file systems. That is an answer
+            // too.
+            return error.description.contains("unable to execute QEMU agent command")
+        }
+    }
+
+    /// Copies and frees a text that libvirt has allocated.
+    private static func take(_ text: UnsafeMutablePointer<CChar>?) -> String? {
+        defer { unsafe free(text) }
+        return unsafe text.map { unsafe String(cString: $0) }
+    }
+}

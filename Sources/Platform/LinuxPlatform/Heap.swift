@@ -1,0 +1,10 @@
+import CLinux
+
+/// Keeps a long-running process from holding on to the memory of its busiest moment.
+package enum Heap {
+    /// Call it before any thread starts.
+    ///
+    /// Threads then share one lock, so it is not for real-time work.
+    package static func shareBetweenThreads() { ls_share_heap() }
+    package static func trim() { ls_trim_heap() }
+}

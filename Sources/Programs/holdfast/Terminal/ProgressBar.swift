@@ -1,0 +1,23 @@
+import Glibc
+
+/// Shows progress: in place on a terminal, and elsewhere as one line for each change.
+struct ProgressBar {
+    private let isSilent: Bool
+    private var shown = ""
+
+    init(_ output: Output) { isSilent = output.json }
+
+    static func bar(_ done: Int, of total: Int) -> String {
+        let filled = total == 0 ? 20 : done * 20 / total
+        return "[" + String(repeating: "#", count: filled) + String(repeating: "-", count: 20 - filled) + "]"
+    }
+
+    mutating func show(_ line: String) {
+        guard !isSilent, line != shown else { return }
+        // A longer line may have wrapped, so it stays.
+        let replaces = isatty(STDOUT_FILENO) == 1 && (1..<80).contains(shown.count)
+        print((replaces ? "\u{1B}[A\u{1B}[2K" : "") + line)
+        fflush(nil)
+        shown = line
+    }
+}

@@ -1,0 +1,34 @@
+import FoundationEssentials
+import LinuxPlatform
+
+/// Text in a file, or on a standard stream for "-".
+enum TextFile {
+    static func read(_ file: String) throws(CommandFailure) -> String {
+        if file == "-" {
+            var text = ""
+            while let line = readLine(strippingNewline: false) { text += line }
+            return text
+        }
+        do {
+            return try String(contentsOf: URL(filePath: file), encoding: .utf8)
+        } catch {
+            throw CommandFailure(
+                .missing,
+                "\(file) cannot be read: \(FileWords.of(error)); nothing was changed"
+            )
+        }
+    }
+
+    /// Only the owner may read the file, because definitions can hold passwords.
+    static func write(_ text: String, to file: String) throws(CommandFailure) {
+        guard file != "-" else { return print(text) }
+        let url = URL(filePath: file)
+        do throws(SystemError) {
+            try WholeFile.write(
+                [Array((text + "\n").utf8)],
+                as: url.lastPathComponent,
+                in: url.deletingLastPathComponent().path
+            )
+        } catch { throw CommandFailure(.notWritten, "\(file) cannot be written: \(error)") }
+    }
+}

@@ -1,0 +1,118 @@
+import AdminProtocol
+import HypervisorAPI
+import PoolModel
+import Testing
+
+@testable import ManagerCore
+
+@Suite("The pool record follows what runs")
+struct RealityTests {
+    private var pool = PoolFixture()
+    private var decider = RestartDecider()
+
+    private static func wish(_ name: String, uuid: String, disk: GuestNeeds.DiskUse = .write) -> Registration
+    {
+        var wish = Registration(name: name, memoryMiB: 100, definition: "registered")
+        var needs = GuestNeeds()
+        (needs.uuid, needs.disks, needs.firmware) = (uuid, ["/disk": disk], ["/vars"])
+        (wish.priority, wish.needs, wish.host) = (.restart, needs, 1)
+        return wish
+    }
+
+    init() {
+        for host in 0..<3 { pool.reports[host]?.hypervisor = HypervisorReport() }
+        pool.ask(.register(Self.wish("db", uuid: "u1")), with: &decider)
+    }
+
+    private mutating func answer(_ hosts: [Int] = [0, 1, 2]) {
+        let version = pool.record.version
+        for host in hosts { pool.reports[host]?.hypervisor?.checked = version }
+        pool.decide(&decider)
+    }
+
+    private mutating func run() {
+        answer()
+        pool.obey()
+        pool.decide(&decider)
+    }
+
+    private mutating func loseHost() {
+        pool.remove(1)
+        pool.certify(1)
+        pool.decide(&decider)
+    }
+
+    private mutating func reportDrift(_ text: String) throws {
+        let vm = try #require(pool.record.vm("db"))
+        let live = NewDefinition(text: text, basedOn: vm.definitionHash, needs: vm.needs)
+        pool.reports[1]?.hypervisor?.drifts = [.init(orderID: vm.startOrders[0].orderID, definition: live)]
+    }
+
+    @Test("a first start waits for a silent host in maintenance, until it is confirmed off")
+    mutating func firstStart() {
+        var rest = MaintenanceRequest(host: 2, isOn: true)
+        pool.ask(.maintenance(rest), with: &decider)
+        pool.remove(2)
+        pool.certify(2)
+        pool.silent = [2]
+        answer([0, 1])
+        #expect(pool.record.vm("db")?.note.hasPrefix("waits for lab3") == true)
+        rest.confirmsOff = true
+        pool.ask(.maintenance(rest), with: &decider)
+        #expect(pool.place("db") == 1)
+    }
+
+    @Test(
+        "a guest is recognised by its UUID, whatever its name",
+        arguments: [("other", "u1", 2), ("db", "u2", 1)]
+    )
+    mutating func identity(name: String, uuid: String, place: Int) {
+        pool.run(name, on: 2, by: nil)
+        pool.reports[2]?.running[0].uuid = uuid
+        answer()
+        #expect(pool.record.vm("db")?.startOrders.map(\.host) == [place])
+    }
+
+    @Test("a UUID or a written disk is not registered twice")
+    mutating func twins() {
+        let texts = [Self.wish("a", uuid: "u1"), Self.wish("b", uuid: "u2", disk: .share)].map {
+            pool.ask(.register($0), with: &decider)?.text ?? ""
+        }
+        #expect(texts[0].contains("has the uuid") && texts[1].contains("has the disk"))
+        #expect(pool.record.vms.count == 1)
+    }
+
+    @Test("the last report of a dead host gives the definition for the restart")
+    mutating func lastReport() throws {
+        run()
+        try reportDrift("live")
+        loseHost()
+        #expect(Array(pool.record.definitions.values) == ["live"])
+        #expect(pool.startOrder("db")?.cause == .hostLost)
+    }
+
+    @Test("a definition that cannot be stored keeps the VM down until the operator decides")
+    mutating func doubt() throws {
+        run()
+        try reportDrift(String(repeating: "x", count: 70_000))
+        loseHost()
+        pool.ask(.start(name: "db", host: nil), with: &decider)
+        answer()
+        #expect(pool.record.vm("db")?.note.hasPrefix("needs the operator") == true)
+        pool.ask(.start(name: "db", host: nil, isForced: true), with: &decider)
+        answer()
+        #expect(pool.place("db") != nil)
+    }
+
+    @Test("only a host with the newest firmware state gets the VM")
+    mutating func firmware() {
+        run()
+        pool.reports[0]?.hypervisor?.inspection.firmware["/vars"] = 4
+        pool.reports[1]?.hypervisor?.inspection.firmware["/vars"] = 5
+        loseHost()
+        #expect(pool.place("db") == nil)
+        pool.reports[2]?.hypervisor?.inspection.firmware["/vars"] = 5
+        pool.decide(&decider)
+        #expect(pool.place("db") == 2)
+    }
+}

@@ -1,0 +1,190 @@
+"""Cases in which a guest's data is at stake."""
+
+import hashlib
+import time
+
+from lab import Broken, Guest, disk_xml, expect, run, within
+
+
+def stale_disks(lab):
+    """After a snapshot, a block copy, a commit and a hot-plug, each VM comes back with the disks that it used."""
+    guests = snapshot, copy, commit, plug = [Guest(lab, name).start("lab3") for name in ("snap", "copy", "commit", "plug")]
+    snapshot.counts_on()
+    snapshot.snapshot()
+    print(f"  the record followed a snapshot after {snapshot.wait_until_recorded(snapshot.disk):.1f} s")
+    copy.copy_disk()
+    base = commit.disk
+    commit.snapshot()
+    commit.wait_until_recorded(commit.disk)
+    commit.virsh("blockcommit", "vdb", "--active", "--wait", "--pivot")
+    commit.disk = base
+    added = plug.new_disk()
+    plug.virsh("attach-device", "/dev/stdin", input=disk_xml(added, "vdc"))
+    plug.wait_until_recorded(added)
+    for guest in guests:
+        guest.counts_on()
+    lab.power_off("lab3")
+    for guest in guests:
+        guest.wait_until_running(besides="lab3")
+        guest.counts_on()
+    expect(str(added) in plug.virsh("domblklist"), "the hot-plugged disk is back")
+
+
+def unreported_disks(lab):
+    """A host dies before it has reported a snapshot, or during a block copy: the operator decides."""
+    snapshot, copy = Guest(lab, "snap").start("lab3"), Guest(lab, "copy").start("lab3")
+    target = copy.copy_disk(ending="")
+    within(30, "the risk is alerted", lambda: lab.alerted("machine-at-risk", target.name))
+    base, entry = snapshot.disk, snapshot.ask("definition")
+    lab.stop_manager("lab3")
+    snapshot.snapshot()
+    snapshot.counts_on()
+    content = base.read_bytes()
+    lab.power_off("lab3")
+    snapshot.says(f"needs the operator: {snapshot.disk}")
+    copy.says("needs the operator: a block job")
+    lab.refuses("overlay", "vm", "start", "snap")
+    if base.read_bytes() != content:
+        raise Broken("the base image was written")
+    head, tail = entry.split(str(base))
+    snapshot.ask("redefine", "-", input="'qcow2'".join(head.rsplit("'raw'", 1)) + str(snapshot.disk) + tail)
+    snapshot.counts_on()
+    copy.ask("start", "--force")
+    copy.counts_on()
+
+
+def edits(lab):
+    """`vm edit` and `virsh edit` wait for the next start, through a snapshot and a migration."""
+    guest = Guest(lab, "edited").start("lab1")
+    guest.wait_until_recorded("16384")
+    guest.ask("edit", env={"VISUAL": "sed -i s/16384/24576/"})
+    guest.virsh("edit", env={"VISUAL": "sed -i 's/<on_crash>destroy/<on_crash>restart/'", "PATH": "/usr/bin"})
+    guest.wait_until_recorded("<on_crash>restart")
+    guest.snapshot()
+    guest.wait_until_recorded(guest.disk)
+    lab.refuses("stop it first", "vm", "redefine", "edited", "-", input=guest.xml)
+    lab.refuses("your text is in", "vm", "edit", "edited", env={"VISUAL": "sed -i 1d", "TMPDIR": str(lab.work)})
+    guest.ask("migrate", "--host", "lab2")
+    guest.wait_until_running(besides="lab1")
+    guest.copy_disk()
+    guest.wait_until_recorded(guest.disk)
+    guest.stop()
+    # lab1 still has libvirt's own definition, with the old disk.
+    guest.ask("start", "--host", "lab1")
+    live = guest.virsh("dumpxml")
+    expect("24576" in live and "<on_crash>restart" in live and guest.entry["memoryMiB"] == 24, f"the edits apply: {live}")
+    guest.counts_on()
+    within(20, "no edit is pending", lambda: "holdfast:part" not in guest.ask("definition"))
+    expect(str(guest.disk) in guest.ask("definition"), "the old definition is not followed")
+
+
+def firmware(lab):
+    """UEFI variables and TPM state bind a VM to its host, until they are shared or the pool carries them."""
+    def uefi(name, nvram, devices=""):
+        system = ("<loader readonly='yes' type='pflash'>/usr/share/OVMF/OVMF_CODE_4M.fd</loader>"
+                  f"<nvram template='/usr/share/OVMF/OVMF_VARS_4M.fd'>{nvram}</nvram>")
+        return Guest(lab, name, devices, system, memory=128, machine="q35")
+
+    def variables():
+        return lab.root / guest.host / "state/libvirt/lib/qemu/nvram/efi.fd"
+
+    def tpm():
+        return (lab.root / guest.host / f"state/libvirt/lib/swtpm/{guest.uuid}/tpm2/tpm2-00.permall").read_bytes()
+
+    def certificate():
+        """The endorsement certificate that the TPM got when it was made."""
+        state = tpm()
+        return hashlib.sha256(state[state.index(b"swtpm-localca"):][:600]).hexdigest()
+
+    guest = uefi("efi", "/var/lib/libvirt/qemu/nvram/efi.fd", "<tpm model='tpm-crb'><backend type='emulator' version='2.0'/></tpm>")
+    # Made by hand, so libvirt deletes the TPM at its end.
+    guest.create("lab3")
+    guest.register()
+    guest.wait_until_running()
+    identity = certificate()
+    within(40, "the binding is alerted", lambda: lab.alerted("machine-at-risk", "UEFI variables or TPM"))
+    lab.refuses("efi: lab1 does not have the current", "pool", "check")
+    guest.stop()
+    guest.ask("start")
+    expect(guest.host == "lab3", "it starts where its state is")
+    shared = uefi("shared-efi", lab.shared / "vars.fd").start("lab3")
+    shared.fail_over()
+    shared.stop()
+    guest.says("does not have the current")
+    lab.heal()
+    guest.wait_until_running()
+    (lab.shared / "state").mkdir()
+    lab.holdfast("pool", "set", f"guest-state-directory={lab.shared}/state")
+    within(40, "every host has the state", lambda: lab.holdfast("pool", "check"))
+    # Stands for a boot entry: a mark in the unused end of the variable store.
+    with variables().open("r+b") as file:
+        file.seek(0x3FF00)
+        file.write(b"BOOT-ENTRY")
+    within(10, "the change is carried", lambda: b"BOOT-ENTRY" in (lab.shared / f"state/{guest.uuid}.nvram").read_bytes())
+    guest.fail_over()
+    if b"BOOT-ENTRY" not in variables().read_bytes() or certificate() != identity:
+        raise Broken("the VM came back with other UEFI variables or another TPM")
+    lab.holdfast("pool", "set", "guest-state-directory=")
+
+
+def second_copies(lab):
+    """The pool starts no second copy of what a person has started."""
+    def stays_single(guest, host):
+        for _ in range(12):
+            if len(guest.emulators()) > 1 or "is to start it" in guest.ask("ledger"):
+                raise Broken(f"{guest.name} was started a second time")
+            time.sleep(0.5)
+        expect(host is None or guest.host == host, f"{guest.name} stays on {host}")
+
+    guest = Guest(lab, "by-hand")
+    lab.stop_manager("lab3")
+    guest.create("lab3")
+    guest.name, guest.xml = "other-name", guest.xml.replace("by-hand", "other-name")
+    guest.register("--host", "lab1")
+    guest.says("waits for lab3")
+    lab.heal()
+    guest.wait_until_running()
+    guest.ask("set", "affinity=lab1")
+    guest.virsh("destroy")
+    guest.create("lab3")
+    stays_single(guest, "lab3")
+    expect("/guests/" in run("cat", f"/proc/{guest.emulators()[0]}/cgroup").stdout, "a fence would stop the new emulator")
+
+    lab.holdfast("host", "maintenance", "on", "lab2")
+    resting = Guest(lab, "on-resting-host")
+    resting.create("lab2")
+    resting.register()
+    resting.says("runs on lab2, outside the pool")
+    stays_single(resting, None)
+    lab.power_off("lab2")
+    lab.holdfast("host", "confirm-off", "lab2", "--yes")
+    resting.wait_until_running()
+    lab.holdfast("host", "maintenance", "off", "lab2")
+
+
+def identity(lab):
+    """A VM is its UUID. Names are labels, and no two VMs share a UUID or a writable disk."""
+    guest = Guest(lab, "Büro Süd und Co." + " x" * 92).start("lab1")
+    guest.ask("rename", "web")
+    guest.ask("migrate", "--host", "lab2")
+    guest.wait_until_running(besides="lab1")
+    unrelated = Guest(lab, "web")
+    unrelated.create("lab3")
+    emulator = unrelated.emulators()
+    guest.stop()
+    guest.ask("start", "--host", "lab3")
+    guest.counts_on()
+    guest.stop()
+    expect(unrelated.emulators() == emulator and not lab.alerted("machine-twice", "web"), "the namesake is left alone")
+    guest.xml = guest.xml.replace(guest.name, "renamed")
+    guest.create("lab1")
+    within(20, "the name follows", lambda: guest.entry["name"] == "renamed")
+    twin = Guest(lab, "twin")
+    lab.refuses("has the uuid", "vm", "register", "twin", "--definition", "-", input=twin.xml.replace(twin.uuid, guest.uuid))
+    lab.refuses("has the disk", "vm", "register", "twin", "--definition", "-", input=Guest(lab, "twin", disk=guest.disk).xml)
+    common = disk_xml(guest.new_disk(), "vdc", extra="<shareable/>")
+    for name in ("one", "two"):
+        Guest(lab, name, common).register("--no-start")
+
+
+CASES = [stale_disks, unreported_disks, edits, firmware, second_copies, identity]

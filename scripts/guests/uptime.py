@@ -1,0 +1,299 @@
+"""Cases in which a protected VM could stay down."""
+
+import os
+import re
+import shutil
+import subprocess
+import time
+from pathlib import Path
+
+from lab import HOSTS, Guest, expect, run, within
+
+
+def hung_manager(lab):
+    """The master's manager hangs: another host says so, becomes master, and restarts VMs."""
+    guest = Guest(lab, "db").start("lab3")
+    lab.stop_manager("lab1")
+    lab.refuses("manager of this host does not answer", "status", on="lab1")
+    lab.power_off("lab3")
+    print(f"  restarted after {guest.wait_until_running(besides='lab3'):.0f} s")
+    lab.refuses("the manager of lab1 is silent", "status")
+    within(20, "it is alerted", lambda: lab.alerted("manager-silent", "lab1"))
+    script = 'mount -t tmpfs -o ro none "$1/run/guests" && exec "$2" --config "$1/holdfast.toml"'
+    text = run("unshare", "-m", "sh", "-c", script, "-", lab.root / "lab2", lab.programs / "holdfast-manager", check=False).stdout
+    expect("EROFS" in text and "another" not in text, f"a read-only directory is named: {text}")
+
+
+def failed_starts(lab):
+    """A start that fails waits before the next, and an order leaves a host whose libvirtd hangs."""
+    bad = Guest(lab, "bad", machine="pc-q35-99.0")
+    bad.register(check=False)
+    bad.says("does not support machine type")
+    guest = Guest(lab, "good").start("lab3")
+    guest.stop()
+    daemon = lab.pid("lab3", "libvirtd")
+    guest.ask("start", "--host", "lab3", "--no-wait")
+    while guest.entry["state"] == "waiting":
+        pass
+    run("kill", "-STOP", daemon)
+    try:
+        print(f"  started elsewhere after {guest.wait_until_running(besides='lab3'):.0f} s")
+    finally:
+        run("kill", "-CONT", daemon)
+    within(30, "nothing is left on lab3", lambda: len(guest.emulators()) == 1)
+    guest.counts_on()
+    ledger = bad.ask("ledger")
+    expect(bad.entry["failures"] < 12 and "bad running" not in ledger, f"the failing start backs off: {ledger}")
+
+
+def dead_hosts_lock(lab):
+    """A dead host's disk lock is waited out. qemu-io holds it here, in place of an NFS server."""
+    guest = Guest(lab, "locked").start("lab3")
+    guest.counts_on()
+    lab.power_off("lab3")
+    holder = lab.spawn("qemu-io", "-f", "raw", guest.disk, stdin=subprocess.PIPE)
+    guest.says("still locked for lab3, which is certified dead; an NFSv4 server lets go by")
+    time.sleep(15)
+    expect(guest.entry["failures"] == 0, "no failure is counted")
+    holder.kill()
+    print(f"  it wrote {guest.counts_on():.1f} s after the lock was gone")
+
+
+def paused_guests(lab):
+    """A disk error pauses a guest until the storage is back. Sleep is ended, and a person's pause is respected."""
+    thin = lab.work / "thin"
+    thin.mkdir()
+    lab.inside("lab1", "sh", "-c", f"mount -t tmpfs -o size=4k none {thin}; truncate -s 512k {thin}/disk")
+    full = Guest(lab, "full", disk=thin / "disk")
+    full.xml = full.xml.replace("directsync", "writethrough")
+    full.register()
+    sleeper, held = Guest(lab, "sleeper").start("lab2"), Guest(lab, "held").start("lab2")
+    sleeper.counts_on()
+    held.virsh("suspend")
+    sleeper.virsh("qemu-monitor-command", "--hmp", "o/h 0x604 0x2400")
+    within(30, "the sleeper is woken", lambda: "wakeup" in sleeper.virsh("domstate", "--reason"))
+    within(60, "the disk error is alerted", lambda: lab.alerted("machine-down", "full is protected and is paused by a disk"))
+    within(30, "the pause is alerted", lambda: lab.alerted("machine-down", "held is protected and is paused by somebody"))
+    emulator = full.emulators()
+    lab.inside("lab1", "mount", "-o", "remount,size=1m", thin)
+    within(30, "it goes on", lambda: lab.alerted("machine-back", "full"))
+    expect(full.emulators() == emulator and held.entry["state"] == "paused", "neither was restarted")
+
+
+def lost_disks(lab):
+    """A host that alone has lost a guest's disk gives the guest up. Without the statefile it fences itself."""
+    lab.holdfast("pool", "set", "on-guest-storage-loss=5s")
+    folder = lab.shared / "array"
+    folder.mkdir()
+    (folder / "disk").write_bytes(bytes(512 * 1024))
+    paths = [lab.spawn("nsenter", "-m", "-t", lab.pid("lab2", program), "bindfs", "-f", "-o", "nonempty", lab.work / "disks/array",
+                       folder) for program in ("libvirtd", "holdfast-manager")]
+    time.sleep(1)
+    guest = Guest(lab, "stranded", disk=folder / "disk").start("lab2")
+    guest.counts_on()
+    boot = lab.boot_id("lab2")
+    for path in paths:
+        path.kill()
+    print(f"  path with errors: restarted after {guest.wait_until_running(besides='lab2'):.0f} s")
+    guest.counts_on()
+    expect(lab.boot_id("lab2") == boot and "only this host had lost" in guest.ask("ledger"), "lab2 stays up and says why")
+
+    cut = Guest(lab, "cut", disk="/var/lib/libvirt/images/vm-db.disk").start("lab3")
+    cut.disk = lab.root / "disks/guests/vm-db.disk"
+    cut.counts_on()
+    emulator = cut.emulators()
+    lab.control("fault", "cut-storage", *HOSTS)
+    time.sleep(35)
+    lab.heal()
+    cut.counts_on()
+    expect(cut.emulators() == emulator, "an outage of the whole array kills nothing")
+    lab.control("fault", "cut-storage", "lab3")
+    print(f"  cable pulled: restarted after {cut.wait_until_running(besides='lab3', seconds=120):.0f} s")
+    cut.counts_on()
+    lab.holdfast("pool", "set", "on-guest-storage-loss=60s")
+
+
+def definitions(lab):
+    """What cannot start is known at registration, on every host. An ISO keeps nothing down."""
+    def warns(phrase, guest):
+        text = guest.register("--no-start", check=False).stdout
+        expect(phrase in text, f"'{phrase}' in: {text}")
+
+    lab.refuses("not domain XML", "vm", "register", "text", "--memory", "64", "--definition", "-", input="hello")
+    lab.refuses("takes 16 MiB", "vm", "register", "x", "--memory", "8", "--definition", "-", input=Guest(lab, "x").xml)
+    local = lab.work / "local"
+    local.mkdir()
+    for name in ("base", "cd.iso"):
+        (local / name).write_bytes(bytes(512 * 1024))
+    for host in ("lab1", "lab2"):
+        lab.inside(host, "mount", "-t", "tmpfs", "none", local)
+    run("qemu-img", "create", "-f", "qcow2", "-F", "raw", "-b", local / "base", lab.shared / "cloud")
+    cloud = Guest(lab, "cloud", disk=lab.shared / "cloud", kind="qcow2")
+    warns(f"lab2 does not reach {local}/base", cloud)
+    lab.refuses("takes 16 MiB", "vm", "set", "cloud", "memory=8")
+    cloud.ask("start")
+    within(20, "the plan knows it", lambda: "does not reach" in lab.holdfast("pool", "status", check=False).stdout)
+    warns("does not support machine type", Guest(lab, "future", machine="pc-q35-99.0"))
+    warns("does not reach /no/kernel", Guest(lab, "kernel", system="<kernel>/no/kernel</kernel>"))
+    warns("volume none/a", Guest(lab, "volume", "<disk type='volume'><source pool='none' volume='a'/><target dev='vdc'/></disk>"))
+    huge = Guest(lab, "huge", memory=1 << 20)
+    huge.xml = huge.xml.replace("<vcpu>", "<memoryBacking><hugepages/></memoryBacking><vcpu>")
+    warns("free huge pages", huge)
+    card = "<interface type='hostdev'><source><address type='pci' bus='9' slot='0' function='1'/></source></interface>"
+    warns("of type hostdev", Guest(lab, "sr-iov", card))
+    Guest(lab, "folder", f"<filesystem><source dir='{lab.shared}'/><target dir='x'/></filesystem>").start("lab2")
+    lab.refuses("<filesystem>", "host", "maintenance", "on", "lab2")
+    drive = f"<disk type='file' device='cdrom'><source file='{local}/cd.iso'/><target dev='hdc'/></disk>"
+    installed = Guest(lab, "installed", drive)
+    installed.xml = installed.xml.replace("<vcpu>1", "<vcpu current='1'>200")
+    installed.start("lab3").fail_over()
+
+
+def large_requests(lab):
+    """An oversized request and an import that brings nothing new hold up no restart."""
+    guest = Guest(lab, "db").start("lab2")
+    large = guest.xml.replace("<vcpu>", f"<description>{os.urandom(490_000).hex()}</description><vcpu>")
+    lab.refuses("at most 65536", "vm", "register", "large", "--definition", "-", input=large)
+    backup = lab.work / "backup.json"
+    lab.holdfast("pool", "export", backup)
+    expect(backup.stat().st_mode & 0o777 == 0o600, "only root reads the export")
+    lab.stop_manager("lab3")
+    lab.holdfast("pool", "import", backup)
+    guest.fail_over()
+
+
+def new_format(lab):
+    """The statefile is formatted while VMs run. The new pool forms, and takes them over."""
+    guests = [Guest(lab, host).start(host) for host in ("lab1", "lab3")]
+    emulators = [guest.emulators() for guest in guests]
+    lab.holdfast("pool", "export", lab.work / "backup.json")
+    lab.holdfast("pool", "ha-disable", "--yes")
+    for host in HOSTS:
+        within(20, "it is disarmed", lambda: "not armed" in lab.holdfast("status", on=host, check=False).stdout)
+    lab.holdfast("statefile", "format", lab.root / "disks/statefile", *(f"--host={host}" for host in HOSTS), "--profile",
+                 lab.profile, "--key-file", lab.root / "lab1/pool.key", "--force", "--yes")
+    lab.wait_until_whole()
+    expect(not lab.vms(), "the old record is gone")
+    lab.holdfast("pool", "import", lab.work / "backup.json")
+    for guest in guests:
+        guest.wait_until_running()
+    expect([guest.emulators() for guest in guests] == emulators, "the guests were not touched")
+    guests[1].fail_over()
+
+
+def reboot(lab):
+    """At a shutdown each VM migrates, is restarted elsewhere, or waits for the boot."""
+    share = f"<filesystem><source dir='{lab.shared}'/><target dir='x'/></filesystem>"
+    mover, stuck, waiter = Guest(lab, "mover").start("lab1"), Guest(lab, "stuck", share).start("lab1"), Guest(lab, "waiter").start("lab1")
+    waiter.ask("set", "on-host-shutdown=wait")
+    waiter.counts_on()
+    units = Path(__file__).parents[2] / "systemd"
+    text = ""
+    for unit in ("evacuate", "leave"):
+        words = re.search("ExecStop=(.*)", (units / f"holdfast-{unit}.service").read_text())[1].split()
+        text += lab.holdfast(*words[1:], on="lab1").stdout
+    for phrase in ("mover migrates to", "stuck is shut down, and restarted on", "when lab1 is back", "takes at most"):
+        expect(phrase in text, f"'{phrase}' in: {text}")
+    lab.power_off("lab1")
+    for guest in (mover, stuck):
+        guest.wait_until_running(besides="lab1")
+        guest.counts_on()
+    expect(len(set(mover.records.values())) == 1, "the first was never restarted")
+    waiter.says("waits until lab1 has booted")
+    lab.heal()
+    waiter.wait_until_running()
+    expect(waiter.host == "lab1", "the last starts where it was")
+
+
+def slow_migration(lab):
+    """A migration ends at its time limit, or when the operator cancels it."""
+    noise = lab.work / "noise"
+    noise.write_bytes(os.urandom(48 << 20))
+    guest = Guest(lab, "heavy", memory=64)
+    # An image that is loaded into the guest's memory, so that there is something to send.
+    guest.xml = guest.xml.replace("</os>", f"<kernel>{linux_kernel()}</kernel><initrd>{noise}</initrd></os>").replace(">64<", ">256<")
+    guest.start("lab1")
+    time.sleep(3)
+    guest.virsh("migrate-setspeed", "1")
+    emulator = guest.emulators()
+    guest.ask("migrate")
+    within(30, "it is being sent", lambda: len(guest.emulators()) == 2)
+    guest.ask("migrate", "--cancel")
+    within(30, "it is cancelled", lambda: "operator cancelled it" in guest.ask("ledger"))
+    guest.wait_until_running()
+    lab.holdfast("pool", "set", "migration-limit=5s")
+    guest.ask("migrate")
+    within(40, "the limit ends it", lambda: "longer than migration-limit" in guest.ask("ledger"))
+    guest.wait_until_running()
+    expect(guest.emulators() == emulator, "it runs on where it was")
+    lab.holdfast("pool", "set", "migration-limit=10min")
+
+
+def readiness(lab):
+    """Later restart groups wait until a port accepts, and a program agrees."""
+    port, program, web = [Guest(lab, name) for name in ("port", "program", "web")]
+    for order, (guest, check) in enumerate([(port, "tcp:127.0.0.1:5432"), (program, f"program:{lab.work}/ready"), (web, "")]):
+        guest.register("--no-start", "--order", order)
+        guest.ask("set", f"ready={check}")
+        guest.ask("start", "--host", "lab2", "--no-wait")
+    program.says("waits until port (order 0) is ready")
+    lab.spawn("ip", "netns", "exec", f"hfl-{lab.name}-lab2", "python3", "-c",
+              "import socket, time; server = socket.create_server(('127.0.0.1', 5432)); time.sleep(60)")
+    web.says("waits until program (order 1) is ready")
+    shutil.copy("/bin/true", lab.work / "ready")
+    web.wait_until_running()
+
+
+def kernel_folder():
+    return Path(os.environ.get("HOLDFAST_LAB_CACHE", "/var/cache/holdfast-lab")) / "kernels/cloud"
+
+
+def linux_kernel():
+    return next(kernel_folder().rglob("vmlinuz*"))
+
+
+def guest_agent(lab):
+    """A Linux guest is ready when its agent answers, and is restarted when it falls silent, within a budget."""
+    root = lab.work / "initrd"
+    root.mkdir()
+    programs = ["/bin/busybox", "/usr/sbin/qemu-ga", *re.findall(r"/\S+", run("ldd", "/usr/sbin/qemu-ga").stdout)]
+    run("cp", "--parents", "-L", *programs, root)
+    modules = "virtio virtio_ring virtio_pci_legacy_dev virtio_pci_modern_dev virtio_pci virtio_console"
+    run("cp", *(path for name in modules.split() for path in kernel_folder().rglob(f"{name}.ko")), root)
+    (root / "init").write_text(f"""#!/bin/busybox sh
+        /bin/busybox --install -s /bin; mount -t devtmpfs none /dev
+        for name in {modules}; do insmod /$name.ko; done
+        sleep 2; /usr/sbin/qemu-ga -t / -p /dev/vport*p1 &
+        sleep 15; kill $!; sleep 1000""")
+    (root / "init").chmod(0o755)
+    run("sh", "-c", "find . | busybox cpio -o -H newc >../initrd.img", cwd=root)
+    guest = Guest(lab, "linux", "<channel type='unix'><target type='virtio' name='org.qemu.guest_agent.0'/></channel>",
+                  f"<kernel>{linux_kernel()}</kernel><initrd>{root}.img</initrd>", memory=192)
+    guest.register("--no-start")
+    guest.ask("set", "ready=agent", "guest-heartbeat=10s", "restart-budget=1")
+    expect("not ready yet" in guest.ask("start"), "the start waits for the agent")
+    within(60, "it is restarted", lambda: "guest agent was silent" in guest.ask("ledger"))
+    guest.says("restart-budget is used up", 180)
+
+
+def iscsi_disk(lab):
+    """A guest with its disk on a real iSCSI target writes again soon after its host's loss."""
+    guest = Guest(lab, "on-iscsi")
+    address = re.search("//(.*):", lab.migration_uri("lab1"))[1]
+    inside = ("ip", "netns", "exec", f"hfl-{lab.name}-lab1")
+    control = ("-C", os.getpid() % 30000 + 1)
+    lab.spawn(*inside, "tgtd", "-f", *control, "--iscsi", f"portal={address}:3260", stderr=subprocess.DEVNULL)
+    admin = (*inside, "tgtadm", *control, "--lld", "iscsi", "--tid", "1")
+    within(10, "tgtd answers", lambda: run(*admin, "-m", "target", "-o", "new", "-T", "iqn.2026-01.invalid:disk"))
+    run(*admin, "-m", "logicalunit", "-o", "new", "--lun", "1", "-b", guest.disk)
+    run(*admin, "-m", "target", "-o", "bind", "-I", "ALL")
+    head, tail = guest.xml.split(f"<source file='{guest.disk}'/>")
+    source = f"<source protocol='iscsi' name='iqn.2026-01.invalid:disk/1'><host name='{address}'/></source>"
+    guest.xml = "'network'".join(head.rsplit("'file'", 1)) + source + tail
+    guest.start("lab3").counts_on()
+    lab.power_off("lab3")
+    print(f"  it wrote again {guest.counts_on():.1f} s after the power loss")
+
+
+CASES = [hung_manager, failed_starts, dead_hosts_lock, paused_guests, lost_disks, definitions, large_requests, new_format,
+         reboot, slow_migration, readiness, guest_agent, iscsi_disk]
