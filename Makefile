@@ -49,6 +49,8 @@ test-all: test  ## Run the long tests as well: real servers, libvirt, real kerne
 test-libvirt:  ## Test the libvirt driver on real libvirtds with QEMU guests, also under faults (root)
 	@scripts/install-deps.sh --servers
 	scripts/quick.sh test --no-parallel --filter HypervisorLibvirtTests
+	@scripts/install-vm-deps.sh --short
+	scripts/guests/cases.py $(SCRATCH)-quick/release
 
 test-vm: build  ## Prove fencing on real kernels in virtual machines, and the units under systemd (root)
 	@scripts/install-deps.sh --servers

@@ -156,8 +156,8 @@ let package = Package(
             "Programs/holdfast",
             [
                 "AdminProtocol", "AdminSocket", "ByteFormat", "DaemonConfig", "FailoverPlanner",
-                "LinuxPlatform", "MessageAuthentication", "NodeRuntime", "PoolModel", "StatefileLayout",
-                "StatefileMedium", "StatefileTransports", argumentParser,
+                "HypervisorAPI", "LinuxPlatform", "MessageAuthentication", "NodeRuntime", "PoolModel",
+                "StatefileLayout", "StatefileMedium", "StatefileTransports", argumentParser,
             ]
         ),
         program(

@@ -15,6 +15,7 @@ packages=(
 )
 if [ "${1:-}" = --servers ]; then
     packages+=(tgt nfs-ganesha nfs-ganesha-vfs rpcbind libvirt-daemon libvirt-daemon-driver-qemu libvirt-clients qemu-system-x86)
+    packages+=(python3 bindfs qemu-utils qemu-block-extra swtpm swtpm-tools ovmf)
     shift
 fi
 swift_needed="6.2"

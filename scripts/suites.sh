@@ -6,6 +6,7 @@ libvirt_suites='HypervisorLibvirtTests'
 # These simulate or search for minutes.
 long_suites='ExplorerTests|SimulatorProofTests|SwarmScenarioTests|NeverTwiceTests|FailureTimelineTests|MoveSearchTests'
 long_suites+='|ToleranceBruteForceTests|SimulatorScenariosTests.(DeadPeer|Player|Printer)Tests'
+long_suites+='|\.(Claim|Shrink|Swarm|Matrix|SwarmSharedState|FlightRecorder|Checker)Tests'
 
 # A seed gives the same simulated run only if dictionaries keep their order.
 export SWIFT_DETERMINISTIC_HASHING=1

@@ -220,7 +220,6 @@ machine() { inside "$1" pgrep -f "^/bin/sleep 100000$2\$" | head -n 1; }
 runs_on() { [ -n "$(machine "$1" "$2")" ]; }
 # vm_state NAME: what the pool has on record.
 vm_state() { inside lab1 holdfast vm list | awk -v name="$1" '$1 == name {print $2}'; }
-is_off() { [ "$(vm_state "$1")" = off ]; }
 
 machines_run() {
     local number
@@ -233,7 +232,7 @@ machines_run() {
 
 units_are_clean() {
     local unit told
-    for unit in holdfastd holdfast-manager holdfast-leave; do
+    for unit in holdfastd holdfast-manager holdfast-leave holdfast-evacuate; do
         # The container has no manual pages.
         told=$(inside lab1 systemd-analyze verify --man=no "/usr/lib/systemd/system/$unit.service" 2>&1) || return 1
         [ -z "$told" ] || { printf '%s\n' "$told"; return 1; }
@@ -322,7 +321,7 @@ restart_taken_back() {
 # Runs last. A host that cannot leave because its manager is gone fences itself, and its VM starts elsewhere.
 leave_or_fence() {
     inside lab1 systemctl stop holdfast-manager || return 1
-    inside lab1 holdfast host leave --stop-vms --wait 5 --or-fence --by systemd-test || true
+    inside lab1 holdfast host leave --evacuate --wait 5 --or-fence --by systemd-test || true
     within 10 grep -q "event reset" "$work/lab1/log/hardware.log" || { echo "  lab1 was not fenced"; return 1; }
     within 60 runs_on lab2 1
 }
@@ -358,11 +357,19 @@ reboot_leaves() {
     local events
     events=$(inside lab1 journalctl -u holdfastd --no-pager -o cat)
     grep -qE 'lab2 incarnation [0-9]+ \(left' <<<"$events" || { grep lab2 <<<"$events" | tail -n 4; return 1; }
-    # Its VM was stopped before it left, so no host may restart the VM.
-    is_off web2 || { echo "  web2 is $(vm_state web2)"; return 1; }
-    ! runs_on lab1 2 || { echo "  web2 was restarted on lab1"; return 1; }
+    within 20 runs_on lab1 2 || { echo "  web2 is $(vm_state web2)"; return 1; }
     boot lab2
-    within 90 both_members && is_off web2
+    within 90 both_members || return 1
+    inside lab2 journalctl -u holdfast-evacuate --no-pager -o cat | grep 'web2 migrates to lab1'
+}
+
+hung_manager() {
+    local former
+    former=$(inside lab1 systemctl show -p MainPID --value holdfast-manager)
+    # An idle manager must outlive its WatchdogSec.
+    sleep 35
+    inside lab1 kill -STOP "$former" || return 1
+    within 45 inside lab1 test ! -e "/proc/$former" && within 20 runs_on lab1 1
 }
 
 was_reset() { [ -e "$work/lab2/end" ] || grep -q "event reset" "$work/lab2/log/hardware.log"; }
@@ -419,7 +426,8 @@ check "the group holdfast may look" group_may_look
 check "journalctl -x explains" catalog
 check "journal fields" journal_fields
 check "a stopped journald stops nobody" journal_stands_still
-check "systemctl reboot leaves first" reboot_leaves
+check "a manager that hangs is restarted" hung_manager
+check "systemctl reboot moves its VM and leaves" reboot_leaves
 check "nowayout: fed while the daemon is stopped" nowayout_is_fed
 check "a restart that is taken back" restart_taken_back
 check "who cannot leave is fenced" leave_or_fence

@@ -50,6 +50,7 @@ for server in iscsi nfs; do
 done
 lab_step 12 "lab: libvirt" \
     "$lab" storm --driver libvirt --hosts 2 --profile default --faults 1 --seed 1 --patience 300 --id libvirt
+lab_step 10 "lab: disks, firmware and identity of libvirt guests" scripts/guests/cases.py "$programs" stale_disks firmware identity
 if [ ! -c /dev/fuse ]; then
     skip "lab: loopback, without root" "the lab needs /dev/fuse, and this machine has none"
 elif ! scripts/without-root.sh test -x "$PWD/scripts/test.sh"; then
@@ -61,6 +62,6 @@ fi
 step 18 "every mutant is caught" scripts/mutants.sh "$scratch"
 step 17 "fencing on real kernels" scripts/test-vm.sh "$programs" --short
 
-skip "libvirt driver under faults" "it does not fit into CI's time; run 'make test-libvirt'"
+skip "libvirt driver under faults, and the other guest cases" "they do not fit into CI's time; run 'make test-libvirt'"
 skip "all trials on real kernels, and the systemd units" "they do not fit into CI's time; run 'make test-vm'"
 finish

@@ -1,6 +1,7 @@
 """Cases in which a guest's data is at stake."""
 
 import hashlib
+import shutil
 import time
 
 from lab import Broken, Guest, disk_xml, expect, run, within
@@ -76,6 +77,12 @@ def edits(lab):
     guest.counts_on()
     within(20, "no edit is pending", lambda: "holdfast:part" not in guest.ask("definition"))
     expect(str(guest.disk) in guest.ask("definition"), "the old definition is not followed")
+    guest.stop()
+    guest.disk = shutil.copy(guest.disk, guest.new_path())
+    editor = f"sed -i \"/boot.img/!s,source file=.*,source file='{guest.disk}'/>,;s/qcow2/raw/;/<backingStore /,/<.backingStore>/d\""
+    lab.virsh("lab1", "edit", guest.uuid, env={"VISUAL": editor, "PATH": "/usr/bin"})
+    guest.ask("start", "--host", "lab3")
+    guest.counts_on()
 
 
 def firmware(lab):

@@ -29,14 +29,13 @@ def failed_starts(lab):
     bad = Guest(lab, "bad", machine="pc-q35-99.0")
     bad.register(check=False)
     bad.says("does not support machine type")
-    guest = Guest(lab, "good").start("lab3")
-    guest.stop()
+    guest = Guest(lab, "good").start("lab2")
+    guest.ask("set", "affinity=lab3")
     daemon = lab.pid("lab3", "libvirtd")
-    guest.ask("start", "--host", "lab3", "--no-wait")
-    while guest.entry["state"] == "waiting":
-        pass
     run("kill", "-STOP", daemon)
     try:
+        run("kill", "-KILL", *guest.emulators())
+        guest.says("lab3 waits")
         print(f"  started elsewhere after {guest.wait_until_running(besides='lab3'):.0f} s")
     finally:
         run("kill", "-CONT", daemon)
@@ -102,7 +101,8 @@ def lost_disks(lab):
     cut.disk = lab.root / "disks/guests/vm-db.disk"
     cut.counts_on()
     emulator = cut.emulators()
-    lab.control("fault", "cut-storage", *HOSTS)
+    for host in HOSTS:
+        lab.control("fault", "cut-storage", host)
     time.sleep(35)
     lab.heal()
     cut.counts_on()
@@ -256,9 +256,11 @@ def guest_agent(lab):
     """A Linux guest is ready when its agent answers, and is restarted when it falls silent, within a budget."""
     root = lab.work / "initrd"
     root.mkdir()
-    programs = ["/bin/busybox", "/usr/sbin/qemu-ga", *re.findall(r"/\S+", run("ldd", "/usr/sbin/qemu-ga").stdout)]
+    # Only unpacked: installed, it would serve this machine's own hypervisor.
+    run("sh", "-c", "apt-get download qemu-guest-agent && dpkg -x qemu-guest-agent*.deb initrd", cwd=lab.work)
+    programs = ["/bin/busybox", *re.findall(r"/\S+", run("ldd", root / "usr/sbin/qemu-ga").stdout)]
     run("cp", "--parents", "-L", *programs, root)
-    modules = "virtio virtio_ring virtio_pci_legacy_dev virtio_pci_modern_dev virtio_pci virtio_console"
+    modules = "virtio_ring virtio virtio_pci_legacy_dev virtio_pci_modern_dev virtio_pci virtio_console"
     run("cp", *(path for name in modules.split() for path in kernel_folder().rglob(f"{name}.ko")), root)
     (root / "init").write_text(f"""#!/bin/busybox sh
         /bin/busybox --install -s /bin; mount -t devtmpfs none /dev

@@ -4,7 +4,7 @@ package struct GuestNeeds: Codable, Hashable, Sendable {
     package var cpuCount: Int?
     /// The required processor model; nil accepts any model.
     package var cpuModel: String?
-    /// The files and devices of the host that hold its disks.
+    /// The files and devices of the host that hold its disks, and its iSCSI portals as `tcp:HOST:PORT`.
     package var storages: [String] = []
     /// The bridges and networks of the hypervisor that it is on.
     package var networks: [String] = []

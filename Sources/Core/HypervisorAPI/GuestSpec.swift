@@ -15,8 +15,7 @@ package struct GuestSpec: Hashable, Sendable {
     package var uuid: String?
     /// A protected VM pauses on a disk error, unless its definition says otherwise.
     package var isProtected = false
-    /// The operator has confirmed that its disks and firmware state are the right ones.
-    package var isForced = false
+    package var overrides = StartOverrides()
     package var firmware = FirmwarePlan()
 
     /// What identifies it in calls to the driver.
@@ -34,5 +33,17 @@ package struct GuestSpec: Hashable, Sendable {
         self.definition = definition
         self.orderID = orderID
         self.incarnation = incarnation
+    }
+}
+
+/// The safeguards that an operator overrules for one start.
+package struct StartOverrides: Codable, Hashable, Sendable {
+    /// The VM runs nowhere, and the disks in its definition are the right ones.
+    package var trustsRecord: Bool
+    /// It may start with old or empty UEFI variables and TPM state.
+    package var acceptsStaleFirmware: Bool
+
+    package init(trustsRecord: Bool = false, acceptsStaleFirmware: Bool = false) {
+        (self.trustsRecord, self.acceptsStaleFirmware) = (trustsRecord, acceptsStaleFirmware)
     }
 }

@@ -16,6 +16,9 @@ package protocol GuestTracker: AnyObject {
     func track(_ vms: [TrackedVM])
     /// The results of those checks so far.
     var inspection: Inspection { get }
+    /// The definitions of VMs at rest that somebody has edited in the hypervisor, by the text that they
+    /// replace.
+    var edits: [String: LiveDefinition] { get }
     /// Whether every tracked VM has been checked.
     var hasInspectedAll: Bool { get }
     /// Resumes a guest that a disk error paused or that went to sleep, with a permit as in `start`.
@@ -45,6 +48,8 @@ package struct TrackedVM: Hashable, Sendable {
     package var definition: String
     /// A VM that should run is checked again and again, any other only once.
     package var isWantedOn: Bool
+    /// No host runs it or is about to restart it.
+    package var isAtRest = false
     package var firmware: FirmwarePlan
 
     package init(uuid: String, definition: String, isWantedOn: Bool, firmware: FirmwarePlan) {

@@ -35,6 +35,14 @@ package struct DomainDisk {
         return source["protocol"].map { "\($0)://\(server)/\(source["name"] ?? "")" }
     }
 
+    /// The portal of an iSCSI disk, as `tcp:HOST:PORT`.
+    package var portal: String? {
+        guard source["protocol"] == "iscsi", let host = tree["source"]?["host"]?.attributes else {
+            return nil
+        }
+        return "tcp:\(host["name"] ?? ""):\(host["port"] ?? "3260")"
+    }
+
     private var source: [String: String] { tree["source"]?.attributes ?? [:] }
 }
 

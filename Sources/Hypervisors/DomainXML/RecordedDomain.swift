@@ -36,6 +36,21 @@ package struct RecordedDomain {
         return new
     }
 
+    /// The result of a `virsh edit` while the VM is off; nil if it changes nothing.
+    ///
+    /// libvirt's definition may be older than the record, so a disk that it has stale is taken only if the
+    /// edit changed its source.
+    package func editing(from old: RecordedDomain, to new: RecordedDomain) -> RecordedDomain? {
+        let all = [parts, old.parts, new.parts]
+        let changed = old.differences(to: new).filter { name in
+            let sources = all.map { $0[name]?.first.flatMap { DomainDisk($0).identity } }
+            return !name.hasPrefix("devices/disk/") || sources[0] == sources[1] || sources[1] != sources[2]
+        }
+        var next = self
+        next.take(changed, from: new)
+        return next.tree == tree ? nil : replaced(by: next)
+    }
+
     /// The result of following the running domain. `edit` is a change of libvirt's own stored definition.
     package func following(_ live: RecordedDomain, edit: (from: RecordedDomain, to: RecordedDomain)? = nil)
         -> RecordedDomain

@@ -31,10 +31,11 @@ enum DiskImages {
     /// An overlay of `path` in the same folder or volume group that may hold newer data.
     ///
     /// A file that is older than its base is left over from a block commit. Devices have no such times.
-    static func overlay(of path: String) -> String? {
+    /// `rawDisks` are skipped, because their guests decide what they hold.
+    static func overlay(of path: String, besides rawDisks: Set<String>) -> String? {
         guard let base = try? FileStatus.of(path) else { return nil }
         return neighbours(of: path).first { other in
-            guard let status = try? FileStatus.of(other),
+            guard !rawDisks.contains(other), let status = try? FileStatus.of(other),
                 status.kind == .block || status.modified >= base.modified,
                 let below = backing(of: other).flatMap({ try? FileStatus.of($0) })
             else { return false }

@@ -127,7 +127,7 @@ struct DomainFiles {
 
     /// Removes the file; if it reappears after a crash, it only describes a domain that has ended.
     func remove(_ name: String) {
-        for path in [file(name).path, "\(directory)/\(name).baseline"] {
+        for path in [file(name).path, "\(directory)/\(name).baseline", "\(directory)/\(name).stored"] {
             try? FileManager.default.removeItem(atPath: path)
         }
     }

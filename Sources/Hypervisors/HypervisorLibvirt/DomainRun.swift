@@ -2,6 +2,7 @@ import HypervisorAPI
 import LibvirtClient
 import LinuxPlatform
 import PoolModel
+import Synchronization
 
 /// One domain of this host, from the order to start it until nothing of it is left.
 final class DomainRun {
@@ -79,6 +80,7 @@ final class DomainRun {
     var hadDiskErrors = false
     /// This run of the manager made it and has never asked libvirt to resume it.
     var isNeverResumed = false
+    let gate = CreationGate()
     var agent: (dueAt: MonotonicInstant, answeredAt: MonotonicInstant?, isSilent: Bool) = (
         .distantPast, nil, true
     )
@@ -125,5 +127,20 @@ final class DomainRun {
         guest.uuid = record.uuid.isEmpty ? nil : record.uuid
         if step == .running, !isStranded { (guest.pause, guest.hadDiskErrors) = (pause, hadDiskErrors) }
         return guest
+    }
+}
+
+/// Settles the race between creating a domain and giving its start up: only the first to ask succeeds.
+final class CreationGate: Sendable {
+    private let isOpen = Mutex<Bool?>(nil)
+
+    func pass() -> Bool { settle(true) }
+    func close() -> Bool { settle(false) }
+
+    private func settle(_ wish: Bool) -> Bool {
+        isOpen.withLock { isOpen in
+            isOpen = isOpen ?? wish
+            return isOpen == wish
+        }
     }
 }

@@ -21,6 +21,9 @@ final class FirmwareCarrier: Sendable {
         /// When the last complete pass began.
         var passedAt = MonotonicInstant.distantPast
         var sentences: [String] = []
+        /// When the copy under way began, until it is found to hang.
+        var copyingSince: MonotonicInstant?
+        var outdated: [String: Int] = [:]
         var isClosed = false
     }
 
@@ -39,10 +42,14 @@ final class FirmwareCarrier: Sendable {
             while !shared.withLock({ $0.isClosed }) {
                 let (begun, jobs) = (BootClock().now(), shared.withLock { $0.jobs })
                 progress = progress.filter { jobs[$0.key] != nil }
+                var hasHung = false
                 for (job, recorded) in jobs {
+                    shared.withLock { $0.copyingSince = BootClock().now() }
                     progress[job] = carry(job.file, progress[job], recorded: recorded)
+                    if shared.withLock({ $0.copyingSince.take() }) == nil { hasHung = true }
                 }
-                shared.withLock { $0.passedAt = begun }
+                shared.withLock { ($0.passedAt, $0.outdated) = (begun, [:]) }
+                if hasHung { for job in jobs.keys { progress[job]?.modified = nil } }
                 _ = waker.wait(until: begun + (jobs.isEmpty ? .seconds(60) : FirmwareCarrier.interval))
             }
         }
@@ -59,13 +66,34 @@ final class FirmwareCarrier: Sendable {
         shared.withLock { $0.jobs.isEmpty || $0.passedAt > instant }
     }
 
+    /// The serials that `outdateCopies` has given, while the pass still hangs.
+    var outdated: [String: Int] { shared.withLock { $0.outdated } }
+
+    /// True once for each copy that takes too long.
+    func beginsToHang(now: MonotonicInstant) -> Bool {
+        shared.withLock { shared in
+            guard let since = shared.copyingSince, now - since > .seconds(2) else { return false }
+            shared.copyingSince = nil
+            return true
+        }
+    }
+
+    func outdateCopies() {
+        for job in shared.withLock({ $0.jobs.keys }) {
+            let serial = job.file.outdateCopies()
+            shared.withLock { $0.outdated[job.file.path] = serial }
+        }
+    }
+
     func takeSentences() -> [String] { shared.withLock { exchange(&$0.sentences, with: []) } }
 
     private func carry(_ file: FirmwareFile, _ former: Progress?, recorded: Int) -> Progress? {
         guard let modified = try? FileStatus.of(file.path).modified, modified != former?.modified,
             let content = try? FirmwareFile.read(file.path), (try? FirmwareFile.read(file.path)) == content
         else { return former }
-        var progress = former ?? Progress(serial: max(recorded, file.bestSerial) + 1)
+        var progress =
+            former ?? Progress(serial: max(recorded, file.bestSerial, FirmwareFile.firstSerial) + 1)
+        progress.serial = max(progress.serial, file.ownSerial)
         var failure: SystemError?
         for store in file.stores {
             do throws(SystemError) { try file.copy(content, serial: progress.serial, to: store) } catch {

@@ -6,7 +6,7 @@ import LinuxPlatform
 /// Every call may block.
 ///
 /// Each run of the VM gives the file a higher *serial*. `PATH.holdfast` holds it, and a copy has it as its
-/// first line. A file without a serial counts as 1, and no file as 0 (docs/decisions/0101).
+/// first line. A file from before the first run counts by its age, and no file as 0 (docs/decisions/0101).
 struct FirmwareFile: Hashable, Sendable {
     let path: String
     let uuid: String
@@ -17,8 +17,23 @@ struct FirmwareFile: Hashable, Sendable {
     private var name: String { String(path.split(separator: "/").last ?? "") }
     private var copyName: String { uuid + (name.hasSuffix(".permall") ? "." + name : ".nvram") }
 
+    /// Above every file time in seconds.
+    static let firstSerial = 10_000_000_000
+
     /// The serial of the file that libvirt would use.
-    var ownSerial: Int { DiskImages.isMissing(path) ? 0 : FirmwareFile.serial(in: path + ".holdfast") ?? 1 }
+    var ownSerial: Int {
+        guard let status = try? FileStatus.of(path) else { return 0 }
+        return FirmwareFile.serial(in: path + ".holdfast") ?? max(1, Int(status.modified / 1_000_000_000))
+    }
+
+    /// Raises the file's serial, because it may have changes that no copy has.
+    ///
+    /// Returns the new serial.
+    @discardableResult
+    func outdateCopies() -> Int {
+        if ownSerial > 0 { try? stamp(max(ownSerial, FirmwareFile.firstSerial) + 1) }
+        return ownSerial
+    }
 
     /// The serial of the newest state that this host reaches.
     var bestSerial: Int { max(ownSerial, newestCopy?.serial ?? 0) }

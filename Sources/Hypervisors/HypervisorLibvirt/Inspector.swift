@@ -14,6 +14,8 @@ final class Inspector: Sendable {
         var unchecked: Set<String> = []
         var files: [String: [String]] = [:]
         var inspection = Inspection()
+        var rawDisks: [String: [String]] = [:]
+        var edits: [String: LiveDefinition] = [:]
         var isClosed = false
     }
 
@@ -40,6 +42,8 @@ final class Inspector: Sendable {
     }
 
     var inspection: Inspection { shared.withLock { $0.inspection } }
+    var edits: [String: LiveDefinition] { shared.withLock { $0.edits } }
+    var rawDisks: Set<String> { shared.withLock { Set($0.rawDisks.values.joined()) } }
     var hasInspectedAll: Bool { shared.withLock { $0.unchecked.isEmpty } }
     func plan(of uuid: String) -> FirmwarePlan? { shared.withLock { $0.vms[uuid]?.firmware } }
     func close() { shared.withLock { $0.isClosed = true } }
@@ -51,7 +55,9 @@ final class Inspector: Sendable {
                 shared.due[vm.uuid] = .distantPast
                 shared.unchecked.insert(vm.uuid)
             }
+            shared.edits = shared.edits.filter { text, _ in vms.contains { $0.definition == text } }
             for uuid in former.keys where shared.vms[uuid] == nil {
+                shared.rawDisks[uuid] = nil
                 (shared.due[uuid], shared.inspection.obstacles[uuid]) = (nil, nil)
                 shared.unchecked.remove(uuid)
                 for path in shared.files.removeValue(forKey: uuid) ?? [] {
@@ -80,6 +86,21 @@ final class Inspector: Sendable {
         }
     }
 
+    /// Compares libvirt's definition of a domain that does not run here with the one seen before.
+    private func edit(of vm: TrackedVM, _ connection: LibvirtConnection) -> LiveDefinition? {
+        guard let stored = try? connection.text(of: vm.uuid, .stored) else { return nil }
+        let name = vm.uuid + ".stored"
+        let before = (try? SmallFile.read(ownStore + "/" + name)).map { String(decoding: $0, as: UTF8.self) }
+        guard before != stored else { return nil }
+        if vm.isAtRest, let old = RecordedDomain(text: before), let new = RecordedDomain(text: stored),
+            let edited = RecordedDomain(text: vm.definition)?.editing(from: old, to: new)
+        {
+            return LiveDefinition(edited.text)
+        }
+        try? WholeFile.write([Array(stored.utf8)], as: name, in: ownStore)
+        return nil
+    }
+
     private func inspect(_ vm: TrackedVM, _ connection: LibvirtConnection) {
         let domain = try? DomainXML(vm.definition)
         let runsHere = watch.sight?.domain(vm.uuid) != nil
@@ -88,11 +109,14 @@ final class Inspector: Sendable {
         }
         let serials =
             domain?.firmwareFiles(vm.firmware, ownStore: ownStore).map { ($0.path, $0.bestSerial) } ?? []
+        let edit = runsHere ? nil : edit(of: vm, connection)
         let isFit = obstacle == nil && serials.allSatisfy { $1 >= vm.firmware.serials[$0] ?? 0 }
         let next =
             BootClock().now() + (isFit || !vm.isWantedOn ? Inspector.interval : Inspector.retryInterval)
         shared.withLock { shared in
             guard shared.vms[vm.uuid] == vm else { return }
+            shared.edits[vm.definition] = edit
+            shared.rawDisks[vm.uuid] = domain?.disks.filter { $0.format == "raw" }.compactMap(\.path)
             shared.inspection.obstacles[vm.uuid] = obstacle.map { String($0.prefix(300)) }
             for path in shared.files.updateValue(serials.map(\.0), forKey: vm.uuid) ?? [] {
                 shared.inspection.firmware[path] = nil

@@ -79,14 +79,18 @@ extension LibvirtDriver {
         _ = watch.takeEnding(definition.uuid)
         (run.isAwaited, run.isNeverResumed) = (true, true)
         runs[definition.uuid] = run
-        let (answers, watch) = (answers, watch)
+        let (answers, watch, gate, rawDisks) = (answers, watch, run.gate, inspector.rawDisks)
         let firmware = definition.firmwareFiles(order.firmware, ownStore: settings.directory)
         desk.add {
             let result = Result { () throws(HypervisorError) in
                 let xml = try StartChecks(domain: definition, connection: connection).prepare(
                     order,
-                    firmware: firmware
+                    firmware: firmware,
+                    rawDisks: rawDisks
                 )
+                guard connection.isAlive, gate.pass() else {
+                    throw .failed(name: order.name, reason: "libvirt or the storage did not answer in time")
+                }
                 do throws(LibvirtError) { return try connection.createPaused(xml) } catch {
                     throw error.atStart(of: order.name)
                 }

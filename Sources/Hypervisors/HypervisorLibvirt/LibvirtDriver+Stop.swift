@@ -95,6 +95,10 @@ extension LibvirtDriver {
 
     /// Nothing of it is left: libvirt does not list it, and its emulator has ended.
     func isGone(_ run: DomainRun, _ sight: Sight?) -> Bool {
+        // The death of an emulator that this driver has killed needs no word from libvirt.
+        if run.wasStopped, run.step == .running, run.record.process?.isRunning == false, trouble != nil {
+            return emulator.process(of: run.record.name)?.isRunning != true
+        }
         guard !run.isAwaited, let sight, sight.begun > run.changedAt else { return false }
         // One that is expected may not have come yet.
         if run.step == .incoming, !run.isMade, !run.wasStopped { return false }

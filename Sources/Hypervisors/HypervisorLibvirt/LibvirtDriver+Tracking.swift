@@ -47,7 +47,13 @@ extension LibvirtDriver: GuestTracker {
     }
 
     package func track(_ vms: [TrackedVM]) { inspector.track(vms) }
-    package var inspection: Inspection { inspector.inspection }
+    package var edits: [String: LiveDefinition] { inspector.edits }
+    package var inspection: Inspection {
+        var inspection = inspector.inspection
+        // What hangs the carrier may hang the inspector too.
+        inspection.firmware.merge(carrier.outdated, uniquingKeysWith: max)
+        return inspection
+    }
     package var hasInspectedAll: Bool { inspector.hasInspectedAll }
 
     package func unpause(_ uuid: String, permit: () throws(StartRefusal) -> MonotonicInstant)
@@ -115,6 +121,7 @@ extension LibvirtDriver: GuestTracker {
             }
         }
         carrier.set(jobs)
+        if carrier.beginsToHang(now: now) { sideDesk.add { [carrier] in carrier.outdateCopies() } }
         lives = lives.filter { now - $0.value.askedAt < .seconds(60) }
     }
 }

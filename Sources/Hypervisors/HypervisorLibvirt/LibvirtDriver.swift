@@ -156,6 +156,14 @@ package final class LibvirtDriver: HypervisorDriver {
         let run = DomainRun(record, steps[record.phase] ?? .released, now: clock.now())
         if record.phase == .incoming { run.address = address.migrationURI }
         runs[record.uuid] = run
+        if record.phase == .running, record.process?.isRunning == false {
+            // It ended while no manager copied its firmware state.
+            let text =
+                LiveDomain(uuid: record.uuid, directory: settings.directory, now: clock.now()).baseline ?? ""
+            for file in (try? DomainXML(text))?.firmwareFiles(FirmwarePlan(), ownStore: settings.directory)
+                ?? []
+            { file.outdateCopies() }
+        }
         if name != record.uuid, (try? files.write(record)) != nil { files.remove(name) }
         return "'\(record.name)' may still run as domain \(record.uuid), order \(record.orderID)"
     }
@@ -167,10 +175,10 @@ package final class LibvirtDriver: HypervisorDriver {
         runs.values.filter { !isAbandoned($0) }.map(\.guest).sorted { $0.name < $1.name }
     }
 
-    /// A start that was given up and has no emulator never runs, so its order need not wait for libvirt.
+    /// A start that was given up before libvirt got it opens no disk, so its order need not wait for libvirt.
     private func isAbandoned(_ run: DomainRun) -> Bool {
         run.isNeverResumed && (run.isCondemned || run.wasStopped) && (run.isAwaited || trouble != nil)
-            && (run.record.process ?? emulator.process(of: run.record.name))?.isRunning != true
+            && run.gate.close()
     }
 
     /// The guests that are gone since the last call.
@@ -178,7 +186,8 @@ package final class LibvirtDriver: HypervisorDriver {
         takeAnswers()
         let now = clock.now()
         let sight = watch.sight
-        findUnmanaged(sight, now)
+        if sight?.begun != listedAt { findUnmanaged(sight, now) }
+        watch.takeDefined().forEach(inspector.checkAgain)
         followDefinitions(sight, now)
         listedAt = sight?.begun ?? listedAt
         var ends: [GuestEnd] = []
@@ -191,6 +200,7 @@ package final class LibvirtDriver: HypervisorDriver {
             guard isToldOrLate(run, now) else { continue }
             runs[id] = nil
             if !run.isUnmanaged { files.remove(id) }
+            inspector.checkAgain(id)
             if let end = ending(of: run, now) { ends.append(end) }
         }
         return ends

@@ -34,6 +34,7 @@ final class LibvirtWatch: Sendable {
         var capabilities = HostCapabilities()
         var isClosed = false
         var diskErrors: Set<String> = []
+        var defined: Set<String> = []
         var isListWanted = false
     }
     private let uri: String
@@ -86,6 +87,9 @@ final class LibvirtWatch: Sendable {
 
     /// How a domain ended, if libvirt has said so.
     func ending(of uuid: String) -> DomainEnding.How? { shared.withLock { $0.endings[uuid] } }
+
+    /// The domains that somebody has defined since the last call.
+    func takeDefined() -> Set<String> { shared.withLock { exchange(&$0.defined, with: []) } }
 
     func hadDiskErrors(_ uuid: String) -> Bool { shared.withLock { $0.diskErrors.contains(uuid) } }
 
@@ -162,6 +166,9 @@ final class LibvirtWatch: Sendable {
         case .diskError(let uuid):
             guard shared.withLock({ $0.diskErrors.insert(uuid).inserted }) else { return }
         case .changed: break
+        case .defined(let uuid):
+            shared.withLock { _ = $0.defined.insert(uuid) }
+            changed()
         }
         look()
     }

@@ -17,7 +17,7 @@ final class LiveDomain {
     private(set) var state: DomainXML?
     private var texts: DomainTexts?
     /// libvirt's stored definition when the record last agreed; a difference from it is a `virsh edit`.
-    private var baseline: String?
+    private(set) var baseline: String?
     private var answer: (recorded: String, definition: LiveDefinition)?
     private let directory: String
     private let fileName: String
@@ -40,17 +40,18 @@ final class LiveDomain {
 
     func definition(recorded: String) -> LiveDefinition? {
         if let answer, answer.recorded == recorded { return answer.definition }
-        func read(_ text: String?) -> RecordedDomain? {
-            text.flatMap { try? RecordedDomain(XMLTree(parsing: $0)) }
+        guard let texts, let former = RecordedDomain(text: recorded),
+            let live = RecordedDomain(text: texts.live)
+        else { return nil }
+        let edit = RecordedDomain(text: texts.stored).flatMap { stored in
+            RecordedDomain(text: baseline).map { (from: $0, to: stored) }
         }
-        guard let texts, let former = read(recorded), let live = read(texts.live) else { return nil }
-        let edit = read(texts.stored).flatMap { stored in read(baseline).map { (from: $0, to: stored) } }
         let text = former.following(live, edit: edit).text
         var definition = LiveDefinition()
         if text == recorded {
             keep(texts.stored ?? texts.live)
         } else {
-            (definition.text, definition.needs) = (text, try? DomainXML(text).needs)
+            definition = LiveDefinition(text)
         }
         for disk in state?.disks ?? [] {
             guard let mirror = disk.tree["mirror"] else { continue }
@@ -74,15 +75,30 @@ extension DomainXML {
         var needs = GuestNeeds()
         (needs.uuid, needs.memoryMiB, needs.overheadMiB) = (uuid, memoryMiB, overheadMiB)
         (needs.cpuCount, needs.cpuModel, needs.storages, needs.networks) = (
-            cpuCount, cpuModel, storages, networks
+            cpuCount, cpuModel, storages + disks.filter { !$0.isOptional }.compactMap(\.portal), networks
         )
         needs.migrationBlocker = ties.first.map { "it has a \($0)" }
         needs.firmware = firmware.isEmpty ? nil : firmware
         needs.disks = disks.reduce(into: [:]) { uses, disk in
+            for base in disk.chain.dropFirst() { uses[base] = .read }
             if let identity = disk.identity {
                 uses[identity] = !disk.isWritable ? .read : disk.isShareable ? .share : .write
             }
         }
         return needs
+    }
+}
+
+extension LiveDefinition {
+    init(_ text: String) {
+        self.init()
+        (self.text, needs) = (text, try? DomainXML(text).needs)
+    }
+}
+
+extension RecordedDomain {
+    init?(text: String?) {
+        guard let tree = text.flatMap({ try? XMLTree(parsing: $0) }) else { return nil }
+        self.init(tree)
     }
 }

@@ -22,6 +22,7 @@ struct StartChecks {
         }
         if let path = paths.first(where: DiskImages.isMissing) { return "does not reach \(path)" }
         guard !runsHere else { return nil }
+        if let firmwareRival { return firmwareRival }
         if let size = domain.hugePageMiB, case let free = StartChecks.freeHugeMiB(size),
             free < domain.memoryMiB
         {
@@ -37,19 +38,27 @@ struct StartChecks {
     }
 
     /// Puts the firmware state in place, makes sure that the disks are current, and returns the XML to start.
-    func prepare(_ order: GuestSpec, firmware: [FirmwareFile]) throws(HypervisorError) -> String {
-        for disk in domain.disks where disk.isWritable && !order.isForced {
-            guard let path = try? path(of: disk), let overlay = DiskImages.overlay(of: path) else { continue }
+    func prepare(_ order: GuestSpec, firmware: [FirmwareFile], rawDisks: Set<String>) throws(HypervisorError)
+        -> String
+    {
+        for disk in domain.disks where disk.isWritable && !order.overrides.trustsRecord {
+            guard let path = try? path(of: disk),
+                let overlay = DiskImages.overlay(of: path, besides: rawDisks)
+            else { continue }
             throw .doubted(
                 name: order.name,
                 reason: "\(overlay) is an overlay of its disk \(path), and may hold newer data"
             )
         }
+        if let firmwareRival { throw .failed(name: order.name, reason: "this host \(firmwareRival)") }
         for file in firmware {
             do throws(SystemError) { try file.restore() } catch {
                 throw .failed(name: order.name, reason: "its firmware state cannot be restored: \(error)")
             }
-            guard order.isForced || file.ownSerial >= order.firmware.serials[file.path] ?? 0 else {
+            guard
+                order.overrides.acceptsStaleFirmware
+                    || file.ownSerial >= order.firmware.serials[file.path] ?? 0
+            else {
                 throw .failed(name: order.name, reason: "this host does not have the current \(file.path)")
             }
         }
@@ -65,6 +74,18 @@ struct StartChecks {
             }
         }
         return tree.document
+    }
+
+    /// libvirt names the file of UEFI variables after the domain, so a namesake can have the same one.
+    private var firmwareRival: String? {
+        guard !domain.firmware.isEmpty else { return nil }
+        for uuid in (try? connection.allUUIDs()) ?? [] where uuid != domain.uuid {
+            guard let other = try? DomainXML(connection.text(of: uuid, .state)),
+                let path = other.firmware.first(where: domain.firmware.contains)
+            else { continue }
+            return "has another domain, '\(other.name)', that uses \(path)"
+        }
+        return nil
     }
 
     /// libvirt refuses a name that another domain has, and another name for a UUID that it knows.

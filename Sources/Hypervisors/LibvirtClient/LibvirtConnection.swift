@@ -85,6 +85,11 @@ import HypervisorAPI
         }
     }
 
+    /// Those of all domains, running or not.
+    package func allUUIDs() throws(LibvirtError) -> [String] {
+        try unsafe list(0) { unsafe LibvirtConnection.uuid(of: $0) }
+    }
+
     private func list<Item>(_ flags: UInt32, _ take: (OpaquePointer) -> Item?) throws(LibvirtError) -> [Item]
     {
         var found: UnsafeMutablePointer<virDomainPtr?>?

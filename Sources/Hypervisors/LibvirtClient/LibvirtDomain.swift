@@ -95,5 +95,7 @@ package enum DomainEvent: Sendable {
     case ended(DomainEnding)
     /// The guest was given an I/O error, instead of being paused.
     case diskError(uuid: String)
+    /// Somebody has defined or edited it.
+    case defined(uuid: String)
     case changed
 }

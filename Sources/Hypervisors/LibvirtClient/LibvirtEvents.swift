@@ -55,6 +55,7 @@ final class DomainListener: Sendable {
         case Int(VIR_DOMAIN_EVENT_STOPPED.rawValue):
             listener.changed(.ended(DomainEnding(uuid: uuid, how: DomainEnding.how(detail: detail))))
         case Int(HF_LIBVIRT_DISK_ERROR): listener.changed(.diskError(uuid: uuid))
+        case Int(VIR_DOMAIN_EVENT_DEFINED.rawValue): listener.changed(.defined(uuid: uuid))
         default: listener.changed(.changed)
         }
         return 0

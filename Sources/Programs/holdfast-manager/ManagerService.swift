@@ -138,7 +138,7 @@ final class ManagerService {
             unstartedStore = store
             let shared = ManagerSharedState(host: settings.host.name, waker: waker)
             let probe = try StatefileProbe(source: settings.statefile.source, keys: keys)
-            let loop = makeLoop(store, try StorageProbe(), probe, shared, try makeDriver(waker))
+            let loop = makeLoop(store, StorageProbe(), probe, shared, try makeDriver(waker))
             try loop.begin()
             let monitor = try startMonitor(shared)
             try serve(shared, monitor.0, monitor.1, trouble, waker)

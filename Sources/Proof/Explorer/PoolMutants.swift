@@ -1,5 +1,3 @@
-import PoolModel
-
 #if HOLDFAST_MUTANTS
     import LivesetEngine
     package import PoolModel

@@ -1,82 +1,110 @@
-package import LinuxPlatform
+import AdminProtocol
+import LinuxPlatform
 package import ManagerCore
 package import PoolModel
 import Synchronization
 
-/// Checks that the files and devices for the VMs' disks exist and can be read.
+/// Checks that the files, devices and portals for the VMs' disks exist and answer.
 ///
-/// It has its own thread, because a dead server can block a call indefinitely.
+/// A dead server can block a call indefinitely, so each mount, device and portal is checked on its own
+/// thread.
 package final class StorageProbe: Sendable {
-    private struct SharedState {
-        var wanted: Set<String> = []
-        var missing = MissingStorages()
-        /// The path being checked, and since when.
-        var current: (path: String, since: MonotonicInstant)?
+    /// Paths that fail together.
+    private struct Group {
+        var paths: Set<String> = []
+        /// The error of each path that has one.
+        var errors: [String: String] = [:]
+        var dueAt = MonotonicInstant.distantPast
+        /// When the call under way began.
+        var busySince: MonotonicInstant?
     }
-    private let shared = Mutex(SharedState())
-    private let waker: Waker
+
+    private let wanted = Mutex<Set<String>>([])
+    private let groups = Mutex<[String: Group]>([:])
 
     /// How often each path is checked.
     private static let interval = TimeSpan.seconds(10)
-    /// Storage that does not answer within this time counts as missing.
+    /// The same after an error.
+    ///
+    /// The end of an outage must be seen before any host acts on it.
+    private static let retryInterval = TimeSpan.seconds(2)
+    /// Storage that does not answer within this time counts as failing.
     private static let patience = TimeSpan.seconds(10)
 
-    /// Starts its thread, which lives as long as the process.
-    package init() throws(SystemError) {
-        waker = try Waker()
-        _ = try PlatformThread.start(name: "hf-storages") { [self] in
-            while true {
-                look()
-                // The end of an outage must be seen before any host acts on it.
-                let pause = shared.withLock { $0.missing.all.isEmpty } ? StorageProbe.interval : .seconds(2)
-                _ = waker.wait(until: BootClock().now() + pause)
-            }
-        }
-    }
+    private let threads = Mutex<[String: PlatformThread]>([:])
 
-    /// Which of the `wanted` paths are not there.
+    package init() {}
+
+    /// Which of `paths` cannot be used.
     ///
-    /// A path that was not checked yet counts as present. Does not block.
-    package func missing(of wanted: Set<String>, now: MonotonicInstant) -> MissingStorages {
-        let (isNew, missing) = shared.withLock { shared in
-            let isNew = shared.wanted != wanted
-            shared.wanted = wanted
-            shared.missing.all.formIntersection(wanted)
-            shared.missing.failing.formIntersection(wanted)
-            var missing = shared.missing
-            if let current = shared.current, now - current.since > StorageProbe.patience {
-                // Other paths in the same folder are on the same server.
-                let folder = StorageProbe.folder(of: current.path)
-                missing.failing.formUnion(wanted.filter { StorageProbe.folder(of: $0) == folder })
-                missing.all.formUnion(missing.failing)
+    /// One that was not checked yet counts as present. Does not block.
+    package func missing(of paths: Set<String>, now: MonotonicInstant) -> MissingStorages {
+        if wanted.withLock({ exchange(&$0, with: paths) }) != paths { regroup(paths) }
+        var missing = MissingStorages()
+        for (name, group) in groups.withLock({ $0 }) {
+            for (path, error) in group.errors where group.paths.contains(path) {
+                missing.all.insert(path)
+                if error != "ENOENT" { missing.failing.insert(path) }
             }
-            return (isNew, missing)
+            if let since = group.busySince {
+                if now - since > StorageProbe.patience { missing.failing.formUnion(group.paths) }
+            } else if now >= group.dueAt, !group.paths.isEmpty {
+                begin(name, group.paths, now)
+            }
         }
-        if isNew { waker.wake() }
+        missing.all.formUnion(missing.failing)
         return missing
     }
 
-    private func look() {
-        let clock = BootClock()
-        for path in shared.withLock({ $0.wanted }).sorted() {
-            let since = clock.now()
-            shared.withLock { $0.current = (path, since) }
-            let error = StorageProbe.error(of: path)
-            shared.withLock { shared in
-                shared.current = nil
-                shared.missing.all.remove(path)
-                shared.missing.failing.remove(path)
-                guard let error else { return }
-                shared.missing.all.insert(path)
-                if error != "ENOENT" { shared.missing.failing.insert(path) }
+    private func regroup(_ paths: Set<String>) {
+        let table = String(
+            decoding: (try? SmallFile.read("/proc/self/mounts", limit: 1 << 20)) ?? [],
+            as: UTF8.self
+        )
+        let mounts = table.split(separator: "\n").compactMap { $0.split(separator: " ").dropFirst().first }
+            .map { $0 + "/" }
+        let sorted = Dictionary(grouping: paths) { path in
+            guard path.hasPrefix("/"), !path.hasPrefix("/dev/") else { return path }
+            return String(mounts.filter { path.hasPrefix($0) }.max { $0.count < $1.count } ?? "/")
+        }
+        groups.withLock { groups in
+            for name in Set(groups.keys).union(sorted.keys) {
+                groups[name, default: Group()].paths = Set(sorted[name] ?? [])
+            }
+            for name in sorted.keys { groups[name]?.dueAt = .distantPast }
+        }
+    }
+
+    private func begin(_ name: String, _ paths: Set<String>, _ now: MonotonicInstant) {
+        groups.withLock { $0[name]?.busySince = now }
+        let thread = try? PlatformThread.start(name: "hf-storages") { [self] in
+            var errors: [String: String] = [:]
+            for path in paths {
+                errors[path] = StorageProbe.error(of: path)
+                groups.withLock { $0[name]?.busySince = BootClock().now() }
+            }
+            groups.withLock { [errors] groups in
+                let present = groups[name]?.paths ?? []
+                let pause = errors.isEmpty ? StorageProbe.interval : StorageProbe.retryInterval
+                groups[name] = Group(
+                    paths: present,
+                    errors: errors,
+                    dueAt: present == paths ? now + pause : now
+                )
             }
         }
+        if thread == nil { groups.withLock { $0[name]?.busySince = nil } }
+        // The group's former thread has done its last step.
+        threads.withLock { exchange(&$0[name], with: thread) }?.join()
     }
 
     /// Reads the first block past the cache.
     ///
     /// Errors that say nothing about the storage do not count.
     private static func error(of path: String) -> String? {
+        if case .tcp(let host, let port) = ReadinessCheck(path) {
+            return TCPPort.accepts(host, port) ? nil : "ETIMEDOUT"
+        }
         do throws(SystemError) {
             _ = try Descriptor.open(path, [.read, .direct, .nonblocking]).read(4096, at: 0, path: path)
             return nil
@@ -87,7 +115,4 @@ package final class StorageProbe: Sendable {
         }
     }
 
-    private static func folder(of path: String) -> Substring {
-        path.lastIndex(of: "/").map { path[..<$0] } ?? ""
-    }
 }

@@ -99,7 +99,7 @@ struct RealityTests {
         pool.ask(.start(name: "db", host: nil), with: &decider)
         answer()
         #expect(pool.record.vm("db")?.note.hasPrefix("needs the operator") == true)
-        pool.ask(.start(name: "db", host: nil, isForced: true), with: &decider)
+        pool.ask(.start(name: "db", host: nil, overrides: StartOverrides(trustsRecord: true)), with: &decider)
         answer()
         #expect(pool.place("db") != nil)
     }
@@ -110,6 +110,8 @@ struct RealityTests {
         pool.reports[0]?.hypervisor?.inspection.firmware["/vars"] = 4
         pool.reports[1]?.hypervisor?.inspection.firmware["/vars"] = 5
         loseHost()
+        pool.ask(.start(name: "db", host: nil, overrides: StartOverrides(trustsRecord: true)), with: &decider)
+        answer()
         #expect(pool.place("db") == nil)
         pool.reports[2]?.hypervisor?.inspection.firmware["/vars"] = 5
         pool.decide(&decider)

@@ -49,7 +49,7 @@ struct SupervisionTests {
         #expect(steps(0, 100) == "--")
         seen.hasRefuge = true
         #expect(steps(101, 160, 161, 162) == "--k-")
-        #expect([181, 182].map { supervisor.overdue(now: time($0)).count } == [0, 1])
+        #expect([191, 192].map { supervisor.overdue(now: time($0)).count } == [0, 1])
     }
 
     @Test mutating func anAgentIsMissedOnlyAfterItsFirstAnswerAndWithinTheBudget() {

@@ -1,3 +1,5 @@
+package import HypervisorAPI
+
 // The commands of `<run-directory>/manager.sock`; same framing as the daemon's socket.
 
 /// The outcome of an operator's request so far.
@@ -115,8 +117,7 @@ package struct VMStartCommand: AdminCommand {
     package var vm: String
     /// The host to run it on, by name; nil for the emptiest.
     package var host: String?
-    /// The operator confirms that it runs nowhere, and that its disks and firmware state are right.
-    package var force: Bool?
+    package var overrides: StartOverrides?
     /// The operator, for the ledger.
     package var by: String?
 

@@ -42,7 +42,7 @@ struct GuestSupervisor {
 
     private static let unpauseInterval = TimeSpan.seconds(2)
     /// How long a guest that was killed for its lost disk may take to be proved gone.
-    static let proofLimit = TimeSpan.seconds(20)
+    static let proofLimit = TimeSpan.seconds(30)
 
     func awaitsReadiness(_ vm: VMEntry, _ order: StartOrder) -> Bool {
         states[order.orderID]?.awaitsReadiness

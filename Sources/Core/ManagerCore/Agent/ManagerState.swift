@@ -176,7 +176,11 @@ package struct ManagerState: Sendable {
 
     /// The newest record in any area, as far as it was read.
     package var newestRecord: PoolRecord? {
-        payloads.values.compactMap(\.master).max { $0.version < $1.version }
+        // A manager of an earlier version drops the fields that it does not know from its copy.
+        func rank(_ payload: RecordPayload) -> (RecordVersion, Int) {
+            (payload.master?.version ?? .zero, payload.report.hypervisor == nil ? 0 : 1)
+        }
+        return payloads.values.lazy.filter { $0.master != nil }.max { rank($0) < rank($1) }?.master
     }
 
     /// Queues an operator's request; false if the queue is full.

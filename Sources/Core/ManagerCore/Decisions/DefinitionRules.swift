@@ -68,6 +68,13 @@ enum DefinitionRules {
                 "the VM '\(other.name)' has the disk \(disk) already, and two users would destroy it; use another"
                 + " disk, or mark it <shareable/> in both"
         }
+        for path in needs.firmware ?? [] {
+            guard let other = others.first(where: { $0.needs?.firmware?.contains(path) == true }) else {
+                continue
+            }
+            return
+                "the VM '\(other.name)' keeps its UEFI variables in \(path) already; name another file in <nvram>"
+        }
         return nil
     }
 

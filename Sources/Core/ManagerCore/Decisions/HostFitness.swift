@@ -70,7 +70,7 @@ struct HostFitness {
     }
 
     func firmwareObjection(_ vm: VMEntry, on host: Int) -> String? {
-        guard vm.isStartForced != true else { return nil }
+        guard vm.overrides?.acceptsStaleFirmware != true else { return nil }
         let stale = vm.needs?.firmware?.first {
             (inspections[host]?.firmware[$0] ?? 0) < (vm.firmwareSerials?[$0] ?? 0)
         }

@@ -60,8 +60,6 @@ extension PoolRecord {
             )
         case .found(let vm, let startOrder):
             update(vm) { ($0.startOrders, $0.search) = ($0.startOrders + [startOrder], nil) }
-            // The order may come from a former generation of the pool. Its number must not be given again.
-            nextOrderID = max(nextOrderID, startOrder.orderID.number + 1)
             ledger.add(
                 .found,
                 vm: vm,
@@ -147,7 +145,7 @@ extension PoolRecord {
             guard let index = entry.startOrders.firstIndex(where: { $0.orderID == orderID }) else { return }
             entry.startOrders[index].isRunning = true
             entry.startOrders[index].arrival = nil
-            entry.isStartForced = nil
+            entry.overrides = nil
             host = entry.startOrders[index].host
             if entry.moveTo?.host == host { entry.moveTo = nil }
         }

@@ -8,6 +8,12 @@ extension RecordTransaction {
     /// The last report of a dead host counts too.
     mutating func followDefinitions() {
         for (host, report) in input.reports.sorted(by: { $0.key < $1.key }) {
+            for edit in report.hypervisor?.edits ?? [] {
+                guard let vm = edit.needs?.uuid.flatMap(record.vm(uuid:)), vm.isAtRest,
+                    edit.basedOn == vm.definitionHash
+                else { continue }
+                if let doubt = follow(edit, for: vm) { amend(vm.name) { $0.doubt = doubt } }
+            }
             for drift in report.hypervisor?.drifts ?? [] {
                 let owner = record.vms.first {
                     $0.startOrders.first.map { $0.orderID == drift.orderID && $0.host == host } == true
@@ -24,6 +30,9 @@ extension RecordTransaction {
     /// Applies a live definition; returns why that is impossible.
     private mutating func follow(_ live: NewDefinition, for vm: VMEntry) -> String? {
         guard record.definitions[vm.definitionHash] != live.text else { return nil }
+        guard vm.uuid == nil || vm.uuid == live.needs?.uuid else {
+            return "its host reports another VM's definition"
+        }
         // Its host reports again once it has read the newer definition.
         guard live.basedOn == vm.definitionHash else {
             return live.needs?.storages == vm.needs?.storages
@@ -70,12 +79,17 @@ extension RecordTransaction {
         {
             return "waits until \(name(host)) has booted"
         }
+        // A disk can be attached by hand after the registration.
+        if vm.uuid != nil, vm.overrides?.trustsRecord != true {
+            let others = record.vms.filter { !$0.startOrders.isEmpty || $0.isWantedOn && $0.name < vm.name }
+            if let clash = DefinitionRules.clash(vm.needs, with: others) { return "is not started: \(clash)" }
+        }
         guard let search = vm.search, let since = vm.checkedFrom else { return nil }
         var awaited: [String] = []
         for host in input.liveset.hosts.indices where mayBeOn(host) {
             let report = input.reports[host]
             let answers = report != nil && !input.silent.contains(host) && report?.hypervisor?.isDown != true
-            guard answers || search == .everyHost && vm.isStartForced != true else { continue }
+            guard answers || search == .everyHost && vm.overrides?.trustsRecord != true else { continue }
             if report?.guest(of: vm) != nil {
                 return "runs on \(name(host)), outside the pool; no second copy is started"
             }

@@ -7,12 +7,12 @@ extension PoolRecord {
         switch request.kind {
         case .register(let wish): register(wish)
         case .set(let settings): set(settings)
-        case .start(let name, let host, let isForced): start(name, on: host, isForced: isForced == true)
+        case .start(let name, let host, let overrides): start(name, on: host, overrides)
         case .stop(let name, let isForced):
             let version = self.version
             update(name) { entry in
                 (entry.isWantedOn, entry.wantedSince, entry.isStopForced) = (false, version, isForced)
-                (entry.moveTo, entry.movedFrom, entry.isStartForced) = (nil, nil, nil)
+                (entry.moveTo, entry.movedFrom, entry.overrides) = (nil, nil, nil)
             }
         case .remove(let name): remove(name)
         case .move(let name, let host): update(name) { $0.moveTo = MoveRequest(host: host) }
@@ -84,14 +84,15 @@ extension PoolRecord {
         }
     }
 
-    private mutating func start(_ name: String, on host: Int?, isForced: Bool) {
+    private mutating func start(_ name: String, on host: Int?, _ overrides: StartOverrides?) {
         let version = self.version
         update(name) { entry in
             // A named host applies to one start; the next start follows the VM's affinity.
             if host != nil || entry.affinity != nil { entry.homeHost = host }
             if !entry.isWantedOn { entry.release = nil }
             if entry.startOrders.isEmpty {
-                if isForced { (entry.isStartForced, entry.doubt) = (true, nil) }
+                entry.overrides = overrides
+                if overrides?.trustsRecord == true { entry.doubt = nil }
                 if entry.uuid != nil {
                     (entry.search, entry.checkedFrom) = (entry.search ?? .answeringHosts, version)
                 }
@@ -162,7 +163,8 @@ extension ManagerRequest {
         case .set(let change) where change.definition != nil: "replace its definition"
         case .set(let change) where change.cancelsMove == true: "cancel its migration"
         case .set(let change): change.newName.map { "rename it to \($0)" } ?? "change its settings"
-        case .start(_, _, let isForced): isForced == true ? "start it despite any doubt" : "start it"
+        case .start(_, _, let overrides):
+            overrides != nil ? "start it, overruling its safeguards" : "start it"
         case .maintenance(let wish) where wish.confirmsOff == true: "note that a host is switched off"
         case .stop(_, let isForced): isForced ? "stop it by force" : "stop it"
         case .remove: "remove it"

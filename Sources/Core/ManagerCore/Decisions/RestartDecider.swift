@@ -61,6 +61,9 @@ package struct RestartDecider: Sendable {
             return ([], input.record)
         }
         var transaction = RecordTransaction(input)
+        // A guest can have an order from before a format. Its number must not be given again.
+        let highest = input.reports.values.lazy.flatMap(\.running).compactMap(\.orderID?.number).max() ?? 0
+        transaction.record.nextOrderID = max(transaction.record.nextOrderID, highest + 1)
         answerRequests(&transaction)
         transaction.followDefinitions()
         transaction.followFirmware()

@@ -25,6 +25,9 @@ extension ManagerLoop {
             (hypervisor.checked, checking) = (version, nil)
         }
         hypervisor.inspection = tracker.inspection
+        hypervisor.edits = tracker.edits.sorted { $0.key < $1.key }.compactMap { former, edit in
+            edit.text.map { NewDefinition(text: $0, basedOn: ContentHash.of(former), needs: edit.needs) }
+        }
         hypervisor.drifts = digest.own.compactMap { vm, order in
             guard let recorded = record.definitions[vm.definitionHash],
                 let live = tracker.liveDefinition(orderID: "\(order.orderID)", recorded: recorded)
@@ -50,12 +53,14 @@ extension ManagerLoop {
         tracker?.track(
             record.vms.compactMap { vm in
                 guard let uuid = vm.uuid, let text = record.definitions[vm.definitionHash] else { return nil }
-                return TrackedVM(
+                var tracked = TrackedVM(
                     uuid: uuid,
                     definition: text,
                     isWantedOn: vm.isWantedOn,
                     firmware: record.firmwarePlan(of: vm)
                 )
+                tracked.isAtRest = vm.isAtRest
+                return tracked
             }
         )
     }
@@ -103,9 +108,11 @@ extension ManagerLoop {
         }
         if (vm.policy?.heartbeatSeconds ?? 0) > 0 { seen.agentAnsweredAt = tracker?.askAgent(vm.id) }
         // A path that has only vanished may still be open and working.
-        seen.lostDisk = vm.needs?.storages.first(
-            where: (guest.pause == .diskError ? missing.all : missing.failing).contains
-        )
+        let lost = guest.pause == .diskError ? missing.all : missing.failing
+        // Boot files are read only at the start.
+        seen.lostDisk = vm.needs?.storages.first {
+            lost.contains($0) && (vm.needs?.disks?[$0] != nil || !$0.hasPrefix("/"))
+        }
         if let disk = seen.lostDisk {
             seen.hasRefuge = hasRefuge(vm, disk)
             seen.storageLossSeconds = core?.agent.record?.settings.storageLossSeconds

@@ -124,6 +124,8 @@ package struct HypervisorReport: Codable, Hashable, Sendable {
     package var isDown = false
     package var inspection = Inspection()
     package var drifts: [Drift] = []
+    /// Definitions of stopped VMs that somebody has edited in this host's hypervisor.
+    package var edits: [NewDefinition] = []
 
     package init() {}
 }

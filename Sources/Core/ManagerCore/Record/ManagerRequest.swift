@@ -1,5 +1,5 @@
 package import AdminProtocol
-import HypervisorAPI
+package import HypervisorAPI
 
 /// What an operator asks of the pool's record, through the manager of any host.
 package struct ManagerRequest: Codable, Hashable, Sendable {
@@ -10,7 +10,7 @@ package struct ManagerRequest: Codable, Hashable, Sendable {
         /// Change its settings.
         case set(VMSettingsChange)
         /// Start it, optionally on a given host.
-        case start(name: String, host: Int?, isForced: Bool? = nil)
+        case start(name: String, host: Int?, overrides: StartOverrides? = nil)
         /// Stop it; `isForced` skips the guest's shutdown.
         case stop(name: String, isForced: Bool)
         /// Forget it; it must be off.

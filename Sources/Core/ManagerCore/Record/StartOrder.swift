@@ -106,6 +106,8 @@ extension GuestSpec {
             orderID: "\(order.orderID)",
             incarnation: IncarnationNumber(order.number)
         )
-        (uuid, isProtected, isForced) = (vm.uuid, vm.priority != .unprotected, vm.isStartForced == true)
+        (uuid, isProtected, overrides) = (
+            vm.uuid, vm.priority != .unprotected, vm.overrides ?? StartOverrides()
+        )
     }
 }

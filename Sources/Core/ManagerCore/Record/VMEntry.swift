@@ -51,8 +51,8 @@ package struct VMEntry: Codable, Hashable, Sendable {
     ///
     /// It is not started until the operator decides.
     package var doubt: String?
-    /// The operator has overruled all doubts, until it runs.
-    package var isStartForced: Bool?
+    /// They apply until it runs.
+    package var overrides: StartOverrides?
     /// Which hosts must report that they do not run it, before its next start.
     package var search: Search?
     /// The record version after which those reports must be made.
@@ -87,6 +87,8 @@ extension VMEntry {
     /// Its identity, which never changes; nil if its driver knows only names.
     package var uuid: String? { needs?.uuid }
     package var id: String { uuid ?? name }
+    /// It is off, or a start by an operator still waits for the hosts' reports.
+    var isAtRest: Bool { startOrders.isEmpty && (!isWantedOn || search != nil) }
 }
 
 extension RunningGuest {

@@ -28,16 +28,14 @@ struct HostConfirmOff: DaemonOrder {
         try confirmation.ask(
             "You confirm that \(host) is off. Its VMs will be restarted at once."
         )
-        // A host in maintenance has left, so only first starts wait for it. A hung manager must not delay the
-        // rest.
-        do { try order(ConfirmOffCommand(host: host, by: asker.name)) } catch {
-            let report = try? connection.ask(.manager, HostEvacuationCommand(host: host))
-            guard report?.isInMaintenance == true, report?.isMember == false else { throw error }
-            var command = HostMaintenanceCommand(host: host, isOn: true)
-            (command.confirmsOff, command.by) = (true, asker.name)
-            try output.show(connection.ask(.manager, command)) { _ in
-                "first starts of VMs no longer wait for \(host)"
-            }
-        }
+        let outcome = Result { try order(ConfirmOffCommand(host: host, by: asker.name)) }
+        // First starts of VMs wait for a host in maintenance, even if the liveset has forgotten it.
+        let report = try? connection.ask(.manager, HostEvacuationCommand(host: host))
+        guard report?.isInMaintenance == true else { return try outcome.get() }
+        var command = HostMaintenanceCommand(host: host, isOn: true)
+        (command.confirmsOff, command.by) = (true, asker.name)
+        let status = try connection.ask(.manager, command)
+        guard case .failure = outcome, report?.isMember == false else { return try outcome.get() }
+        try output.show(status) { _ in "first starts of VMs no longer wait for \(host)" }
     }
 }

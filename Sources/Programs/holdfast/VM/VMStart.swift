@@ -1,6 +1,7 @@
 import AdminProtocol
 import ArgumentParser
 import Glibc
+import HypervisorAPI
 
 /// `holdfast vm start`.
 struct VMStart: VMRequest {
@@ -15,8 +16,11 @@ struct VMStart: VMRequest {
 
     @Option(help: "The host to run it on.")
     var host: String?
-    @Flag(help: "Confirm that it runs nowhere, and that its disks and firmware state are the right ones.")
+    @Flag(help: "Confirm that it runs nowhere, and that the disks in its definition are the right ones.")
     var force = false
+
+    @Flag(help: "Allow a host without its current UEFI variables and TPM state. Keys in the TPM may be lost.")
+    var acceptStaleFirmware = false
 
     @Flag(help: "Return once the master has accepted, instead of waiting until the VM runs.")
     var noWait = false
@@ -30,7 +34,9 @@ struct VMStart: VMRequest {
         var command = VMStartCommand(vm: name)
         command.host = host
         command.by = asker.name
-        if force { command.force = true }
+        if force || acceptStaleFirmware {
+            command.overrides = StartOverrides(trustsRecord: force, acceptsStaleFirmware: acceptStaleFirmware)
+        }
         try request(command)
         if !noWait, waiting.wait > 0 { try waitUntilRunning() }
     }

@@ -1,5 +1,3 @@
-import PoolModel
-
 #if HOLDFAST_MUTANTS
     package import PoolModel
 

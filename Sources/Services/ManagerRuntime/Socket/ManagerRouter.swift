@@ -74,7 +74,7 @@ package enum ManagerRouter {
             var host: Int?
             if let name = command.host { host = try row(name, shared.view) }
             return try ask(
-                .start(name: command.vm, host: host, isForced: command.force),
+                .start(name: command.vm, host: host, overrides: command.overrides),
                 command.by,
                 peer,
                 shared

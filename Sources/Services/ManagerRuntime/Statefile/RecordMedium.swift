@@ -73,8 +73,8 @@ package final class RecordMedium {
     /// How often an area that changes while it is read is read again before that counts as a failure.
     private static let readingLimit = 16
     private static let headBytes = 64
-    /// An hour's worth.
-    private static let beatLimit: UInt64 = 720
+    /// After this many beats the full payload is read again, so that damage to it is repaired.
+    private static let beatsPerCheck: UInt64 = 6
     /// How long one request may take.
     private static let patience = TimeSpan.seconds(10)
 
@@ -259,10 +259,8 @@ package final class RecordMedium {
     package func write(_ payload: RecordPayload) throws(RecordMediumError) {
         try reopenIfNeeded()
         let (report, epoch) = (payload.report, Epoch(payload.master?.version.epoch ?? 0))
-        // A full write now and then repairs damage that the cached readings do not show.
         if let former = base.take(), report.hypervisor != nil, formerReaders.isEmpty,
-            former.payload.saysTheSame(as: payload),
-            lastSequence - former.sequence < RecordMedium.beatLimit
+            former.payload.saysTheSame(as: payload)
         {
             let beat = RecordBeat(
                 base: former.sequence,
@@ -270,6 +268,9 @@ package final class RecordMedium {
                 wallSeconds: report.beatWallSeconds ?? 0
             )
             try write(beat.bytes, epoch)
+            if lastSequence % RecordMedium.beatsPerCheck == 0, let baseCopy {
+                copies[own.row][baseCopy] = .unread
+            }
             return base = former
         }
         let bytes: [UInt8]

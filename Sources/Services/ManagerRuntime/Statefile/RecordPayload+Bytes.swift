@@ -50,6 +50,9 @@ extension RecordPayload {
                     for (index, _) in drifts.dropFirst(drifts.count / 2) {
                         payload.report.hypervisor?.drifts[index].shed()
                     }
+                } else if payload.report.hypervisor?.edits.popLast() != nil {
+                    // No start may go ahead without the edit.
+                    payload.report.hypervisor?.checked = .zero
                 } else if payload.report.hypervisor?.inspection.obstacles.isEmpty == false {
                     payload.report.hypervisor?.inspection.obstacles = [:]
                 } else {

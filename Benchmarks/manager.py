@@ -1,0 +1,74 @@
+#!/usr/bin/env python3
+"""Measures the idle cost of holdfast-manager with 3 and with 1,000 VMs, for several builds side by side.
+
+usage: Benchmarks/manager.py PROGRAMS [PROGRAMS...]      (root; about four minutes)
+
+Each build gets a lab of three hosts with the process driver. Three VMs run, and the others are off. The figures are medians
+over the three managers, and the ratios refer to the first build.
+"""
+
+import json
+import os
+import subprocess
+import sys
+import time
+from pathlib import Path
+from statistics import median
+
+SECONDS = 60
+
+
+def run(*words):
+    return subprocess.run([str(word) for word in words], check=True, stdout=subprocess.PIPE, text=True).stdout
+
+
+def managers(lab):
+    return [Path("/proc", pid) for pid in run("pgrep", "-f", f"holdfast-manager --config /run/holdfast-lab/{lab}/").split()]
+
+
+def processor_seconds(process):
+    return sum(int(task.read_text().split()[0]) for task in process.glob("task/*/schedstat")) / 1e9
+
+
+def resident_mebibytes(process):
+    return int((process / "statm").read_text().split()[1]) * os.sysconf("SC_PAGE_SIZE") / 2**20
+
+
+def fill(lab, programs):
+    """Each definition has the size of a small domain XML, and a part that does not compress."""
+    vms = [{"name": f"off-{number}", "memoryMiB": 64, "priority": "restart", "order": 0, "startDelaySeconds": 0, "isStarted": False,
+            "definition": json.dumps({"command": ["/bin/true", os.urandom(32).hex(), "--option " * 150]})} for number in range(997)]
+    root = Path("/run/holdfast-lab", lab)
+    # Every version reads the former key.
+    (root / "backup.json").write_text(json.dumps({"settings": {}, "machines": vms}))
+    run(programs / "holdfast", "pool", "import", root / "backup.json", "--wait", 120, "--run-directory", root / "lab1/run")
+
+
+def measure(labs, count):
+    time.sleep(40)
+    before = {process: processor_seconds(process) for lab in labs for process in managers(lab)}
+    time.sleep(SECONDS)
+    rows = [(median(processor_seconds(process) - before[process] for process in managers(lab)),
+             median(map(resident_mebibytes, managers(lab)))) for lab in labs]
+    for programs, (seconds, memory) in zip(labs.values(), rows):
+        print(f"{count:5} VMs  {seconds:6.3f} CPU s a minute (1/{rows[0][0] / seconds:.1f})"
+              f"  {memory:4.0f} MiB (1/{rows[0][1] / memory:.1f})  {programs}", flush=True)
+
+
+def main():
+    labs = {f"idle{number}": Path(programs).resolve() for number, programs in enumerate(sys.argv[1:])}
+    if not labs:
+        sys.exit(__doc__)
+    try:
+        for lab, programs in labs.items():
+            run(programs / "holdfast-lab", "up", "--id", lab)
+        measure(labs, 3)
+        for lab, programs in labs.items():
+            fill(lab, programs)
+        measure(labs, 1000)
+    finally:
+        for lab, programs in labs.items():
+            subprocess.run([programs / "holdfast-lab", "down", "--id", lab], stdout=subprocess.DEVNULL)
+
+
+main()
