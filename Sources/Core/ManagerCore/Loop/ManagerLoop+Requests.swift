@@ -28,6 +28,8 @@ extension ManagerLoop {
     }
 
     private func finish(_ request: ManagerRequest, _ answer: RequestAnswer) {
+        // The operator's next question must see what the request has changed.
+        publish()
         operators.settle(answer)
         core?.forget(request.id)
         askedAt[request.id] = nil

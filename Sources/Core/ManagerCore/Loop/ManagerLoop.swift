@@ -325,7 +325,7 @@ package final class ManagerLoop {
         return facts
     }
 
-    private func publish() {
+    func publish() {
         (view.core, view.troubles, view.turnedAt) = (core, troubles, host.now())
         (view.guests, view.totalMiB) = (driver.guests().map { RunningGuest($0) }, driver.totalMiB)
         operators.publish(view)
