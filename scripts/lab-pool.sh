@@ -90,7 +90,7 @@ hooks() {
         chmod +x "$folder/$host/hooks.d/host-lost"/*
     done
     local victim
-    victim=$(on lab1 status --json | sed -n 's/^  "master" : "\(.*\)",/\1/p')
+    victim=$({ on lab1 status --json || true; } | sed -n 's/^  "master" : "\(.*\)",/\1/p')
     echo "pulling the plug of $victim, the master"
     lab fault power-off "$victim"
     other=$([ "$victim" = lab1 ] && echo lab2 || echo lab1)

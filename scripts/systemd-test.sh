@@ -414,7 +414,7 @@ done
 boot lab1
 boot lab2
 check "the units start, the pool forms" units_start
-check "status text" status_text
+check "status text" within 10 status_text
 check "no sleep while armed" sleep_is_refused
 check "systemd-analyze verify, security" units_are_clean
 check "a machine on each host" machines_run

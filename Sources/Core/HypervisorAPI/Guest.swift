@@ -41,7 +41,7 @@ package struct Guest: Hashable, Sendable {
     package var hadDiskErrors = false
 
     /// Why a guest is paused.
-    package enum Pause: String, Codable, Sendable { case diskError, sleep, person }
+    package enum Pause: String, Codable, Sendable { case diskError, asleep, person }
 
     package init(
         name: String,

@@ -11,7 +11,7 @@ final class Inspector: Sendable {
         var vms: [String: TrackedVM] = [:]
         /// When each VM is checked next; `distantPast` for one that has changed.
         var due: [String: MonotonicInstant] = [:]
-        var unchecked: Set<String> = []
+        var changed: Set<String> = []
         var files: [String: [String]] = [:]
         var inspection = Inspection()
         var rawDisks: [String: [String]] = [:]
@@ -44,7 +44,7 @@ final class Inspector: Sendable {
     var inspection: Inspection { shared.withLock { $0.inspection } }
     var edits: [String: LiveDefinition] { shared.withLock { $0.edits } }
     var rawDisks: Set<String> { shared.withLock { Set($0.rawDisks.values.joined()) } }
-    var hasInspectedAll: Bool { shared.withLock { $0.unchecked.isEmpty } }
+    var hasInspectedAll: Bool { shared.withLock { $0.changed.isEmpty } }
     func plan(of uuid: String) -> FirmwarePlan? { shared.withLock { $0.vms[uuid]?.firmware } }
     func close() { shared.withLock { $0.isClosed = true } }
 
@@ -53,13 +53,13 @@ final class Inspector: Sendable {
             let former = exchange(&shared.vms, with: Dictionary(vms.map { ($0.uuid, $0) }) { $1 })
             for vm in vms where former[vm.uuid] != vm {
                 shared.due[vm.uuid] = .distantPast
-                shared.unchecked.insert(vm.uuid)
+                shared.changed.insert(vm.uuid)
             }
             shared.edits = shared.edits.filter { text, _ in vms.contains { $0.definition == text } }
             for uuid in former.keys where shared.vms[uuid] == nil {
                 shared.rawDisks[uuid] = nil
                 (shared.due[uuid], shared.inspection.obstacles[uuid]) = (nil, nil)
-                shared.unchecked.remove(uuid)
+                shared.changed.remove(uuid)
                 for path in shared.files.removeValue(forKey: uuid) ?? [] {
                     shared.inspection.firmware[path] = nil
                 }
@@ -122,7 +122,7 @@ final class Inspector: Sendable {
                 shared.inspection.firmware[path] = nil
             }
             for (path, serial) in serials where serial > 0 { shared.inspection.firmware[path] = serial }
-            shared.unchecked.remove(vm.uuid)
+            shared.changed.remove(vm.uuid)
             if vm.isWantedOn || !isFit, shared.due[vm.uuid] == nil { shared.due[vm.uuid] = next }
         }
     }

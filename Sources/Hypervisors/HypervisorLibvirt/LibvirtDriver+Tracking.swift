@@ -63,7 +63,7 @@ extension LibvirtDriver: GuestTracker {
         else { return }
         try LeaseCheck.require(for: run.record.name, permit, now: clock.now)
         run.isAwaited = true
-        let (answers, watch, orderID, sleeps) = (answers, watch, run.record.orderID, run.pause == .sleep)
+        let (answers, watch, orderID, sleeps) = (answers, watch, run.record.orderID, run.pause == .asleep)
         desk.add {
             // The next list shows whether it has worked.
             if sleeps { try? connection.wake(uuid) } else { try? connection.resume(uuid) }

@@ -47,11 +47,11 @@ package final class ProcessDriver: HypervisorDriver {
     package var totalMiB: Int { settings.totalMiB }
 
     /// Its processors.
-    package var capabilities: HostCapabilities {
+    package let capabilities = {
         var capabilities = HostCapabilities()
         capabilities.cpuCount = ProcessInfo.processInfo.activeProcessorCount
         return capabilities
-    }
+    }()
 
     /// The program that it runs.
     package func needs(of definition: String) -> GuestNeeds {

@@ -134,7 +134,12 @@ final class RunningProcess {
     /// Kills the processes that the leader left behind, because the VM may next start elsewhere.
     private func isCleared() -> Bool {
         if let cgroup {
-            guard (try? cgroup.isPopulated()) == true else { return true }
+            do throws(SystemError) {
+                guard try cgroup.isPopulated() else { return true }
+            } catch {
+                // Only an empty cgroup can have been removed. Any other error proves nothing.
+                if error.name == "ENOENT" { return true }
+            }
             try? cgroup.kill()
             return false
         }

@@ -132,7 +132,7 @@ import HypervisorAPI
         )
         described.isPersistent = unsafe virDomainIsPersistent(domain) == 1
         if state == VIR_DOMAIN_PMSUSPENDED.rawValue {
-            described.pause = .sleep
+            described.pause = .asleep
         } else if known == .paused {
             if reason == VIR_DOMAIN_PAUSED_IOERROR.rawValue { described.pause = .diskError }
             if reason == VIR_DOMAIN_PAUSED_USER.rawValue { described.pause = .person }

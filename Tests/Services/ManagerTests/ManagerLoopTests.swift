@@ -292,7 +292,11 @@ struct ManagerLoopTests {
 
     @Test("a backup that is longer than a request may be comes in over the socket, piece by piece")
     func largeBackup() throws {
-        let backup = PoolBackupTests.large(200)
+        var backup = PoolBackupTests.large(200)
+        for (index, vm) in backup.vms.enumerated() {
+            let command = try JSONEncoder().encode(["command": ["/no/such/program", vm.definition]])
+            backup.vms[index].definition = String(decoding: command, as: UTF8.self)
+        }
         #expect(try JSONEncoder().encode(backup).count > AdminFraming.requestLimitBytes)
         try withSocket(hostCount: 1) { path, hosts in
             let portions = backup.portions()

@@ -104,6 +104,36 @@ struct RealityTests {
         #expect(pool.place("db") != nil)
     }
 
+    @Test("an import refuses a VM whose name another VM has")
+    mutating func namesake() {
+        let backup = PoolBackup(
+            settings: PoolSettingsChange(),
+            vms: [Self.wish("db", uuid: "u2")],
+            hosts: nil
+        )
+        let answer = pool.ask(.restore(backup), with: &decider)
+        #expect(answer?.text.hasPrefix("another VM is called 'db'") == true)
+    }
+
+    @Test(
+        "a shutdown cancels arrivals, and the boot ends it but not an operator's maintenance",
+        arguments: [false, true]
+    )
+    mutating func shutdown(isResting: Bool) {
+        run()
+        pool.ask(.move(name: "db", host: 2), with: &decider)
+        var wish = MaintenanceRequest(host: 2, isOn: true)
+        if isResting { pool.ask(.maintenance(wish), with: &decider) }
+        wish.endingBoot = "boot-2"
+        pool.ask(.maintenance(wish), with: &decider)
+        #expect(pool.record.vm("db")?.startOrders.last?.arrival?.cancellation == "its destination shuts down")
+        pool.reports[2]?.boot = "next"
+        pool.decide(&decider)
+        #expect(
+            pool.record.isInMaintenance(2) == isResting && pool.record.maintenance(of: 2)?.endingBoot == nil
+        )
+    }
+
     @Test("only a host with the newest firmware state gets the VM")
     mutating func firmware() {
         run()

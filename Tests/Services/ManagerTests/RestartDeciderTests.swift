@@ -191,7 +191,8 @@ struct RestartDeciderTests {
         #expect(pool.place("db") == nil)
         #expect(
             pool.record.vm("db")?.note
-                == "needs 100 MiB; lab1: its start failed there, the next try there waits, lab2: its start failed"
+                == "its start failed on lab1: exit status 1; "
+                + "needs 100 MiB; lab1: its start failed there, the next try there waits, lab2: its start failed"
                 + " there, the next try there waits"
         )
         pool.seconds += 5

@@ -38,7 +38,7 @@ struct SupervisionTests {
             .joined()
     }
 
-    @Test(arguments: [(Guest.Pause.diskError, "u-u"), (.sleep, "u-u"), (.person, "---")])
+    @Test(arguments: [(Guest.Pause.diskError, "u-u"), (.asleep, "u-u"), (.person, "---")])
     mutating func theReasonOfAPauseDecides(pause: Guest.Pause, expected: String) {
         (seen.guest.state, seen.guest.pause) = (.paused, pause)
         #expect(steps(0, 1, 2) == expected)

@@ -185,6 +185,10 @@ package struct EvacuationReport: Codable, Sendable, Equatable {
     package var refusal: String?
     /// How long the evacuation for a shutdown takes at most, in seconds.
     package var shutdownSeconds: Int?
+    /// The pool's VMs that run, stop or arrive there.
+    package var heldVMs: [String]?
+    /// Its shutdown has been announced.
+    package var isShuttingDown: Bool?
 
     /// Creates an empty value.
     package init() {}

@@ -86,7 +86,7 @@ struct GuestSupervisor {
             }
         }
         if let kill = state.kill { return .kill(why: kill.why) }
-        guard guest.state == .paused, guest.pause == .diskError || guest.pause == .sleep,
+        guard guest.state == .paused, guest.pause == .diskError || guest.pause == .asleep,
             now - state.unpausedAt >= GuestSupervisor.unpauseInterval
         else { return nil }
         state.unpausedAt = now
@@ -110,7 +110,7 @@ extension GuestSupervisor.Observation {
         case .diskError:
             return "is paused by a disk error (I/O error or no space)"
                 + (acts ? ", and resumes when the storage is back" : "")
-        case .sleep: return "has gone to sleep" + (acts ? ", and is woken" : "")
+        case .asleep: return "has gone to sleep" + (acts ? ", and is woken" : "")
         case .person: return "is paused by somebody else, and left alone"
         case nil: break
         }

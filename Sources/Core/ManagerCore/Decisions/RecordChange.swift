@@ -18,6 +18,8 @@ package enum RecordChange: Hashable, Sendable {
     case move(vm: String, MoveChange)
     /// A host whose maintenance was over is back.
     case returned(host: Int)
+    /// A host has booted, and stays in maintenance.
+    case booted(host: Int)
     /// Every host has said what it runs since VMs came from a backup.
     case restored
     /// Why it is where it is, or why it does not run.
@@ -79,6 +81,10 @@ extension PoolRecord {
         case .returned(let host):
             maintenance?.removeAll { $0.host == host }
             if maintenance?.isEmpty == true { maintenance = nil }
+        case .booted(let host):
+            maintenance = maintenance?.map {
+                $0.host == host ? Maintenance(host: host, by: $0.by, wallSeconds: $0.wallSeconds) : $0
+            }
         case .restored:
             restoredIn = nil
         case .note(let vm, let text):

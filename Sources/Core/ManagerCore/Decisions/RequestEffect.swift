@@ -125,8 +125,13 @@ extension PoolRecord {
             }
             return
         }
-        // A reboot does not end the maintenance of an empty host.
-        if wish.endingBoot != nil, isInMaintenance(wish.host), vms(toLeave: wish.host).isEmpty { return }
+        if wish.endingBoot != nil,
+            let index = maintenance?.firstIndex(where: { $0.host == wish.host && !$0.isOver })
+        {
+            if maintenance?[index].endingBoot == nil { maintenance?[index].outlastsBoot = true }
+            maintenance?[index].endingBoot = wish.endingBoot
+            return
+        }
         guard wish.isOn else {
             guard let index = maintenance?.firstIndex(where: { $0.host == wish.host }) else { return }
             maintenance?[index].isOver = true
@@ -148,7 +153,7 @@ extension PoolRecord {
     /// Imports the VMs that are missing; existing VMs are not changed.
     private mutating func restore(_ backup: PoolBackup) {
         set(backup.settings)
-        for wish in backup.vms where !has(wish) {
+        for wish in backup.vms where !has(wish) && vm(wish.name) == nil {
             register(wish)
             restoredIn = version
         }

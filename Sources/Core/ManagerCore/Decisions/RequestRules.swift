@@ -144,6 +144,9 @@ package enum RequestRules {
         var others = record.vms
         for wish in added {
             defer { others.append(VMEntry(wish)) }
+            guard !others.contains(where: { $0.name == wish.name }) else {
+                return "another VM is called '\(wish.name)'; rename it; nothing was imported"
+            }
             let values = valueRefusal(
                 order: wish.order,
                 delay: wish.startDelaySeconds,

@@ -109,8 +109,11 @@ extension RestartDecider {
     private func comeBack(_ transaction: inout RecordTransaction) {
         for entry in transaction.record.maintenance ?? [] {
             guard let report = transaction.evidence.hasShownEpoch(entry.host) else { continue }
-            if entry.isOver || (entry.endingBoot ?? report.boot) != report.boot {
+            let hasBooted = (entry.endingBoot ?? report.boot) != report.boot
+            if entry.isOver || hasBooted && entry.outlastsBoot != true {
                 transaction.add(.returned(host: entry.host))
+            } else if hasBooted || entry.isConfirmedOff == true {
+                transaction.add(.booted(host: entry.host))
             }
         }
     }

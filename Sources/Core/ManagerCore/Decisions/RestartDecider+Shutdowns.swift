@@ -11,9 +11,17 @@ extension RestartDecider {
         shutdownSince = shutdownSince.filter { transaction.isShuttingDown($0.key) }
         for host in (transaction.record.maintenance ?? []).map(\.host) where transaction.isShuttingDown(host)
         {
+            if shutdownSince[host] == nil {
+                for vm in transaction.record.vms(toLeave: host) { pacing.forgetFailedMoves(vm.name) }
+            }
+            for vm in transaction.record.vms
+            where vm.startOrders.contains(where: { $0.host == host && $0.arrival?.stage == .preparing }) {
+                transaction.amend(vm.name) { $0.cancelMove("its destination shuts down") }
+            }
             let since = shutdownSince[host] ?? now
             shutdownSince[host] = since
-            let isLate = now - since > .milliseconds(transaction.record.settings.migrationLimit * 1000)
+            let isLate =
+                now - since > .milliseconds(transaction.record.settings.shutdownMigrationLimit * 1000)
             for vm in transaction.record.vms(toLeave: host) {
                 guard vm.startOrders.allSatisfy({ $0.arrival == nil }) else {
                     if isLate {

@@ -45,6 +45,11 @@ struct StartPacing: Sendable {
             now + StartPacing.wait(failures: count + 2, longestSeconds: longestSeconds)
     }
 
+    mutating func forgetFailedMoves(_ vm: String) {
+        failedMoves[vm] = nil
+        forgive(vm)
+    }
+
     func failedMoveCount(_ vm: String) -> Int { failedMoves[vm] ?? 0 }
 
     /// Whether it must stay on its host for now.

@@ -46,7 +46,7 @@ extension ManagerLoop {
             log.notice("'\(vm)' runs as '\(newName)' and is renamed", metadata: ["vm": newName])
         case .amend(let vm, let text):
             if let text { log.notice("'\(vm.name)': \(text)", metadata: ["vm": vm.name]) }
-        case .forgetAnswers:
+        case .forgetAnswers, .booted:
             break
         }
     }

@@ -57,6 +57,8 @@ package struct Maintenance: Codable, Hashable, Sendable {
     ///
     /// The maintenance ends with the next one.
     package var endingBoot: String?
+    /// The shutdown came during an operator's maintenance, which goes on after the boot.
+    package var outlastsBoot: Bool?
     /// An operator has confirmed that the host is switched off.
     package var isConfirmedOff: Bool?
 

@@ -47,7 +47,10 @@ package struct PoolRecord: Codable, Hashable, Sendable {
     package func vm(uuid: String) -> VMEntry? { vms.first { $0.uuid == uuid } }
 
     /// Whether the pool has this VM of a backup already, possibly under another name.
-    func has(_ wish: Registration) -> Bool { (vm(wish.name) ?? wish.needs?.uuid.flatMap(vm(uuid:))) != nil }
+    func has(_ wish: Registration) -> Bool {
+        guard let uuid = wish.needs?.uuid else { return vm(wish.name) != nil }
+        return vm(uuid: uuid) != nil || vm(wish.name).map { $0.uuid == nil } == true
+    }
 
     func firmwarePlan(of vm: VMEntry) -> FirmwarePlan {
         var plan = FirmwarePlan()
@@ -150,6 +153,8 @@ package struct PoolSettings: Codable, Hashable, Sendable {
     package var migrationLimitSeconds: Int?
 
     var migrationLimit: Int { migrationLimitSeconds ?? 600 }
+    /// systemd forces a reboot after 30 minutes, and guests must have stopped well before.
+    var shutdownMigrationLimit: Int { min(migrationLimit, 1400 - stopGraceSeconds) }
 
     package init() {}
 }

@@ -21,7 +21,10 @@ extension ReportBuilder {
         guard let record else { return nil }
         var report = EvacuationReport()
         report.host = name(row)
-        report.shutdownSeconds = record.settings.migrationLimit + record.settings.stopGraceSeconds + 30
+        report.shutdownSeconds =
+            record.settings.shutdownMigrationLimit + record.settings.stopGraceSeconds + 30
+        report.heldVMs = record.vms.filter { $0.startOrders.contains { $0.host == row } }.map(\.name)
+        report.isShuttingDown = transaction(record).isShuttingDown(row)
         report.isInMaintenance = record.isInMaintenance(row)
         report.isMember = liveset.members[row] != nil
         report.steps = Evacuation(of: row, transaction(record)).steps.map { step in

@@ -31,11 +31,11 @@ struct HostConfirmOff: DaemonOrder {
         let outcome = Result { try order(ConfirmOffCommand(host: host, by: asker.name)) }
         // First starts of VMs wait for a host in maintenance, even if the liveset has forgotten it.
         let report = try? connection.ask(.manager, HostEvacuationCommand(host: host))
-        guard report?.isInMaintenance == true else { return try outcome.get() }
+        guard report?.isInMaintenance == true, report?.isMember == false else { return try outcome.get() }
         var command = HostMaintenanceCommand(host: host, isOn: true)
         (command.confirmsOff, command.by) = (true, asker.name)
         let status = try connection.ask(.manager, command)
-        guard case .failure = outcome, report?.isMember == false else { return try outcome.get() }
+        guard case .failure = outcome else { return }
         try output.show(status) { _ in "first starts of VMs no longer wait for \(host)" }
     }
 }

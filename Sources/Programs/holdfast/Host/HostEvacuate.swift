@@ -57,26 +57,30 @@ struct ShutdownEvacuation {
                 ? "no VM of the pool runs on \(host)"
                 : (lines + ["this takes at most \(seconds) s"]).joined(separator: "\n")
         }
-        guard !isDry, total > 0 else { return }
+        // An empty host announces its shutdown too, so that no VM is sent to it.
+        guard !isDry else { return }
         var command = HostMaintenanceCommand(host: host, isOn: true)
         (command.isShutdown, command.by) = (true, by)
         _ = try connection.ask(.manager, command)
         var progress = ProgressBar(output)
         let begun = BootClock().now()
-        while !report.steps.isEmpty {
+        while true {
+            let held = report.heldVMs ?? []
+            if held.isEmpty, report.isInMaintenance || BootClock().now() - begun > .seconds(5) { return }
             guard
                 BootClock().now() - begun
                     < (report.isInMaintenance ? .seconds(Double(seconds)) : ShutdownEvacuation.patience)
             else {
                 throw CommandFailure(
                     .timedOut,
-                    "VMs still run on \(host): \(report.steps.map(\.vm).joined(separator: ", "))"
+                    "VMs still run on \(host): \(held.joined(separator: ", "))"
                 )
             }
             usleep(300_000)
             // The manager may be restarting.
             report = (try? look()) ?? report
             let done = max(0, total - report.steps.count)
+            guard total > 0 else { continue }
             progress.show("\(ProgressBar.bar(done, of: total))  \(done) of \(total) VMs have left")
         }
     }

@@ -58,7 +58,10 @@ struct HostLeave: DaemonOrder {
             print("\(status.host) is not a member (\(status.phase.rawValue)): there is nothing to leave")
             return
         }
-        if evacuate, status.poolState == .active {
+        // After `host evacuate`, the VMs have had their time.
+        if evacuate, status.poolState == .active,
+            (try? connection.ask(.manager, HostEvacuationCommand(host: status.host)))?.isShuttingDown != true
+        {
             do throws(CommandFailure) {
                 try ShutdownEvacuation(host: status.host, connection: connection, output: output).run(
                     by: asker.name

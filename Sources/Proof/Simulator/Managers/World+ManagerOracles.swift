@@ -10,6 +10,11 @@ extension World {
         if case .payload(_, let payload) = disk.areas[row] { payload.master } else { nil }
     }
 
+    /// Whether the host's area shows the outcome of an order.
+    package func hasReportedEnd(on row: Int) -> Bool {
+        if case .payload(_, let payload) = disk.areas[row] { !payload.report.results.isEmpty } else { false }
+    }
+
     var newestRecord: PoolRecord? { hosts.indices.compactMap(record).max { $0.version < $1.version } }
 
     /// A guest begins to run, and so to write its disk.

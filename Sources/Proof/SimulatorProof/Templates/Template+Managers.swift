@@ -32,9 +32,10 @@ extension Template {
             world.request(.moveMaster(HostIndex(1)), of: 0)
             world.run(for: .seconds(20))
         },
-        withVMs("void-order", "a start order waits for libvirtd while the master changes") { world in
-            world.strike(.stopHypervisor, on: 2)
+        withVMs("void-order", "a start order waits for a hung manager while the master changes") { world in
             world.strike(.crashVM, on: 2)
+            _ = world.run(atMost: .seconds(5)) { $0.hasReportedEnd(on: 2) }
+            world.strike(.stopManager, on: 2)
             world.run(for: .seconds(5))
             world.request(.moveMaster(HostIndex(1)), of: 0)
             world.run(for: .seconds(5))
