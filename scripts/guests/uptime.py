@@ -132,6 +132,7 @@ def definitions(lab):
     warns(f"lab2 does not reach {local}/base", cloud)
     lab.refuses("takes 16 MiB", "vm", "set", "cloud", "memory=8")
     cloud.ask("start")
+    cloud.wait_until_recorded(local / "base")
     within(20, "the plan knows it", lambda: "does not reach" in lab.holdfast("pool", "status", check=False).stdout)
     warns("does not support machine type", Guest(lab, "future", machine="pc-q35-99.0"))
     warns("does not reach /no/kernel", Guest(lab, "kernel", system="<kernel>/no/kernel</kernel>"))
@@ -260,7 +261,7 @@ def guest_agent(lab):
     run("sh", "-c", "apt-get download qemu-guest-agent && dpkg -x qemu-guest-agent*.deb initrd", cwd=lab.work)
     programs = ["/bin/busybox", *re.findall(r"/\S+", run("ldd", root / "usr/sbin/qemu-ga").stdout)]
     run("cp", "--parents", "-L", *programs, root)
-    modules = "virtio_ring virtio virtio_pci_legacy_dev virtio_pci_modern_dev virtio_pci virtio_console"
+    modules = "virtio_ring virtio virtio_pci_legacy_dev virtio_pci_modern_dev virtio_pci virtio_console virtio_balloon"
     run("cp", *(path for name in modules.split() for path in kernel_folder().rglob(f"{name}.ko")), root)
     (root / "init").write_text(f"""#!/bin/busybox sh
         /bin/busybox --install -s /bin; mount -t devtmpfs none /dev
@@ -271,9 +272,12 @@ def guest_agent(lab):
     run("sh", "-c", "find . | busybox cpio -o -H newc >../initrd.img", cwd=root)
     guest = Guest(lab, "linux", "<channel type='unix'><target type='virtio' name='org.qemu.guest_agent.0'/></channel>",
                   f"<kernel>{linux_kernel()}</kernel><initrd>{root}.img</initrd>", memory=192)
+    guest.xml = guest.xml.replace("memballoon model='none'", "memballoon model='virtio'")
     guest.register("--no-start")
     guest.ask("set", "ready=agent", "guest-heartbeat=10s", "restart-budget=1")
     expect("not ready yet" in guest.ask("start"), "the start waits for the agent")
+    guest.virsh("setmem", "180M")
+    guest.wait_until_recorded(">184320</currentMemory>")
     within(60, "it is restarted", lambda: "guest agent was silent" in guest.ask("ledger"))
     guest.says("restart-budget is used up", 180)
 

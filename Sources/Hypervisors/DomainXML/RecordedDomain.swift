@@ -29,6 +29,24 @@ package struct RecordedDomain {
         return tree.document
     }
 
+    /// Adds the backing images from the domain's full state. libvirt's migratable XML leaves detected ones
+    /// out.
+    package mutating func addBackingImages(from state: DomainXML) {
+        func plain(_ store: XMLTree?) -> XMLTree? {
+            guard var store else { return nil }
+            store.attributes["index"] = nil
+            store["backingStore"] = plain(store["backingStore"])
+            return store
+        }
+        tree["devices"]?.changeAll("disk") { disk in
+            let own = DomainDisk(disk)
+            guard let full = state.disks.first(where: { $0.path == own.path }),
+                full.chain.count > own.chain.count
+            else { return }
+            disk["backingStore"] = plain(full.tree["backingStore"])
+        }
+    }
+
     /// The result of `holdfast vm redefine`.
     package func replaced(by new: RecordedDomain) -> RecordedDomain {
         var new = new

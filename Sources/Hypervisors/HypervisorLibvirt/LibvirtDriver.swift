@@ -201,6 +201,13 @@ package final class LibvirtDriver: HypervisorDriver {
             runs[id] = nil
             if !run.isUnmanaged { files.remove(id) }
             inspector.checkAgain(id)
+            // libvirt has deleted the TPM of an adopted transient domain.
+            for file in lives[run.record.orderID]?.state?.firmwareFiles(
+                FirmwarePlan(),
+                ownStore: settings.directory
+            ) ?? [] {
+                sideDesk.add { try? file.restore() }
+            }
             if let end = ending(of: run, now) { ends.append(end) }
         }
         return ends

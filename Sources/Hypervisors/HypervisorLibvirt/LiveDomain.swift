@@ -41,8 +41,9 @@ final class LiveDomain {
     func definition(recorded: String) -> LiveDefinition? {
         if let answer, answer.recorded == recorded { return answer.definition }
         guard let texts, let former = RecordedDomain(text: recorded),
-            let live = RecordedDomain(text: texts.live)
+            var live = RecordedDomain(text: texts.live)
         else { return nil }
+        if let state { live.addBackingImages(from: state) }
         let edit = RecordedDomain(text: texts.stored).flatMap { stored in
             RecordedDomain(text: baseline).map { (from: $0, to: stored) }
         }

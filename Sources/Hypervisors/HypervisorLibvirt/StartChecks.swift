@@ -12,7 +12,9 @@ struct StartChecks {
 
     /// Why a start would fail on this host, as a sentence about the host; nil if nothing is known against it.
     func obstacle(runsHere: Bool) -> String? {
-        var paths = domain.storages
+        // The images themselves say what they build on.
+        let listed = domain.disks.flatMap { $0.chain.dropFirst() }
+        var paths = domain.storages.filter { !listed.contains($0) }
         for disk in domain.disks where !disk.isOptional {
             do throws(LibvirtError) {
                 if let path = try path(of: disk), disk.format == "qcow2" {
@@ -67,9 +69,9 @@ struct StartChecks {
             let disk = DomainDisk(element)
             guard let path = disk.path else { return }
             if disk.isRemovable, DiskImages.isMissing(path) { element["source"] = nil }
-            // A block job may have shortened the chain since it was recorded. libvirt then reads it from the
+            // The chain may have changed since it was recorded. libvirt then reads it from the
             // images.
-            if disk.format == "qcow2", DiskImages.chain(of: path).count != disk.chain.count {
+            if disk.format == "qcow2", DiskImages.chain(of: path) != disk.chain {
                 element["backingStore"] = nil
             }
         }

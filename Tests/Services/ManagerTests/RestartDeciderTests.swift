@@ -191,7 +191,7 @@ struct RestartDeciderTests {
         #expect(pool.place("db") == nil)
         #expect(
             pool.record.vm("db")?.note
-                == "its start failed on lab1: exit status 1; "
+                == "is down because its start failed on lab1: exit status 1; "
                 + "needs 100 MiB; lab1: its start failed there, the next try there waits, lab2: its start failed"
                 + " there, the next try there waits"
         )

@@ -148,7 +148,7 @@ package struct RestartDecider: Sendable {
             guard let release = vm.release, release.cause == .failedStart, vm.doubt == nil else {
                 return reason
             }
-            return "\(release.text); \(reason)"
+            return "is down because \(release.text); \(reason)"
         }
         let host = transaction.name(startOrder.host)
         if let next = vm.startOrders.first(where: { $0.arrival != nil }) {
@@ -167,7 +167,7 @@ package struct RestartDecider: Sendable {
             case .starting:
                 let reason = transaction.input.reports[startOrder.host]?.waiting[vm.name]
                 return reason.map { "\(host) waits: \($0)" } ?? "is being started on \(host)"
-            case .paused: return "on \(host): it \(guest.trouble ?? "is paused")"
+            case .paused: return "\(guest.trouble ?? "is paused") (on \(host))"
             case .running, .incoming, .leaving:
                 let remarks = [
                     guest.trouble.map { "; it \($0)" },
