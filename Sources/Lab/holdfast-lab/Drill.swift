@@ -133,8 +133,9 @@ final class Drill {
     where Command.Reply == RequestStatus {
         var last = "there is no acting master"
         for _ in 0..<60 {
-            try step()
-            guard let master = watch.actingMaster else { continue }
+            // A new master acts only once the old one is certified dead.
+            _ = try wait(seconds: 90) { watch.actingMaster != nil }
+            guard let master = watch.actingMaster else { break }
             do {
                 var status = try master.ask(command)
                 for _ in 0..<60 where status.state == .pending {
