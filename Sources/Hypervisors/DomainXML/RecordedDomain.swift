@@ -29,8 +29,9 @@ package struct RecordedDomain {
         return tree.document
     }
 
-    /// Adds the backing images from the domain's full state. libvirt's migratable XML leaves detected ones
-    /// out.
+    /// Adds the backing images from the domain's full state.
+    ///
+    /// libvirt's migratable XML leaves detected ones out.
     package mutating func addBackingImages(from state: DomainXML) {
         func plain(_ store: XMLTree?) -> XMLTree? {
             guard var store else { return nil }
@@ -69,7 +70,9 @@ package struct RecordedDomain {
         return next.tree == tree ? nil : replaced(by: next)
     }
 
-    /// The result of following the running domain. `edit` is a change of libvirt's own stored definition.
+    /// The result of following the running domain.
+    ///
+    /// `edit` is a change of libvirt's own stored definition.
     package func following(_ live: RecordedDomain, edit: (from: RecordedDomain, to: RecordedDomain)? = nil)
         -> RecordedDomain
     {

@@ -101,7 +101,9 @@ package final class LibvirtDriver: HypervisorDriver {
         (try? DomainXML(definition).needs) ?? GuestNeeds()
     }
 
-    /// The run with this UUID. A VM that an earlier version registered is asked for by name.
+    /// The run with this UUID.
+    ///
+    /// A VM that an earlier version registered is asked for by name.
     func run(_ id: String) -> DomainRun? { runs[id] ?? runs.values.first { $0.record.name == id } }
 
     /// What is wrong with libvirt; what ran counts as running meanwhile.

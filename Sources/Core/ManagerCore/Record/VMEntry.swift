@@ -92,7 +92,9 @@ extension VMEntry {
 }
 
 extension RunningGuest {
-    /// Whether this guest is a run of `vm`. Names count only where a UUID is missing.
+    /// Whether this guest is a run of `vm`.
+    ///
+    /// Names count only where a UUID is missing.
     package func isRun(of vm: VMEntry) -> Bool {
         guard let uuid, let other = vm.uuid else { return name == vm.name }
         return uuid == other
