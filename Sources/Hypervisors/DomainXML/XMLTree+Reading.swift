@@ -3,7 +3,9 @@ import CXML
 extension XMLTree {
     private static let isReady: Void = xmlInitParser()
 
-    /// Reads a document with libxml2. Comments are dropped, and a document type declaration is refused.
+    /// Reads a document with libxml2.
+    ///
+    /// Comments are dropped, and a document type declaration is refused.
     package init(parsing text: String) throws(DomainXMLError) {
         XMLTree.isReady
         guard !text.contains("<!DOCTYPE") else {
