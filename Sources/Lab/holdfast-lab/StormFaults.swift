@@ -40,7 +40,8 @@ struct Blow {
             return hosts.count == hostCount ? [] : Set(hosts)
         case .cutNetwork(let hosts, _), .silenceNetwork(let hosts, _):
             return hosts.count == hostCount ? [] : Set(hosts)
-        case .loseFrames(let hosts, _, _): return Set(hosts)
+        // Random loss can silence just one link for Tn. Either end may then be removed ([FAULT-2]).
+        case .loseFrames: return Set(1...hostCount)
         case .cutOneWay(let from, let to): return [from, to]
         // A server fault affects all hosts alike, so it stops none.
         case .breakServer, .mendServer: return []
