@@ -100,7 +100,6 @@ extension World {
         note(.persisted(record, succeeded: succeeded), on: host)
         if succeeded {
             writeFile(of: host, record)
-            if record.mark == .spent { noteSpent(host, record.number) }
             return answerPersist(host, run, record, succeeded: true)
         }
         // The daemon delays the report, so that it does not retry a full disk in a tight loop.
@@ -137,6 +136,7 @@ extension World {
     private func writeFile(of host: SimulatedHost, _ record: PersistedIncarnation) {
         host.file = record
         (host.isFileSpoilt, host.isFileOwn) = (false, true)
+        if record.mark == .spent { noteSpent(host, record.number) }
     }
 
     // MARK: Guest stopper

@@ -335,6 +335,18 @@ struct RestartDeciderTests {
         #expect(pool.startOrder("db")?.cause == .hostLost)
     }
 
+    @Test("the order of a former life ends when the new life runs the VM by another order")
+    func backWithLostOrder() {
+        var (pool, decider) = running { $0.register("db", host: 1, with: &$1) }
+        pool.nextEpoch()
+        pool.liveset.members[1] = 2
+        pool.reports[1] = PoolFixture.report(1, number: 2, epoch: pool.liveset.epoch)
+        let lost = StartOrderID(epoch: pool.liveset.epoch, number: 9)
+        pool.run("db", on: 1, by: lost)
+        pool.decide(&decider)
+        #expect(pool.record.vm("db")?.startOrders.map(\.orderID) == [lost])
+    }
+
     @Test("no more starts are in flight than the pool's limit")
     func bound() {
         var pool = PoolFixture()

@@ -132,7 +132,11 @@ struct Evidence {
         guard let admitted = liveset.members[startOrder.host], admitted > startOrder.number else {
             return nil
         }
-        guard let report = hasShownEpoch(startOrder.host), report.guest(of: vm) == nil else { return nil }
+        guard let report = hasShownEpoch(startOrder.host) else { return nil }
+        // The new life may run it by a later order, which a damaged area has lost. That one is found again.
+        if let guest = report.guest(of: vm), (guest.orderID ?? startOrder.orderID) == startOrder.orderID {
+            return nil
+        }
         return proof(.newerIncarnation)
     }
 }
