@@ -27,6 +27,7 @@ def stale_disks(lab):
     lab.power_off("lab3")
     for guest in guests:
         guest.wait_until_running(besides="lab3")
+        guest.check_disk()
         guest.counts_on()
     expect(str(added) in plug.virsh("domblklist"), "the hot-plugged disk is back")
 

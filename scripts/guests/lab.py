@@ -270,6 +270,12 @@ class Guest:
         before = self.count()
         return within(seconds, f"{self.name} writes to {self.disk}", lambda: self.count() > before)
 
+    def check_disk(self):
+        """The counter cannot show this: writes to a base image are also seen through its overlay."""
+        disks = self.virsh("domblklist")
+        if str(self.disk) not in disks:
+            raise Broken(f"{self.name} does not run from {self.disk}: {disks}")
+
     def fail_over(self):
         host = self.host
         self.lab.power_off(host)

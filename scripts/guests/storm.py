@@ -77,6 +77,7 @@ def check(lab, guests):
     for guest, count in zip(guests, before):
         within(120, f"{guest.name} counts on", lambda: guest.count() > count)
         within(30, f"{guest.name} has one emulator", lambda: len(guest.emulators()) == 1)
+        within(30, f"{guest.name} shows its disks", lambda: guest.check_disk() or True)
     # All hosts share one kernel here, so QEMU's locks would stop a second writer. An attempt counts as one.
     for log in lab.root.glob("lab?/state/libvirt/log/qemu/*.log"):
         if "Is another process using the image" in log.read_text():

@@ -153,7 +153,7 @@ def definitions(lab):
 def large_requests(lab):
     """An oversized request and an import that brings nothing new hold up no restart."""
     guest = Guest(lab, "db").start("lab2")
-    large = guest.xml.replace("<vcpu>", f"<description>{os.urandom(490_000).hex()}</description><vcpu>")
+    large = Guest(lab, "large").xml.replace("<vcpu>", f"<description>{os.urandom(490_000).hex()}</description><vcpu>")
     lab.refuses("at most 65536", "vm", "register", "large", "--definition", "-", input=large)
     backup = lab.work / "backup.json"
     lab.holdfast("pool", "export", backup)
