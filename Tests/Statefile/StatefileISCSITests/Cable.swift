@@ -81,27 +81,21 @@ final class Cable: Sendable {
 
     /// One turn of its thread; false at the end.
     private func step(_ wires: CableWires) -> Bool {
-        let now = orders.withLock { orders in
-            let copy = orders
-            return copy
-        }
-        if now.isEnded {
-            wires.closeAll()
-            return false
-        }
-        if let plug = now.plug {
-            wires.plug(plug)
-            orders.withLock { $0.plug = nil }
-        }
-        let passed = wires.turn(isPulled: now.isPulled, countdown: now.countdown)
-        if passed > 0, now.countdown != nil {
-            orders.withLock { orders in
-                guard let left = orders.countdown else { return }
+        wires.wait(isPulled: orders.withLock { $0.isPulled })
+        // Bytes move under the lock, so none passes after `pull` has returned.
+        return orders.withLock { orders in
+            if orders.isEnded {
+                wires.closeAll()
+                return false
+            }
+            if let plug = orders.plug.take() { wires.plug(plug) }
+            let passed = wires.turn(isPulled: orders.isPulled, countdown: orders.countdown)
+            if passed > 0, let left = orders.countdown {
                 orders.countdown = left > passed ? left - passed : nil
                 if orders.countdown == nil { orders.isPulled = true }
             }
+            return true
         }
-        return true
     }
 
     private static func address(_ host: String, _ port: UInt16) -> sockaddr_in {
@@ -154,7 +148,6 @@ final class CableWires {
 
     /// Moves what there is; gives how many bytes went towards the server.
     func turn(isPulled: Bool, countdown: Int?) -> Int {
-        wait(isPulled: isPulled)
         accept()
         var passed = 0
         for index in wires.indices {
@@ -177,7 +170,7 @@ final class CableWires {
         if wire.server >= 0 { close(wire.server) }
     }
 
-    private func wait(isPulled: Bool) {
+    func wait(isPulled: Bool) {
         var entries = [pollfd(fd: listener, events: Int16(POLLIN), revents: 0)]
         for wire in wires {
             entries.append(
