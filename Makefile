@@ -20,7 +20,7 @@ swift_build := swift build --scratch-path $(SCRATCH)
 release_build := $(swift_build) -c release --static-swift-stdlib
 binaries = $(SCRATCH)/release
 
-.PHONY: help deps build debug demo test test-all test-libvirt mutants exhaust lint format storm bench matrix swarm test-vm install uninstall clean
+.PHONY: help deps build debug demo demo-xapi test-xapi xcp-bundle test test-all test-libvirt mutants exhaust lint format storm bench matrix swarm test-vm install uninstall clean
 
 help:  ## Say what each target does
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | expand -t 14
@@ -38,6 +38,20 @@ debug: deps  ## Build everything for debugging, with the tests
 
 demo: deps  ## Pull the plug, the storage cable and the network cable of a pool on this machine
 	@scripts/demo.sh
+
+demo-xapi:  ## The same with two hosts below a stand-in for XCP-ng's XAPI (root)
+	@scripts/install-deps.sh --xapi
+	@scripts/quick.sh build
+	@scripts/xapi/demo.py $(SCRATCH)-quick/release
+
+xcp-bundle: build  ## Build the RPM for XCP-ng and XenServer, in SCRATCH/xcp
+	@scripts/install-deps.sh --xapi
+	@xcp/build.sh $(binaries) $(SCRATCH)/xcp
+
+test-xapi: xcp-bundle  ## Test that bundle below a stand-in for XAPI: all cases, then FAULTS random faults (root)
+	xcp/test.sh $(SCRATCH)/xcp
+	HOLDFAST_BUNDLE=$(SCRATCH)/xcp/tree scripts/xapi/cases.py $(binaries)
+	HOLDFAST_BUNDLE=$(SCRATCH)/xcp/tree scripts/xapi/storm.py $(binaries) --faults $(FAULTS) --seed $(or $(SEED),1)
 
 test: deps  ## Run the unit tests, a short swarm and one storm in the lab
 	@scripts/test.sh

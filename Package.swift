@@ -20,7 +20,7 @@ let strict: [SwiftSetting] =
 let alwaysOptimised: Set = [
     "PoolModel", "ByteFormat", "HeartbeatWire", "StatefileLayout", "LivesetEngine", "FlightFormat",
     "NodeRuntime",
-    "FailoverPlanner", "RuntimeFakes", "Simulator", "Explorer", "TidyTests",
+    "FailoverPlanner", "RuntimeFakes", "Simulator", "Explorer", "ClusterStack", "TidyTests",
 ]
 
 func name(_ path: String) -> String { String(path.split(separator: "/").last ?? "") }
@@ -78,6 +78,7 @@ let package = Package(
     targets: [
         library("Core/AdminProtocol", ["HypervisorAPI", "PoolModel"]),
         library("Core/ByteFormat", []),
+        library("Core/ClusterStack", ["LivesetEngine", "PoolModel"]),
         library("Core/DaemonRules", ["AdminProtocol", "LivesetEngine", "PoolModel"]),
         library("Core/FailoverPlanner", ["AdminProtocol", "PoolModel"]),
         library("Core/FlightFormat", ["ByteFormat", "LivesetEngine", "PoolModel"]),
@@ -93,12 +94,14 @@ let package = Package(
         library("Core/StatefileLayout", ["ByteFormat", "PoolModel"]),
 
         system("Platform/CCrypto", pkgConfig: "libcrypto", apt: "libssl-dev"),
+        system("Platform/CExpat", pkgConfig: "expat", apt: "libexpat1-dev"),
         cLibrary("Platform/CLinux"),
         library(
             "Platform/LinuxPlatform",
             ["ByteFormat", "CLinux", "HypervisorAPI", "LivesetEngine", "NodeRuntime", "PoolModel"]
         ),
         library("Platform/MessageAuthentication", ["ByteFormat", "CCrypto"]),
+        library("Platform/SmallXML", ["CExpat"]),
 
         system("Statefile/CISCSI", pkgConfig: "libiscsi", apt: "libiscsi-dev"),
         system("Statefile/CNFS", pkgConfig: "libnfs", apt: "libnfs-dev"),
@@ -140,8 +143,9 @@ let package = Package(
         library("Services/AdminSocket", ["AdminProtocol", "LinuxPlatform", "PoolModel"]),
         library(
             "Services/DaemonConfig",
-            ["LinuxPlatform", "LivesetEngine", "PoolModel", "StatefileMedium", toml]
+            ["Dom0", "LinuxPlatform", "LivesetEngine", "PoolModel", "SmallXML", "StatefileMedium", toml]
         ),
+        library("Services/Dom0", ["ClusterStack", "LinuxPlatform", "PoolModel"]),
         library("Services/JournalLog", ["LinuxPlatform", "LivesetEngine", "PoolModel", logging]),
         library(
             "Services/ManagerRuntime",
@@ -155,11 +159,12 @@ let package = Package(
         program(
             "Programs/holdfast",
             [
-                "AdminProtocol", "AdminSocket", "ByteFormat", "DaemonConfig", "FailoverPlanner",
-                "HypervisorAPI", "LinuxPlatform", "MessageAuthentication", "NodeRuntime", "PoolModel",
-                "StatefileLayout", "StatefileMedium", "StatefileTransports", argumentParser,
+                "AdminProtocol", "AdminSocket", "ByteFormat", "ClusterStack", "DaemonConfig", "Dom0",
+                "FailoverPlanner", "HypervisorAPI", "LinuxPlatform", "MessageAuthentication", "NodeRuntime",
+                "PoolModel", "StatefileLayout", "StatefileMedium", "StatefileTransports", argumentParser,
             ]
         ),
+        program("Programs/holdfast-cluster-stack", ["ClusterStack", "Dom0", "LinuxPlatform", "PoolModel"]),
         program(
             "Programs/holdfast-manager",
             [
@@ -171,10 +176,10 @@ let package = Package(
         program(
             "Programs/holdfastd",
             [
-                "AdminProtocol", "AdminSocket", "ByteFormat", "DaemonConfig", "DaemonRules", "FlightFormat",
-                "HeartbeatWire", "JournalLog", "LinuxPlatform", "LivesetEngine", "MessageAuthentication",
-                "NodeRuntime", "PoolModel", "StatefileLayout", "StatefileMedium", "StatefileTransports",
-                argumentParser,
+                "AdminProtocol", "AdminSocket", "ByteFormat", "ClusterStack", "DaemonConfig", "DaemonRules",
+                "Dom0", "FlightFormat", "HeartbeatWire", "JournalLog", "LinuxPlatform", "LivesetEngine",
+                "MessageAuthentication", "NodeRuntime", "PoolModel", "StatefileLayout", "StatefileMedium",
+                "StatefileTransports", argumentParser,
             ]
         ),
 
@@ -193,7 +198,7 @@ let package = Package(
             ]
         ),
         library("Proof/SimulatorProof", ["LivesetEngine", "PoolModel", "Simulator", "SimulatorScenarios"]),
-        library("Proof/SimulatorScenarios", ["LivesetEngine", "PoolModel", "Simulator"]),
+        library("Proof/SimulatorScenarios", ["ClusterStack", "LivesetEngine", "PoolModel", "Simulator"]),
         program(
             "Proof/holdfast-alloc-check",
             [
@@ -205,7 +210,7 @@ let package = Package(
         program(
             "Proof/holdfast-sim",
             [
-                "Explorer", "FlightReplay", "LivesetEngine", "PoolModel", "SimulatorProof",
+                "Explorer", "FlightReplay", "LivesetEngine", "PoolModel", "Simulator", "SimulatorProof",
                 "SimulatorScenarios", argumentParser,
             ]
         ),
@@ -224,6 +229,13 @@ let package = Package(
         program("Lab/holdfast-silence-check", ["LinuxPlatform", "NodeRuntime", "PoolModel"]),
 
         tests("Core/ByteFormatTests", ["ByteFormat", "MessageAuthentication"]),
+        tests(
+            "Core/ClusterStackTests",
+            [
+                "ClusterStack", "LinuxPlatform", "LivesetEngine", "PoolModel", "Simulator",
+                "SimulatorScenarios",
+            ]
+        ),
         tests("Core/FailoverPlannerTests", ["FailoverPlanner", "PoolModel"]),
         tests("Core/FlightFormatTests", ["ByteFormat", "FlightFormat", "LivesetEngine", "PoolModel"]),
         tests(
@@ -290,7 +302,7 @@ let package = Package(
         tests("Services/AdminSocketTests", ["AdminProtocol", "AdminSocket", "LinuxPlatform", "PoolModel"]),
         tests(
             "Services/DaemonConfigTests",
-            ["DaemonConfig", "LinuxPlatform", "LivesetEngine", "PoolModel", "StatefileMedium"]
+            ["DaemonConfig", "Dom0", "LinuxPlatform", "LivesetEngine", "PoolModel", "StatefileMedium"]
         ),
         tests("Services/JournalLogTests", ["JournalLog", "LivesetEngine", "PoolModel", logging]),
         tests(

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Installs the Debian packages that building, testing and the lab need, and only those that are missing.
 #
-# usage: scripts/install-deps.sh [--servers] [--check]
+# usage: scripts/install-deps.sh [--servers | --xapi] [--check]
+#   --xapi    also the tools for the XAPI lab and the XCP-ng bundle
 #   --servers also the iSCSI and NFS servers, libvirtd and QEMU, for the long tests
 #   --check   say what is missing and install nothing; exit status 1 when something is
 #
@@ -10,12 +11,15 @@ set -euo pipefail
 
 # The libraries of the build, then the tools of the lab.
 packages=(
-    pkg-config libssl-dev libfuse3-dev libiscsi-dev libnfs-dev libvirt-dev libxml2-dev
-    fuse3 nftables iproute2 procps util-linux make git
+    pkg-config libssl-dev libfuse3-dev libiscsi-dev libnfs-dev libvirt-dev libxml2-dev libexpat1-dev
+    fuse3 nftables iproute2 procps util-linux make git python3
 )
 if [ "${1:-}" = --servers ]; then
     packages+=(tgt nfs-ganesha nfs-ganesha-vfs rpcbind libvirt-daemon libvirt-daemon-driver-qemu libvirt-clients qemu-system-x86)
     packages+=(python3 bindfs qemu-utils qemu-block-extra swtpm swtpm-tools ovmf)
+    shift
+elif [ "${1:-}" = --xapi ]; then
+    packages+=(busybox-static binutils rpm)
     shift
 fi
 swift_needed="6.2"

@@ -5,15 +5,15 @@ enum Layers {
         "PoolModel": 0,
         "ByteFormat": 1, "HeartbeatWire": 1, "StatefileLayout": 1, "LivesetEngine": 1, "FailoverPlanner": 1,
         "FlightFormat": 1,
-        "HypervisorAPI": 1, "AdminProtocol": 1, "DaemonRules": 1,
+        "HypervisorAPI": 1, "AdminProtocol": 1, "DaemonRules": 1, "ClusterStack": 1,
         "NodeRuntime": 2, "ManagerCore": 2,
         "LinuxPlatform": 3, "MessageAuthentication": 3, "StatefileMedium": 3, "StatefileBlock": 3,
         "LibvirtClient": 3, "DomainXML": 3, "StatefileISCSI": 3, "StatefileNFS": 3, "StatefileTransports": 3,
         "Simulator": 3, "SimulatorScenarios": 3, "SimulatorProof": 3, "Explorer": 3, "RuntimeFakes": 3,
-        "LabPlatform": 3,
+        "LabPlatform": 3, "SmallXML": 3,
         "DaemonConfig": 4, "JournalLog": 4, "AdminSocket": 4, "HypervisorProcess": 4,
         "HypervisorContract": 4, "FlightReplay": 4,
-        "HypervisorLibvirt": 4, "HypervisorXAPI": 4, "ManagerRuntime": 4, "LabWorld": 4, "ClusterStack": 4,
+        "HypervisorLibvirt": 4, "ManagerRuntime": 4, "LabWorld": 4, "Dom0": 4,
         "holdfastd": 5, "holdfast-manager": 5, "holdfast": 5, "holdfast-lab": 5, "holdfast-sim": 5,
         "holdfast-cluster-stack": 5, "holdfast-alloc-check": 5,
         "holdfast-silence-check": 5, "holdfast-lab-host": 5, "holdfast-lab-guest": 5,
@@ -22,7 +22,7 @@ enum Layers {
     /// Folders below `Sources` that hold C or module maps.
     static let cModules: Set<String> = [
         "CLinux", "CLab", "CAllocationCount", "CCrypto", "CSystemd", "CFuse", "CISCSI",
-        "CNFS", "CLibvirt", "CXML",
+        "CNFS", "CLibvirt", "CXML", "CExpat",
     ]
 
     /// The one Swift target that may import each C library.
@@ -30,6 +30,7 @@ enum Layers {
         "CCrypto": "MessageAuthentication", "CSystemd": "JournalLog", "CFuse": "LabPlatform",
         "CLab": "LabPlatform", "CAllocationCount": "holdfast-alloc-check",
         "CISCSI": "StatefileISCSI", "CNFS": "StatefileNFS", "CLibvirt": "LibvirtClient", "CXML": "DomainXML",
+        "CExpat": "SmallXML",
     ]
 
     /// Who may import the thin C layer over the kernel, which is ours and no library.

@@ -110,7 +110,7 @@ extension Engine {
         case .removedFromView: mark(.fenceRemovedFromView)
         case .stalledFeed: mark(.fenceStalledFeed)
         case .watchdogUnavailable: mark(.fenceWatchdogUnavailable)
-        case .operatorRequest: mark(.fenceOperatorRequest)
+        case .operatorRequest, .toolstackFailed: mark(.fenceOperatorRequest)
         case .crashLoop: mark(.fenceCrashLoop)
         }
     }

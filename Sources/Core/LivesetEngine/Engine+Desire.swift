@@ -77,9 +77,9 @@ extension Engine {
         apply(change, to: &view)
         let joined = admit(into: &view, staying: staying, now: now)
         let stateChanged = chooseState(&view, now: now)
-        let masterMoved = chooseMaster(&view, now: now)
+        let masterMoved = settings.hasMasterLock ? passLock(&view) : chooseMaster(&view, now: now)
         let levelRaised = raiseLevel(&view, now: now)
-        let isAnother = stateChanged || masterMoved || levelRaised
+        let isAnother = stateChanged || masterMoved || levelRaised || publishesDeath(view)
         guard !change.out.isEmpty || !joined.isEmpty || isAnother else { return nil }
         let about = change.out.first ?? joined.first
         return Desire(

@@ -94,7 +94,9 @@ extension Engine {
                 view.entries[host].standing = .absent
             }
         }
-        if view.master == nil || !candidates.contains(view.master ?? own) {
+        if settings.hasMasterLock {
+            freeLockOfTheDead(&view)
+        } else if view.master == nil || !candidates.contains(view.master ?? own) {
             view.master = heaviest(candidates)
         }
         return Desire(view: view, host: candidates.first, reason: nil, staying: candidates)

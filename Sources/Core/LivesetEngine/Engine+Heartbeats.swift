@@ -134,7 +134,7 @@ extension Engine {
         heartbeat.isStorageLost = !isStorageLive(at: now)
         heartbeat.wantsGrant =
             isOld && life == .member
-            && lease.couldUseGrant(at: now, members: members, policy: settings.onStorageLoss, timing)
+            && lease.couldUseGrant(at: now, members: members, policy: storageLossPolicy(at: now), timing)
         heartbeat.netOK = health.isPublishedOK
         heartbeat.hold = partition.isHolding
         let isOfThisNumber = round.acknowledgedNumber == incarnation.number

@@ -29,6 +29,12 @@ extension Engine {
         }
     }
 
+    /// The policy in force: `stayThroughStall` becomes `stay` when the loss is too long for a stall.
+    func storageLossPolicy(at now: MonotonicInstant) -> StorageLossPolicy {
+        guard settings.onStorageLoss == .stayThroughStall else { return settings.onStorageLoss }
+        return now - max(round.lastGood, startedAt) < timing.stallWaiver ? .stayThroughStall : .stay
+    }
+
     private mutating func takePeersProofs(now: MonotonicInstant) {
         var granted = MonotonicInstant.distantPast
         var oldestAllLost = MonotonicInstant.distantFuture
@@ -48,7 +54,7 @@ extension Engine {
             peers: peers,
             members: members,
             granted: granted,
-            policy: settings.onStorageLoss,
+            policy: storageLossPolicy(at: now),
             timing: timing,
             now: now
         )

@@ -42,7 +42,7 @@ extension Engine {
             isLeaving = false
             return .accepted
         case .moveMaster(let host):
-            guard life == .member else { return .wrongPhase }
+            guard life == .member, !settings.hasMasterLock else { return .wrongPhase }
             guard members.contains(host) else { return .wrongHost }
             requests.asksMaster = host
             return .accepted
@@ -70,9 +70,11 @@ extension Engine {
             // The operator's confirmation applies only to this view, not to later ones.
             formsByForceAfter = known.epoch
             return .accepted
-        case .giveUp:
+        case .claimMaster, .releaseMaster:
+            return takeLockRequest(claims: request == .claimMaster)
+        case .giveUp, .fenceForToolstack:
             guard life == .member || life == .resuming else { return .wrongPhase }
-            beginFence(.crashLoop, now: now, into: &orders)
+            beginFence(request == .giveUp ? .crashLoop : .toolstackFailed, now: now, into: &orders)
             return .accepted
         }
     }

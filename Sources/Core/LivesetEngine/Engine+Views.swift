@@ -167,7 +167,9 @@ extension Engine {
 
     private mutating func clearRequests() {
         requests.asksOut = requests.asksOut.intersection(members)
-        if let wanted = requests.asksMaster, adopted.master == wanted || !members.contains(wanted) {
+        if settings.hasMasterLock {
+            clearLockRequest()
+        } else if let wanted = requests.asksMaster, adopted.master == wanted || !members.contains(wanted) {
             requests.asksMaster = nil
         }
         switch adopted.state {

@@ -6,6 +6,8 @@ public enum StorageLossPolicy: UInt8, BitwiseCopyable, Sendable {
     case stay
     /// Fence when the storage lease ends, as xhad does.
     case fence
+    /// As `stay`, but one peer's vouch is enough for `Timing.stallWaiver`, so a pool of two survives a stall.
+    case stayThroughStall
 }
 
 /// What a pool of two does when its hosts stop hearing each other and have the same `netOK` ([FAULT-3]).
@@ -36,6 +38,8 @@ public struct EngineSettings: BitwiseCopyable, Sendable {
     public var storageLossLimit = TimeSpan.forever
     /// A path below the statefile may execute a write twice: multipath retry, NFS retransmission ([DEAD-1]).
     public var pathMayRepeatWrites = false
+    /// Mastership is a lock that hosts claim and release, instead of an election ([VIEW-8]).
+    public var hasMasterLock = false
     /// How long *enabling* may take before the pool is disabled again ([JOIN-3]).
     public var enableTimeout = TimeSpan.seconds(120)
     /// Identifies this machine to operators when two hosts have the same name ([INC-2]).
@@ -138,6 +142,12 @@ public enum OperatorRequest: BitwiseCopyable, Sendable, Equatable {
     case forceForm
     /// Self-fence and record the reason, because the daemon keeps crashing.
     case giveUp
+    /// [VIEW-8]: take the master lock if it is free.
+    case claimMaster
+    /// [VIEW-8]: free the master lock; the caller has ended everything that acted as master.
+    case releaseMaster
+    /// Self-fence and record the reason, because XAPI has failed on this host.
+    case fenceForToolstack
 }
 
 /// Whether a request was accepted.

@@ -13,7 +13,11 @@ extension EngineSettings: StateCodable {
         coder.code(&onStorageLoss)
         coder.code(&onEvenPartition)
         coder.code(&storageLossLimit)
-        coder.code(&pathMayRepeatWrites)
+        // Two flags share one word, so that older recordings stay readable.
+        var flags: UInt8 = (pathMayRepeatWrites ? 1 : 0) | (hasMasterLock ? 2 : 0)
+        coder.code(&flags)
+        if flags > 3 { coder.refuse() }
+        (pathMayRepeatWrites, hasMasterLock) = (flags & 1 != 0, flags & 2 != 0)
         coder.code(&enableTimeout)
         coder.code(&origin)
     }
@@ -72,6 +76,9 @@ extension OperatorRequest: StateCodable {
         case 9: self = .clearHoldOut
         case 10: self = .forceForm
         case 11: self = .giveUp
+        case 12: self = .claimMaster
+        case 13: self = .releaseMaster
+        case 14: self = .fenceForToolstack
         default: coder.refuse()
         }
     }
@@ -90,6 +97,9 @@ extension OperatorRequest: StateCodable {
         case .clearHoldOut: (9, HostIndex(0))
         case .forceForm: (10, HostIndex(0))
         case .giveUp: (11, HostIndex(0))
+        case .claimMaster: (12, HostIndex(0))
+        case .releaseMaster: (13, HostIndex(0))
+        case .fenceForToolstack: (14, HostIndex(0))
         }
     }
 }

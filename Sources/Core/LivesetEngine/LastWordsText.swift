@@ -74,6 +74,7 @@ private enum LastWordsText {
         case .watchdogUnavailable: "the watchdog could not be opened or fed"
         case .operatorRequest: "the operator asked for it"
         case .crashLoop: "the daemon crashed too often in a row"
+        case .toolstackFailed: "XAPI failed, and a restart did not help"
         }
     }
 

@@ -53,8 +53,9 @@ struct LeaseRule: BitwiseCopyable {
         policy: StorageLossPolicy,
         _ timing: Timing
     ) -> Bool {
-        guard policy == .stay else { return false }
-        return isWaived(at: now, timing) || largestView > 2 || needed(members) <= 0
+        guard policy != .fence else { return false }
+        return policy == .stayThroughStall || isWaived(at: now, timing) || largestView > 2
+            || needed(members) <= 0
     }
 
     /// k of [LEASE-M]: how many peers must echo, not counting the hosts that left the view.
@@ -79,9 +80,9 @@ struct LeaseRule: BitwiseCopyable {
         timing: Timing,
         now: MonotonicInstant
     ) {
-        guard policy == .stay, granted != .distantPast else { return }
+        guard policy != .fence, granted != .distantPast else { return }
         let needed = needed(members)
-        if isWaived(at: now, timing) || needed <= 0 {
+        if policy == .stayThroughStall || isWaived(at: now, timing) || needed <= 0 {
             take(granted + timing.grace, .vouched, needed <= 0 ? .leaseMDeparted : .leaseMWaived)
         } else if let echoed = kthNewestEcho(needed, peers: peers) {
             take(min(echoed, granted) + timing.grace, .vouched, .leaseMEchoes)

@@ -12,6 +12,8 @@ public enum SelfFenceReason: UInt8, BitwiseCopyable, Sendable, CaseIterable {
     case operatorRequest = 5
     /// The daemon crashed too often in a row.
     case crashLoop = 6
+    /// XAPI failed on this host, and a restart did not help.
+    case toolstackFailed = 7
 }
 
 /// Which clause certified a host dead (section 7).

@@ -14,6 +14,8 @@ extension Timing {
     public var storageRetryInterval: TimeSpan { grace / 6 }
     /// How often all ballot blocks are read while no ballot is in progress ([VIEW-1]).
     public var ballotReadInterval: TimeSpan { storageTimeout / 2 }
+    /// How long after its last good round a host needs no majority, with `stayThroughStall` ([LEASE-M]).
+    public var stallWaiver: TimeSpan { grace * 3 }
     /// How long the network must work before netOK turns true.
     public var netOKDelay: TimeSpan { networkTimeout * 2 + heartbeatInterval * 2 }
     /// The unit of the random pause after a lost ballot ([VIEW-1]).

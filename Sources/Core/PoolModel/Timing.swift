@@ -8,6 +8,15 @@ public enum TimingChoice: Hashable, Sendable {
     case fast
     /// Derived from the longest storage stall that a host must survive.
     case storageStallTolerance(TimeSpan)
+    /// Derived from XAPI's HA timeout T; see `TimingChoice.init(xapiTimeout:hostCount:)`.
+    case xapi(TimeSpan)
+
+    /// The choice for XAPI's timeout T.
+    ///
+    /// T counts as at least 20 s, and at least 1 s for each host, because each round reads every slot.
+    public init(xapiTimeout: TimeSpan, hostCount: Int) {
+        self = .xapi(max(xapiTimeout, .seconds(Double(max(20, hostCount)))))
+    }
 }
 
 /// All protocol times, derived from one `TimingChoice` and never set individually (section 3).
@@ -58,6 +67,11 @@ public struct Timing: BitwiseCopyable, Hashable, Sendable {
             watchdog = TimeSpan(nanoseconds: (half + 999_999_999) / 1_000_000_000 * 1_000_000_000)
             networkTimeout = max(interval * 4, grace * 2 / 3)
             storageTimeout = min(.seconds(10), grace - interval - interval * 3)
+        case .xapi(let timeout):
+            (heartbeatInterval, roundInterval) = (timeout / 30, timeout / 40)
+            (networkTimeout, storageTimeout) = (heartbeatInterval * 4, roundInterval * 4)
+            grace = heartbeatInterval * 7
+            watchdog = .seconds((timeout.inSeconds / 12).rounded(.up))
         }
     }
 

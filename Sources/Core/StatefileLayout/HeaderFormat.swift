@@ -8,12 +8,12 @@ import PoolModel
 ///     offset  size  field               meaning
 ///     32      1     state               1 being formatted, 2 ready
 ///     33      1     host count n
-///     34      1     timing              1 conservative, 2 standard, 3 fast, 4 storage-stall tolerance
+///     34      1     timing              1 conservative, 2 standard, 3 fast, 4 stall tolerance, 5 XAPI
 ///     35      1     ballot sub-blocks   per host; 4
 ///     36      4     block size          4096 or 512
 ///     40      8     device size         when formatted; the geometry follows from it
 ///     48      8     largest D           ns
-///     56      8     stall tolerance     ns; 0 unless timing is 4
+///     56      8     stall tolerance     ns; XAPI's T if timing is 5; 0 if timing is below 4
 ///     64      8     created             seconds since 1970
 ///     72      4     header size         this and the next sizes come from the geometry; other programs
 ///     76      4     slot size           can use them, and this one verifies them
@@ -144,6 +144,7 @@ enum HeaderFormat {
         case .standard: (2, .zero)
         case .fast: (3, .zero)
         case .storageStallTolerance(let stall): (4, stall)
+        case .xapi(let timeout): (5, timeout)
         }
     }
 
@@ -153,6 +154,7 @@ enum HeaderFormat {
         case 2: .standard
         case 3: .fast
         case 4: .storageStallTolerance(stall)
+        case 5: .xapi(stall)
         default: nil
         }
     }

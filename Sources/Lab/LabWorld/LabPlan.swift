@@ -85,6 +85,8 @@ package struct LabPlan: Codable, Equatable, Sendable {
     ///
     /// The guests' disks always use the lab's disk services.
     package var statefile = LabStatefile.file
+    /// The program that plays dom0 and XAPI on each host, in place of daemon and manager.
+    package var xapiStandIn: String?
 
     package init(id: String, binaries: String, directory: String? = nil) {
         self.id = id
@@ -112,8 +114,8 @@ package struct LabPlan: Codable, Equatable, Sendable {
                 "lab id '\(id)': it must be 1 to 12 lower-case letters and digits; it names namespaces"
             )
         }
-        guard (2...8).contains(hostCount) else {
-            throw LabError("--hosts \(hostCount): a lab has 2 to 8 hosts")
+        guard (2...(xapiStandIn == nil ? 8 : 64)).contains(hostCount) else {
+            throw LabError("--hosts \(hostCount): a lab has 2 to 8 hosts, or up to 64 with --xapi")
         }
         guard (1...2).contains(heartbeatNetworkCount) else {
             throw LabError("--heartbeat-networks \(heartbeatNetworkCount): 1 (mgmt) or 2 (mgmt and stor)")

@@ -56,6 +56,9 @@ extension Supervisor {
     }
 
     private func services(of host: LabHost) -> [HostService] {
+        if let path = plan.xapiStandIn {
+            return [HostService(name: "dom0", path: path, arguments: [host.paths.root])]
+        }
         let product = ["holdfastd", "holdfast-manager"].map { name in
             HostService(
                 name: name,

@@ -66,7 +66,9 @@ struct LabOptions: ParsableArguments {
     @Option(help: "The folder with the Holdfast programs (default: this program's folder).")
     var binaries: String?
 
-    func plan(hosts count: Int? = nil, id: String? = nil) throws(LabError) -> LabPlan {
+    func plan(hosts count: Int? = nil, id: String? = nil, xapiStandIn: String? = nil) throws(LabError)
+        -> LabPlan
+    {
         let id = id ?? choice.id
         let folder = if let binaries { binaries } else { try LabOptions.ownFolder() }
         var plan = LabPlan(id: id, binaries: folder, directory: choice.directory)
@@ -86,6 +88,7 @@ struct LabOptions: ParsableArguments {
         plan.lateWriteMilliseconds = lateWrites
         plan.weights = weights.split(separator: ",").compactMap { Int($0) }
         plan.keepsLimits = keepLimits
+        plan.xapiStandIn = xapiStandIn
         try plan.check()
         return plan
     }

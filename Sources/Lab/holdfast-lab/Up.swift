@@ -13,11 +13,30 @@ struct Up: ParsableCommand {
     @Flag(inversion: .prefixedNo, help: "Wait until the pool has formed, then start three VMs.")
     var guests = true
 
+    @Flag(
+        help:
+            "Run a stand-in for XAPI on each host, and control it with scripts/xapi/xe. Run this in the source tree."
+    )
+    var xapi = false
+
+    private func plan() throws(LabError) -> LabPlan {
+        guard xapi else { return try options.plan() }
+        let standIn = (FileTree.link("/proc/self/cwd") ?? "") + "/scripts/xapi/dom0.py"
+        guard FileTree.exists(standIn) else {
+            throw LabError("--xapi: \(standIn) does not exist; run this at the top of the source tree")
+        }
+        let plan = try options.plan(xapiStandIn: standIn)
+        guard plan.mode == .netns, plan.driver == .process, !plan.statefile.hasServer, !plan.usesIPv6 else {
+            throw LabError("--xapi needs --mode netns, --driver process, --statefile file or block, and IPv4")
+        }
+        return plan
+    }
+
     func run() throws {
         try LabRun.guarded { interrupt throws(LabError) in
-            let session = try LabSession.up(options.plan(), isLeashed: false)
+            let session = try LabSession.up(plan(), isLeashed: false)
             let plan = session.plan
-            if guests {
+            if guests, !xapi {
                 let drill = Drill(session, interrupt: interrupt, style: .quiet)
                 try drill.form(home: ["vm-db": "lab1", "vm-web": "lab2", "vm-batch": "lab\(plan.hostCount)"])
                 let list = drill.watch.running.sorted { $0.key < $1.key }.map { "\($0.key) on \($0.value)" }

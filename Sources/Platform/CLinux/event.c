@@ -3,6 +3,7 @@
 
 #include <alloca.h>
 #include <errno.h>
+#include <link.h>
 #include <poll.h>
 #include <pthread.h>
 #include <sched.h>
@@ -196,6 +197,35 @@ int hf_thread_start(hf_thread_body body, void *context, const char *name, int pr
 int hf_thread_join(uint64_t handle) { return -pthread_join((pthread_t)handle, NULL); }
 
 int hf_lock_memory(void) { return mlockall(MCL_CURRENT | MCL_FUTURE) < 0 ? -errno : 0; }
+
+/* The link of the XCP-ng bundle puts code between these marks that a running daemon never executes. */
+extern const char hf_cold_start[] __attribute__((weak)), hf_cold_end[] __attribute__((weak));
+
+static int lock_range(uintptr_t start, uintptr_t end) {
+    return start < end && mlock((void *)start, end - start) < 0 ? -errno : 0;
+}
+
+static int lock_object(struct dl_phdr_info *object, size_t size, void *context) {
+    (void)size, (void)context;
+    const char *name = object->dlpi_name;
+    if (*name && !strstr(name, "/libc.so") && !strstr(name, "/libswift")) return 0;
+    uintptr_t cold_start = (uintptr_t)hf_cold_start, cold_end = (uintptr_t)hf_cold_end;
+    int result = 0;
+    for (int index = 0; index < object->dlpi_phnum && !result; index++) {
+        const ElfW(Phdr) *segment = &object->dlpi_phdr[index];
+        if (segment->p_type != PT_LOAD) continue;
+        uintptr_t start = object->dlpi_addr + segment->p_vaddr, end = start + segment->p_memsz;
+        bool has_cold = start <= cold_start && cold_end <= end;
+        result = lock_range(start, has_cold ? cold_start : end);
+        if (has_cold && !result) result = lock_range(cold_end, end);
+    }
+    return result;
+}
+
+int hf_lock_used_memory(void) {
+    if (mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT) < 0) return -errno;
+    return dl_iterate_phdr(lock_object, NULL);
+}
 
 long hf_locked_memory(void) {
     FILE *file = fopen("/proc/self/status", "re");

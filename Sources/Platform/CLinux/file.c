@@ -42,6 +42,7 @@ int hf_open(const char *path, unsigned how, unsigned mode) {
     if (how & HF_TRUNCATE) flags |= O_TRUNC;
     if (how & HF_DIRECT) flags |= O_DIRECT;
     if (how & HF_SYNCED) flags |= O_DSYNC;
+    if (how & HF_FULLY_SYNCED) flags |= O_SYNC;
     if (how & HF_DIRECTORY) flags |= O_DIRECTORY;
     if (how & HF_NONBLOCK) flags |= O_NONBLOCK;
     if (how & HF_APPEND) flags |= O_APPEND;

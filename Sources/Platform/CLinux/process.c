@@ -6,6 +6,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/signalfd.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -31,6 +32,16 @@ int hf_reap(int32_t pid, int32_t *status) {
     if (result < 0) return -errno;
     *status = found;
     return result == pid;
+}
+
+int hf_signal_child(int32_t pid, int signal) {
+    siginfo_t found;
+    if (waitid(P_PID, (id_t)pid, &found, WEXITED | WNOHANG | WNOWAIT) < 0) return -errno;
+    return kill(pid, signal) < 0 ? -errno : 0;
+}
+
+void hf_wait_for_child(int32_t pid) {
+    while (waitpid(pid, NULL, 0) < 0 && errno == EINTR) {}
 }
 
 int32_t hf_own_pid(void) { return getpid(); }
@@ -65,6 +76,15 @@ int hf_signalfd_read(int fd) {
 
 void hf_ignore_broken_pipes(void) { signal(SIGPIPE, SIG_IGN); }
 
+/* Marks every descriptor above 2 as close-on-exec. Before Linux 5.11 that takes one call for each. */
+static int close_others_on_exec(void) {
+    if (syscall(SYS_close_range, 3u, ~0u, CLOSE_RANGE_CLOEXEC) == 0) return 0;
+    struct rlimit limit;
+    if (getrlimit(RLIMIT_NOFILE, &limit) < 0) return errno;
+    for (rlim_t fd = 3; fd < limit.rlim_cur; fd++) fcntl((int)fd, F_SETFD, FD_CLOEXEC);
+    return 0;
+}
+
 /* Runs in the forked child of a threaded program, so only async-signal-safe calls are allowed. */
 static void run_child(const struct hf_spawn *spawn, int report) {
     int error = 0;
@@ -83,7 +103,7 @@ static void run_child(const struct hf_spawn *spawn, int report) {
     for (int index = 0; index < 3 && !error; index++) {
         if (dup2(wanted[index], index) < 0) error = errno;
     }
-    if (!error && syscall(SYS_close_range, 3u, ~0u, CLOSE_RANGE_CLOEXEC) < 0) error = errno;
+    if (!error) error = close_others_on_exec();
     if (!error) {
         sigset_t none;
         sigemptyset(&none);

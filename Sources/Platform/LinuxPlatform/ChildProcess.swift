@@ -4,7 +4,8 @@ package import PoolModel
 /// A child process, held by a pidfd so that a signal never reaches another process that reuses the PID.
 package struct ChildProcess: ~Copyable, Sendable {
     package let pid: Int32
-    private let descriptor: Descriptor
+    /// Negative before Linux 5.3, which has no pidfds.
+    private let pidfd: Int32
 
     /// How a process ended.
     package enum Ending: Hashable, Sendable {
@@ -52,22 +53,25 @@ package struct ChildProcess: ~Copyable, Sendable {
         }
         withExtendedLifetime((argumentList, environmentList)) {}
         guard result > 0 else { throw SystemError("execve", path, result: result) }
-        guard pidfd >= 0 else { throw SystemError("pidfd_open", "process \(result)", result: pidfd) }
-        return ChildProcess(pid: result, descriptor: Descriptor(owning: pidfd))
+        return ChildProcess(pid: result, pidfd: pidfd)
     }
 
-    private init(pid: Int32, descriptor: consuming Descriptor) {
+    private init(pid: Int32, pidfd: Int32) {
         self.pid = pid
-        self.descriptor = descriptor
+        self.pidfd = pidfd
     }
 
-    /// Readable once the process has ended; for a poller.
-    package var descriptorNumber: Int32 { descriptor.number }
+    deinit { if pidfd >= 0 { _ = hf_close(pidfd) } }
+
+    /// Waits for the process to end, however long that takes.
+    package consuming func join() { hf_wait_for_child(pid) }
 
     /// Sends a signal, unless the process has ended.
     ///
     /// The corresponding C function is `pidfd_send_signal`.
-    package borrowing func signal(_ number: Int32) { _ = hf_pidfd_signal(descriptor.number, number) }
+    package borrowing func signal(_ number: Int32) {
+        _ = pidfd >= 0 ? hf_pidfd_signal(pidfd, number) : hf_signal_child(pid, number)
+    }
 
     /// Waits for the process to end, and returns nil if it still runs at `deadline`.
     ///
@@ -76,11 +80,13 @@ package struct ChildProcess: ~Copyable, Sendable {
         repeat {
             let left = deadline - BootClock().now()
             let milliseconds = Int32(clamping: max(0, min(left.nanoseconds / 1_000_000 + 1, 60_000)))
-            guard hf_poll(descriptor.number, true, false, left.nanoseconds > 0 ? milliseconds : 0) > 0 else {
-                continue
-            }
+            // poll(2) ignores a negative descriptor, so without a pidfd this is a short pause.
+            let pause = pidfd < 0 ? min(milliseconds, 10) : milliseconds
+            _ = hf_poll(pidfd, true, false, left.nanoseconds > 0 ? pause : 0)
             var status: Int32 = 0
-            guard unsafe hf_reap(pid, &status) == 1 else { return nil }
+            let reaped = unsafe hf_reap(pid, &status)
+            guard reaped >= 0 else { return nil }
+            guard reaped == 1 else { continue }
             let signal = status & 0x7F
             return signal == 0 ? .exited(status: status >> 8 & 0xFF) : .signalled(signal)
         } while BootClock().now() < deadline

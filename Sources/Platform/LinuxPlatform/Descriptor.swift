@@ -117,6 +117,9 @@ package struct OpenMode: OptionSet, BitwiseCopyable, Sendable {
     package static let synced = OpenMode(rawValue: UInt32(HF_SYNCED))
     /// Fails unless the path is a directory.
     package static let directory = OpenMode(rawValue: UInt32(HF_DIRECTORY))
+    package static let append = OpenMode(rawValue: UInt32(HF_APPEND))
+    /// As `synced`, with O_SYNC.
+    package static let fullySynced = OpenMode(rawValue: UInt32(HF_FULLY_SYNCED))
     package static let nonblocking = OpenMode(rawValue: UInt32(HF_NONBLOCK))
 }
 

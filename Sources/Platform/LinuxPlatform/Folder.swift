@@ -11,6 +11,18 @@ package enum Folder {
         return String(decoding: room.prefix(length).map { UInt8(bitPattern: $0) }, as: UTF8.self)
     }
 
+    /// Creates a folder and the missing folders above it.
+    package static func make(_ path: String) throws(SystemError) {
+        var made = path.hasPrefix("/") ? "" : "."
+        for name in path.split(separator: "/") {
+            made += "/" + name
+            let result = unsafe hf_make_directory(made, 0o755)
+            guard result == 0 || (try? FileStatus.of(made))?.kind == .directory else {
+                throw SystemError("mkdir", made, result: result)
+            }
+        }
+    }
+
     /// The names in a folder, without `.` and `..`, in the kernel's order.
     package static func names(in path: String) throws(SystemError) -> [String] {
         var error: Int32 = 0

@@ -44,6 +44,8 @@ package struct LinuxWatchdogPort: WatchdogPort, ~Copyable, Sendable {
     private let isTimeMeasured: Bool
     private let report: WatchdogReport
     private var device: WatchdogDevice?
+    /// The timeout with which a former daemon may have left the device counting, with no descriptor open.
+    package var orphanedTimeout: TimeSpan?
 
     /// A port for the device at `path`; `inherited` is the descriptor that outlived a former daemon, if any.
     package init(
@@ -108,6 +110,8 @@ package struct LinuxWatchdogPort: WatchdogPort, ~Copyable, Sendable {
 
     /// Writes the magic character and closes; a device that cannot be disarmed stays open.
     package mutating func disarm(_ permit: consuming DisarmPermit) -> DisarmOutcome {
+        // Only an open device can be stopped.
+        if let timeout = orphanedTimeout.take(), !isOpen { _ = open(timeout: timeout) }
         do throws(WatchdogError) {
             try device?.disarm(permit)
             device = nil

@@ -29,6 +29,18 @@ package struct ProcessIdentity: Hashable, Sendable {
         return State(startTicks: ticks, letter: letter)
     }
 
+    /// The running processes with this command name.
+    package static func all(named name: String) throws(SystemError) -> [ProcessIdentity] {
+        try Folder.names(in: "/proc").compactMap { entry in
+            guard let pid = Int32(entry), SmallFile.firstLine(of: "/proc/\(pid)/comm") == name,
+                let state = state(of: pid)
+            else { return nil }
+            // The main thread shows as a zombie while other threads are still ending.
+            let isOver = state.letter == "Z" && (try? Folder.names(in: "/proc/\(pid)/task"))?.count == 1
+            return isOver ? nil : ProcessIdentity(pid: pid, startTicks: state.startTicks)
+        }
+    }
+
     /// Whether this same process still exists and is not a zombie.
     package var isRunning: Bool {
         guard let state = ProcessIdentity.state(of: pid), state.startTicks == startTicks else { return false }

@@ -87,6 +87,14 @@ package enum MemoryLock {
         return result == 0 ? nil : SystemError("mlockall", "the daemon's memory", result: result)
     }
 
+    /// As `lockAll`, but other libraries and unused parts of stacks take no memory until they are used.
+    ///
+    /// Only for a statefile on a block device: the error paths of libiscsi and libnfs would not be locked.
+    package static func lockUsed() -> SystemError? {
+        let result = hf_lock_used_memory()
+        return result == 0 ? nil : SystemError("mlock", "the daemon's memory", result: result)
+    }
+
     /// How many KiB are locked at the moment; nil when /proc does not report it.
     package static var lockedKibibytes: Int? {
         let found = hf_locked_memory()

@@ -27,8 +27,22 @@ package enum SmallFile {
         return String(decoding: bytes.prefix { $0 != UInt8(ascii: "\n") }, as: UTF8.self)
     }
 
+    package static func exists(_ path: String) -> Bool { (try? FileStatus.of(path)) != nil }
+
+    /// Removes the file, if there is one.
+    package static func remove(_ path: String) throws(SystemError) {
+        let result = unsafe hf_unlink(path)
+        guard result == 0 || result == -2 else { throw SystemError("unlink", path, result: result) }
+    }
+
+    /// Writes to a file that exists, such as a setting of the kernel.
+    package static func set(_ path: String, to text: String) throws(SystemError) {
+        let file = try Descriptor.open(path, .write)
+        try writeAll(Array(text.utf8), to: file.number, path: path)
+    }
+
     /// Writes all of `bytes` to an open descriptor.
-    static func writeAll(_ bytes: [UInt8], to number: Int32, path: String) throws(SystemError) {
+    package static func writeAll(_ bytes: [UInt8], to number: Int32, path: String) throws(SystemError) {
         var offset = 0
         while offset < bytes.count {
             let sent = unsafe bytes.withUnsafeBytes { buffer in

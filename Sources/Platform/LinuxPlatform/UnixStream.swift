@@ -1,4 +1,5 @@
 import CLinux
+package import PoolModel
 
 /// A nonblocking Unix stream socket that is closed with its owner.
 package final class UnixStream: Sendable {
@@ -44,6 +45,33 @@ package final class UnixStream: Sendable {
         let error = LocalError("send", result: count)
         if error.wouldWait { return 0 }
         throw error
+    }
+
+    /// Writes all of `bytes`; false if the deadline passed first.
+    package func send(_ bytes: [UInt8], until deadline: MonotonicInstant) throws(LocalError) -> Bool {
+        var offset = try write(bytes)
+        while offset < bytes.count, BootClock().now() < deadline {
+            wait(forWriting: true, milliseconds: 100)
+            offset += try write(bytes, from: offset)
+        }
+        return offset == bytes.count
+    }
+
+    /// Reads until `isWhole` accepts the bytes; nil if the stream ended or the deadline passed first.
+    package func receive(until deadline: MonotonicInstant, isWhole: ([UInt8]) -> Bool) throws(LocalError)
+        -> [UInt8]?
+    {
+        var bytes: [UInt8] = []
+        while !isWhole(bytes) {
+            if let more = try read() {
+                guard !more.isEmpty else { return nil }
+                bytes += more
+            } else {
+                guard BootClock().now() < deadline else { return nil }
+                wait(forWriting: false, milliseconds: 100)
+            }
+        }
+        return bytes
     }
 
     /// Process and user id of the other side, as the kernel recorded them when it connected.

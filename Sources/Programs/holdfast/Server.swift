@@ -16,6 +16,13 @@ enum Server: String {
 
     /// Explains the consequence of an unreachable server, and what to do.
     func unreachable(path: String, reason: String) -> String {
+        if XAPIStanding.isChosen {
+            guard self == .daemon else {
+                return "XAPI manages the VMs of this pool; use 'xe' or 'holdfast xapi'"
+            }
+            return XAPIStanding(pool: nil).alarm
+                ?? "HA is not running on this host; see 'holdfast xapi status'"
+        }
         let consequence =
             switch self {
             case .daemon:

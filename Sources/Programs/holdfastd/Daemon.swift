@@ -1,5 +1,6 @@
 import AdminProtocol
 import AdminSocket
+import ClusterStack
 import DaemonConfig
 import DaemonRules
 import FoundationEssentials
@@ -19,7 +20,7 @@ struct Daemon {
     let settings: DaemonSettings
     let keys: PoolKeyPair
     private let signals: StopSignals
-    private let log: DaemonLog
+    let log: DaemonLog
     private let logWaker: Waker
     /// Wakes once the last line was written.
     private let logEnd: Waker
@@ -108,7 +109,31 @@ struct Daemon {
             log: log
         )
         defer { runs.noteEnd() }  // An orderly exit is not a crash.
-        if !resumes, try !hasPorts(shared) { return .stopped }
+        let stack = settings.xapi.map { StackService($0, shared: shared, log: log) }
+        do throws(StartFailure) {
+            try stack?.start()
+            // A disarmed host under XAPI must not resume its membership after a crash.
+            let restarts =
+                stack?.rule().memory.isDisarmed == true
+                ? false : try guardHost(shared, boot, former, returns, runs)
+            if !restarts { stack?.finish(nil) }
+        } catch {
+            stack?.finish(error)
+            throw error
+        }
+        return .stopped
+    }
+
+    /// Runs the engine until the daemon may exit; returns true for a graceful restart.
+    private func guardHost(
+        _ shared: DaemonSharedState,
+        _ boot: BootID,
+        _ former: FormerLife,
+        _ returns: ReturnKeeper,
+        _ runs: RunKeeper
+    ) throws(StartFailure) -> Bool {
+        let resumes = former.resumes(in: boot)
+        if !resumes, try !hasPorts(shared) { return false }
         notice("READY=1\nSTATUS=reading the statefile's header", nil)
         let disarmed = DisarmedWatchdog(settings: settings, log: log)
         let stored = stored(DisarmedWatchdog.storedName)
@@ -116,7 +141,7 @@ struct Daemon {
         var restartsGracefully = false
         defer { if !restartsGracefully { disarmed.leaveFeeder(ifHeldBy: shared.parts?.fence) } }
         let bridgeWaker = try waker()
-        guard let found = try waitForHeader(shared, bridgeWaker, disarmed) else { return .stopped }
+        guard let found = try waitForHeader(shared, bridgeWaker, disarmed) else { return false }
         let recordings = FlightFolder(
             directory: settings.paths.flightDirectory,
             limit: settings.flight.fileLimit
@@ -132,7 +157,7 @@ struct Daemon {
         try Assembly(shared: shared, log: log, keys: keys, bridgeWaker: bridgeWaker).start(found, run: run)
         let isHeldOut = run.engine.holdOut != nil
         restartsGracefully = try bridge(shared, returns, runs, bridgeWaker, isHeldOut: isHeldOut, formerEnd)
-        return .stopped
+        return restartsGracefully
     }
 
     /// Locks the memory, and logs the start and any safety warnings.
@@ -143,87 +168,10 @@ struct Daemon {
             "holdfastd \(HoldfastVersion.text) starts on \(settings.host.name), \(settings.timing.words), D ="
                 + " \(settings.timing.derived.certainlyDead), configuration \(settings.file)"
         )
-        if let error = MemoryLock.lockAll() { shared.warn(SafetyWarnings.notLocked(error)) }
+        if let error = settings.xapi == nil ? MemoryLock.lockAll() : MemoryLock.lockUsed() {
+            shared.warn(SafetyWarnings.notLocked(error))
+        }
         for warning in shared.warnings { log.weakened(warning) }
-    }
-
-    // MARK: former lives
-
-    private func runStart(
-        _ boot: BootID,
-        _ former: FormerLife,
-        pool: String,
-        _ returns: ReturnKeeper,
-        _ disarmed: DisarmedWatchdog
-    ) -> RunStart {
-        let binding = IncarnationBinding(
-            host: settings.host.name,
-            pool: pool,
-            hardware: MachineIdentity.hardware(settings.host.hardwareIDFile)
-        )
-        let proof =
-            former.isReadable
-            ? FormerLifeProof.of(former.found, present: binding, boot: boot) : FormerLifeProof.unreadable
-        var engine = EngineStart(boot: boot, nonce: RunNonce(KernelRandom.bits64()), persisted: proof.record)
-        engine.isPersistedReadable = proof.isReadable
-        engine.isPersistedHere = proof.isOfThisMachine
-        engine.wasHeldElsewhere = proof.wasHeldElsewhere
-        engine.endedUncleanly = proof.record.map { returns.endedUncleanly($0.number) } ?? false
-        let decision = returns.decide()
-        engine.holdOut = decision.holdOut
-        engine.earlierHoldOut = decision.earlierHoldOut
-        engine.recentRemovals = decision.recentRemovals
-        engine.selfFences = decision.selfFences
-        if let holdOut = decision.holdOut {
-            let reason = holdOut == .bootLoop ? "boot-loop" : "flapping"
-            log.note(
-                .heldOut,
-                .error,
-                "this host stays out, with fencing disarmed (\(reason)): \(decision.recentRemovals) unclean"
-                    + " ends within an hour, \(decision.selfFences) self-fences in a row; find the cause,"
-                    + " then run 'holdfast host clear-hold-out'",
-                ["REASON": reason]
-            )
-        }
-        engine.bootedAtWallSeconds =
-            WallClock.secondsSince1970 - BootClock().now().nanoseconds / 1_000_000_000
-        // The engine treats a disarmed watchdog as closed, even if it could not be stopped.
-        if let number = disarmed.handOver() {
-            return RunStart(engine: engine, binding: binding, disarmedWatchdog: number)
-        }
-        let inherited = inheritedWatchdog()
-        engine.inheritedWatchdog = inherited?.timeout
-        return RunStart(engine: engine, binding: binding, inheritedWatchdog: inherited?.number)
-    }
-
-    /// The descriptor that systemd kept under this name across a restart.
-    private func stored(_ name: String) -> Int32? {
-        let environment = ProcessInfo.processInfo.environment
-        return InheritedDescriptors.number(named: name, in: environment, ownProcess: OwnProcess.number)
-    }
-
-    /// The watchdog that systemd kept across a restart; it is fed only with a lease ([LEASE-2]).
-    private func inheritedWatchdog() -> (number: Int32, timeout: TimeSpan)? {
-        guard let number = stored("watchdog") else { return nil }
-        let kept = Descriptor(owning: number)
-        do {
-            let device = try WatchdogDevice.adopt(
-                try kept.duplicate(),
-                path: settings.fencing.watchdog,
-                isTimeMeasured: settings.fencing.isWatchdogTimeMeasured
-            )
-            let timeout = device.timeout(askedFor: settings.timing.derived.watchdog)
-            log.note(
-                .watchdogArmed,
-                .notice,
-                "the watchdog \(settings.fencing.watchdog) is still armed from before the restart, W ="
-                    + " \(timeout); it is fed once this host has a lease"
-            )
-            return (kept.release(), timeout)
-        } catch {
-            log.note(.watchdogFailed, .error, "\(error)", ["REASON": "watchdog"])
-            return nil
-        }
     }
 
     // MARK: socket

@@ -1,5 +1,7 @@
 import ArgumentParser
+import ClusterStack
 import DaemonConfig
+import Dom0
 import LinuxPlatform
 
 /// `holdfastd`: heartbeats, statefile rounds, liveset, fencing, master election.
@@ -23,6 +25,10 @@ struct Holdfastd: ParsableCommand {
         if options.feedWatchdog {
             try WatchdogFeeding.run()
             return
+        }
+        if let reply = options.xapi.map(StackTool.run) {
+            if !reply.text.isEmpty { StandardError.write("holdfastd: \(reply.text)\n") }
+            throw ExitCode(Int32(reply.code.rawValue))
         }
         let settings: DaemonSettings
         let keys: PoolKeys

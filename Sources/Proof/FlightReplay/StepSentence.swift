@@ -101,6 +101,9 @@ struct StepSentence {
         case .clearHoldOut: "clear the hold-out"
         case .forceForm: "form by force [JOIN-4]"
         case .giveUp: "give up: the daemon crashes again and again"
+        case .claimMaster: "claim the master lock"
+        case .releaseMaster: "release the master lock"
+        case .fenceForToolstack: "fence this host: XAPI has failed"
         }
     }
 

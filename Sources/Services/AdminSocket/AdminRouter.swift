@@ -12,6 +12,11 @@ package struct AdminRouter: Sendable {
     /// A router that knows no command.
     package init() {}
 
+    /// Replaces the handlers of these commands with a refusal.
+    package mutating func refuse(_ names: [String], with failure: AdminFailure) {
+        for name in names { handlers[name] = { id, _, _ in AdminFraming.refusalLine(id: id, failure) } }
+    }
+
     /// Answers requests of this type with `body`; two handlers of one command are a bug.
     package mutating func on<Command: AdminCommand>(
         _ type: Command.Type,

@@ -29,6 +29,8 @@ package struct DaemonSettings: Sendable, Equatable {
     package var flight = FlightSettings()
     /// `[manager]`.
     package var manager = ManagerSettings()
+    /// Set when the file is XAPI's `xhad.conf`.
+    package var xapi: XAPISettings?
 
     init() {}
 }

@@ -53,6 +53,10 @@ extension DaemonSettings {
         settings.onStorageLoss = policy.onStorageLoss
         settings.onEvenPartition = policy.onEvenPartition
         settings.storageLossLimit = policy.storageLossLimit
+        if let xapi {
+            settings.hasMasterLock = true
+            settings.enableTimeout = xapi.enableTimeout
+        }
         return settings
     }
 

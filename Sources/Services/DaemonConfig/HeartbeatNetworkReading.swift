@@ -33,7 +33,7 @@ extension HeartbeatNetwork {
     /// Parses an address; reports a mistake and returns nil if it is invalid.
     ///
     /// A link-local address without a zone gets the zone of the bind address.
-    private static func address(
+    static func address(
         _ text: String,
         _ key: String,
         _ table: ConfigReader,
@@ -86,7 +86,7 @@ extension HeartbeatNetwork {
         return peers
     }
 
-    private static func objection(toPeer address: NetworkAddress, _ bind: NetworkAddress?) -> String? {
+    static func objection(toPeer address: NetworkAddress, _ bind: NetworkAddress?) -> String? {
         if let objection = address.objection { return objection }
         if address.isUnspecified { return "is not a host address" }
         guard let bind else { return nil }

@@ -1,13 +1,28 @@
+import Dom0
 import FoundationEssentials
+import LinuxPlatform
 
 extension DaemonSettings {
     /// Where the file is unless the command line says otherwise.
     package static let defaultFile = "/etc/holdfast/holdfast.toml"
 
-    /// Reads the configuration file at `path`.
+    /// Reads the configuration file at `path`; one named `xhad.conf` is XAPI's.
     ///
     /// Blocks on the disk; ordinary threads only.
     package init(contentsOf path: String) throws(ConfigError) {
+        let text = try DaemonSettings.text(of: path)
+        guard path.split(separator: "/").last == "xhad.conf" else {
+            try self.init(toml: text, file: path)
+            return
+        }
+        let extras = path.dropLast("xhad.conf".count) + Dom0.extrasName
+        let toml = SmallFile.exists(String(extras)) ? try DaemonSettings.text(of: String(extras)) : ""
+        try self.init(try XHAConfiguration(text, file: path), extras: toml, extrasFile: String(extras))
+        file = path
+        adaptToDom0()
+    }
+
+    private static func text(of path: String) throws(ConfigError) -> String {
         let data: Data
         do {
             data = try Data(contentsOf: URL(filePath: path))
@@ -20,7 +35,7 @@ extension DaemonSettings {
             let problem = "the file is larger than 1 MiB or not UTF-8 text; is it the right one?"
             throw ConfigError(file: path, mistakes: [ConfigMistake(key: "", value: nil, problem: problem)])
         }
-        try self.init(toml: text, file: path)
+        return text
     }
 }
 

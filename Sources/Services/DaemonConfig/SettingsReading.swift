@@ -104,11 +104,14 @@ extension HeartbeatSettings {
     /// The maximum number of networks in the protocol.
     static let networkLimit = 4
 
-    init(reading table: ConfigReader, own: String) {
+    /// `first` is a network that comes before those of the file, and sets the port.
+    init(reading table: ConfigReader, own: String, first: HeartbeatNetwork? = nil) {
         let why = "a UDP port that is free on every network"
-        port = UInt16(table.integer("port", default: 7694, in: 1...65535, why))
-        var names: Set<String> = []
-        var binds: Set<NetworkEndpoint> = []
+        networks = first.map { [$0] } ?? []
+        port = first?.bind.port ?? UInt16(table.integer("port", default: 7694, in: 1...65535, why))
+        let limit = HeartbeatSettings.networkLimit - networks.count
+        var names = Set(networks.map(\.name))
+        var binds = Set(networks.map(\.bind))
         for inner in table.tables("network") {
             guard let network = HeartbeatNetwork(reading: inner, port: port, own: own) else { continue }
             if !names.insert(network.name).inserted {
@@ -125,13 +128,13 @@ extension HeartbeatSettings {
             }
             networks.append(network)
         }
-        if case .list(let list)? = table.value("network"), list.count > HeartbeatSettings.networkLimit {
+        if case .list(let list)? = table.value("network"), list.count > limit {
             table.complain(
                 "network",
-                "\(list.count) networks; at most \(HeartbeatSettings.networkLimit) are supported"
+                "\(list.count) networks; at most \(limit) are supported"
             )
         }
-        if table.value("network") == nil {
+        if table.value("network") == nil, first == nil {
             table.complain(
                 "network",
                 "at least one [[heartbeat.network]] is needed: without one nobody hears this host"

@@ -75,6 +75,8 @@ package enum EventKind: String, Sendable, CaseIterable {
     case statefileTrouble = "statefile-trouble"
     /// The pool moves to another statefile, or has moved.
     case statefileMove = "statefile-move"
+    /// XAPI failed, was restarted or answers again.
+    case toolstack
     /// Datagrams or records were refused.
     case rejections
     /// A message from the manager.
@@ -153,6 +155,7 @@ package enum EventKind: String, Sendable, CaseIterable {
         case .heldOut: "d41feb76281a4ad29e8d70cebd5c94f6"
         case .statefileTrouble: "8989d2e27fd64f999ee512f09416d6a2"
         case .statefileMove: "b0e4d1f7c6a94b2f9d3c5a7e18f2604d"
+        case .toolstack: "3f9a6c1d52e847b0a4d7e2c98b15f063"
         case .rejections: "92f62c6b2c9d470ea097255c27a0b063"
         case .manager: "40c58f2f102042ec99197ccdb4a488fe"
         case .flightRecording: "ed5bb3f6809c4232a351c9a18a74d60a"

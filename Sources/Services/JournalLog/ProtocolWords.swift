@@ -57,6 +57,7 @@ package enum ProtocolWords {
         case .watchdogUnavailable: "watchdog-unavailable"
         case .operatorRequest: "operator-request"
         case .crashLoop: "crash-loop"
+        case .toolstackFailed: "toolstack-failed"
         }
     }
 
@@ -68,6 +69,7 @@ package enum ProtocolWords {
         case .watchdogUnavailable: "the watchdog could not be opened or fed"
         case .operatorRequest: "the operator asked for it"
         case .crashLoop: "the daemon crashed too often in a row"
+        case .toolstackFailed: "XAPI failed, and a restart did not help"
         }
     }
 

@@ -18,6 +18,10 @@ package struct BlockDevice: FlatStatefileDevice, ~Copyable, Sendable {
     private var file: StatefileFile?
     private var hasFailed = false
     private var hasMadeFile = false
+    /// A DRBD device counts as open, although its descriptor is closed between accesses.
+    private var opensPerAccess = false
+    /// The driver to assume; tests set it, because they have no DRBD.
+    var assumedDriver: BlockDriver?
 
     package private(set) var facts: DeviceFacts
     /// Failed writes that may still be carried out.
@@ -54,19 +58,20 @@ package struct BlockDevice: FlatStatefileDevice, ~Copyable, Sendable {
 
     /// Opens the path if it is closed or has failed.
     package mutating func open(until deadline: MonotonicInstant) throws(StatefileError) -> Bool {
-        if hasFailed { file = nil }
-        if file != nil { return false }
+        if hasFailed { close() }
+        if file != nil || opensPerAccess { return false }
         hasFailed = false
         do throws(StatefileError) {
             if let createByteCount, try StatefileFile.make(path, byteCount: createByteCount) {
                 hasMadeFile = true
             }
-            let opened = try StatefileFile.open(path, access)
+            let driver = assumedDriver ?? BlockDriver(of: path)
+            let opened = try openFile(driver, until: deadline)
             facts.kind = opened.kind == .block ? .block : .file
             facts.byteCount = opened.byteCount
             facts.logicalBlockBytes = opened.logicalBlockBytes
             facts.isDirect = opened.isDirect
-            file = consume opened
+            if driver == .drbd { opensPerAccess = true } else { file = consume opened }
             figures.note(.active, at: clock.now())
             return true
         } catch {
@@ -75,7 +80,18 @@ package struct BlockDevice: FlatStatefileDevice, ~Copyable, Sendable {
         }
     }
 
-    package mutating func close() { file = nil }
+    private func openFile(_ driver: BlockDriver, until deadline: MonotonicInstant) throws(StatefileError)
+        -> StatefileFile
+    {
+        try driver.waitForTurn(until: deadline) { [path, access] () throws(StatefileError) in
+            try StatefileFile.open(path, access)
+        }
+    }
+
+    package mutating func close() {
+        file = nil
+        opensPerAccess = false
+    }
 
     /// Removes the file that this device created.
     package mutating func takeBackWhatWasMade(until deadline: MonotonicInstant) {
@@ -91,6 +107,8 @@ package struct BlockDevice: FlatStatefileDevice, ~Copyable, Sendable {
         until deadline: MonotonicInstant
     ) throws(StatefileError) {
         let start = clock.now()
+        if opensPerAccess { file = try openFile(.drbd, until: deadline) }
+        defer { if opensPerAccess { file = nil } }
         do throws(StatefileError) {
             let got: Void? = try file?.read(offsetBytes: offsetBytes, byteCount: byteCount, into: &buffer)
             guard got != nil else { throw .closed(path: path) }
@@ -108,6 +126,8 @@ package struct BlockDevice: FlatStatefileDevice, ~Copyable, Sendable {
         until deadline: MonotonicInstant
     ) throws(StatefileError) {
         let start = clock.now()
+        if opensPerAccess { file = try openFile(.drbd, until: deadline) }
+        defer { if opensPerAccess { file = nil } }
         guard file != nil else { throw .closed(path: path) }
         do throws(StatefileError) {
             try file?.write(buffer, byteCount: byteCount, offsetBytes: offsetBytes)

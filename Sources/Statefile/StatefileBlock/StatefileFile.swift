@@ -32,6 +32,7 @@ package struct StatefileFile: ~Copyable, Sendable {
         case .readWrite: mode.formUnion([.write, .synced])
         case .exclusive: mode.formUnion([.write, .synced, isBlockDevice(path) ? .exclusive : []])
         }
+        if BlockDriver(of: path) == .nbd { mode.insert(.fullySynced) }
         let opened = try openDirect(path, mode)
         let isDirect = opened.isDirect
         let descriptor = opened.descriptor

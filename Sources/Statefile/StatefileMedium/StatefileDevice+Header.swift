@@ -28,6 +28,20 @@ extension StatefileDevice where Self: ~Copyable {
         }
     }
 
+    /// Writes a slot outside of a round; no engine of its host may run.
+    package mutating func write<Authenticator: MessageAuthenticator & ~Copyable>(
+        _ slot: Slot,
+        to header: StatefileHeader,
+        authenticator: inout Authenticator
+    ) throws(StatefileError) {
+        let place = header.geometry.slot(of: slot.owner)
+        var buffer = AlignedBuffer(minimumByteCount: place.count)
+        buffer.withMutableBytes(in: 0..<place.count) { bytes in
+            header.codec.encode(slot, into: &bytes, authenticator: &authenticator)
+        }
+        try write(buffer, byteCount: place.count, offsetBytes: place.lowerBound, until: ToolPatience.deadline)
+    }
+
     /// Checks that the device holds the statefile of this codec.
     ///
     /// The header is not authenticated here, because every record is.

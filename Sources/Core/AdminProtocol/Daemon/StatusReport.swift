@@ -58,6 +58,8 @@ package struct StatusReport: Codable, Sendable, Equatable {
     ///
     /// The command line adds it; the daemon does not know.
     package var managerFaults: [String]?
+    /// True if XAPI restarts the VMs, so that there is no manager; absent otherwise.
+    package var isUnderXAPI: Bool?
 
     /// Creates an empty value.
     package init() {}

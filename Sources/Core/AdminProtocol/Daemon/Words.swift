@@ -120,6 +120,8 @@ package enum SelfFenceWord: String, Codable, Sendable, CaseIterable {
     case operatorRequest = "operator-request"
     /// The daemon crashed too often in a row.
     case crashLoop = "crash-loop"
+    /// XAPI failed on this host.
+    case toolstackFailed = "toolstack-failed"
 
     /// The wire name of `reason`.
     package init(_ reason: SelfFenceReason) {
@@ -130,6 +132,7 @@ package enum SelfFenceWord: String, Codable, Sendable, CaseIterable {
         case .watchdogUnavailable: self = .watchdogUnavailable
         case .operatorRequest: self = .operatorRequest
         case .crashLoop: self = .crashLoop
+        case .toolstackFailed: self = .toolstackFailed
         }
     }
 }

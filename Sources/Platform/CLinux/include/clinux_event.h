@@ -59,5 +59,7 @@ void hf_thread_set_name(const char *name);
 
 /* mlockall(MCL_CURRENT | MCL_FUTURE). */
 int hf_lock_memory(void);
+/* Locks the program, the Swift runtime and libc now, and every other page when it is first used. */
+int hf_lock_used_memory(void);
 /* Locked memory of this process in KiB, from /proc/self/status (VmLck); -errno. */
 long hf_locked_memory(void);

@@ -17,6 +17,7 @@ enum {
     HF_NONBLOCK = 256, /* O_NONBLOCK */
     HF_APPEND = 512,   /* O_APPEND */
     HF_NOFOLLOW = 1024,/* O_NOFOLLOW */
+    HF_FULLY_SYNCED = 2048, /* O_SYNC */
 };
 
 /* What a path or descriptor is. */

@@ -10,6 +10,10 @@ int hf_pidfd_open(int32_t pid);
 int hf_pidfd_signal(int pidfd, int signal);
 /* waitpid with WNOHANG: 1 = ended (status in `status`), 0 = still runs. */
 int hf_reap(int32_t pid, int32_t *status);
+/* kill(2), unless `pid` is no longer a child of this process. For kernels without pidfds. */
+int hf_signal_child(int32_t pid, int signal);
+/* waitpid without a time limit. */
+void hf_wait_for_child(int32_t pid);
 int32_t hf_own_pid(void);
 uint32_t hf_own_user(void);
 /* Whether this process is outside the machine's initial PID namespace: 1, 0, or -errno. */

@@ -156,7 +156,7 @@ extension SafeProfile {
         case .profile(.fast): "fast"
         case .profile(.standard): "default"
         case .profile(.conservative): "conservative"
-        case .profile(.storageStallTolerance), .none: nil
+        case .profile(.storageStallTolerance), .profile(.xapi), .none: nil
         }
     }
 }

@@ -44,6 +44,7 @@ struct StatefileContents: Encodable {
         case .standard: "default"
         case .fast: "fast"
         case .storageStallTolerance(let stall): "storage-stall-tolerance \(stall)"
+        case .xapi(let timeout): "XAPI timeout \(timeout)"
         }
     }
 }

@@ -56,6 +56,10 @@ struct Protection {
         if !gone.isEmpty, report.phase == .member {
             found.append("not in the liveset: \(gone.joined(separator: ", ")); see 'holdfast why \(gone[0])'")
         }
+        if report.isUnderXAPI == true, report.phase == .member, report.master == nil {
+            found.append("no host holds the master lock, so XAPI restarts no VM until one claims it")
+        }
+        found += report.warnings.filter { $0.code == "xapi-failed" }.map(\.message)
         shortcomings = found + (report.managerFaults ?? [])
     }
 

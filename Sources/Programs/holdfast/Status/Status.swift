@@ -42,7 +42,7 @@ struct Status: ParsableCommand {
 
     /// Adds what this host's manager says about itself and the others.
     private func withManagers(_ report: StatusReport) -> StatusReport {
-        guard report.phase == .member else { return report }
+        guard report.phase == .member, report.isUnderXAPI != true else { return report }
         var (report, connection) = (report, connection)
         connection.timeout = min(connection.timeout, 2)
         do throws(CommandFailure) {

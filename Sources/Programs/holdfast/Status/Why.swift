@@ -1,5 +1,6 @@
 import AdminProtocol
 import ArgumentParser
+import PoolModel
 
 /// `holdfast why`: explains the state of a host or a VM.
 struct Why: ParsableCommand {
@@ -31,6 +32,7 @@ struct Why: ParsableCommand {
     func run() throws {
         guard !vm else { return try WhyVM(name: name).show(connection, output) }
         let report = try connection.ask(.daemon, StatusCommand())
+        if report.isUnderXAPI == true { return try explainUnderXAPI(report) }
         if let found = report.hosts.first(where: { $0.name == name }) {
             return try WhyHost(report: report, host: found).show(connection, output)
         }
@@ -39,5 +41,23 @@ struct Why: ParsableCommand {
             throw CommandFailure(.missing, "no host of this pool is called '\(name)'; there are: \(names)")
         }
         try WhyVM(name: name).show(connection, output)
+    }
+
+    /// Hosts are known by UUID there.
+    ///
+    /// The start of a UUID, or XAPI's name of the host, is enough.
+    private func explainUnderXAPI(_ report: StatusReport) throws {
+        let xapi = try? XAPIClient(timeout: .seconds(2))
+        let uuid = (try? xapi?.records("host"))?.values.first { $0["name_label"].text == name }?["uuid"].text
+        let found = report.hosts.filter { $0.name.hasPrefix(uuid ?? name) }
+        guard found.count == 1 else {
+            let names = report.hosts.map(\.name).joined(separator: ", ")
+            throw CommandFailure(
+                .missing,
+                "'\(name)' matches \(found.count) hosts; give one of these UUIDs: \(names)"
+            )
+        }
+        try WhyHost(report: report, host: found[0]).show(connection, output)
+        if let alarm = XAPIStanding(pool: try? xapi?.pool()).alarm { throw CommandFailure(.reduced, alarm) }
     }
 }

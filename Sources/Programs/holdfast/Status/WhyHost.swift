@@ -22,7 +22,9 @@ struct WhyHost {
         var vms: HostWhyReport?
         var trouble: String?
         do throws(CommandFailure) {
-            vms = try connection.ask(.manager, HostWhyCommand(host: host.name))
+            if report.isUnderXAPI != true {
+                vms = try connection.ask(.manager, HostWhyCommand(host: host.name))
+            }
         } catch {
             // The daemon's report is useful even without the manager's.
             trouble = error.message
@@ -110,6 +112,12 @@ struct WhyHost {
     private var certificate: [String] {
         guard let certificate = host.certificate else {
             guard host.standing == .removed, host.isInLiveset else { return [] }
+            guard host.phase != .unguarded else {
+                return [
+                    "  It was disarmed, so its VMs may still run. If it is off, run 'holdfast host"
+                        + " confirm-dead \(host.name)'."
+                ]
+            }
             return [
                 "  It is not certified dead yet: its VMs are restarted once it is, at the latest"
                     + " \(TimeText.span(report.timing.largestCertainlyDeadMilliseconds)) after its last sign"
@@ -148,7 +156,9 @@ struct WhyHost {
             host.isStorageLive ? "storage live" : "storage lost",
             host.netOK ? "links ok" : "a link or ping target lost",
             host.hears.isEmpty ? "hears nobody" : "hears " + host.hears.joined(separator: " "),
-            host.hasGuests ? "guests run there" : "no guest runs there",
+            host.hasGuests
+                ? (report.isUnderXAPI == true ? "guests may run there" : "guests run there")
+                : "no guest runs there",
         ]
     }
 
@@ -173,6 +183,7 @@ struct WhyHost {
         case .watchdogUnavailable: "its watchdog could not be opened or fed"
         case .operatorRequest: "an operator asked for it"
         case .crashLoop: "its daemon crashed too often in a row"
+        case .toolstackFailed: "XAPI failed, and a restart did not help"
         }
     }
 }

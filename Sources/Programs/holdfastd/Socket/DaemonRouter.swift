@@ -24,6 +24,18 @@ enum DaemonRouter {
         addOwnRequests(&router, requests)
         addReturnRequests(&router, requests, clearReturns)
         addPoolRequests(&router, requests)
+        if requests.shared.settings.xapi != nil {
+            router.refuse(
+                [
+                    LivesetCommand.name, GuestsCommand.name, PermitStartCommand.name, MoveMasterCommand.name,
+                    LeaveCommand.name, EmergencyDisableCommand.name, DisableCommand.name, EnableCommand.name,
+                ],
+                with: AdminFailure(
+                    .wrongPhase,
+                    "XAPI controls this pool; nothing was changed; use 'xe' instead"
+                )
+            )
+        }
         return router
     }
 

@@ -88,7 +88,7 @@ struct Assembly {
             storage: wakers.storage,
             engine: wakers.engine
         )
-        let transport = try UDPTransport(endpoints(found.header))
+        let transport = try UDPTransport(shared.settings.endpoints(found.header))
         let parts = try makeParts(
             found.header,
             wakers,
@@ -137,7 +137,9 @@ struct Assembly {
         _ = parts.engineClient.post(.guestsObserved(running: shared.guests.mayRun))
         shared.begin(parts)
         try threads.startEngine(engineParts, waker: wakers.engine)
-        try MoveWatch(shared: shared, log: log, keys: keys).start(parts, switchesOn: found.switchesOn)
+        if shared.settings.xapi == nil {
+            try MoveWatch(shared: shared, log: log, keys: keys).start(parts, switchesOn: found.switchesOn)
+        }
         tellGrants(threads)
         tellSendRoom(parts.counters)
         tellStatefile(found)
@@ -246,20 +248,6 @@ struct Assembly {
 
     // MARK: networks
 
-    private func endpoints(_ header: StatefileHeader) -> [LinuxPlatform.NetworkEndpoint] {
-        shared.settings.heartbeat.networks.compactMap { network in
-            guard let bind = SocketAddress(network.bind) else { return nil }
-            var peers: [HostIndex: SocketAddress] = [:]
-            for (name, endpoint) in network.peers {
-                guard let host = header.host(named: name), let address = SocketAddress(endpoint) else {
-                    continue
-                }
-                peers[host] = address
-            }
-            return LinuxPlatform.NetworkEndpoint(name: network.name, bind: bind, peers: peers)
-        }
-    }
-
     private func pingTargets() -> [(network: Int, pingTarget: SocketAddress, source: SocketAddress)] {
         shared.settings.heartbeat.networks.enumerated().compactMap { index, network in
             guard let pingTarget = network.pingTarget, let source = SocketAddress(network.bind) else {
@@ -340,4 +328,22 @@ extension SocketAddress {
     init?(_ endpoint: DaemonConfig.NetworkEndpoint) {
         self.init(bytes: endpoint.address.bytes, port: endpoint.port, zone: endpoint.address.zone)
     }
+}
+
+extension DaemonSettings {
+    /// The heartbeat networks, with the peers by row.
+    func endpoints(_ header: StatefileHeader) -> [LinuxPlatform.NetworkEndpoint] {
+        heartbeat.networks.compactMap { network in
+            guard let bind = SocketAddress(network.bind) else { return nil }
+            var peers: [HostIndex: SocketAddress] = [:]
+            for (name, endpoint) in network.peers {
+                guard let host = header.host(named: name), let address = SocketAddress(endpoint) else {
+                    continue
+                }
+                peers[host] = address
+            }
+            return LinuxPlatform.NetworkEndpoint(name: network.name, bind: bind, peers: peers)
+        }
+    }
+
 }

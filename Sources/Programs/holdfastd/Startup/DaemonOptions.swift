@@ -1,5 +1,6 @@
 import ArgumentParser
 import DaemonConfig
+import Dom0
 
 /// The command line of `holdfastd`.
 struct DaemonOptions: ParsableArguments {
@@ -21,4 +22,9 @@ struct DaemonOptions: ParsableArguments {
     /// Runs only `WatchdogFeeding`; the daemon itself passes this flag.
     @Flag(help: .hidden)
     var feedWatchdog = false
+    /// Runs only a `StackTool`; XAPI's scripts pass this option.
+    @Option(help: .hidden)
+    var xapi: StackTask?
 }
+
+extension StackTask: ExpressibleByArgument {}

@@ -45,19 +45,13 @@ struct StatefileSearch {
         do throws(OwnFileError) {
             statefile = try settings.followingMoves().statefile
             // A member's restarted daemon skips the verification: its record is current and time is short.
-            if statefile.movedFrom != nil, !StatefileSearch.isBound(settings) {
+            if statefile.movedFrom != nil, !settings.holdsNumber {
                 configured = settings.statefile
             }
         } catch {
             statefile = settings.statefile
             log.note(.statefileMove, .error, "\(error); the statefile is looked for at \(statefile.path)")
         }
-    }
-
-    /// Whether an earlier run in this boot holds an incarnation number.
-    private static func isBound(_ settings: DaemonSettings) -> Bool {
-        let former = try? IncarnationFile(directory: settings.paths.stateDirectory).read()
-        return former?.mark == .held && former?.boot == BootID(readingFrom: settings.host.bootIDFile)
     }
 
     /// Makes one attempt; call it again until the statefile is found.
@@ -167,17 +161,7 @@ struct StatefileSearch {
         slot.incarnation.nonce = note.id
         slot.requests = PoolRequests()
         slot.ballotInstance = .zero
-        let place = header.geometry.slot(of: own)
-        var buffer = AlignedBuffer(minimumByteCount: place.count)
-        buffer.withMutableBytes(in: 0..<place.count) { bytes in
-            header.codec.encode(slot, into: &bytes, authenticator: &authenticator)
-        }
-        try device.write(
-            buffer,
-            byteCount: place.count,
-            offsetBytes: place.lowerBound,
-            until: ToolPatience.deadline
-        )
+        try device.write(slot, to: header, authenticator: &authenticator)
         device.close()
         // The lock is held up to here.
         _ = lives.isAlone(now: clock.now())

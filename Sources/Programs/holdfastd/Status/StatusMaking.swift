@@ -27,6 +27,7 @@ extension StatusReport {
         hasGuests = facts.hasGuests
         rejections = RejectionReport.all(facts)
         warnings = facts.warnings
+        if facts.settings.xapi != nil { isUnderXAPI = true }
         guard let engine = facts.engine else {
             phase = .joining
             joinObstacle = JoinObstacleReport(

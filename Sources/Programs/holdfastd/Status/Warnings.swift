@@ -50,7 +50,7 @@ enum SafetyWarnings {
                     + " VMs may then run twice"
             )
         }
-        if settings.fencing.guestCgroup == nil {
+        if settings.fencing.guestCgroup == nil, settings.xapi == nil {
             warn(
                 "no-guest-cgroup",
                 "fencing.guest-cgroup is not set: a host that fences itself cannot prove that its guests have"

@@ -387,8 +387,10 @@ struct Bridge {
             log.note(
                 .daemonStopping,
                 .error,
-                "the daemon does not stop: guests run on this host and it is a member of the liveset; move or"
-                    + " stop them, or run 'holdfast pool ha-disable'; the daemon then stops by itself",
+                shared.settings.xapi != nil
+                    ? "the daemon does not stop while fencing is armed; run 'xe pool-ha-disable'"
+                    : "the daemon does not stop: guests run on this host and it is a member of the liveset; move or"
+                        + " stop them, or run 'holdfast pool ha-disable'; the daemon then stops by itself",
                 ["REASON": "guests-run"]
             )
         }

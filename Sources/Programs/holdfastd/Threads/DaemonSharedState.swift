@@ -32,6 +32,8 @@ enum PassingWarnings: CaseIterable {
     case restart
     /// Hosts with the machine-id of this one.
     case clones
+    /// XAPI on this host.
+    case toolstack
 }
 
 /// The state that the daemon's ordinary threads share, behind one briefly held lock.
@@ -128,6 +130,9 @@ final class DaemonSharedState: Sendable {
             return warnings.filter { !former.contains($0) }
         }
     }
+
+    /// The carrier of each physical port, by network.
+    var carriers: [[String: Bool]] { state.withLock { $0.carriers } }
 
     var warnings: [WarningReport] { state.withLock { $0.allWarnings } }
 

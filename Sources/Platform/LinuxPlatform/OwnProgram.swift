@@ -1,21 +1,24 @@
-import FoundationEssentials
-
 /// The file of this program, which a package may have replaced or removed since it was started.
-enum OwnProgram {
+package enum OwnProgram {
     /// The kernel's own link to the program that runs, whatever became of its file.
     private static let link = "/proc/self/exe"
 
     private static var path: String {
-        (try? FileManager.default.destinationOfSymbolicLink(atPath: link)) ?? link
+        Folder.target(ofLink: link) ?? link
     }
 
     /// The running program: its path if the file still exists, or else the kernel's link.
-    static var running: String { FileManager.default.isExecutableFile(atPath: path) ? path : link }
+    package static var running: String { SmallFile.exists(path) ? path : link }
+
+    /// The path of another program in the same folder.
+    package static func sibling(_ name: String) -> String {
+        path.split(separator: "/").dropLast().map { "/" + $0 }.joined() + "/" + name
+    }
 
     /// The path of the installed program, which may be newer than the running one.
     ///
     /// The kernel appends a mark to the path of a replaced file.
-    static var installed: String {
+    package static var installed: String {
         let mark = " (deleted)"
         return path.hasSuffix(mark) ? String(path.dropLast(mark.count)) : path
     }

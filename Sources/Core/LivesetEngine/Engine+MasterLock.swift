@@ -1,0 +1,50 @@
+import PoolModel
+
+// Mastership as a lock, for a master that never checks whether it still is one ([VIEW-8]).
+//
+// A host claims the lock by naming itself in `asksMaster`. The holder releases it by naming any other row.
+extension Engine {
+    mutating func takeLockRequest(claims: Bool) -> RequestAnswer {
+        guard settings.hasMasterLock, life == .member, adopted.state == .active else { return .wrongPhase }
+        guard adopted.master == (claims ? nil : own), let row = claims ? own : others.first else {
+            return .wrongHost
+        }
+        requests.asksMaster = row
+        return .accepted
+    }
+
+    /// Drops a claim once any host holds the lock, and a release once this host does not hold it.
+    mutating func clearLockRequest() {
+        let isOpen = adopted.master == (requests.asksMaster == own ? nil : own)
+        if !isOpen { requests.asksMaster = nil }
+    }
+
+    /// Frees or grants the lock in the next view, and returns whether its holder changed.
+    func passLock(_ view: inout View) -> Bool {
+        let former = view.master
+        if let former {
+            if let row = lockRequest(of: former), row != former { view.master = nil }
+            freeLockOfTheDead(&view)
+        } else {
+            view.master = view.members.first { lockRequest(of: $0) == $0 }
+        }
+        return view.master != former
+    }
+
+    /// A removed host keeps the lock until it is certified dead.
+    func freeLockOfTheDead(_ view: inout View) {
+        if let holder = view.master, view.entries[holder].standing == .absent { view.master = nil }
+    }
+
+    /// Whether `view` is needed to publish a certificate.
+    ///
+    /// The holder of the lock may have lost its storage. It then learns of a death only from a view.
+    func publishesDeath(_ view: View) -> Bool { settings.hasMasterLock && view.removed != removed }
+
+    private func lockRequest(of host: HostIndex) -> HostIndex? {
+        guard host != own else { return requests.asksMaster }
+        let slot = peers[host.row].slot
+        let isCurrent = slot.epoch == adopted.epoch && adopted.includes(host, slot.incarnation.number)
+        return isCurrent ? slot.requests.asksMaster : nil
+    }
+}

@@ -1,0 +1,96 @@
+import ArgumentParser
+import Dom0
+import FoundationEssentials
+import LinuxPlatform
+import PoolModel
+
+/// `holdfast xapi`: Holdfast as the cluster stack of an XCP-ng or XenServer pool.
+struct XAPI: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "xapi",
+        abstract: "Use Holdfast in place of xhad on XCP-ng or XenServer.",
+        subcommands: [XAPIInstall.self, XAPIUninstall.self, XAPIStatus.self, XAPIPlan.self, XAPIWake.self]
+    )
+
+    static func nextSteps(to stack: String) -> String {
+        """
+        Nothing changes while HA stays on. To switch the pool to \(stack):
+          1. Run this command on every host.
+          2. If HA is on, run 'xe pool-ha-disable'.
+          3. Run 'xe-toolstack-restart' on every host.
+          4. Run 'xe pool-ha-enable heartbeat-sr-uuids=UUID'.
+        """
+    }
+}
+
+struct XAPIInstall: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "install",
+        abstract: "Make XAPI choose Holdfast when HA is next enabled.",
+        discussion:
+            "It links the scripts, and writes \(XAPIStanding.fragment).\n\nEXAMPLE: holdfast xapi install"
+    )
+
+    @Flag(help: "Keep XAPI's interval for polling the liveset, instead of setting it to 5 s.")
+    var keepPollInterval = false
+
+    func run() throws {
+        guard SmallFile.exists(XAPIStanding.stacks) else {
+            throw CommandFailure(
+                .missing,
+                "\(XAPIStanding.stacks) does not exist; nothing was changed; run this on a host with XAPI"
+            )
+        }
+        let program = OwnProgram.sibling("holdfast-cluster-stack")
+        guard SmallFile.exists(program) else {
+            throw CommandFailure(
+                .missing,
+                "\(program) is missing; nothing was changed; install the package again"
+            )
+        }
+        do {
+            for folder in [XAPIStanding.scripts, XAPIStanding.fragments] { try Folder.make(folder) }
+            for link in XAPIStanding.missingScripts {
+                try SmallFile.remove(link)
+                try FileManager.default.createSymbolicLink(atPath: link, withDestinationPath: program)
+            }
+        } catch { throw CommandFailure(.notWritten, "the scripts cannot be linked: \(error); are you root?") }
+        let interval = keepPollInterval ? "" : "\nha_monitor_interval = 5"
+        try TextFile.write(
+            "# 'holdfast xapi uninstall' removes this file.\ncluster-stack-default = holdfast" + interval,
+            to: XAPIStanding.fragment
+        )
+        print("Wrote \(XAPIStanding.fragment).\n" + XAPI.nextSteps(to: "Holdfast"))
+    }
+}
+
+struct XAPIUninstall: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "uninstall",
+        abstract: "Make XAPI choose xhad again when HA is next enabled.",
+        discussion:
+            "The scripts stay, because XAPI needs them until HA is disabled.\n\nEXAMPLE: holdfast xapi uninstall"
+    )
+
+    func run() throws {
+        do throws(SystemError) { try SmallFile.remove(XAPIStanding.fragment) } catch {
+            throw CommandFailure(.notWritten, "\(error); nothing was changed; are you root?")
+        }
+        print("\(XAPIStanding.fragment) is removed.\n" + XAPI.nextSteps(to: "xhad"))
+    }
+}
+
+struct XAPIWake: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "wake",
+        abstract: "Make the coordinator read the liveset now.",
+        discussion: """
+            The daemon runs this at each change of the liveset. It also ends a pause that was set with \
+            pool.ha_prevent_restarts_for.
+
+            EXAMPLE: holdfast xapi wake
+            """
+    )
+
+    func run() throws { try XAPIClient().call("pool.ha_prevent_restarts_for", [.number(0)]) }
+}

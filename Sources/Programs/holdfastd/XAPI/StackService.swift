@@ -1,0 +1,166 @@
+import AdminProtocol
+import ClusterStack
+import DaemonConfig
+import DaemonRules
+import Dom0
+import Glibc
+import JournalLog
+import LinuxPlatform
+import LivesetEngine
+import NodeRuntime
+import PoolModel
+import Synchronization
+
+/// Answers XAPI's scripts on a socket of its own, and ends the session when this host is disarmed.
+final class StackService: Sendable {
+    private struct State {
+        var memory: StackMemory
+        var statefile = LatencyRange()
+        var disabledAt: MonotonicInstant?
+        /// Set once the daemon was asked to exit for good.
+        var outcome: StackReply?
+    }
+
+    let shared: DaemonSharedState
+    let xapi: XAPISettings
+    let log: DaemonLog
+    let health = Mutex(ToolstackHealth())
+    private let state: Mutex<State>
+
+    static let poolDisabled = StackReply(.invalidPoolState, "HA was disabled for the pool")
+    static let stopped = StackReply(.cannotJoin, "the daemon was stopped; run ha_start_daemon again")
+
+    init(_ xapi: XAPISettings, shared: DaemonSharedState, log: DaemonLog) {
+        (self.xapi, self.shared, self.log) = (xapi, shared, log)
+        // A lost memory may have recorded a handover, which must then be finished.
+        var lost = StackMemory()
+        lost.isHandingOver = xapi.hosts.count > 1
+        state = Mutex(State(memory: StackSession.recall() ?? lost))
+        if StackSession.beganWithGuests { shared.withGuests { $0.managerReported(running: true) } }
+    }
+
+    /// Starts the threads, which live as long as the process.
+    func start() throws(StartFailure) {
+        do {
+            UnixListener.removeFile(StackSession.socket)
+            let listener = try UnixListener(at: StackSession.socket)
+            _ = try PlatformThread.start(name: "hf-scripts") { self.serve(listener) }
+            _ = try PlatformThread.start(name: "hf-toolstack") {
+                ToolstackWatch(service: self).run()
+            }
+        } catch { throw StartFailure(.system, "the daemon cannot start: \(error)") }
+    }
+
+    /// Closes the session as the daemon exits, unless this host may be armed.
+    func finish(_ failure: StartFailure?) {
+        let (memory, outcome) = state.withLock { ($0.memory, $0.outcome) }
+        guard memory.isDisarmed || memory.epoch == .zero && !shared.settings.holdsNumber else { return }
+        if outcome == StackService.poolDisabled { try? ProtectionMark.clear() }
+        StackSession.close(
+            failure.map { StackReply(.systemError, $0.description) } ?? outcome ?? StackService.stopped
+        )
+    }
+
+    /// The rule for this moment, with its memory stored.
+    func rule(changing change: (inout StackMemory) -> Void = { _ in }) -> StackRule {
+        let parts = shared.parts
+        return state.withLock { state in
+            var memory = state.memory
+            change(&memory)
+            let rule = StackRule(
+                parts?.engine.status.read(),
+                memory: memory,
+                isWatchdogOpen: parts?.fence.phase.isDisarmed == false,
+                isFencing: parts?.fence.isGuestStopOrdered == true || parts?.fence.fenceReason != nil,
+                now: BootClock().now()
+            )
+            guard rule.memory != state.memory else { return rule }
+            state.memory = rule.memory
+            do throws(OwnFileError) { try StackSession.store(rule.memory) } catch {
+                log.note(.configuration, .error, "\(error)")
+            }
+            return rule
+        }
+    }
+
+    private func serve(_ listener: UnixListener) {
+        var waker = MonitorWaker(log: log)
+        var waits = [StreamWait(listener)]
+        while true {
+            StreamWait.wait(&waits, milliseconds: 500)
+            let rule = rule()
+            follow(rule)
+            if xapi.wakes { waker.follow(rule) }
+            guard waits[0].isReady, let stream = try? listener.accept(),
+                let bytes = try? stream.receive(until: rule.now + .seconds(1), isWhole: { !$0.isEmpty }),
+                let request = StackRequest(rawValue: bytes[0]), let reply = answer(request)
+            else { continue }
+            _ = try? stream.send(reply.bytes, until: BootClock().now() + .seconds(1))
+        }
+    }
+
+    private func answer(_ request: StackRequest) -> StackReply? {
+        let rule = rule()
+        switch rule.step(request) {
+        case .wait: break
+        case .reply(let reply): return reply
+        case .liveset: return rule.status.map { StackReply(.success, liveset($0)) }
+        case .ask(let request): _ = shared.parts?.engineClient.ask(request)
+        case .stop: end(StackService.stopped)
+        case .restart:
+            kill(getpid(), SIGHUP)
+            return StackReply(.success)
+        }
+        return nil
+    }
+
+    private func liveset(_ status: EngineStatus) -> String {
+        var xml = LivesetXML(status, uuids: xapi.hosts)
+        (xml.statefile, xml.toolstack) = (state.withLock { $0.statefile }, health.withLock { $0 })
+        xml.checkTimeout = xapi.checkTimeout
+        let carriers = shared.carriers[0]
+        xml.isBondDegraded = carriers.count > 1 && carriers.values.contains(false)
+        return xml.text
+    }
+
+    private func follow(_ rule: StackRule) {
+        let (disabledAt, isEnding) = state.withLock { state in
+            if let rounds = shared.parts?.storage.read() { state.statefile.note(rounds.lastDuration) }
+            if rule.isPoolDisabled, state.disabledAt == nil { state.disabledAt = rule.now }
+            return (state.disabledAt, state.outcome != nil)
+        }
+        guard !isEnding else { return }
+        let wasOnline = rule.memory.epoch != .zero
+        if let disabledAt {
+            let isOverdue = rule.now - disabledAt > shared.settings.timing.derived.certainlyDead
+            guard rule.memory.isDisarmed, !rule.isPeerBehind || isOverdue else { return }
+            let hasFailedToEnable = !wasOnline && rule.status?.view.state == .disabled
+            end(hasFailedToEnable ? joinFailure(rule.status) : StackService.poolDisabled)
+        } else if rule.status?.phase == .member {
+            guard !shared.guests.mayRun else { return }
+            shared.withGuests { $0.managerReported(running: true) }
+        } else if !wasOnline, !shared.guests.mayHaveInherited {
+            let limit = rule.status?.joinObstacle == .waitingForHosts ? xapi.enableTimeout : xapi.bootTimeout
+            if rule.now - shared.startedAt > limit { end(joinFailure(rule.status)) }
+        }
+    }
+
+    private func joinFailure(_ status: EngineStatus?) -> StackReply {
+        let code: StackCode =
+            switch status?.joinObstacle {
+            case .noStatefile: .cannotAccessStatefile
+            case .watchdog: .watchdogError
+            case .notCertified: .blockedByExclusion
+            case .notHeard, .heldOut, .otherLife, .olderVersion: .cannotJoin
+            default: status == nil ? .cannotAccessStatefile : .joinTimeout
+            }
+        let reason = StatusReport(shared.facts()).joinObstacle?.sentence ?? "see 'journalctl -t holdfastd'"
+        return StackReply(code, "this host did not join the liveset: \(reason)")
+    }
+
+    private func end(_ outcome: StackReply) {
+        guard state.withLock({ exchange(&$0.outcome, with: outcome) }) == nil else { return }
+        log.note(.daemonStopping, .notice, "HA ends on this host: \(outcome.text)")
+        kill(getpid(), SIGTERM)
+    }
+}

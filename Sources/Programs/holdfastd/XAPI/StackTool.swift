@@ -1,0 +1,176 @@
+import ByteFormat
+import ClusterStack
+import DaemonConfig
+import Dom0
+import LinuxPlatform
+import MessageAuthentication
+import PoolModel
+import StatefileLayout
+import StatefileMedium
+import StatefileTransports
+
+/// Does the scripts' work on the statefile while no daemon runs: `holdfastd --xapi TASK`.
+struct StackTool {
+    let settings: DaemonSettings
+    let xapi: XAPISettings
+    let keys: PoolKeyPair
+    let boot: BootID
+
+    static func run(_ task: StackTask) -> StackReply {
+        do {
+            guard let lock = try? StackSession.lock("tool") else {
+                return StackReply(
+                    .systemError,
+                    "another script holds \(StackSession.directory)/tool.lock; try again"
+                )
+            }
+            defer { lock.unlock() }
+            guard !StackSession.isRunning else {
+                return StackReply(
+                    .daemonPresent,
+                    "the daemon is running; nothing was changed; disarm and stop it first"
+                )
+            }
+            let tool = try StackTool()
+            switch task {
+            case .format: try tool.format()
+            case .prepare: try tool.prepare()
+            case .exclude: try tool.exclude()
+            case .clear: try SmallFile.remove(tool.settings.paths.stateDirectory + "/returns")
+            case .checkDisabled: try tool.checkDisabled()
+            }
+            return StackReply(.success)
+        } catch let reply as StackReply {
+            return reply
+        } catch let error as ConfigError {
+            return StackReply(.invalidConfiguration, "\(error)")
+        } catch let error as StatefileError {
+            switch error {
+            case .header, .geometry: return StackReply(.invalidStatefile, "\(error)")
+            default: return StackReply(.cannotAccessStatefile, "\(error)")
+            }
+        } catch { return StackReply(.systemError, "\(error)") }
+    }
+
+    private init() throws {
+        do throws(SystemError) { _ = try SmallFile.read(Dom0.configuration) } catch {
+            throw StackReply(.cannotReadConfiguration, "\(error); 'xe pool-ha-enable' writes this file")
+        }
+        settings = try DaemonSettings(contentsOf: Dom0.configuration)
+        guard let xapi = settings.xapi else { preconditionFailure("xhad.conf always gives XAPI's settings") }
+        try OwnDirectories.make(settings.paths)
+        if xapi.derivesKey {
+            try StackTool.deriveKey(for: xapi.generation, in: settings.paths.stateDirectory)
+        }
+        guard let keys = PoolKeyPair(try PoolKeys(contentsOf: settings.keyFile)),
+            let boot = BootID(readingFrom: settings.host.bootIDFile)
+        else {
+            throw StackReply(.systemError, "\(settings.host.bootIDFile) holds no boot id; is /proc mounted?")
+        }
+        (self.xapi, self.keys, self.boot) = (xapi, keys, boot)
+    }
+
+    /// Derives the key from the pool secret, with the generation as salt (HKDF-Extract, RFC 5869).
+    private static func deriveKey(for generation: PoolGeneration, in directory: String) throws {
+        guard let secret = SmallFile.firstLine(of: Dom0.poolSecret), secret.count >= 16,
+            let salt = PoolKey(Array(generation.uuid.filter { $0 != "-" }.utf8))
+        else {
+            throw StackReply(
+                .cannotReadConfiguration,
+                "\(Dom0.poolSecret) holds no pool secret; restore it, or set pool.key-file in \(Dom0.extrasName)"
+            )
+        }
+        var authenticator = HMACAuthenticator(current: salt)
+        let message = Array(secret.utf8)
+        let code = authenticator.code(of: message.span)
+        let digits = (0..<MessageCode.byteCount).map { String(256 + Int(code[$0]), radix: 16).dropFirst() }
+            .joined()
+        guard SmallFile.firstLine(of: directory + "/pool.key") != digits else { return }
+        try WholeFile.write([Array((digits + "\n").utf8)], as: "pool.key", in: directory)
+    }
+
+    /// XAPI created the device for this purpose, so older content is overwritten.
+    private func format() throws {
+        if let look = try? read().look, look.newest.state == .active {
+            throw StackReply(
+                .invalidPoolState,
+                "the statefile belongs to an active pool of this generation; nothing was changed;"
+                    + " run 'xe pool-ha-disable'"
+            )
+        }
+        var plan = StatefilePlan(hostNames: xapi.hosts, timing: settings.timing.choice)
+        (plan.generation, plan.mayDestroyContent) = (xapi.generation, true)
+        var device = try settings.statefile.source.device(for: StatefileUse(.readWrite, .tool))
+        var authenticator = HMACAuthenticator(current: keys.current)
+        _ = try StatefileFormatter.format(plan, on: &device, authenticator: &authenticator)
+    }
+
+    func read() throws -> (header: StatefileHeader, look: MoveLook) {
+        var device = try settings.statefile.source.device(for: StatefileUse(.read, .tool))
+        _ = try device.open(until: ToolPatience.deadline)
+        if case .ready(let found) = try device.recognise(until: ToolPatience.deadline),
+            found.generation != xapi.generation
+        {
+            throw StackReply(
+                .otherGeneration,
+                "the statefile has generation \(found.generation.uuid), but xhad.conf has \(xapi.generation.uuid);"
+                    + " this host does not join; disable and enable HA"
+            )
+        }
+        var authenticator = HMACAuthenticator(current: keys.current, previous: keys.previous)
+        let header = try device.readHeader(authenticator: &authenticator, until: ToolPatience.deadline)
+        return (header, try MoveLook.read(&device, header, authenticator: &authenticator))
+    }
+
+    /// Only a member can disable the pool, because that takes a view.
+    private func checkDisabled() throws {
+        let view = try read().look.newest
+        guard view.state == .disabled || view.epoch == .zero else {
+            throw StackReply(
+                .daemonAbsent,
+                "this host is not in the liveset; the pool stays active; run this on a member"
+            )
+        }
+    }
+
+    /// Checks what can be checked without the daemon, and opens a session.
+    private func prepare() throws {
+        let (header, look) = try read()
+        guard look.newest.state != .disabled else {
+            try ProtectionMark.clear()
+            throw StackService.poolDisabled
+        }
+        _ = try settings.engineSettings(
+            header: HeaderFacts(hosts: header.hostNames, largestD: header.largestD)
+        )
+        if let mistake = settings.foreignAddresses(among: try OwnPorts()).first {
+            throw StackReply(.systemError, "\(mistake); at boot, XAPI tries again after 10 s")
+        }
+        if let obstacle = settings.watchdogObstacles(of: settings.fencing.watchdog).first {
+            throw StackReply(
+                .watchdogError,
+                "the watchdog \(settings.fencing.watchdog): \(obstacle); try 'modprobe xen_wdt'"
+            )
+        }
+        // The pool has removed a host that was disarmed. A daemon that resumed its number would fence it.
+        if settings.holdsNumber { try exclude() }
+        for name in ["xhad.conf", Dom0.extrasName] {
+            let path = "/etc/xensource/" + name
+            try WholeFile.write(
+                [SmallFile.exists(path) ? SmallFile.read(path) : []],
+                as: name,
+                in: StackSession.directory
+            )
+        }
+        // While HA is being enabled, XAPI can start a VM here at any time. At boot it waits for this script.
+        try StackSession.open(withGuests: look.newest.state != .active || Dom0.signOfGuests() != nil)
+    }
+}
+
+extension DaemonSettings {
+    /// Whether a run of the daemon in this boot holds an incarnation number.
+    var holdsNumber: Bool {
+        let former = try? IncarnationFile(directory: paths.stateDirectory).read()
+        return former?.mark == .held && former?.boot == BootID(readingFrom: host.bootIDFile)
+    }
+}

@@ -1,0 +1,138 @@
+import AdminProtocol
+import ClusterStack
+import DaemonConfig
+import Dom0
+import Glibc
+import JournalLog
+import LinuxPlatform
+import LivesetEngine
+import PoolModel
+import Synchronization
+
+/// Checks XAPI's health, restarts it, and hands mastership on if that does not help ([XAPI-3]).
+struct ToolstackWatch {
+    let service: StackService
+    private let clock = BootClock()
+    private var xapi: XAPISettings { service.xapi }
+
+    /// How long XAPI's processes may take to end after SIGKILL.
+    private static let killPatience = TimeSpan.seconds(30)
+
+    func run() {
+        while !service.rule().isOnline { pause(.milliseconds(200)) }
+        do throws(OwnFileError) { try ProtectionMark.set() } catch { note(.warning, "\(error)") }
+        if service.rule().memory.isHandingOver { handOver() }
+        var remedies = ToolstackRule(attempts: xapi.restartAttempts, fences: xapi.fencesOnFailure)
+        while true {
+            pause(xapi.checkInterval)
+            guard service.rule().isOnline, let trouble = check() else { continue }
+            let rule = service.rule()
+            guard rule.isOnline, let status = rule.status else { continue }
+            let isMaster = status.view.master == status.own
+            switch remedies.checkFailed(
+                isMaster: isMaster,
+                memberCount: status.view.members.count,
+                now: rule.now
+            ) {
+            case .restart: restart()
+            case .report: break
+            case .handOver: handOver()
+            case .fence: fence("XAPI keeps failing (\(trouble)), and xapi.on-failure is \"fence\"")
+            }
+        }
+    }
+
+    /// Runs XAPI's own health check, and returns why it failed.
+    private func check() -> String? {
+        let begun = clock.now()
+        service.health.withLock { $0.checkingSince = begun }
+        let trouble = Dom0.trouble(running: Dom0.healthCheck, within: xapi.checkTimeout)
+        let former = service.health.withLock { health in
+            health.checkingSince = nil
+            if trouble == nil {
+                health.latency.note(clock.now() - begun)
+                health.restartedAt = nil
+            }
+            return exchange(&health.trouble, with: trouble)
+        }
+        let warning = trouble.map {
+            WarningReport(
+                code: "xapi-failed",
+                message:
+                    "XAPI does not answer on this host: \($0); VMs keep running; see /var/log/xensource.log"
+            )
+        }
+        for new in service.shared.replacePassing(warning.map { [$0] } ?? [], of: .toolstack) {
+            note(.error, new.message)
+        }
+        if former != nil, trouble == nil { note(.notice, "XAPI answers again") }
+        return trouble
+    }
+
+    private func restart() {
+        note(.warning, "this host restarts XAPI")
+        service.health.withLock { $0.restartedAt = $0.restartedAt ?? clock.now() }
+        if let trouble = Dom0.trouble(
+            running: "/sbin/service",
+            ["xapi", "restart"],
+            within: xapi.restartTimeout
+        ) {
+            note(.error, "XAPI was not restarted: \(trouble)")
+        }
+    }
+
+    /// Releases the master lock once no XAPI that was told TRUE can run.
+    ///
+    /// From the first step on, `ha_propose_master` waits. So an XAPI that starts meanwhile cannot act.
+    private func handOver() {
+        _ = service.rule { $0.isHandingOver = true }
+        note(.error, "XAPI keeps failing on the coordinator; this host ends it and hands mastership on")
+        guard endXAPI() else {
+            return fence(
+                "XAPI did not end within \(ToolstackWatch.killPatience), and could still restart VMs"
+            )
+        }
+        var storageSeenAt = clock.now()
+        while case let rule = service.rule(), rule.memory.isHandingOver, !rule.memory.isDisarmed {
+            if rule.status?.leaseGround != .vouched { storageSeenAt = rule.now }
+            guard rule.now - storageSeenAt < service.shared.settings.timing.derived.stallWaiver else {
+                return fence(
+                    "this host has lost XAPI and the statefile, so it cannot release the master lock"
+                )
+            }
+            _ = service.shared.parts?.engineClient.ask(.releaseMaster)
+            pause(.milliseconds(200))
+        }
+        restart()
+    }
+
+    /// Kills processes until a search finds none, because XAPI's own watchdog process starts new ones.
+    private func endXAPI() -> Bool {
+        let deadline = clock.now() + ToolstackWatch.killPatience
+        while clock.now() < deadline {
+            let found = try? ProcessIdentity.all(named: "xapi")
+            if found?.isEmpty == true, !isXAPIListening { return true }
+            for process in found ?? [] { kill(process.pid, SIGKILL) }
+            pause(.milliseconds(20))
+        }
+        return false
+    }
+
+    /// Shows an XAPI whose process has an unexpected name.
+    private var isXAPIListening: Bool {
+        do throws(LocalError) {
+            _ = try UnixStream.connect(to: Dom0.xapiSocket)
+            return true
+        } catch { return error.wouldWait }
+    }
+
+    private func fence(_ reason: String) {
+        note(.critical, "\(reason); this host fences itself")
+        while service.shared.parts?.engineClient.ask(.fenceForToolstack) == nil { pause(.milliseconds(200)) }
+    }
+
+    private func pause(_ span: TimeSpan) { clock.sleep(until: clock.now() + span) }
+    private func note(_ level: EventLevel, _ sentence: String) {
+        service.log.note(.toolstack, level, sentence)
+    }
+}

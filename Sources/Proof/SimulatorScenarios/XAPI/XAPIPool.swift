@@ -1,0 +1,173 @@
+import ClusterStack
+import LivesetEngine
+package import PoolModel
+package import Simulator
+
+/// A simulated pool under XAPI: the shipped engines and `StackRule`, below a model of XAPI's monitor.
+///
+/// Like XAPI, a coordinator believes every answer, and never checks that it still is the coordinator.
+package final class XAPIPool {
+    /// A deliberate bug, which the oracles must find.
+    package enum Flaw: CaseIterable, Sendable {
+        /// The engines elect a master, as they do under libvirt.
+        case electedMaster
+        /// A host counts as dead from its removal.
+        case deadWhenRemoved
+        /// A restarted daemon answers before it has a view.
+        case answersAtOnce
+        /// The lock is released while the former XAPI lives.
+        case releasesFirst
+    }
+
+    /// What a host loses when it is reset.
+    private struct Boot {
+        var memory = StackMemory()
+        /// The daemon answers from the status of the last step, which stays while its engine is frozen.
+        var published: EngineStatus?
+        var frozenUntil = TimeSpan.zero
+        var script = StackRequest.join
+        var dueAt = TimeSpan.zero
+        var isCoordinator = false
+        var vms: Set<Int> = []
+    }
+
+    package let world: World
+    package private(set) var startCount = 0
+    package private(set) var promotionCount = 0
+    private let flaw: Flaw?
+    private var boots: [Boot]
+    /// Whom each host's XAPI takes for the coordinator; it survives a reset.
+    private var believed: [Int]
+    /// XAPI's database: where each VM runs.
+    private var residents: [Int?]
+    private var broken: String?
+
+    package init(_ settings: WorldSettings, flaw: Flaw? = nil) {
+        var settings = settings
+        settings.hosts.provesGuestStop = false
+        (world, self.flaw) = (World(settings), flaw)
+        boots = Array(repeating: Boot(), count: settings.hostCount)
+        believed = boots.map { _ in settings.hostCount - 1 }
+        residents = boots.map { _ in nil }
+        for host in boots.indices {
+            world.configure(host) {
+                ($0.hasMasterLock, $0.onStorageLoss) = (flaw != .electedMaster, .stayThroughStall)
+            }
+        }
+    }
+
+    /// The first promise that was broken.
+    package var violation: String? { broken ?? world.violation }
+    package var coordinator: Int? { boots.firstIndex(where: \.isCoordinator) }
+
+    /// Every host is online, one is the coordinator, and every VM runs.
+    package var isWhole: Bool {
+        coordinator != nil && world.isWhole && boots.allSatisfy { $0.script == .query }
+            && boots.reduce(0) { $0 + $1.vms.count } == residents.count
+    }
+
+    /// Runs for `limit`, or until the condition holds; returns whether it does.
+    @discardableResult
+    package func run(for limit: TimeSpan, until condition: (XAPIPool) -> Bool = { _ in false }) -> Bool {
+        let end = world.now + limit
+        while world.now < end, violation == nil, !condition(self) {
+            world.run(for: world.settings.timing.roundInterval / 4)
+            for host in boots.indices where !world.isUp(host) { boots[host] = Boot() }
+            for host in boots.indices { turn(host) }
+        }
+        return violation == nil && condition(self)
+    }
+
+    package func restartToolstack(_ host: Int) {
+        (boots[host].script, boots[host].isCoordinator) = (.join, false)
+    }
+    package func hangToolstack(_ host: Int, for span: TimeSpan) { boots[host].dueAt = world.now + span }
+
+    package func freezeEngine(_ host: Int, for span: TimeSpan) {
+        world.freeze(host, for: span, .engine)
+        boots[host].frozenUntil = world.now + span
+    }
+
+    /// What the daemon does when XAPI keeps failing; a new XAPI starts at the worst moment.
+    package func handOver(_ host: Int) {
+        guard boots[host].published?.view.master?.row == host else { return }
+        boots[host].memory.isHandingOver = true
+        if flaw != .releasesFirst { restartToolstack(host) }
+    }
+
+    private func turn(_ host: Int) {
+        guard let fresh = world.status(of: host) else { return }
+        let old = boots[host].published
+        let status = old?.incarnation.nonce == fresh.incarnation.nonce ? old ?? fresh : fresh
+        if world.now >= boots[host].frozenUntil { boots[host].published = fresh }
+        if status.phase == .member, !status.peers[status.own].hasGuests {
+            world.setGuests(host, running: true)
+        }
+        let rule = StackRule(
+            status,
+            memory: boots[host].memory,
+            isWatchdogOpen: status.watchdog != nil,
+            isFencing: false,
+            now: fresh.takenAt
+        )
+        boots[host].memory = rule.memory
+        if rule.memory.isHandingOver { world.request(.releaseMaster, of: host) }
+        guard world.now >= boots[host].dueAt else { return }
+        let script = boots[host].script
+        switch flaw == .answersAtOnce && script == .query ? .liveset : rule.step(script) {
+        case .wait: break
+        case .ask(let request): world.request(request, of: host)
+        case .liveset: monitor(status.view, on: host)
+        case .reply(let reply) where reply.code == .success:
+            script == .join ? joined(host) : proposed(reply.text == "TRUE\n", status.view, on: host)
+        case .reply, .stop, .restart:
+            fail("XAPI-1", "\(script) failed on host \(host), which stops XAPI's monitor")
+        }
+    }
+
+    /// A starting XAPI marks the VMs that it does not find on its host as halted.
+    private func joined(_ host: Int) {
+        for vm in residents.indices where residents[vm] == host && !boots[host].vms.contains(vm) {
+            residents[vm] = nil
+        }
+        boots[host].script = believed[host] == host ? .propose : .query
+    }
+
+    private func proposed(_ isGranted: Bool, _ view: View, on host: Int) {
+        if isGranted {
+            if let other = coordinator { fail("XAPI-2", "hosts \(other) and \(host) are both coordinators") }
+            if believed[host] != host { promotionCount += 1 }
+            boots[host].isCoordinator = true
+        }
+        guard let master = view.master else { return boots[host].dueAt = world.now + .seconds(5) }
+        (believed[host], boots[host].script) = (master.row, .query)
+    }
+
+    private func monitor(_ view: View, on host: Int) {
+        guard boots[host].isCoordinator else {
+            // While HA is being enabled, the supporters wait for the coordinator.
+            if view.master?.row != believed[host], startCount > 0 || view.master != nil {
+                boots[host].script = .propose
+            }
+            return boots[host].dueAt = world.now + .seconds(host % 2 == 0 ? 5 : 20)
+        }
+        // The coordinator can be woken at any time, so it asks at every step.
+        let live = (flaw == .deadWhenRemoved ? view.members : view.liveness).map(\.row)
+        for vm in residents.indices {
+            if let home = residents[vm], live.contains(home) { continue }
+            if let runner = boots.firstIndex(where: { $0.vms.contains(vm) }) {
+                return fail("XAPI-1", "host \(host) restarts vm\(vm), which still runs on host \(runner)")
+            }
+            residents[vm] = live.filter { boots[$0].script == .query }.min {
+                boots[$0].vms.count < boots[$1].vms.count
+            }
+            guard let target = residents[vm] else { continue }
+            boots[target].vms.insert(vm)
+            startCount += 1
+        }
+    }
+
+    private func fail(_ rule: String, _ sentence: String) {
+        broken = broken ?? "[\(rule)] \(sentence), at \(world.now)"
+    }
+}

@@ -1,0 +1,89 @@
+import Glibc
+package import LinuxPlatform
+package import PoolModel
+
+/// XAPI's files and programs in Xen's control domain.
+package enum Dom0 {
+    package static let configuration = "/etc/xensource/xhad.conf"
+    /// The name of Holdfast's optional settings, in the folder of `xhad.conf`.
+    package static let extrasName = "holdfast.toml"
+    /// The pool secret; XAPI does not change it while HA is on.
+    package static let poolSecret = "/etc/xensource/ptoken"
+    package static let xapiSocket = "/var/lib/xcp/xapi"
+    package static let healthCheck = "/opt/xensource/libexec/xapi-health-check"
+    /// Holds one state directory for each generation.
+    package static let stateDirectory = "/var/lib/holdfast/xapi"
+
+    /// Runs a program, and returns why it failed; nil if it succeeded.
+    package static func trouble(
+        running program: String,
+        _ arguments: [String] = [],
+        within limit: TimeSpan,
+        output: Int32? = nil
+    ) -> String? {
+        do throws(SystemError) {
+            let child = try ChildProcess.start(program, arguments, output: output)
+            switch child.ending(deadline: BootClock().now() + limit) {
+            case .exited(let status): return status == 0 ? nil : "\(program) exited with \(status)"
+            case .signalled(let signal): return "\(program) was ended by signal \(signal)"
+            case nil:
+                kill(-child.pid, SIGKILL)
+                _ = child.ending(deadline: BootClock().now() + .seconds(1))
+                return "\(program) did not finish within \(limit)"
+            }
+        } catch { return "\(error)" }
+    }
+
+    /// Why VMs may run on this host; nil if Xen lists dom0 and no other domain.
+    package static func signOfGuests() -> String? {
+        let path = "\(StackSession.directory)/domains.\(OwnProcess.number)"
+        defer { try? SmallFile.remove(path) }
+        do throws(SystemError) {
+            let file = try Descriptor.open(path, [.write, .create, .truncate])
+            if let trouble = trouble(
+                running: "/usr/bin/xenstore-list",
+                ["/local/domain"],
+                within: .seconds(10),
+                output: file.number
+            ) {
+                return trouble
+            }
+            let domains = String(decoding: try SmallFile.read(path), as: UTF8.self).split(separator: "\n")
+            return domains == ["0"] ? nil : "Xen lists the domains [\(domains.joined(separator: ", "))]"
+        } catch { return "\(error)" }
+    }
+
+    /// Moves this process to the root of a cgroup v1 hierarchy, if the host has that hierarchy.
+    ///
+    /// With RT_GROUP_SCHED, only the root of `cpu` grants real-time priority. At the root of `systemd`, a
+    /// restart of the toolstack does not kill the process.
+    package static func enterRootCgroup(_ hierarchy: String) throws(SystemError) {
+        let path = "/sys/fs/cgroup/\(hierarchy)/cgroup.procs"
+        if SmallFile.exists(path) { try SmallFile.set(path, to: "\(OwnProcess.number)\n") }
+    }
+
+    /// The device of `xen_wdt`, if it is loaded; a hardware watchdog may have taken /dev/watchdog.
+    package static func xenWatchdog(sysfs: String = "/sys/class/watchdog") -> String? {
+        let name = (try? Folder.names(in: sysfs))?.first {
+            SmallFile.firstLine(of: "\(sysfs)/\($0)/identity").flatMap(WatchdogDriver.of)?.module == "xen_wdt"
+        }
+        return name.map { "/dev/" + $0 }
+    }
+}
+
+/// The names under which `holdfast-cluster-stack` is called.
+package enum StackScript: String, CaseIterable, Sendable {
+    case setPoolState = "ha_set_pool_state"
+    case startDaemon = "ha_start_daemon"
+    case stopDaemon = "ha_stop_daemon"
+    case queryLiveset = "ha_query_liveset"
+    case proposeMaster = "ha_propose_master"
+    case disarmFencing = "ha_disarm_fencing"
+    case setExcluded = "ha_set_excluded"
+    case clearExcluded = "ha_clear_excluded"
+    case setHostWeight = "ha_set_host_weight"
+    case dumpStatefile = "dumpstatefile"
+}
+
+/// The work that the scripts leave to `holdfastd --xapi`, because it needs the configuration.
+package enum StackTask: String, CaseIterable, Sendable { case format, prepare, exclude, clear, checkDisabled }

@@ -1,0 +1,72 @@
+import ClusterStack
+import LivesetEngine
+import PoolModel
+import Simulator
+import SimulatorScenarios
+import Testing
+
+func wholePool(hosts: Int, timeout: Double = 60, seed: UInt64 = 1) throws -> XAPIPool {
+    let timing = Timing(TimingChoice(xapiTimeout: .seconds(timeout), hostCount: hosts))
+    let pool = XAPIPool(WorldSettings(seed: seed, hosts: hosts, timing: timing))
+    let isWhole = pool.run(for: .seconds(300), until: \.isWhole)
+    try #require(isWhole, "\(pool.world.report)")
+    return pool
+}
+
+/// Pools under the model of XAPI.
+@Suite struct XAPIPoolTests {
+    @Test func everyTimeoutGivesSafeTimes() throws {
+        for timeout in 1...3600 {
+            for hosts in [1, 33, 64] {
+                try Timing(TimingChoice(xapiTimeout: .seconds(Double(timeout)), hostCount: hosts)).check()
+            }
+        }
+    }
+
+    @Test(arguments: [10.0, 30, 60, 120], [(2, [0]), (2, [1]), (2, [0, 1]), (3, [1, 2])])
+    func aStallOfThreeQuartersOfTFencesNobody(timeout: Double, stall: (hosts: Int, of: [Int])) throws {
+        let pool = try wholePool(hosts: stall.hosts, timeout: timeout)
+        for host in stall.of { pool.world.cutStorage(of: host) }
+        pool.run(for: .seconds(timeout * 0.75))
+        pool.world.healAllStorage()
+        pool.run(for: .seconds(timeout))
+        #expect(
+            pool.violation == nil && pool.isWhole && pool.world.fenceCount == 0 && pool.promotionCount == 0
+        )
+    }
+
+    @Test func oneOfTwoIsFencedWhenItsStorageStaysAway() throws {
+        let pool = try wholePool(hosts: 2)
+        pool.world.cutStorage(of: 1)
+        pool.run(for: .seconds(120))
+        #expect(pool.violation == nil && pool.world.fenceCount(of: 1) == 1 && pool.coordinator == 0)
+    }
+
+    @Test func aCoordinatorWithoutStorageKeepsTheLockAndLearnsOfADeath() throws {
+        let pool = try wholePool(hosts: 4)
+        pool.world.cutStorage(of: 3)
+        pool.run(for: .seconds(100))
+        pool.world.powerOff(0)
+        pool.run(for: .seconds(45))
+        #expect(pool.violation == nil && pool.coordinator == 3 && pool.world.view(of: 3).liveness.count == 3)
+    }
+
+    @Test func onlyTheHolderReleasesTheLock() throws {
+        let pool = try wholePool(hosts: 3)
+        #expect(pool.world.request(.releaseMaster, of: 0) == .wrongHost)
+        #expect(pool.world.request(.claimMaster, of: 0) == .wrongHost)
+        #expect(pool.world.request(.moveMaster(HostIndex(0)), of: 2) == .wrongPhase)
+        pool.handOver(2)
+        pool.run(for: .seconds(40))
+        #expect(pool.violation == nil && pool.isWhole && pool.coordinator != 2 && pool.world.fenceCount == 0)
+    }
+
+    @Test(arguments: XAPIPool.Flaw.allCases)
+    func theOraclesFind(_ flaw: XAPIPool.Flaw) {
+        let isFound = (UInt64(1)...10).contains { seed in
+            var storm = XAPIStorm(seed: seed, flaw: flaw)
+            return storm.play()?.hasPrefix("[XAPI-") == true
+        }
+        #expect(isFound)
+    }
+}

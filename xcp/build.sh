@@ -1,0 +1,53 @@
+#!/usr/bin/env bash
+# Builds the bundle for XCP-ng and XenServer: a tree that needs nothing of its host but the kernel, and its RPM.
+#
+# usage: xcp/build.sh BINARIES OUTPUT [PREFIX]      (make xcp-bundle; PREFIX is /opt/holdfast by default)
+#
+# It links the objects of the release build again. The daemon finds its libraries next to itself. Only the path of its
+# loader depends on PREFIX.
+set -euo pipefail
+binaries=$(realpath "${1:?usage: xcp/build.sh BINARIES OUTPUT [PREFIX]}") output=$(realpath -m "${2:?}") prefix=${3:-/opt/holdfast}
+cd "$(dirname "$0")/.."
+tree=$output/tree work=$output/work
+rm -rf "$tree" "$work" "$output"/holdfast-xcp-*.rpm
+mkdir -p "$tree"/{bin,lib,doc} "$work"
+
+objects() { for name; do cat "$binaries/$name.product/Objects.LinkFileList"; echo; done | grep . | sort -u; }
+link() { swiftc -use-ld=lld -Xlinker --gc-sections -Xlinker --icf=safe -Xlinker --strip-all "$@"; }
+
+# The scripts need no loader, so they work at every moment of an upgrade.
+objects holdfast-cluster-stack >"$work/scripts"
+link -static-executable "@$work/scripts" -Xlinker --defsym=main=holdfast_cluster_stack_main -o "$tree/bin/holdfast-cluster-stack"
+
+# The daemon does not lock the code between the two marks into memory.
+cold='/(holdfast|ArgumentParser[A-Za-z]*|FailoverPlanner|TOMLKit|CTOML|StatefileISCSI|StatefileNFS)\.build/'
+for mark in start end; do echo "void hf_cold_$mark(void) {}" | clang -c -x c - -o "$work/$mark.o"; done
+clang -c -O2 xcp/main.c -o "$work/main.o"
+{
+    printf '%s\n' "$work/main.o" "$work/start.o"
+    objects holdfast holdfastd | grep -E "$cold"
+    echo "$work/end.o"
+    objects holdfast holdfastd | grep -Ev "$cold"
+} >"$work/daemon"
+loader=$(readelf -l "$binaries/holdfastd" | sed -n 's/.*interpreter: \(.*\)]/\1/p')
+echo '{ local: *; };' >"$work/exports"
+link -static-stdlib "@$work/daemon" -lcrypto -liscsi -lnfs -lexpat -o "$tree/bin/holdfastd" \
+    -Xlinker --version-script="$work/exports" -Xlinker -zpack-relative-relocs -Xlinker -znow \
+    -Xlinker --disable-new-dtags -Xlinker -rpath='$ORIGIN/../lib' -Xlinker --dynamic-linker="$prefix/lib/${loader##*/}"
+ln -s holdfastd "$tree/bin/holdfast"
+
+for library in $(ldd "$binaries/holdfastd" | grep -o '/[^ ]*'); do
+    install -m 755 "$library" "$tree/lib/"
+    package=$(dpkg-query -S "*/$(basename "$(realpath "$library")")" | sed -n '1s/:.*//p')
+    dpkg-query -W -f '${source:Package} ${source:Version}\n' "$package" >>"$work/sources"
+    [ ! -f "/usr/share/doc/$package/copyright" ] || cp "/usr/share/doc/$package/copyright" "$tree/doc/copyright.$package"
+done
+sort -u "$work/sources" >"$tree/doc/debian-sources"
+cp LICENSE docs/XCP-NG.md "$tree/doc/"
+
+size=$(du -sk "$tree" | cut -f1)
+[ "$size" -lt $((40 * 1024)) ] || { echo "xcp-bundle: $tree has $size KiB, and the limit is 40 MiB" >&2; exit 1; }
+rpmbuild --quiet -bb xcp/holdfast-xcp.spec --define "_topdir $work" --define "_sourcedir $PWD" --define "_rpmdir $output" \
+    --define "tree $tree" --define "home $prefix" --define "holdfast_version $("$binaries/holdfastd" --version)" \
+    --define "holdfast_release ${RELEASE:-1}"
+echo "xcp-bundle: $(ls "$output"/*.rpm), $size KiB installed"

@@ -1,0 +1,51 @@
+#!/usr/bin/env bash
+# Installs, upgrades and removes the RPM in a root folder that has only a shell.
+#
+# usage: xcp/test.sh OUTPUT      (root, after make xcp-bundle)
+#
+# modprobe, journalctl and systemctl are stand-ins. They accept only the expected commands, which systemd 219 has.
+set -euo pipefail
+[ $$ = 1 ] || exec unshare --mount --pid --fork --kill-child "$0" "$@"
+package=$(realpath "${1:?usage: xcp/test.sh OUTPUT}"/*.rpm) root=$(realpath "$1")/root
+mkdir -p "$root"
+mount -t tmpfs tmpfs "$root"
+cd "$root"
+mkdir -p bin proc run/holdfast/xapi
+mount -t proc -o ro proc proc
+cp "$(command -v busybox)" bin/sh
+cat >bin/systemctl <<'END'
+#!/bin/sh
+case "${0##*/} ${*% holdfast-xapi-check.timer}" in
+"modprobe xen_wdt" | "journalctl --update-catalog" | "systemctl daemon-reload") ;;
+"systemctl enable" | "systemctl start" | "systemctl stop" | "systemctl disable") ;;
+*) echo "$0 $*" >>/unexpected ;;
+esac
+echo "$*" >>/calls
+END
+chmod +x bin/systemctl
+ln -s systemctl bin/journalctl
+mkdir sbin
+ln -s ../bin/systemctl sbin/modprobe
+
+# exits STATUS COMMAND...
+exits() {
+    local status=0
+    "${@:2}" || status=$?
+    [ "$status" = "$1" ] || { echo "FAILED: '${*:2}' exited with $status, not $1" >&2; exit 1; }
+}
+
+rpm=(rpm --root "$root" --nodeps)
+exits 0 "${rpm[@]}" --install "$package"
+exits 0 grep -q xen_wdt calls
+exits 14 chroot . /usr/libexec/xapi/cluster-stack/holdfast/ha_query_liveset
+exits 0 chroot . /usr/bin/holdfast xapi install
+exits 0 "${rpm[@]}" --upgrade --replacepkgs "$package"
+exits 0 grep -q 'cluster-stack-default = holdfast' etc/xapi.conf.d/holdfast.conf
+touch run/holdfast/xapi/session
+exits 1 "${rpm[@]}" --erase holdfast-xcp
+rm run/holdfast/xapi/session
+exits 0 "${rpm[@]}" --erase holdfast-xcp
+for path in opt/holdfast etc/xapi.conf.d/holdfast.conf usr/libexec/xapi/cluster-stack/holdfast unexpected; do
+    exits 1 test -e "$path"
+done
+echo "the RPM installs, upgrades, stays while HA runs, and is removed"
