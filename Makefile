@@ -58,6 +58,7 @@ test: deps  ## Run the unit tests, a short swarm and one storm in the lab
 
 test-all: test  ## Run the long tests as well: real servers, libvirt, real kernels, searches, mutants
 	@scripts/install-deps.sh --servers
+	@scripts/install-deps.sh --xapi
 	@scripts/test-more.sh
 
 test-libvirt:  ## Test the libvirt driver on real libvirtds with QEMU guests, also under faults (root)

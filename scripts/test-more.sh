@@ -34,6 +34,7 @@ step 4 "swarm of managers' faults" "${swarm[@]}" --managers --seeds 1..100 --hos
 # A fresh seed that fails is left as a scenario in the build folder.
 fresh=$(($(date +%s) * 1000))
 step 3 "swarm, 200 fresh seeds" "${swarm[@]}" --seeds "$fresh..$((fresh + 199))"
+step 5 "storms under a model of XAPI" "$programs/holdfast-sim" xapi --count 20
 step 4 "every clause of the protocol is reached" "${swarm[@]}" --managers --seeds 1..60 --coverage
 step 7 "complete search within small bounds" "$programs/holdfast-sim" exhaust --quick --minutes 5
 
@@ -51,6 +52,10 @@ done
 lab_step 12 "lab: libvirt" \
     "$lab" storm --driver libvirt --hosts 2 --profile default --faults 1 --seed 1 --patience 300 --id libvirt
 lab_step 10 "lab: disks, firmware and identity of libvirt guests" scripts/guests/cases.py "$programs" stale_disks firmware identity
+step 4 "the XCP-ng bundle" xcp/build.sh "$programs" "$scratch/xcp"
+lab_step 2 "its RPM in an empty root folder" xcp/test.sh "$scratch/xcp"
+lab_step 14 "lab: the bundle below a stand-in for XAPI" \
+    env HOLDFAST_BUNDLE="$scratch/xcp/tree" scripts/xapi/cases.py "$programs" failover restarts disable emergency
 if [ ! -c /dev/fuse ]; then
     skip "lab: loopback, without root" "the lab needs /dev/fuse, and this machine has none"
 elif ! scripts/without-root.sh test -x "$PWD/scripts/test.sh"; then
@@ -63,5 +68,6 @@ step 18 "every mutant is caught" scripts/mutants.sh "$scratch"
 step 17 "fencing on real kernels" scripts/test-vm.sh "$programs" --short
 
 skip "libvirt driver under faults, and the other guest cases" "they do not fit into CI's time; run 'make test-libvirt'"
+skip "the other XAPI cases, and their storm" "they do not fit into CI's time; run 'make test-xapi'"
 skip "all trials on real kernels, and the systemd units" "they do not fit into CI's time; run 'make test-vm'"
 finish

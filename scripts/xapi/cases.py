@@ -96,17 +96,17 @@ def disable(pool):
     for host in pool.hosts:
         pool.holdfast(host, "xapi", "status", says="HA is off")
     boots = pool.boots()
-    pool.enable(60)
-    # The next daemon of lab2 finds the pool disabled, and the watchdog still counting.
-    supervisor = pool.pids("lab2", "stack supervise")
+    pool.enable(120)
+    # The next daemon of lab3 finds the pool disabled, and the watchdog still counting.
+    supervisor = pool.pids("lab3", "stack supervise")
     pool.signal("STOP", supervisor)
-    pool.signal("KILL", pool.daemon("lab2"))
+    pool.signal("KILL", pool.daemon("lab3"))
     with ThreadPoolExecutor() as threads:
         disabling = threads.submit(pool.xe, "pool-ha-disable")
-        time.sleep(1.5)
+        within(6, "the pool is disabled", lambda: sum("invalid -> 0" in one["text"] for one in pool.events()) == 2)
         pool.signal("CONT", supervisor)
         disabling.result()
-    time.sleep(6)
+    time.sleep(11)
     expect(pool.boots() == boots, "a disable resets no host")
     pool.enable()
     pool.fault("cut-storage", "all", "--error")

@@ -104,6 +104,7 @@ struct Assembly {
             settings: shared.settings,
             inherited: run.disarmedWatchdog ?? run.inheritedWatchdog,
             isDisarmed: run.disarmedWatchdog != nil,
+            mayBeCounting: shared.guests.mayHaveInherited,
             report: parts.watchdog,
             timing: fenceTiming(engineSettings, run),
             fire: makeTrigger()

@@ -30,13 +30,14 @@ struct LoopThreads {
     /// Starts the fence loop's thread.
     ///
     /// `inherited` is a watchdog descriptor from the previous daemon. The thread takes it over, and feeds it
-    /// at once if `isDisarmed`.
+    /// at once if `isDisarmed`. `mayBeCounting` means that the previous daemon may have left it armed.
     mutating func startFence(
         link: FenceLink,
         waker: Waker,
         settings: DaemonSettings,
         inherited: Int32?,
         isDisarmed: Bool,
+        mayBeCounting: Bool,
         report: WatchdogReport,
         timing: Timing,
         fire: consuming sending SystemFire
@@ -46,7 +47,7 @@ struct LoopThreads {
         let fencing = settings.fencing
         let thread = try PlatformThread.start(name: "hf-fence", priority: LoopPriority.fence) {
             let device = LoopThreads.adopt(inherited, fencing)
-            let port = LinuxWatchdogPort(
+            var port = LinuxWatchdogPort(
                 path: fencing.watchdog,
                 allowSoftdog: fencing.allowSoftdog,
                 pretimeout: fencing.watchdogPretimeout,
@@ -54,6 +55,7 @@ struct LoopThreads {
                 report: report,
                 inherited: device
             )
+            if mayBeCounting { port.orphanedTimeout = timing.watchdog }
             var loop = FenceLoop(
                 link: link,
                 clock: BootClock(),

@@ -44,8 +44,10 @@ final class StackService: Sendable {
         do {
             UnixListener.removeFile(StackSession.socket)
             let listener = try UnixListener(at: StackSession.socket)
-            _ = try PlatformThread.start(name: "hf-scripts") { self.serve(listener) }
-            _ = try PlatformThread.start(name: "hf-toolstack") {
+            // An unoptimised build keeps many copies of the status on the stack. Unused stack takes no
+            // memory.
+            _ = try PlatformThread.start(name: "hf-scripts", stackByteCount: 4 << 20) { self.serve(listener) }
+            _ = try PlatformThread.start(name: "hf-toolstack", stackByteCount: 4 << 20) {
                 ToolstackWatch(service: self).run()
             }
         } catch { throw StartFailure(.system, "the daemon cannot start: \(error)") }
