@@ -132,7 +132,6 @@ def firmware(lab):
     guest.fail_over()
     if b"BOOT-ENTRY" not in variables().read_bytes() or certificate() != identity:
         raise Broken("the VM came back with other UEFI variables or another TPM")
-    lab.holdfast("pool", "set", "guest-state-directory=")
 
 
 def second_copies(lab):
@@ -167,7 +166,6 @@ def second_copies(lab):
     lab.power_off("lab2")
     lab.holdfast("host", "confirm-off", "lab2", "--yes")
     resting.wait_until_running()
-    lab.holdfast("host", "maintenance", "off", "lab2")
 
 
 def identity(lab):

@@ -14,6 +14,7 @@ import uuid
 from pathlib import Path
 
 HOSTS = ["lab1", "lab2", "lab3"]
+PROFILE = "fast"
 
 
 class Failed(Exception):
@@ -51,8 +52,8 @@ def within(seconds, sentence, condition):
 
 
 class Lab:
-    def __init__(self, programs, name, profile="fast"):
-        self.programs, self.name, self.profile = Path(programs).resolve(), name, profile
+    def __init__(self, programs, name):
+        self.programs, self.name = Path(programs).resolve(), name
         self.root = Path("/run/holdfast-lab") / name
         self.work = Path("/var/tmp") / f"holdfast-{name}-{os.getpid()}"
         self.shared = self.work / "shared"
@@ -64,7 +65,7 @@ class Lab:
         (self.work / "disks").mkdir(parents=True)
         self.mount(self.shared)
         try:
-            self.control("up", "--driver", "libvirt", "--profile", self.profile, "--no-guests")
+            self.control("up", "--driver", "libvirt", "--profile", PROFILE, "--no-guests")
             self.wait_until_whole(300)
         except BaseException:
             self.__exit__(None, None, None)
@@ -76,7 +77,7 @@ class Lab:
 
     def __exit__(self, kind, *_):
         if kind:
-            self.keep_logs("end")
+            self.keep_logs()
         self.control("down", check=False)
         for child in self.children:
             child.kill()
@@ -85,10 +86,10 @@ class Lab:
             run("umount", "--lazy", self.work / name, check=False)
         shutil.rmtree(self.work)
 
-    def keep_logs(self, label):
+    def keep_logs(self):
         for host in HOSTS:
-            shutil.copytree(self.root / host / "log", f"{self.work}-logs/{label}/{host}", dirs_exist_ok=True)
-        print(f"  logs: {self.work}-logs/{label}")
+            shutil.copytree(self.root / host / "log", f"{self.work}-logs/{host}", dirs_exist_ok=True)
+        print(f"  logs: {self.work}-logs")
 
     def spawn(self, *words, **options):
         self.children.append(subprocess.Popen([str(word) for word in words], stdout=subprocess.DEVNULL, **options))
@@ -132,9 +133,6 @@ class Lab:
 
     def vms(self):
         return json.loads(self.holdfast("vm", "list", "--json").stdout)["vms"]
-
-    def master(self):
-        return json.loads(self.holdfast("vm", "list", "--json").stdout).get("master")
 
     def alerted(self, name, phrase):
         lines = self.holdfast("events", "--last", "1000", "--json").stdout.splitlines()

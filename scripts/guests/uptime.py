@@ -7,7 +7,7 @@ import subprocess
 import time
 from pathlib import Path
 
-from lab import HOSTS, Guest, expect, run, within
+from lab import HOSTS, PROFILE, Guest, expect, run, within
 
 
 def hung_manager(lab):
@@ -110,7 +110,6 @@ def lost_disks(lab):
     lab.control("fault", "cut-storage", "lab3")
     print(f"  cable pulled: restarted after {cut.wait_until_running(besides='lab3', seconds=120):.0f} s")
     cut.counts_on()
-    lab.holdfast("pool", "set", "on-guest-storage-loss=60s")
 
 
 def definitions(lab):
@@ -172,7 +171,7 @@ def new_format(lab):
     for host in HOSTS:
         within(20, "it is disarmed", lambda: "not armed" in lab.holdfast("status", on=host, check=False).stdout)
     lab.holdfast("statefile", "format", lab.root / "disks/statefile", *(f"--host={host}" for host in HOSTS), "--profile",
-                 lab.profile, "--key-file", lab.root / "lab1/pool.key", "--force", "--yes")
+                 PROFILE, "--key-file", lab.root / "lab1/pool.key", "--force", "--yes")
     lab.wait_until_whole()
     expect(not lab.vms(), "the old record is gone")
     lab.holdfast("pool", "import", lab.work / "backup.json")
@@ -227,7 +226,6 @@ def slow_migration(lab):
     within(40, "the limit ends it", lambda: "longer than migration-limit" in guest.ask("ledger"))
     guest.wait_until_running()
     expect(guest.emulators() == emulator, "it runs on where it was")
-    lab.holdfast("pool", "set", "migration-limit=10min")
 
 
 def readiness(lab):

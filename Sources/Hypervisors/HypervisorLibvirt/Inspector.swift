@@ -77,10 +77,10 @@ final class Inspector: Sendable {
     private func next() -> TrackedVM? {
         let now = BootClock().now()
         return shared.withLock { shared in
-            let due = shared.due.filter { $0.value <= now }.sorted { $0.value < $1.value }.compactMap {
-                shared.vms[$0.key]
+            let due = shared.due.filter { $0.value <= now }.compactMap { uuid, instant in
+                shared.vms[uuid].map { (vm: $0, rank: ($0.isWantedOn ? 0 : 1, instant)) }
             }
-            guard let vm = due.first(where: \.isWantedOn) ?? due.first else { return nil }
+            guard let vm = due.min(by: { $0.rank < $1.rank })?.vm else { return nil }
             shared.due[vm.uuid] = nil
             return vm
         }

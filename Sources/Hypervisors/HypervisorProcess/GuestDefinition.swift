@@ -14,16 +14,21 @@ struct GuestDefinition: Codable {
 
     static let example = #"{"command": ["/absolute/path", "argument"]}"#
 
+    /// Nil unless the command begins with an absolute path.
+    var program: String? { command.first.flatMap { $0.hasPrefix("/") ? $0 : nil } }
+
+    init?(text: String) {
+        guard let parsed = try? JSONDecoder().decode(Self.self, from: Data(text.utf8)) else { return nil }
+        self = parsed
+    }
+
     /// The definition in an order, with everything filled in.
     init(_ order: GuestSpec, host: String) throws(HypervisorError) {
         func refuse(_ reason: String) -> HypervisorError { .badDefinition(name: order.name, reason: reason) }
-        let parsed: GuestDefinition
-        do {
-            parsed = try JSONDecoder().decode(GuestDefinition.self, from: Data(order.definition.utf8))
-        } catch {
+        guard let parsed = GuestDefinition(text: order.definition) else {
             throw refuse("it is not like \(GuestDefinition.example)")
         }
-        guard let program = parsed.command.first, program.hasPrefix("/") else {
+        guard let program = parsed.program else {
             throw refuse("the first word of 'command' must be the absolute path of a program")
         }
         guard FileManager.default.isExecutableFile(atPath: program) else {

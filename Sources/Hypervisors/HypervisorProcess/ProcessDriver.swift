@@ -56,16 +56,14 @@ package final class ProcessDriver: HypervisorDriver {
     /// The program that it runs.
     package func needs(of definition: String) -> GuestNeeds {
         var needs = GuestNeeds()
-        let parsed = try? JSONDecoder().decode(GuestDefinition.self, from: Data(definition.utf8))
-        if let program = parsed?.command.first, program.hasPrefix("/") { needs.storages = [program] }
+        if let program = GuestDefinition(text: definition)?.program { needs.storages = [program] }
         return needs
     }
 
     package func accept(_ definition: String, named name: String, replacing former: FormerDefinition?)
         throws(HypervisorError) -> String
     {
-        let parsed = try? JSONDecoder().decode(GuestDefinition.self, from: Data(definition.utf8))
-        guard parsed?.command.first?.hasPrefix("/") == true else {
+        guard GuestDefinition(text: definition)?.program != nil else {
             throw .badDefinition(name: name, reason: "it is not like \(GuestDefinition.example)")
         }
         return definition

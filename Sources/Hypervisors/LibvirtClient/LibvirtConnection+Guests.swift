@@ -90,7 +90,7 @@ extension LibvirtConnection {
     }
 
     /// Copies and frees a text that libvirt has allocated.
-    private static func take(_ text: UnsafeMutablePointer<CChar>?) -> String? {
+    static func take(_ text: UnsafeMutablePointer<CChar>?) -> String? {
         defer { unsafe free(text) }
         return unsafe text.map { unsafe String(cString: $0) }
     }

@@ -26,11 +26,10 @@ extension LibvirtConnection {
     ///
     /// The corresponding C function is `virConnectGetDomainCapabilities`.
     package func domainCapabilities() throws(LibvirtError) -> String {
-        guard let text = unsafe virConnectGetDomainCapabilities(connection, nil, nil, nil, nil, 0) else {
+        let answer = unsafe virConnectGetDomainCapabilities(connection, nil, nil, nil, nil, 0)
+        guard let text = unsafe LibvirtConnection.take(answer) else {
             throw LibvirtError.last("ask for domain capabilities")
         }
-        // This function must free the text.
-        defer { unsafe free(text) }
-        return unsafe String(cString: text)
+        return text
     }
 }

@@ -131,7 +131,7 @@ package struct PoolAlerts: Sendable {
     ) -> [PoolAlert] {
         let silent = core.silentHosts
         return liveset.hosts.enumerated().compactMap { row, name in
-            guard silent.contains(row), liveset.members[row] != nil, liveset.storageLive.contains(row) else {
+            guard silent.contains(row), liveset.canReport(row) else {
                 return managers.end(name) && !silent.contains(row)
                     ? PoolAlert(.managerBack, name, "the manager of \(name) works again") : nil
             }

@@ -59,6 +59,11 @@ package struct LivesetSnapshot: Hashable, Sendable {
     /// The name of a host; its row where the table has no such row.
     package func name(_ row: Int) -> String { hosts.indices.contains(row) ? hosts[row] : "host #\(row)" }
 
+    /// Whether a host is a member that has the statefile.
+    ///
+    /// Only then is silence its manager's fault.
+    func canReport(_ row: Int) -> Bool { members[row] != nil && storageLive.contains(row) }
+
     /// The certificate for a life of `host`, if this host issued one for it or a later one.
     func certificate(for host: Int, number: UInt32) -> CertificateReport? {
         certificates.first { $0.index == host && $0.number >= number }

@@ -171,7 +171,7 @@ extension ManagerLoop {
             silent.contains(master),
             liveset.poolState == .active, liveset.phase == "member", let writtenAt = view.writtenAt,
             now - writtenAt < ManagerState.silence,
-            liveset.members.keys.filter({ !silent.contains($0) && liveset.storageLive.contains($0) }).min()
+            liveset.members.keys.filter({ !silent.contains($0) && liveset.canReport($0) }).min()
                 == liveset.own
         else { return masterSilentSince = nil }
         guard let since = masterSilentSince else { return masterSilentSince = now }

@@ -17,9 +17,7 @@ extension ReportBuilder {
             (transaction.input.reports[$0]?.checked ?? .zero) < since || transaction.input.silent.contains($0)
         }.map(self.name)
         for vm in vms {
-            var texts = hosts.compactMap { row in
-                transaction.fitness.obstacle(vm, on: row).map { "\(self.name(row)) \($0)" }
-            }
+            var texts = transaction.obstacles(to: vm, on: hosts)
             if !hosts.isEmpty, texts.count == hosts.count { report.unstartable.append(vm.name) }
             if let doubt = vm.doubt { texts.append("it is not started without the operator: \(doubt)") }
             if let reason = transaction.migrationBlocker(of: vm) {
@@ -41,9 +39,7 @@ extension ReportBuilder {
         if let turnedAt = view.turnedAt, now - turnedAt > ManagerState.silence {
             faults.append(ReportBuilder.silence(of: view.host))
         }
-        let silent = (view.core?.silentHosts ?? []).filter {
-            liveset.members[$0] != nil && liveset.storageLive.contains($0)
-        }
+        let silent = (view.core?.silentHosts ?? []).filter(liveset.canReport)
         return faults + silent.sorted().map { ReportBuilder.silence(of: name($0)) }
     }
 
@@ -60,12 +56,16 @@ extension ReportBuilder {
 }
 
 extension RecordTransaction {
+    /// One sentence for each of `hosts` that could not start the VM.
+    fileprivate func obstacles(to vm: VMEntry, on hosts: [Int]) -> [String] {
+        hosts.compactMap { row in fitness.obstacle(vm, on: row).map { "\(name(row)) \($0)" } }
+    }
+
     /// Why the loss of `host` would keep the VM down, whatever memory is free; nil if it would not.
     func risk(of vm: VMEntry, on host: Int) -> String? {
         if let doubt = vm.doubt { return doubt }
         let others = input.liveset.members.keys.sorted().filter { $0 != host }
-        let obstacles = others.compactMap { row in fitness.obstacle(vm, on: row).map { "\(name(row)) \($0)" }
-        }
+        let obstacles = obstacles(to: vm, on: others)
         return others.isEmpty || obstacles.count < others.count
             ? nil : obstacles.prefix(3).joined(separator: "; ")
     }

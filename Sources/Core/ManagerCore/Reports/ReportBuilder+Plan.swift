@@ -19,15 +19,16 @@ extension ReportBuilder {
     /// Where the VMs of a host go, or would.
     package func evacuation(of row: Int) -> EvacuationReport? {
         guard let record else { return nil }
+        let transaction = transaction(record)
         var report = EvacuationReport()
         report.host = name(row)
         report.shutdownSeconds =
             record.settings.shutdownMigrationLimit + record.settings.stopGraceSeconds + 30
         report.heldVMs = record.vms.filter { $0.startOrders.contains { $0.host == row } }.map(\.name)
-        report.isShuttingDown = transaction(record).isShuttingDown(row)
+        report.isShuttingDown = transaction.isShuttingDown(row)
         report.isInMaintenance = record.isInMaintenance(row)
         report.isMember = liveset.members[row] != nil
-        report.steps = Evacuation(of: row, transaction(record)).steps.map { step in
+        report.steps = Evacuation(of: row, transaction).steps.map { step in
             let next = record.vm(step.vm)?.startOrders.first { $0.arrival != nil }
             var line = EvacuationReport.Step(
                 vm: step.vm,
@@ -36,12 +37,7 @@ extension ReportBuilder {
                 isMoving: next != nil
             )
             if let vm = record.vm(step.vm), vm.startOrders.first?.host == row {
-                line.atShutdown = atShutdown(
-                    vm,
-                    from: row,
-                    target: next?.host ?? step.target,
-                    transaction(record)
-                )
+                line.atShutdown = atShutdown(vm, from: row, target: next?.host ?? step.target, transaction)
             }
             return line
         }
