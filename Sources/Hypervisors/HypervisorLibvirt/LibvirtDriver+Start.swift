@@ -89,7 +89,11 @@ extension LibvirtDriver {
                     rawDisks: rawDisks
                 )
                 guard connection.isAlive, gate.pass() else {
-                    throw .failed(name: order.name, reason: "libvirt or the storage did not answer in time")
+                    let reason =
+                        connection.isAlive
+                        ? "the start was withdrawn while it waited for libvirt or its disks; check them and"
+                        : "the connection to libvirt broke before the start; see"
+                    throw .failed(name: order.name, reason: reason + " 'systemctl status libvirtd'")
                 }
                 do throws(LibvirtError) { return try connection.createPaused(xml) } catch {
                     throw error.atStart(of: order.name)

@@ -18,7 +18,10 @@ enum DefinitionRules {
         guard needs?.uuid == nil else {
             let isGood =
                 (1...255).contains(name.utf8.count) && !name.utf8.contains { $0 < 0x20 || $0 == 0x2F }
-            return isGood ? nil : "a VM's name has 1 to 255 bytes, and neither '/' nor control characters"
+            guard !isGood else { return nil }
+            let shown = String(decoding: name.utf8.map { $0 < 0x20 ? 0x3F : $0 }, as: UTF8.self)
+            return "'\(shown)' (\(name.utf8.count) bytes) is not a valid VM name: use 1 to 255 bytes,"
+                + " and neither '/' nor control characters"
         }
         let letters = Set("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-")
         let isGood =
@@ -90,7 +93,8 @@ enum DefinitionRules {
         if change.cancelsMove == true, vm.moveTo == nil,
             vm.startOrders.allSatisfy({ $0.arrival?.stage != .preparing })
         {
-            return "'\(vm.name)' is not being migrated"
+            return
+                "'\(vm.name)' has no migration that can still be cancelled; 'holdfast vm list' shows where it is"
         }
         if let name = change.newName {
             if let reason = nameRefusal(name, needs) { return reason }

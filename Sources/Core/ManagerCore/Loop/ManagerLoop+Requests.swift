@@ -58,8 +58,13 @@ extension ManagerLoop {
         case .restore(var backup):
             backup.vms = try backup.vms.map(check)
             let bytes = DefinitionRules.usedBytes(0, Set(backup.vms.map(\.definition)))
-            guard bytes <= core?.budgetBytes ?? 0 else {
-                throw .failed(name: "import", reason: "its \(bytes) bytes do not fit into the pool record")
+            let budget = core?.budgetBytes ?? 0
+            guard bytes <= budget else {
+                throw .failed(
+                    name: "import",
+                    reason: "its definitions need \(bytes) bytes, and the pool record holds \(budget);"
+                        + " import fewer VMs or format a larger statefile"
+                )
             }
             request.kind = .restore(backup)
         case .set(var change):

@@ -193,11 +193,10 @@ package final class ManagerLoop {
         // A move copies the areas. A blank one means a new format, in which no old epoch or order counts.
         if generation != opened.generation, opened.areas[opened.own] == .blank {
             (core, digest, hypervisor, checking) = (nil, RecordDigest(), HypervisorReport(), nil)
-            for id in askedAt.keys {
-                operators.settle(
-                    RequestAnswer(id: id, isAccepted: false, text: "the statefile was formatted again")
-                )
-            }
+            let text =
+                "the statefile was formatted again, so this request and the pool record are gone;"
+                + " run 'holdfast pool import', then repeat the command"
+            for id in askedAt.keys { operators.settle(RequestAnswer(id: id, isAccepted: false, text: text)) }
             askedAt = [:]
         }
         (generation, view.hosts) = (opened.generation, opened.hostNames)

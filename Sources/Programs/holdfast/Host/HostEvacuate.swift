@@ -46,7 +46,7 @@ struct ShutdownEvacuation {
     /// How long the master has to accept.
     ///
     /// It covers a change of master.
-    private static let patience = TimeSpan.seconds(45)
+    private static let patienceSeconds = 45
 
     func run(by: String?, isDry: Bool = false) throws(CommandFailure) {
         var report = try look()
@@ -67,13 +67,15 @@ struct ShutdownEvacuation {
         while true {
             let held = report.heldVMs ?? []
             if held.isEmpty, report.isInMaintenance || BootClock().now() - begun > .seconds(5) { return }
-            guard
-                BootClock().now() - begun
-                    < (report.isInMaintenance ? .seconds(Double(seconds)) : ShutdownEvacuation.patience)
-            else {
+            let limit = report.isInMaintenance ? seconds : ShutdownEvacuation.patienceSeconds
+            guard BootClock().now() - begun < .seconds(Double(limit)) else {
+                let advice =
+                    report.isInMaintenance
+                    ? "'holdfast vm list' says why, and 'holdfast vm stop --force' ends a VM"
+                    : "the master has not accepted the shutdown, see 'holdfast status'"
                 throw CommandFailure(
                     .timedOut,
-                    "VMs still run on \(host): \(held.joined(separator: ", "))"
+                    "VMs still run on \(host) after \(limit) s: \(held.joined(separator: ", ")); \(advice)"
                 )
             }
             usleep(300_000)
