@@ -19,6 +19,8 @@ package protocol GuestTracker: AnyObject {
     /// The definitions of VMs at rest that somebody has edited in the hypervisor, by the text that they
     /// replace.
     var edits: [String: LiveDefinition] { get }
+    /// Where this host has the tracked VMs' volumes, by their names in `GuestNeeds.storages`.
+    var volumes: [String: VolumePlace] { get }
     /// Whether every tracked VM has been checked.
     var hasInspectedAll: Bool { get }
     /// Resumes a guest that a disk error paused or that went to sleep, with a permit as in `start`.

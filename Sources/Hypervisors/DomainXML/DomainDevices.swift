@@ -17,9 +17,7 @@ package struct DomainDisk {
     package var path: String? { source["file"] ?? source["dev"] ?? source["dir"] }
     package var volume: (pool: String, name: String)? { source["pool"].map { ($0, source["volume"] ?? "") } }
     /// Its path, and those of the backing images that the definition lists.
-    package var chain: [String] {
-        (path.map { [$0] } ?? []) + (tree["backingStore"].map { DomainDisk($0).chain } ?? [])
-    }
+    package var chain: [String] { layers.compactMap(\.path) }
 
     /// The same for two definitions that name one disk in the same way; nil for an empty drive.
     package var identity: String? {
@@ -35,13 +33,11 @@ package struct DomainDisk {
         return source["protocol"].map { "\($0)://\(server)/\(source["name"] ?? "")" }
     }
 
-    /// The portal of an iSCSI disk, as `tcp:HOST:PORT`.
-    package var portal: String? {
-        guard source["protocol"] == "iscsi", let host = tree["source"]?["host"]?.attributes else {
-            return nil
-        }
-        return "tcp:\(host["name"] ?? ""):\(host["port"] ?? "3260")"
-    }
+    /// The disk itself, and the backing images that the definition lists.
+    package var layers: [DomainDisk] { [self] + (tree["backingStore"].map { DomainDisk($0).layers } ?? []) }
+
+    /// The servers of a network disk, as `DiskServers` writes them.
+    package var servers: String? { DiskServers.text(source["protocol"], tree["source"]) }
 
     private var source: [String: String] { tree["source"]?.attributes ?? [:] }
 }
@@ -55,8 +51,16 @@ extension DomainXML {
     /// The host's files and devices without which it cannot start.
     package var storages: [String] {
         let boot = ["loader", "kernel", "initrd", "dtb"].compactMap { tree["os"]?[$0]?.text.trimmed }
-        return disks.filter { !$0.isOptional }.flatMap(\.chain) + boot.filter { $0.hasPrefix("/") }
+        return neededLayers.compactMap(\.path) + boot.filter { $0.hasPrefix("/") }
     }
+
+    /// The volumes of storage pools without which it cannot start.
+    package var volumes: [DomainDisk] { neededLayers.filter { $0.volume != nil } }
+
+    /// The servers of each network disk without which it cannot start.
+    package var diskServers: [String] { neededLayers.compactMap(\.servers) }
+
+    private var neededLayers: [DomainDisk] { disks.filter { !$0.isOptional }.flatMap(\.layers) }
 
     /// The bridges, networks and interfaces of the host that it is on.
     package var networks: [String] {

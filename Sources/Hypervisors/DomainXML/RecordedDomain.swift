@@ -41,7 +41,7 @@ package struct RecordedDomain {
         }
         tree["devices"]?.changeAll("disk") { disk in
             let own = DomainDisk(disk)
-            guard let full = state.disks.first(where: { $0.path == own.path }),
+            guard let full = state.disks.first(where: { $0.identity == own.identity }),
                 full.chain.count > own.chain.count
             else { return }
             disk["backingStore"] = plain(full.tree["backingStore"])

@@ -16,6 +16,7 @@ final class Inspector: Sendable {
         var inspection = Inspection()
         var rawDisks: [String: [String]] = [:]
         var edits: [String: LiveDefinition] = [:]
+        var volumes: [String: VolumePlace] = [:]
         var isClosed = false
     }
 
@@ -44,6 +45,7 @@ final class Inspector: Sendable {
     var inspection: Inspection { shared.withLock { $0.inspection } }
     var edits: [String: LiveDefinition] { shared.withLock { $0.edits } }
     var rawDisks: Set<String> { shared.withLock { Set($0.rawDisks.values.joined()) } }
+    var volumes: [String: VolumePlace] { shared.withLock { $0.volumes } }
     var hasInspectedAll: Bool { shared.withLock { $0.changed.isEmpty } }
     func plan(of uuid: String) -> FirmwarePlan? { shared.withLock { $0.vms[uuid]?.firmware } }
     func close() { shared.withLock { $0.isClosed = true } }
@@ -101,22 +103,37 @@ final class Inspector: Sendable {
         return nil
     }
 
+    /// A volume keeps its last target, because libvirt stops a storage pool that it cannot refresh.
+    private func note(_ volumes: [String: VolumePlace]) {
+        shared.withLock {
+            $0.volumes.merge(volumes) { old, new in
+                new.isListed ? new : VolumePlace(target: old.target, isListed: false)
+            }
+        }
+    }
+
     private func inspect(_ vm: TrackedVM, _ connection: LibvirtConnection) {
         let domain = try? DomainXML(vm.definition)
         let runsHere = watch.sight?.domain(vm.uuid) != nil
-        let obstacle = domain.flatMap {
-            StartChecks(domain: $0, connection: connection).obstacle(runsHere: runsHere)
-        }
+        let checks = domain.map { StartChecks(domain: $0, connection: connection) }
+        let volumes = checks?.volumes() ?? [:]
+        // Noted first, because the other checks read the disks and may hang.
+        note(volumes)
+        let obstacle = checks?.obstacle(runsHere: runsHere)
         let serials =
             domain?.firmwareFiles(vm.firmware, ownStore: ownStore).map { ($0.path, $0.bestSerial) } ?? []
         let edit = runsHere ? nil : edit(of: vm, connection)
-        let isFit = obstacle == nil && serials.allSatisfy { $1 >= vm.firmware.serials[$0] ?? 0 }
+        let isFit =
+            obstacle == nil && volumes.values.allSatisfy(\.isListed)
+            && serials.allSatisfy { $1 >= vm.firmware.serials[$0] ?? 0 }
         let next =
             BootClock().now() + (isFit || !vm.isWantedOn ? Inspector.interval : Inspector.retryInterval)
         shared.withLock { shared in
             guard shared.vms[vm.uuid] == vm else { return }
             shared.edits[vm.definition] = edit
-            shared.rawDisks[vm.uuid] = domain?.disks.filter { $0.format == "raw" }.compactMap(\.path)
+            shared.rawDisks[vm.uuid] = domain?.disks.filter { $0.format == "raw" }.compactMap {
+                $0.path ?? $0.identity.flatMap { volumes[$0]?.target }
+            }
             shared.inspection.obstacles[vm.uuid] = obstacle.map { String($0.prefix(300)) }
             for path in shared.files.updateValue(serials.map(\.0), forKey: vm.uuid) ?? [] {
                 shared.inspection.firmware[path] = nil

@@ -54,6 +54,7 @@ extension LibvirtDriver: GuestTracker {
         inspection.firmware.merge(carrier.outdated, uniquingKeysWith: max)
         return inspection
     }
+    package var volumes: [String: VolumePlace] { inspector.volumes }
     package var hasInspectedAll: Bool { inspector.hasInspectedAll }
 
     package func unpause(_ uuid: String, permit: () throws(StartRefusal) -> MonotonicInstant)

@@ -76,7 +76,7 @@ extension DomainXML {
         var needs = GuestNeeds()
         (needs.uuid, needs.memoryMiB, needs.overheadMiB) = (uuid, memoryMiB, overheadMiB)
         (needs.cpuCount, needs.cpuModel, needs.storages, needs.networks) = (
-            cpuCount, cpuModel, storages + disks.filter { !$0.isOptional }.compactMap(\.portal), networks
+            cpuCount, cpuModel, storages + diskServers + volumes.compactMap(\.identity), networks
         )
         needs.migrationBlocker = ties.first.map { "it has a \($0)" }
         needs.firmware = firmware.isEmpty ? nil : firmware

@@ -39,6 +39,21 @@ struct StartChecks {
         return nil
     }
 
+    /// Where this host has the domain's volumes, by their identities.
+    func volumes() -> [String: VolumePlace] {
+        domain.volumes.reduce(into: [:]) { places, disk in
+            guard let identity = disk.identity, let pool = disk.volume?.pool else { return }
+            do throws(LibvirtError) {
+                let path = try path(of: disk)
+                places[identity] = VolumePlace(target: path ?? servers(ofPool: pool), isListed: true)
+            } catch { places[identity] = VolumePlace(target: nil, isListed: false) }
+        }
+    }
+
+    private func servers(ofPool name: String) -> String? {
+        connection.text(ofPool: name).flatMap { try? XMLTree(parsing: $0) }.flatMap(DiskServers.text(ofPool:))
+    }
+
     /// Puts the firmware state in place, makes sure that the disks are current, and returns the XML to start.
     func prepare(_ order: GuestSpec, firmware: [FirmwareFile], rawDisks: Set<String>) throws(HypervisorError)
         -> String

@@ -64,6 +64,13 @@ extension LibvirtConnection {
         return unsafe LibvirtConnection.take(virStorageVolGetPath(volume)) ?? ""
     }
 
+    /// The corresponding C function is `virStoragePoolGetXMLDesc`.
+    package func text(ofPool name: String) -> String? {
+        guard let pool = unsafe virStoragePoolLookupByName(connection, name) else { return nil }
+        defer { unsafe virStoragePoolFree(pool) }
+        return unsafe LibvirtConnection.take(virStoragePoolGetXMLDesc(pool, 0))
+    }
+
     /// The corresponding C function is `virDomainPMWakeup`.
     package func wake(_ uuid: String) throws(LibvirtError) {
         try unsafe call(uuid, "wake") { unsafe virDomainPMWakeup($0, 0) }

@@ -4,10 +4,10 @@ package import ManagerCore
 package import PoolModel
 import Synchronization
 
-/// Checks that the files, devices and portals for the VMs' disks exist and answer.
+/// Checks that the files, devices and servers for the VMs' disks exist and answer.
 ///
-/// A dead server can block a call indefinitely, so each mount, device and portal is checked on its own
-/// thread.
+/// A dead server can block a call indefinitely, so each mount, device and list of servers is checked on its
+/// own thread.
 package final class StorageProbe: Sendable {
     /// Paths that fail together.
     private struct Group {
@@ -80,8 +80,12 @@ package final class StorageProbe: Sendable {
         let thread = try? PlatformThread.start(name: "hf-storages") { [self] in
             var errors: [String: String] = [:]
             for path in paths {
-                errors[path] = StorageProbe.error(of: path)
-                groups.withLock { $0[name]?.busySince = BootClock().now() }
+                // One server of a disk is enough.
+                for target in path.hasPrefix("tcp:") ? path.split(separator: " or ") : [path[...]] {
+                    errors[path] = StorageProbe.error(of: String(target))
+                    groups.withLock { $0[name]?.busySince = BootClock().now() }
+                    if errors[path] == nil { break }
+                }
             }
             groups.withLock { [errors] groups in
                 let present = groups[name]?.paths ?? []

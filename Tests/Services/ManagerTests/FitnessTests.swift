@@ -38,6 +38,27 @@ struct FitnessTests {
         return gaps
     }
 
+    @Test func aVolumeIsProbedWhereThisHostHasIt() {
+        let names = ["good", "failing", "stopped", "unknown"].map { "volume p/" + $0 }
+        let (fixture, _) = pool(
+            needs { $0.storages = names + ["/file"] },
+            [HostGaps(), HostGaps(), HostGaps()]
+        )
+        let places = [
+            names[0]: VolumePlace(target: "/a", isListed: true),
+            names[1]: VolumePlace(target: "tcp:b:1", isListed: true),
+            names[2]: VolumePlace(target: "/c", isListed: false),
+        ]
+        let missing = PoolNeeds(fixture.record).missing(places: places) { targets in
+            #expect(targets == ["/a", "tcp:b:1", "/c", "/file"])
+            var found = MissingStorages()
+            (found.all, found.failing) = (["tcp:b:1", "/file"], ["tcp:b:1"])
+            return found
+        }
+        #expect(missing.all == Set(names[1...] + ["/file"]))
+        #expect(missing.failing == [names[1]])
+    }
+
     @Test("a VM is restarted where its disk is, not where most memory is free")
     func storage() {
         var (fixture, decider) = pool(

@@ -109,7 +109,7 @@ package final class ManagerLoop {
         takeRequests(now)
         takeEnds()
         followHypervisor(now)
-        let missing = host.missingStorages(of: digest.needs.storages)
+        let missing = digest.needs.missing(places: tracker?.volumes ?? [:], probe: host.missingStorages)
         supervise(missing, now)
         watchMaster(now)
         let trial = operators.trial(now: now)
