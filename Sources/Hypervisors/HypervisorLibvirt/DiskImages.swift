@@ -39,8 +39,14 @@ enum DiskImages {
                 status.kind == .block || status.modified >= base.modified,
                 let below = backing(of: other).flatMap({ try? FileStatus.of($0) })
             else { return false }
-            return below.inode == base.inode && below.filesystem == base.filesystem
+            guard isSame(below, base) else { return false }
+            // A logical volume has several names in /dev.
+            return !rawDisks.contains { $0.hasPrefix("/dev/") && isSame(try? FileStatus.of($0), status) }
         }
+    }
+
+    private static func isSame(_ one: FileStatus?, _ other: FileStatus) -> Bool {
+        one.map { $0.inode == other.inode && $0.filesystem == other.filesystem } ?? false
     }
 
     private static func neighbours(of path: String) -> [String] {
