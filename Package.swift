@@ -279,7 +279,7 @@ let package = Package(
             ]
         ),
         tests("Hypervisors/DomainXMLTests", ["DomainXML"]),
-        tests("Hypervisors/GuestFilesTests", ["HypervisorLibvirt"]),
+        tests("Hypervisors/GuestFilesTests", ["HypervisorLibvirt", "PoolModel"]),
         tests(
             "Hypervisors/HypervisorLibvirtTests",
             [

@@ -39,6 +39,8 @@ package struct Guest: Hashable, Sendable {
     package var pause: Pause?
     /// It got an error from a disk, so its file systems may refuse writes.
     package var hadDiskErrors = false
+    /// Its process has ended, but the kernel still tries to send its last writes to a network disk.
+    package var hasUnsentWrites = false
 
     /// Why a guest is paused.
     package enum Pause: String, Codable, Sendable { case diskError, asleep, person }

@@ -60,6 +60,11 @@ extension DomainXML {
     /// The servers of each network disk without which it cannot start.
     package var diskServers: [String] { neededLayers.compactMap(\.servers) }
 
+    /// Whether it writes to a network disk, or to a volume, which may be one.
+    package var hasNetworkDisk: Bool {
+        disks.contains { $0.isWritable && $0.path == nil && $0.identity != nil }
+    }
+
     private var neededLayers: [DomainDisk] { disks.filter { !$0.isOptional }.flatMap(\.layers) }
 
     /// The bridges, networks and interfaces of the host that it is on.

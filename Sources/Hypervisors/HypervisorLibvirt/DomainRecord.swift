@@ -29,6 +29,8 @@ struct DomainRecord: Hashable, Sendable {
     var process: ProcessIdentity?
     /// When its migration began; nil if there was none or it failed.
     var sentAt: MonotonicInstant?
+    /// Its emulator may have written to a disk through a socket of its own.
+    var hasNetworkDisk = false
 
     /// The longest that a live migration may take.
     private static let longestMove = TimeSpan.seconds(3600)
@@ -89,6 +91,7 @@ struct DomainFiles {
             pairs += [("pid", "\(process.pid)"), ("start-ticks", "\(process.startTicks)")]
         }
         if let sentAt = record.sentAt { pairs.append(("sent-ns", "\(sentAt.nanoseconds)")) }
+        if record.hasNetworkDisk { pairs.append(("network-disk", "yes")) }
         do throws(OwnFileError) {
             try file(record.uuid).write(pairs)
         } catch {
@@ -121,7 +124,8 @@ struct DomainFiles {
             startedAt: MonotonicInstant(nanoseconds: started),
             phase: phase,
             process: process,
-            sentAt: pairs["sent-ns"].flatMap { Int64($0) }.map { MonotonicInstant(nanoseconds: $0) }
+            sentAt: pairs["sent-ns"].flatMap { Int64($0) }.map { MonotonicInstant(nanoseconds: $0) },
+            hasNetworkDisk: pairs["network-disk"] != nil
         )
     }
 

@@ -73,6 +73,7 @@ final class DomainRun {
 
     /// Since when nothing of it is left, and libvirt has not said how it ended.
     var goneSince: MonotonicInstant?
+    var unsent = UnsentWrites()
     var isPaused = false
     var pause: Guest.Pause?
     /// When a disk error last had it paused.
@@ -96,7 +97,7 @@ final class DomainRun {
     var migrationBlocker: String?
 
     var state: Guest.State {
-        if wasStopped { return .stopping }
+        if wasStopped || unsent.mayArrive { return .stopping }
         return switch step {
         case .creating, .parked, .released, .failing: .starting
         case .running: isPaused ? .paused : .running
@@ -126,6 +127,7 @@ final class DomainRun {
         (guest.address, guest.migrationBlocker) = (address, migrationBlocker)
         guest.uuid = record.uuid.isEmpty ? nil : record.uuid
         if step == .running, !isStranded { (guest.pause, guest.hadDiskErrors) = (pause, hadDiskErrors) }
+        guest.hasUnsentWrites = unsent.mayArrive
         return guest
     }
 }

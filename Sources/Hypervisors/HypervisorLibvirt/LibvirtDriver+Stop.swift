@@ -122,6 +122,16 @@ extension LibvirtDriver {
         return how != .destroyed || run.wasStopped || run.isUnmanaged
     }
 
+    /// Whether a write of a domain that is gone can still reach its disk.
+    ///
+    /// A migration completes all writes first.
+    func mayStillWrite(_ run: DomainRun, _ now: MonotonicInstant) -> Bool {
+        guard run.record.hasNetworkDisk, !run.hasMigratedOut, watch.ending(of: run.record.uuid) != .migrated
+        else { return false }
+        run.unsent.look(now: now)
+        return run.unsent.mayArrive
+    }
+
     /// The end to report for a domain that is gone; nil if none is reported.
     func ending(of run: DomainRun, _ now: MonotonicInstant) -> GuestEnd? {
         let record = run.record

@@ -115,6 +115,10 @@ extension LibvirtDriver: GuestTracker {
             (lives[orderID], live.askedAt) = (live, now)
             if let texts = sight?.texts[uuid], live.take(texts) {
                 run.migrationBlocker = live.state?.migrationBlocker
+                if live.state?.hasNetworkDisk == true, !run.record.hasNetworkDisk {
+                    run.record.hasNetworkDisk = true
+                    try? files.write(run.record)
+                }
             }
             guard let plan = inspector.plan(of: uuid) else { continue }
             for file in live.state?.firmwareFiles(plan, ownStore: settings.directory) ?? [] {

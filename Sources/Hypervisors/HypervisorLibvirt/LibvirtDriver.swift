@@ -196,10 +196,10 @@ package final class LibvirtDriver: HypervisorDriver {
         for (id, run) in runs {
             follow(run, sight, now)
             guard isGone(run, sight) else {
-                run.goneSince = nil
+                (run.goneSince, run.unsent) = (nil, UnsentWrites())
                 continue
             }
-            guard isToldOrLate(run, now) else { continue }
+            guard isToldOrLate(run, now), !mayStillWrite(run, now) else { continue }
             runs[id] = nil
             if !run.isUnmanaged { files.remove(id) }
             inspector.checkAgain(id)

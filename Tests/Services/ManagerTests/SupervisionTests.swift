@@ -52,6 +52,15 @@ struct SupervisionTests {
         #expect([191, 192].map { supervisor.overdue(now: time($0)).count } == [0, 1])
     }
 
+    @Test(arguments: [true, false])
+    mutating func unsentWritesPutOffTheFenceIfTheEndCanBeReported(hasStatefile: Bool) {
+        (seen.lostDisk, seen.hasRefuge, seen.hasStatefile) = ("tcp:a:1", true, hasStatefile)
+        #expect(steps(0, 60) == "-k")
+        (seen.guest.state, seen.guest.hasUnsentWrites) = (.stopping, true)
+        #expect(steps(100) == "-")
+        #expect([101, 131].map { supervisor.overdue(now: time($0)).isEmpty } == [hasStatefile, false])
+    }
+
     @Test mutating func anAgentIsMissedOnlyAfterItsFirstAnswerAndWithinTheBudget() {
         seen.vm.policy = VMPolicy()
         seen.vm.policy?.heartbeatSeconds = 10

@@ -13,6 +13,7 @@ struct GuestSupervisor {
         /// When its guest agent last answered.
         var agentAnsweredAt: MonotonicInstant?
         var isHypervisorDown = false
+        var hasStatefile = true
         /// A disk of it that this host has lost.
         var lostDisk: String?
         /// Another host has its disks, and room for it.
@@ -40,6 +41,7 @@ struct GuestSupervisor {
 
     private(set) var states: [StartOrderID: State] = [:]
 
+    static let unsentWrites = "has ended, but its last writes may still reach its disk"
     private static let unpauseInterval = TimeSpan.seconds(2)
     /// How long a guest that was killed for its lost disk may take to be proved gone.
     static let proofLimit = TimeSpan.seconds(30)
@@ -59,6 +61,8 @@ struct GuestSupervisor {
             state.awaitsReadiness = false
         }
         state.trouble = seen.trouble
+        // The kernel gives these writes up by itself, which is no reason to fence the host's other guests.
+        if guest.hasUnsentWrites, seen.hasStatefile { state.kill?.at = now }
         if guest.state != .running || guest.pause != nil || seen.lostDisk != nil || seen.isHypervisorDown {
             state.excusedAt = now
         }
@@ -105,6 +109,7 @@ struct GuestSupervisor {
 
 extension GuestSupervisor.Observation {
     fileprivate var trouble: String? {
+        if guest.hasUnsentWrites { return GuestSupervisor.unsentWrites }
         let acts = vm.priority != .unprotected
         switch guest.pause {
         case .diskError:

@@ -99,6 +99,7 @@ extension ManagerLoop {
     {
         var seen = GuestSupervisor.Observation(vm: vm, order: order, guest: guest)
         (seen.wallSeconds, seen.isHypervisorDown) = (host.wallSeconds, hypervisor.isDown)
+        seen.hasStatefile = view.liveset.map { $0.canReport($0.own) } ?? false
         if supervisor.awaitsReadiness(vm, order), let check = vm.policy?.ready.flatMap(ReadinessCheck.init) {
             seen.isReady =
                 guest.state == .running
