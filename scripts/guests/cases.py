@@ -11,6 +11,7 @@ import time
 
 sys.dont_write_bytecode = True
 import data
+import storage
 import uptime
 from lab import Broken, Failed, Lab
 
@@ -26,7 +27,7 @@ def play(case, programs):
 
 
 def main():
-    cases = {case.__name__: case for case in data.CASES + uptime.CASES}
+    cases = {case.__name__: case for case in data.CASES + uptime.CASES + storage.CASES}
     if len(sys.argv) < 2 or not set(sys.argv[2:]) <= set(cases):
         print(f"{__doc__}Cases: {' '.join(cases)}", file=sys.stderr)
         return 64

@@ -4,7 +4,7 @@ import hashlib
 import shutil
 import time
 
-from lab import Broken, Guest, disk_xml, expect, run, within
+from lab import HOSTS, Broken, Guest, disk_xml, expect, run, within
 
 
 def stale_disks(lab):
@@ -86,6 +86,11 @@ def edits(lab):
     guest.counts_on()
 
 
+def endorsement(state):
+    """The certificate that a TPM got when it was made."""
+    return hashlib.sha256(state[state.index(b"swtpm-localca"):][:600]).hexdigest()
+
+
 def firmware(lab):
     """UEFI variables and TPM state bind a VM to its host, until they are shared or the pool carries them."""
     def uefi(name, nvram, devices=""):
@@ -99,17 +104,12 @@ def firmware(lab):
     def tpm():
         return (lab.root / guest.host / f"state/libvirt/lib/swtpm/{guest.uuid}/tpm2/tpm2-00.permall").read_bytes()
 
-    def certificate():
-        """The endorsement certificate that the TPM got when it was made."""
-        state = tpm()
-        return hashlib.sha256(state[state.index(b"swtpm-localca"):][:600]).hexdigest()
-
     guest = uefi("efi", "/var/lib/libvirt/qemu/nvram/efi.fd", "<tpm model='tpm-crb'><backend type='emulator' version='2.0'/></tpm>")
     # Made by hand, so libvirt deletes the TPM at its end.
     guest.create("lab3")
     guest.register()
     guest.wait_until_running()
-    identity = certificate()
+    identity = endorsement(tpm())
     within(40, "the binding is alerted", lambda: lab.alerted("machine-at-risk", "UEFI variables or TPM"))
     lab.refuses("efi: lab1 does not have the current", "pool", "check")
     guest.stop()
@@ -130,8 +130,36 @@ def firmware(lab):
         file.write(b"BOOT-ENTRY")
     within(10, "the change is carried", lambda: b"BOOT-ENTRY" in (lab.shared / f"state/{guest.uuid}.nvram").read_bytes())
     guest.fail_over()
-    if b"BOOT-ENTRY" not in variables().read_bytes() or certificate() != identity:
+    if b"BOOT-ENTRY" not in variables().read_bytes() or endorsement(tpm()) != identity:
         raise Broken("the VM came back with other UEFI variables or another TPM")
+
+
+def shared_tpm(lab):
+    """With a shared /var/lib/libvirt/swtpm, a VM keeps its TPM through a host's loss, a stop and an attempt to migrate."""
+    def check():
+        guest.counts_on()
+        if endorsement(state.read_bytes()) != identity:
+            raise Broken("the VM has another TPM")
+
+    (lab.shared / "swtpm").mkdir()
+    for host in HOSTS:
+        lab.inside(host, "mount", "--mkdir", "--bind", lab.shared / "swtpm", "/var/lib/libvirt/swtpm")
+    guest = Guest(lab, "tpm", "<tpm model='tpm-crb'><backend type='emulator' version='2.0'/></tpm>").start("lab3")
+    state = lab.shared / f"swtpm/{guest.uuid}/tpm2/tpm2-00.permall"
+    identity = endorsement(state.read_bytes())
+    guest.counts_on()
+    within(40, "every host has the state", lambda: lab.holdfast("pool", "check"))
+    guest.fail_over()
+    check()
+    guest.stop()
+    guest.ask("start", "--host", "lab2")
+    check()
+    within(40, "every host has the state", lambda: lab.holdfast("pool", "check"))
+    guest.ask("migrate", "--host", "lab1")
+    refusal = "swtpm does not support migration with shared storage"
+    within(40, "it migrates, or says why not", lambda: refusal in guest.ask("ledger") or "runs on lab1" in guest.entry["note"])
+    print(f"  {refusal if guest.host == 'lab2' else 'it migrated'}")
+    check()
 
 
 def second_copies(lab):
@@ -193,4 +221,4 @@ def identity(lab):
         Guest(lab, name, common).register("--no-start")
 
 
-CASES = [stale_disks, unreported_disks, edits, firmware, second_copies, identity]
+CASES = [stale_disks, unreported_disks, edits, firmware, shared_tpm, second_copies, identity]

@@ -119,6 +119,13 @@ class Lab:
     def migration_uri(self, host):
         return re.search('migration-uri = "(.*)"', (self.root / host / "holdfast.toml").read_text())[1]
 
+    def address(self, host):
+        return re.search("//(.*):", self.migration_uri(host))[1]
+
+    def on_network(self, host):
+        """The words that run a command in a host's network namespace."""
+        return "ip", "netns", "exec", f"hfl-{self.name}-{host}"
+
     def pid(self, host, program):
         pids = run("ip", "netns", "pids", f"hfl-{self.name}-{host}").stdout.split()
         lines = run("ps", "--sort", "start_time", "-o", "pid=,comm=", "-p", ",".join(pids)).stdout.splitlines()
@@ -187,6 +194,11 @@ class Guest:
         path = self.new_path()
         path.write_bytes(bytes(512 * 1024))
         return path
+
+    def set_source(self, kind, source):
+        """Lets the VM reach its disk in another way than as a file."""
+        head, tail = self.xml.split(f"<source file='{self.disk}'/>")
+        self.xml = f"'{kind}'".join(head.rsplit("'file'", 1)) + source + tail
 
     def register(self, *words, **options):
         return self.lab.holdfast("vm", "register", self.name, "--definition", "-", "--ha-restart-priority", "restart", *words,

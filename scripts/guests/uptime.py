@@ -8,6 +8,7 @@ import time
 from pathlib import Path
 
 from lab import HOSTS, PROFILE, Guest, expect, run, within
+from linux import linux_kernel, make_initrd
 
 
 def hung_manager(lab):
@@ -243,33 +244,12 @@ def readiness(lab):
     web.wait_until_running()
 
 
-def kernel_folder():
-    return Path(os.environ.get("HOLDFAST_LAB_CACHE", "/var/cache/holdfast-lab")) / "kernels/cloud"
-
-
-def linux_kernel():
-    return next(kernel_folder().rglob("vmlinuz*"))
-
-
 def guest_agent(lab):
     """A Linux guest is ready when its agent answers, and is restarted when it falls silent, within a budget."""
-    root = lab.work / "initrd"
-    root.mkdir()
-    # Only unpacked: installed, it would serve this machine's own hypervisor.
-    run("sh", "-c", "apt-get download qemu-guest-agent && dpkg -x qemu-guest-agent*.deb initrd", cwd=lab.work)
-    programs = ["/bin/busybox", *re.findall(r"/\S+", run("ldd", root / "usr/sbin/qemu-ga").stdout)]
-    run("cp", "--parents", "-L", *programs, root)
-    modules = "virtio_ring virtio virtio_pci_legacy_dev virtio_pci_modern_dev virtio_pci virtio_console virtio_balloon"
-    run("cp", *(path for name in modules.split() for path in kernel_folder().rglob(f"{name}.ko")), root)
-    (root / "init").write_text(f"""#!/bin/busybox sh
-        /bin/busybox --install -s /bin; mount -t devtmpfs none /dev
-        for name in {modules}; do insmod /$name.ko; done
-        sleep 2; /usr/sbin/qemu-ga -t / -p /dev/vport*p1 &
-        sleep 15; kill $!; sleep 1000""")
-    (root / "init").chmod(0o755)
-    run("sh", "-c", "find . | busybox cpio -o -H newc >../initrd.img", cwd=root)
+    script = "sleep 2; /usr/sbin/qemu-ga -t / -p /dev/vport*p1 & sleep 15; kill $!; sleep 1000"
+    initrd = make_initrd(lab.work, script, "virtio_console virtio_balloon", ["/usr/sbin/qemu-ga"], packages="qemu-guest-agent")
     guest = Guest(lab, "linux", "<channel type='unix'><target type='virtio' name='org.qemu.guest_agent.0'/></channel>",
-                  f"<kernel>{linux_kernel()}</kernel><initrd>{root}.img</initrd>", memory=192)
+                  f"<kernel>{linux_kernel()}</kernel><initrd>{initrd}</initrd>", memory=192)
     guest.xml = guest.xml.replace("memballoon model='none'", "memballoon model='virtio'")
     guest.register("--no-start")
     guest.ask("set", "ready=agent", "guest-heartbeat=10s", "restart-budget=1")
@@ -283,17 +263,14 @@ def guest_agent(lab):
 def iscsi_disk(lab):
     """A guest with its disk on a real iSCSI target writes again soon after its host's loss."""
     guest = Guest(lab, "on-iscsi")
-    address = re.search("//(.*):", lab.migration_uri("lab1"))[1]
-    inside = ("ip", "netns", "exec", f"hfl-{lab.name}-lab1")
+    address, inside = lab.address("lab1"), lab.on_network("lab1")
     control = ("-C", os.getpid() % 30000 + 1)
     lab.spawn(*inside, "tgtd", "-f", *control, "--iscsi", f"portal={address}:3260", stderr=subprocess.DEVNULL)
     admin = (*inside, "tgtadm", *control, "--lld", "iscsi", "--tid", "1")
     within(10, "tgtd answers", lambda: run(*admin, "-m", "target", "-o", "new", "-T", "iqn.2026-01.invalid:disk"))
     run(*admin, "-m", "logicalunit", "-o", "new", "--lun", "1", "-b", guest.disk)
     run(*admin, "-m", "target", "-o", "bind", "-I", "ALL")
-    head, tail = guest.xml.split(f"<source file='{guest.disk}'/>")
-    source = f"<source protocol='iscsi' name='iqn.2026-01.invalid:disk/1'><host name='{address}'/></source>"
-    guest.xml = "'network'".join(head.rsplit("'file'", 1)) + source + tail
+    guest.set_source("network", f"<source protocol='iscsi' name='iqn.2026-01.invalid:disk/1'><host name='{address}'/></source>")
     guest.start("lab3").counts_on()
     lab.power_off("lab3")
     print(f"  it wrote again {guest.counts_on():.1f} s after the power loss")
