@@ -102,6 +102,19 @@ struct MoveTests {
         #expect(pool.hosts("db") == [1], "an operator's move is tried once")
     }
 
+    @Test func aCancellationIsNamedIfTheDestinationReportsFirst() throws {
+        var (pool, decider) = running()
+        pool.ask(.move(name: "db", host: 2), with: &decider)
+        pool.record.update("db") { $0.cancelMove("the operator cancelled it") }
+        let next = try #require(pool.record.vm("db")?.startOrders.last)
+        pool.reports[2]?.results = [
+            StartOrderResult(orderID: next.orderID, vm: "db", outcome: .ended, ranSeconds: 0, text: "gone")
+        ]
+        pool.decide(&decider)
+        #expect(pool.hosts("db") == [1])
+        #expect(pool.record.ledger.entries.contains { $0.text.hasSuffix("gone (the operator cancelled it)") })
+    }
+
     @Test("a source that dies without its word is certified first, and the half that arrived is never run")
     func sourceDies() {
         var (pool, decider) = running()

@@ -194,6 +194,8 @@ extension RestartDecider {
         _ text: String,
         _ transaction: inout RecordTransaction
     ) {
+        // The destination can report the end of a cancelled migration before the source says why.
+        let text = startOrder.arrival?.cancellation.map { "\(text) (\($0))" } ?? text
         transaction.add(.move(vm: vm.name, .cleared(startOrder.orderID, text)))
         let longest = transaction.record.settings.longestWaitSeconds
         pacing.moveFailed(vm.name, to: startOrder.host, longestSeconds: longest, now: transaction.input.now)
