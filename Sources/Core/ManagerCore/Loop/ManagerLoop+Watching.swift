@@ -99,6 +99,7 @@ extension ManagerLoop {
     {
         var seen = GuestSupervisor.Observation(vm: vm, order: order, guest: guest)
         (seen.wallSeconds, seen.isHypervisorDown) = (host.wallSeconds, hypervisor.isDown)
+        seen.hasStatefile = view.liveset.map { $0.canReport($0.own) } ?? false
         if supervisor.awaitsReadiness(vm, order), let check = vm.policy?.ready.flatMap(ReadinessCheck.init) {
             seen.isReady =
                 guest.state == .running
@@ -171,7 +172,7 @@ extension ManagerLoop {
             silent.contains(master),
             liveset.poolState == .active, liveset.phase == "member", let writtenAt = view.writtenAt,
             now - writtenAt < ManagerState.silence,
-            liveset.members.keys.filter({ !silent.contains($0) && liveset.storageLive.contains($0) }).min()
+            liveset.members.keys.filter({ !silent.contains($0) && liveset.canReport($0) }).min()
                 == liveset.own
         else { return masterSilentSince = nil }
         guard let since = masterSilentSince else { return masterSilentSince = now }
