@@ -13,25 +13,29 @@ rm -rf "$tree" "$work" "$output"/holdfast-xcp-*.rpm
 mkdir -p "$tree"/{bin,lib,doc} "$work"
 
 objects() { for name; do cat "$binaries/$name.product/Objects.LinkFileList"; echo; done | grep . | sort -u; }
-link() { swiftc -use-ld=lld -Xlinker --gc-sections -Xlinker --icf=safe -Xlinker --strip-all "$@"; }
+link() { swiftc -use-ld=lld -Xlinker --gc-sections -Xlinker --strip-all "$@"; }
 
 # The scripts need no loader, so they work at every moment of an upgrade.
 objects holdfast-cluster-stack >"$work/scripts"
-link -static-executable "@$work/scripts" -Xlinker --defsym=main=holdfast_cluster_stack_main -o "$tree/bin/holdfast-cluster-stack"
+# No C++ exception is thrown there, so they need no tables for unwinding.
+echo 'SECTIONS { /DISCARD/ : { *(.eh_frame .eh_frame_hdr) } } INSERT AFTER .text;' >"$work/scripts.ld"
+link -static-executable "@$work/scripts" -Xlinker --script="$work/scripts.ld" \
+    -Xlinker --defsym=main=holdfast_cluster_stack_main -o "$tree/bin/holdfast-cluster-stack"
 
-# The daemon does not lock the code between the two marks into memory.
-cold='/(holdfast|ArgumentParser[A-Za-z]*|FailoverPlanner|TOMLKit|CTOML|StatefileISCSI|StatefileNFS)\.build/'
-for mark in start end; do echo "void hf_cold_$mark(void) {}" | clang -c -x c - -o "$work/$mark.o"; done
 clang -c -O2 xcp/main.c -o "$work/main.o"
+# Of two equal functions the linker keeps the first. So the objects that layout.ld leaves unlocked come last.
+grep -oE '/[A-Za-z]+\.build/' xcp/layout.ld >"$work/cold"
 {
-    printf '%s\n' "$work/main.o" "$work/start.o"
-    objects holdfast holdfastd | grep -E "$cold"
-    echo "$work/end.o"
-    objects holdfast holdfastd | grep -Ev "$cold"
+    echo "$work/main.o"
+    objects holdfast holdfastd | grep -vFf "$work/cold"
+    objects holdfast holdfastd | grep -Ff "$work/cold"
 } >"$work/daemon"
 loader=$(readelf -l "$binaries/holdfastd" | sed -n 's/.*interpreter: \(.*\)]/\1/p')
 echo '{ local: *; };' >"$work/exports"
-link -static-stdlib "@$work/daemon" -lcrypto -liscsi -lnfs -lexpat -o "$tree/bin/holdfastd" \
+# FoundationEssentials comes first. Otherwise lld takes one shared function from the full Foundation, and 40 MiB with it.
+runtime=$(swiftc -print-target-info -static-stdlib | sed -n 's/.*"runtimeResourcePath": "\(.*\)"/\1/p')
+link -static-stdlib "@$work/daemon" "$runtime/linux/libFoundationEssentials.a" \
+    -Xlinker --script=xcp/layout.ld -lcrypto -liscsi -lnfs -lexpat -o "$tree/bin/holdfastd" \
     -Xlinker --version-script="$work/exports" -Xlinker -zpack-relative-relocs -Xlinker -znow \
     -Xlinker --disable-new-dtags -Xlinker -rpath='$ORIGIN/../lib' -Xlinker --dynamic-linker="$prefix/lib/${loader##*/}"
 ln -s holdfastd "$tree/bin/holdfast"

@@ -22,9 +22,9 @@ The package changes nothing until you run 'holdfast xapi install'.
 cd %{buildroot}
 mkdir -p .%{home} .%{stack} usr/bin usr/lib/modules-load.d
 cp -a %{tree}/. .%{home}
-ln -s %{home}/bin/holdfast usr/bin/
+ln -sr .%{home}/bin/holdfast usr/bin/
 for script in $(%{tree}/bin/holdfast-cluster-stack --help | grep -oE 'ha_[a-z_]+|dumpstatefile'); do
-    ln -s %{home}/bin/holdfast-cluster-stack .%{stack}/$script
+    ln -sr .%{home}/bin/holdfast-cluster-stack .%{stack}/$script
 done
 install -D -m 644 -t usr/lib/systemd/system %{_sourcedir}/xcp/holdfast-xapi-check.*
 install -D -m 644 -t usr/lib/systemd/catalog %{_sourcedir}/systemd/holdfast.catalog

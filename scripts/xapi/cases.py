@@ -118,12 +118,42 @@ def disable(pool):
     pool.holdfast("lab1", "xapi", "status", "--acknowledge", says="uses xhad")
 
 
+def hung_disable(pool):
+    """HA is disabled while the storage of a supporter hangs, and just as the coordinator's begins to."""
+    boots = pool.boots()
+    for host, seconds in ("lab3", 5), ("lab1", 0):
+        pool.enable()
+        pool.fault("cut-storage", host)
+        time.sleep(seconds)
+        pool.xe("pool-ha-disable")
+        time.sleep(LONGER_THAN_D)
+        pool.fault("heal")
+    expect(pool.boots() == boots, "no host was reset")
+
+
+def dead_toolstack(pool):
+    """No handover begins while all hosts lack storage. A former coordinator whose XAPI never recovers is fenced."""
+    pool.enable(XapiHealthCheckInterval=2, XapiHealthCheckTimeout=8, XapiRestartAttempts=0, XapiRestartTimeout=15)
+    boots, xapi = pool.boots(), pool.pids("lab1", r"xapi\.py")
+    pool.fault("cut-storage", "all", "--error")
+    (pool.root / "lab1/run/sick").touch()
+    time.sleep(LONGER_THAN_D)
+    expect(xapi[0] in pool.pids("lab1", r"xapi\.py"), "XAPI is left alone")
+    pool.fault("heal")
+    within(90, "lab1 is fenced", lambda: pool.boots()["lab1"] != boots["lab1"])
+    pool.wait_until_whole()
+    expect(pool.coordinator != "lab1", "mastership has moved")
+
+
 def rolling_update(pool):
     """Each host leaves cleanly, reboots and joins again."""
     pool.enable()
     for host, witness in zip(pool.hosts, pool.hosts[1:] + pool.hosts):
         pool.evacuate(host)
+        extras = pool.file(host, EXTRAS).read_text()
+        pool.file(host, EXTRAS).write_text("a typo that must not keep the host from leaving")
         pool.xe("host-prepare-for-poweroff", on=host)
+        pool.file(host, EXTRAS).write_text(extras)
         pool.xe("host-emergency-ha-disable", True, on=host)
         within(8, f"{host} is excluded", lambda: pool.query(witness)["excluded"] == [host])
         pool.script(host, "ha_clear_excluded")
@@ -146,7 +176,10 @@ def emergency(pool):
     pool.evacuate("lab2")
     pool.xe("toolstack-restart", on="lab2")
     pool.wait_until_whole()
+    pool.evacuate("lab1")
     pool.xe("host-emergency-ha-disable", on="lab1")
+    time.sleep(3)
+    expect(pool.query("lab3")["master"] == ["lab1"], "a disarmed coordinator keeps the lock, even without VMs")
     pool.xe("toolstack-restart", on="lab1")
     pool.wait_for_xapi("lab1")
     pool.holdfast("lab1", "why", "lab1", code=69, says="ALARM: HA went off")
@@ -214,7 +247,7 @@ def mistakes(pool):
             (CONFIGURATION, ">694<", ">port<", 7, "UDPport"), (CONFIGURATION, "0/disk", "1/disk", 8, "1/disk"),
             (CONFIGURATION, generation, uuid_of("other"), 10, generation), (CONFIGURATION, "0.1<", "0.9<", 2, "10.77.0.9"),
             (EXTRAS, "sysrq =", "sysreq =", 7, "holdfast.toml"), (EXTRAS, "[fencing]", '[fencing]\nwatchdog = "/none"', 4, "/none"),
-            ("/etc/xensource/ptoken", "-", "+", 9, "key")]:
+            (EXTRAS, "[host]", "[host", 7, "not valid TOML"), ("/etc/xensource/ptoken", "-", "+", 9, "key")]:
         text = pool.file("lab1", path).read_text()
         pool.file("lab1", path).write_text(text.replace(right, wrong))
         pool.script("lab1", "ha_start_daemon", code=code, says=says)
@@ -226,7 +259,8 @@ def mistakes(pool):
 
 
 def main():
-    cases = {case.__name__: case for case in (failover, restarts, disable, rolling_update, emergency, toolstack, damage, mistakes)}
+    cases = {case.__name__: case for case in (failover, restarts, disable, hung_disable, rolling_update, emergency, toolstack,
+                                              dead_toolstack, damage, mistakes)}
     if len(sys.argv) < 2 or not set(sys.argv[2:]) <= set(cases):
         print(f"{__doc__}Cases: {' '.join(cases)}", file=sys.stderr)
         return 64

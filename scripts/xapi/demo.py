@@ -29,6 +29,7 @@ def scene(pool, title, fault, host):
     def is_recovered():
         nonlocal shown
         homes = set(pool.homes().values())
+        time.sleep(0.3)  # A start is logged just after it is recorded.
         for event in pool.events()[shown:]:
             shown += 1
             if event["kind"] in ("message", "start"):

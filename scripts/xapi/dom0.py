@@ -32,6 +32,7 @@ FILES = {
     "/usr/bin/xenstore-list": "#!/bin/sh\necho 0; grep -sl holdfast-lab-gu /proc/[0-9]*/comm | cut -d/ -f3",
     "/opt/xensource/libexec/xapi-health-check":
         "#!/bin/sh\n: >/run/holdfast/ping; while [ -e /run/holdfast/ping ]; do sleep 0.2; done",
+    "/usr/bin/systemctl": '#!/bin/sh\n[ "$*" = is-system-running ] && [ -e /run/holdfast/stopping ] && echo stopping; exit 1',
     "/sbin/service": '#!/bin/sh\n[ "$*" = "xapi restart" ] && : >/run/holdfast/restart',
 }
 

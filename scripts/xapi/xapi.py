@@ -197,8 +197,8 @@ class API:
     def pool_ha_disable():
         with database(lab) as pool:
             pool["is_disabling"] = True
-        if (answer := query()) and me in answer["statefile_access"]:
-            script("ha_set_pool_state", "invalid")
+        answer = query()
+        if answer and me in answer["statefile_access"] and script("ha_set_pool_state", "invalid", allowed=range(20))[0] == 0:
             API.stop()
             everywhere("wait_for_shutdown")
         else:
@@ -219,7 +219,6 @@ class API:
     def stop():
         with tick_mutex:
             monitoring.clear()
-            fcntl.flock(coordinator_lock, fcntl.LOCK_UN)
         script("ha_stop_daemon")
 
     def release():
@@ -231,8 +230,11 @@ class API:
         if any(vm["host"] == me for vm in snapshot(lab)["vms"].values()):
             raise Refused("HOST_IN_USE")
         ready.clear()
+        (folder / "run/stopping").touch()
         API.disarm()
         API.stop()
+        # The host is going down, so this XAPI does not act again.
+        fcntl.flock(coordinator_lock, fcntl.LOCK_UN)
         script("ha_set_excluded")
 
     def host_emergency_ha_disable(soft=False):
@@ -297,7 +299,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             else:
                 reply = {"result": getattr(API, method.replace(".", "_").replace("-", "_"))(*parameters)}
         except Exception as error:
-            reply = {"error": {"code": 1, "message": str(error), "data": []}}
+            reply = {"error": {"code": 1, "message": str(error) if isinstance(error, Refused) else f"wrong call or argument: {error!r}", "data": []}}
         body = json.dumps({"jsonrpc": "2.0", "id": request["id"], **reply}).encode()
         self.wfile.write(b"HTTP/1.1 200 OK\r\ncontent-length: %d\r\n\r\n%s" % (len(body), body))
 

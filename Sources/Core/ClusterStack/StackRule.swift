@@ -109,6 +109,14 @@ package struct StackRule {
         case .disarm, .stop, .invalidate:
             if isJoining { return .stop }
             guard isArmedMember else { return .wait }
+            if request == .invalidate, status?.isStorageLive == false {
+                return .reply(
+                    StackReply(
+                        .cannotAccessStatefile,
+                        "this host has lost the statefile, so each host must be disarmed by itself"
+                    )
+                )
+            }
             guard request == .stop else { return .ask(request == .disarm ? .emergencyDisable : .disable) }
             let text =
                 "fencing is armed, and a stop would reset this host; the daemon keeps running; run 'xe pool-ha-disable'"

@@ -11,14 +11,15 @@ package struct ToolstackRule: Sendable {
     /// `attempts` restarts are allowed within a day; after that, `fences` selects xhad's behaviour.
     package init(attempts: Int, fences: Bool) { (self.attempts, self.fences) = (attempts, fences) }
 
-    package mutating func checkFailed(isMaster: Bool, memberCount: Int, now: MonotonicInstant) -> Remedy {
+    /// `hasSuccessor` means that another member could take the lock now.
+    package mutating func checkFailed(isMaster: Bool, hasSuccessor: Bool, now: MonotonicInstant) -> Remedy {
         restarts.removeAll { now - $0 >= .seconds(86_400) }
         if restarts.count < attempts {
             restarts.append(now)
             return .restart
         }
         if fences { return .fence }
-        return isMaster && memberCount > 1 ? .handOver : .report
+        return isMaster && hasSuccessor ? .handOver : .report
     }
 }
 

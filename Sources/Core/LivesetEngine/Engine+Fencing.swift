@@ -230,7 +230,12 @@ extension Engine {
     /// lease still fences it.
     mutating func advanceUnguarded(now: MonotonicInstant, into orders: inout Orders) {
         guard fence.isUnguarding, life == .member, watchdog.isOpen else { return }
-        let concerned = members.union(uncertified)
+        var concerned = members.union(uncertified)
+        // Under XAPI a disarmed host stops its daemon for good. It never echoes, and never certifies.
+        for host in uncertified
+        where settings.hasMasterLock && peers[host.row].unguarded == adopted.entries[host].number {
+            concerned.remove(host)
+        }
         for host in others where concerned.contains(host) || peers[host.row].isHeard(at: now, timing) {
             guard peers[host.row].newestEcho > fence.startedAt else { return mark(.leave2UnguardedWaits) }
         }

@@ -198,7 +198,7 @@ int hf_thread_join(uint64_t handle) { return -pthread_join((pthread_t)handle, NU
 
 int hf_lock_memory(void) { return mlockall(MCL_CURRENT | MCL_FUTURE) < 0 ? -errno : 0; }
 
-/* The link of the XCP-ng bundle puts code between these marks that a running daemon never executes. */
+/* The link of the XCP-ng bundle puts code between these marks that no real-time thread executes. */
 extern const char hf_cold_start[] __attribute__((weak)), hf_cold_end[] __attribute__((weak));
 
 static int lock_range(uintptr_t start, uintptr_t end) {
@@ -215,9 +215,8 @@ static int lock_object(struct dl_phdr_info *object, size_t size, void *context) 
         const ElfW(Phdr) *segment = &object->dlpi_phdr[index];
         if (segment->p_type != PT_LOAD) continue;
         uintptr_t start = object->dlpi_addr + segment->p_vaddr, end = start + segment->p_memsz;
-        bool has_cold = start <= cold_start && cold_end <= end;
-        result = lock_range(start, has_cold ? cold_start : end);
-        if (has_cold && !result) result = lock_range(cold_end, end);
+        result = lock_range(start, end < cold_start ? end : cold_start);
+        if (!result) result = lock_range(start > cold_end ? start : cold_end, end);
     }
     return result;
 }

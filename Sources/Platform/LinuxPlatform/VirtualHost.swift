@@ -6,7 +6,7 @@ package enum VirtualHost {
     /// for tests.
     package static func evidence(root: String = "") -> String? {
         let capabilities = SmallFile.firstLine(of: root + "/proc/xen/capabilities") ?? ""
-        if capabilities.contains("control_d") { return nil }
+        if capabilities.hasPrefix("control_d") { return nil }
         if hasFlag(root) { return "the processor says so (hypervisor flag)" }
         for name in ["sys_vendor", "product_name"] {
             let value = SmallFile.firstLine(of: root + "/sys/class/dmi/id/" + name) ?? ""

@@ -21,8 +21,10 @@ enum DaemonCall {
     /// The daemon closes the connection without a reply when the script has to wait.
     private static func askOnce(_ request: StackRequest) throws(LocalError) -> StackReply? {
         let stream = try UnixStream.connect(to: StackSession.socket)
-        _ = try stream.send([request.rawValue], until: .distantFuture)
-        return try stream.receive(until: .distantFuture) { $0.last == StackReply.end }.flatMap(
+        // A daemon that has exited keeps its socket while one of its threads hangs in I/O.
+        let deadline = BootClock().now() + .seconds(3)
+        _ = try stream.send([request.rawValue], until: deadline)
+        return try stream.receive(until: deadline) { $0.last == StackReply.end }.flatMap(
             StackReply.init
         )
     }

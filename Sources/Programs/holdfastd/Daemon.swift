@@ -324,7 +324,7 @@ struct Daemon {
                 }
                 continue
             }
-            poller.wait(until: BootClock().now() + .milliseconds(500))
+            poller.wait(until: BootClock().now() + settings.pace.bridge)
         }
     }
 }

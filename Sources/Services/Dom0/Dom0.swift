@@ -36,21 +36,28 @@ package enum Dom0 {
 
     /// Why VMs may run on this host; nil if Xen lists dom0 and no other domain.
     package static func signOfGuests() -> String? {
-        let path = "\(StackSession.directory)/domains.\(OwnProcess.number)"
+        let (domains, trouble) = lines(of: "/usr/bin/xenstore-list", "/local/domain")
+        return trouble
+            ?? (domains == ["0"] ? nil : "Xen lists the domains [\(domains.joined(separator: ", "))]")
+    }
+
+    package static var isShuttingDown: Bool {
+        lines(of: "/usr/bin/systemctl", "is-system-running").lines == ["stopping"]
+    }
+
+    private static func lines(of program: String, _ argument: String) -> (
+        lines: [Substring], trouble: String?
+    ) {
+        let path = "\(StackSession.directory)/output.\(OwnProcess.number)"
         defer { try? SmallFile.remove(path) }
         do throws(SystemError) {
             let file = try Descriptor.open(path, [.write, .create, .truncate])
-            if let trouble = trouble(
-                running: "/usr/bin/xenstore-list",
-                ["/local/domain"],
-                within: .seconds(10),
-                output: file.number
-            ) {
-                return trouble
-            }
-            let domains = String(decoding: try SmallFile.read(path), as: UTF8.self).split(separator: "\n")
-            return domains == ["0"] ? nil : "Xen lists the domains [\(domains.joined(separator: ", "))]"
-        } catch { return "\(error)" }
+            let trouble = trouble(running: program, [argument], within: .seconds(10), output: file.number)
+            return (
+                String(decoding: try SmallFile.read(path), as: UTF8.self).split(whereSeparator: \.isNewline),
+                trouble
+            )
+        } catch { return ([], "\(error)") }
     }
 
     /// Moves this process to the root of a cgroup v1 hierarchy, if the host has that hierarchy.

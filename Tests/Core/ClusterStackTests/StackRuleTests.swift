@@ -62,7 +62,7 @@ import Testing
         let remedies = [(0.0, true, 2), (1, true, 2), (2, false, 2), (3, true, 1), (86_400, true, 2)].map {
             rule.checkFailed(
                 isMaster: $1,
-                memberCount: $2,
+                hasSuccessor: $2 > 1,
                 now: MonotonicInstant(nanoseconds: 0) + .seconds($0)
             )
         }

@@ -51,6 +51,22 @@ func wholePool(hosts: Int, timeout: Double = 60, seed: UInt64 = 1) throws -> XAP
         #expect(pool.violation == nil && pool.coordinator == 3 && pool.world.view(of: 3).liveness.count == 3)
     }
 
+    @Test func aHostWithoutStorageDisarmsBesideOneThatWasDisarmedBefore() throws {
+        let world = try wholePool(hosts: 3).world
+        world.request(.emergencyDisable, of: 0)
+        world.run(for: .seconds(5))
+        world.freeze(0, for: .seconds(1000))
+        world.run(for: .seconds(60))
+        world.cutStorage(of: 2)
+        world.run(for: .seconds(10))
+        world.request(.emergencyDisable, of: 2)
+        world.run(for: .seconds(200))
+        #expect(
+            world.violation == nil && world.fenceCount == 0 && !world.isArmed(2)
+                && world.view(of: 1).liveness.count == 3
+        )
+    }
+
     @Test func onlyTheHolderReleasesTheLock() throws {
         let pool = try wholePool(hosts: 3)
         #expect(pool.world.request(.releaseMaster, of: 0) == .wrongHost)

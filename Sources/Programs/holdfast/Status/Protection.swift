@@ -59,6 +59,11 @@ struct Protection {
         if report.isUnderXAPI == true, report.phase == .member, report.master == nil {
             found.append("no host holds the master lock, so XAPI restarts no VM until one claims it")
         }
+        if let master = report.master, report.isUnderXAPI == true, gone.contains(master) {
+            found.append(
+                "the coordinator \(master) has left without a death certificate, so no VM is restarted"
+            )
+        }
         found += report.warnings.filter { $0.code == "xapi-failed" }.map(\.message)
         shortcomings = found + (report.managerFaults ?? [])
     }

@@ -48,8 +48,11 @@ struct Why: ParsableCommand {
     /// The start of a UUID, or XAPI's name of the host, is enough.
     private func explainUnderXAPI(_ report: StatusReport) throws {
         let xapi = try? XAPIClient(timeout: .seconds(2))
-        let uuid = (try? xapi?.records("host"))?.values.first { $0["name_label"].text == name }?["uuid"].text
-        let found = report.hosts.filter { $0.name.hasPrefix(uuid ?? name) }
+        var labels: [String: String] = [:]
+        for (_, host) in (try? xapi?.records("host")) ?? [:] {
+            labels[host["uuid"].text] = host["name_label"].text
+        }
+        let found = report.hosts.filter { $0.name.hasPrefix(name) || labels[$0.name] == name }
         guard found.count == 1 else {
             let names = report.hosts.map(\.name).joined(separator: ", ")
             throw CommandFailure(
@@ -57,7 +60,7 @@ struct Why: ParsableCommand {
                 "'\(name)' matches \(found.count) hosts; give one of these UUIDs: \(names)"
             )
         }
-        try WhyHost(report: report, host: found[0]).show(connection, output)
+        try WhyHost(report: report, host: found[0], labels: labels).show(connection, output)
         if let alarm = XAPIStanding(pool: try? xapi?.pool()).alarm { throw CommandFailure(.reduced, alarm) }
     }
 }

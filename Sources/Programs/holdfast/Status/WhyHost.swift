@@ -4,6 +4,8 @@ import AdminProtocol
 struct WhyHost {
     let report: StatusReport
     let host: HostReport
+    /// Under XAPI: the names to show in place of UUIDs.
+    var labels: [String: String] = [:]
 
     /// The result for `--json`.
     struct Explanation: Encodable {
@@ -37,7 +39,9 @@ struct WhyHost {
             vms: vms,
             managerTrouble: trouble
         )
-        try output.show(explanation) { ink in text(explanation, ink) }
+        try output.show(explanation) { ink in
+            labels.reduce(text(explanation, ink)) { $0.replacing($1.key, with: $1.value) } + advice
+        }
     }
 
     /// Whether the event concerns the host.
@@ -109,15 +113,16 @@ struct WhyHost {
         }
     }
 
+    private var advice: String {
+        guard host.standing == .removed, host.isInLiveset, host.phase == .unguarded else { return "" }
+        return "\n\nIt was disarmed, so its VMs may still run. If it is off, run"
+            + " 'holdfast host confirm-dead \(host.name)'."
+    }
+
     private var certificate: [String] {
         guard let certificate = host.certificate else {
             guard host.standing == .removed, host.isInLiveset else { return [] }
-            guard host.phase != .unguarded else {
-                return [
-                    "  It was disarmed, so its VMs may still run. If it is off, run 'holdfast host"
-                        + " confirm-dead \(host.name)'."
-                ]
-            }
+            guard advice.isEmpty else { return [] }
             return [
                 "  It is not certified dead yet: its VMs are restarted once it is, at the latest"
                     + " \(TimeText.span(report.timing.largestCertainlyDeadMilliseconds)) after its last sign"

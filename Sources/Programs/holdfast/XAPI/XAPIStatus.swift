@@ -46,7 +46,7 @@ struct XAPIStanding: Encodable {
         }
         if !isArmed, presentStack == "holdfast" {
             return "ALARM: HA is on for the pool, but this host is not armed. Its VMs are not protected. See"
-                + " 'journalctl -t holdfastd', then reboot the host, or disable and enable HA."
+                + " 'journalctl -t holdfastd', then disable and enable HA."
         }
         guard !isArmed, wasProtected, isEnabled != true else { return nil }
         return

@@ -22,8 +22,6 @@ final class FlightKeeper: Sendable {
 
     /// How long an operator's request waits for the disk.
     static let patience = TimeSpan.seconds(3)
-    /// How often the thread polls for a fence, because a hung engine cannot wake it.
-    private static let lookInterval = TimeSpan.milliseconds(100)
 
     private let ring: FlightRing
     private let folder: FlightFolder
@@ -53,7 +51,12 @@ final class FlightKeeper: Sendable {
     }
 
     /// Starts the thread; `isFencing` says whether this host is fencing itself.
-    func start(isFencing: @escaping @Sendable () -> Bool) throws(SystemError) {
+    ///
+    /// The thread also polls for a fence, because a hung engine cannot wake it.
+    func start(
+        pollingEvery interval: TimeSpan = .milliseconds(100),
+        isFencing: @escaping @Sendable () -> Bool
+    ) throws(SystemError) {
         _ = try PlatformThread.start(name: "hf-flight") {
             var isSaved = false
             while true {
@@ -61,7 +64,7 @@ final class FlightKeeper: Sendable {
                 if fences && !isSaved { self.saveFence() }
                 isSaved = fences
                 self.answerRequest()
-                _ = self.waker.wait(until: BootClock().now() + FlightKeeper.lookInterval)
+                _ = self.waker.wait(until: BootClock().now() + interval)
             }
         }
     }

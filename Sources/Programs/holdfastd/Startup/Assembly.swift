@@ -121,7 +121,9 @@ struct Assembly {
         let pingTargets = pingTargets()
         try startServices(parts, wakers, pingTargets, engineSettings.timing, run.binding)
         let fence = parts.fence
-        try parts.flight?.keeper.start { fence.isGuestStopOrdered || fence.fenceReason != nil }
+        try parts.flight?.keeper.start(pollingEvery: shared.settings.pace.flight) {
+            fence.isGuestStopOrdered || fence.fenceReason != nil
+        }
         let engineParts = EngineParts(
             settings: engineSettings,
             start: run.engine,
@@ -133,7 +135,8 @@ struct Assembly {
             fence: parts.fence,
             engine: parts.engine,
             hasPingTargets: !pingTargets.isEmpty,
-            flight: parts.flight?.ring
+            flight: parts.flight?.ring,
+            publicationInterval: shared.settings.pace.status
         )
         _ = parts.engineClient.post(.guestsObserved(running: shared.guests.mayRun))
         shared.begin(parts)

@@ -152,6 +152,7 @@ struct EngineParts: ~Copyable {
     let engine: EngineLink
     let hasPingTargets: Bool
     let flight: FlightRing?
+    let publicationInterval: TimeSpan
 
     /// Builds the loop with a new engine.
     consuming func makeLoop()
@@ -173,6 +174,7 @@ struct EngineParts: ~Copyable {
             link: engine,
             fenceAnswers: fence.answers,
             hasPingTargets: hasPingTargets,
+            publicationInterval: publicationInterval,
             recorder: recorder
         )
     }

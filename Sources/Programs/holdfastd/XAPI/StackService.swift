@@ -111,7 +111,10 @@ final class StackService: Sendable {
         case .stop: end(StackService.stopped)
         case .restart:
             kill(getpid(), SIGHUP)
-            return StackReply(.success)
+            return StackReply(
+                .success,
+                "the daemon restarts as soon as that is safe; see 'holdfast status'\n"
+            )
         }
         return nil
     }
@@ -141,6 +144,7 @@ final class StackService: Sendable {
         } else if rule.status?.phase == .member {
             guard !shared.guests.mayRun else { return }
             shared.withGuests { $0.managerReported(running: true) }
+            _ = shared.parts?.engineClient.post(.guestsObserved(running: true))
         } else if !wasOnline, !shared.guests.mayHaveInherited {
             let limit = rule.status?.joinObstacle == .waitingForHosts ? xapi.enableTimeout : xapi.bootTimeout
             if rule.now - shared.startedAt > limit { end(joinFailure(rule.status)) }

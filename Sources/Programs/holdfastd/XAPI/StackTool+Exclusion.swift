@@ -16,7 +16,7 @@ extension StackTool {
     ///
     /// XAPI also asks for this in an emergency disable, with VMs running. The coordinator would start them a
     /// second time.
-    func exclude() throws {
+    func exclude(whileXAPIActs: Bool) throws {
         let (header, look) = try read()
         guard look.newest.state == .active else {
             throw StackReply(.invalidPoolState, "the pool is not active, so there is nothing to leave")
@@ -35,6 +35,10 @@ extension StackTool {
             )
         }
         guard slot.phase != .left else { return }
+        if whileXAPIActs, look.newest.master == own {
+            // This is no error code, because XAPI would answer one during a shutdown with a reset.
+            throw StackReply(.success, "this host stays live, because its XAPI is still the coordinator")
+        }
         let directory = settings.paths.stateDirectory
         guard case (var record, let binding)? = try IncarnationFile(directory: directory).readBound(),
             record.boot == boot, slot.incarnation.boot == boot, slot.incarnation.number == record.number

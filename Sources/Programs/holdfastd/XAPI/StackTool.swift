@@ -31,11 +31,13 @@ struct StackTool {
                     "the daemon is running; nothing was changed; disarm and stop it first"
                 )
             }
-            let tool = try StackTool()
+            // A host leaves with the settings that it joined with, whatever was edited since.
+            let hasJoined = task == .exclude && SmallFile.exists(StackSession.configuration)
+            let tool = try StackTool(hasJoined ? StackSession.configuration : Dom0.configuration)
             switch task {
             case .format: try tool.format()
             case .prepare: try tool.prepare()
-            case .exclude: try tool.exclude()
+            case .exclude: try tool.exclude(whileXAPIActs: !Dom0.isShuttingDown)
             case .clear: try SmallFile.remove(tool.settings.paths.stateDirectory + "/returns")
             case .checkDisabled: try tool.checkDisabled()
             }
@@ -52,11 +54,11 @@ struct StackTool {
         } catch { return StackReply(.systemError, "\(error)") }
     }
 
-    private init() throws {
-        do throws(SystemError) { _ = try SmallFile.read(Dom0.configuration) } catch {
+    private init(_ file: String) throws {
+        do throws(SystemError) { _ = try SmallFile.read(file) } catch {
             throw StackReply(.cannotReadConfiguration, "\(error); 'xe pool-ha-enable' writes this file")
         }
-        settings = try DaemonSettings(contentsOf: Dom0.configuration)
+        settings = try DaemonSettings(contentsOf: file)
         guard let xapi = settings.xapi else { preconditionFailure("xhad.conf always gives XAPI's settings") }
         try OwnDirectories.make(settings.paths)
         if xapi.derivesKey {
@@ -135,6 +137,12 @@ struct StackTool {
 
     /// Checks what can be checked without the daemon, and opens a session.
     private func prepare() throws {
+        guard (try? UnixStream.connect(to: StackSession.socket)) == nil else {
+            throw StackReply(
+                .cannotAccessStatefile,
+                "the former daemon still hangs in I/O on its statefile; repair that SR, or reboot this host"
+            )
+        }
         let (header, look) = try read()
         guard look.newest.state != .disabled else {
             try ProtectionMark.clear()
@@ -153,7 +161,7 @@ struct StackTool {
             )
         }
         // The pool has removed a host that was disarmed. A daemon that resumed its number would fence it.
-        if settings.holdsNumber { try exclude() }
+        if settings.holdsNumber { try exclude(whileXAPIActs: false) }
         for name in ["xhad.conf", Dom0.extrasName] {
             let path = "/etc/xensource/" + name
             try WholeFile.write(

@@ -21,7 +21,7 @@ struct ToolstackWatch {
     func run() {
         while !service.rule().isOnline { pause(.milliseconds(200)) }
         do throws(OwnFileError) { try ProtectionMark.set() } catch { note(.warning, "\(error)") }
-        if service.rule().memory.isHandingOver { handOver() }
+        if service.rule().memory.isHandingOver { handOver() } else { awaitRecovery() }
         var remedies = ToolstackRule(attempts: xapi.restartAttempts, fences: xapi.fencesOnFailure)
         while true {
             pause(xapi.checkInterval)
@@ -31,7 +31,8 @@ struct ToolstackWatch {
             let isMaster = status.view.master == status.own
             switch remedies.checkFailed(
                 isMaster: isMaster,
-                memberCount: status.view.members.count,
+                hasSuccessor: status.view.members.count > 1
+                    && (status.isStorageLive || status.leaseGround == .vouched),
                 now: rule.now
             ) {
             case .restart: restart()
@@ -104,6 +105,22 @@ struct ToolstackWatch {
             pause(.milliseconds(200))
         }
         restart()
+        awaitRecovery()
+    }
+
+    /// Fences this host if XAPI does not recover from a recent handover.
+    ///
+    /// The killed XAPI may have started a VM without recording it. Only a working XAPI can report that VM.
+    /// The new coordinator waits 30 minutes for that, and then starts the VM again.
+    private func awaitRecovery() {
+        let deadline = service.rule().memory.declinesUntil - StackRule.declineTime + xapi.restartTimeout
+        guard clock.now() < deadline + .seconds(1800) else { return }
+        while let trouble = check() {
+            guard clock.now() < deadline else {
+                return fence("XAPI did not recover after the handover (\(trouble))")
+            }
+            pause(.seconds(5))
+        }
     }
 
     /// Kills processes until a search finds none, because XAPI's own watchdog process starts new ones.
