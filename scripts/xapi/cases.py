@@ -145,6 +145,19 @@ def dead_toolstack(pool):
     expect(pool.coordinator != "lab1", "mastership has moved")
 
 
+def lasting_toolstack(pool):
+    """A coordinator that cannot end its XAPI is fenced. Here the process has an unexpected name."""
+    (pool.root / "lab1/run/renamed").touch()
+    pool.xe("toolstack-restart")
+    pool.wait_for_xapi("lab1")
+    pool.enable(XapiHealthCheckInterval=2, XapiHealthCheckTimeout=8, XapiRestartAttempts=0)
+    boots = pool.boots()
+    pool.signal("STOP", pool.pids("lab1", r"xapi\.py"))
+    within(90, "lab1 is fenced", lambda: pool.boots()["lab1"] != boots["lab1"])
+    expect("XAPI did not end" in (pool.root / "lab1/log/holdfastd.log").read_text(), "the log has the reason")
+    pool.wait_until_whole()
+
+
 def rolling_update(pool):
     """Each host leaves cleanly, reboots and joins again."""
     pool.enable()
@@ -260,7 +273,7 @@ def mistakes(pool):
 
 def main():
     cases = {case.__name__: case for case in (failover, restarts, disable, hung_disable, rolling_update, emergency, toolstack,
-                                              dead_toolstack, damage, mistakes)}
+                                              dead_toolstack, lasting_toolstack, damage, mistakes)}
     if len(sys.argv) < 2 or not set(sys.argv[2:]) <= set(cases):
         print(f"{__doc__}Cases: {' '.join(cases)}", file=sys.stderr)
         return 64

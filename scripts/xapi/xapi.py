@@ -304,7 +304,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
         self.wfile.write(b"HTTP/1.1 200 OK\r\ncontent-length: %d\r\n\r\n%s" % (len(body), body))
 
 
-ctypes.CDLL(None).prctl(15, b"xapi")
+ctypes.CDLL(None).prctl(15, b"other" if (folder / "run/renamed").exists() else b"xapi")
 (root / "var/lib/xcp/xapi").unlink(missing_ok=True)
 socketserver.TCPServer.allow_reuse_address = True
 for work in (socketserver.ThreadingUnixStreamServer(str(root / "var/lib/xcp/xapi"), Handler).serve_forever,
