@@ -84,7 +84,7 @@ def query(pool):
 
 
 def idle(pool):
-    """The daemon and its supervisor together."""
+    """CPU time of the daemon and its supervisor, and the peak resident memory of each."""
     processes = [Path("/proc", pid) for pid in pool.pids("lab1", "holdfastd --config|stack supervise")]
 
     def seconds():
@@ -92,7 +92,7 @@ def idle(pool):
 
     before = seconds()
     time.sleep(60)
-    resident = [int(re.search(r"VmRSS:\s*(\d+)", (one / "status").read_text())[1]) * 1024 / 1e6 for one in processes]
+    resident = [int(re.search(r"VmHWM:\s*(\d+)", (one / "status").read_text())[1]) * 1024 / 1e6 for one in processes]
     return f"{seconds() - before:.3f} CPU s a minute, {max(resident):.1f} MB + {min(resident):.1f} MB for the supervisor"
 
 

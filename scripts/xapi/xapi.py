@@ -152,7 +152,7 @@ def on_server_restart():
 
 
 def everywhere(method, *parameters):
-    with ThreadPoolExecutor() as threads:
+    with ThreadPoolExecutor(len(hosts)) as threads:
         list(threads.map(lambda host: call(host, method, *parameters), snapshot(lab)["live"]))
 
 

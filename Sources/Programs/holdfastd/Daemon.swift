@@ -168,6 +168,8 @@ struct Daemon {
             "holdfastd \(HoldfastVersion.text) starts on \(settings.host.name), \(settings.timing.words), D ="
                 + " \(settings.timing.derived.certainlyDead), configuration \(settings.file)"
         )
+        // Pages that only the loader and the parsers used need not be locked.
+        if settings.xapi != nil { Heap.trim() }
         if let error = settings.xapi == nil ? MemoryLock.lockAll() : MemoryLock.lockUsed() {
             shared.warn(SafetyWarnings.notLocked(error))
         }

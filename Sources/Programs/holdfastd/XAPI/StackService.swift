@@ -88,9 +88,12 @@ final class StackService: Sendable {
     private func serve(_ listener: UnixListener) {
         var waker = MonitorWaker(log: log)
         var waits = [StreamWait(listener)]
+        var isSettled = false
         while true {
-            StreamWait.wait(&waits, milliseconds: 500)
+            StreamWait.wait(&waits, milliseconds: isSettled ? 2000 : 100)
             let rule = rule()
+            // A removal comes before the certificate that XAPI should hear of at once.
+            isSettled = rule.isOnline && rule.status?.view.removed.isEmpty == true
             follow(rule)
             if xapi.wakes { waker.follow(rule) }
             guard waits[0].isReady, let stream = try? listener.accept(),
