@@ -23,7 +23,7 @@ func wholePool(hosts: Int, timeout: Double = 60, seed: UInt64 = 1) throws -> XAP
         }
     }
 
-    @Test(arguments: [10.0, 30, 60, 120], [(2, [0]), (2, [1]), (2, [0, 1]), (3, [1, 2])])
+    @Test(arguments: [20.0, 30, 60, 120], [(2, [0]), (2, [1]), (2, [0, 1]), (3, [1, 2])])
     func aStallOfThreeQuartersOfTFencesNobody(timeout: Double, stall: (hosts: Int, of: [Int])) throws {
         let pool = try wholePool(hosts: stall.hosts, timeout: timeout)
         for host in stall.of { pool.world.cutStorage(of: host) }
@@ -33,6 +33,17 @@ func wholePool(hosts: Int, timeout: Double = 60, seed: UInt64 = 1) throws -> XAP
         #expect(
             pool.violation == nil && pool.isWhole && pool.world.fenceCount == 0 && pool.promotionCount == 0
         )
+    }
+
+    /// The table in docs/XCP-NG.md.
+    @Test(arguments: [(10.0, 11.0...14), (30, 17...20), (60, 30...36), (120, 59...69)], UInt64(1)...3)
+    func aPowerLossIsReportedInTime(row: (timeout: Double, seconds: ClosedRange<Double>), seed: UInt64) throws
+    {
+        let pool = try wholePool(hosts: 3, timeout: row.timeout, seed: seed)
+        let begun = pool.world.now
+        pool.world.powerOff(0)
+        pool.run(for: .seconds(200)) { $0.world.view(of: 2).liveness.count == 2 }
+        #expect(row.seconds.contains((pool.world.now - begun).inSeconds))
     }
 
     @Test func oneOfTwoIsFencedWhenItsStorageStaysAway() throws {

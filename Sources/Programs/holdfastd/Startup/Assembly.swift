@@ -120,10 +120,6 @@ struct Assembly {
         )
         let pingTargets = pingTargets()
         try startServices(parts, wakers, pingTargets, engineSettings.timing, run.binding)
-        let fence = parts.fence
-        try parts.flight?.keeper.start(pollingEvery: shared.settings.pace.flight) {
-            fence.isGuestStopOrdered || fence.fenceReason != nil
-        }
         let engineParts = EngineParts(
             settings: engineSettings,
             start: run.engine,
@@ -224,6 +220,10 @@ struct Assembly {
             shared: shared,
             timing: timing
         )
+        let fence = parts.fence
+        try parts.flight?.keeper.start(pollingEvery: shared.settings.pace.flight) {
+            fence.isGuestStopOrdered || fence.fenceReason != nil
+        }
     }
 
     /// The times with the read-back W of an inherited device, if any.

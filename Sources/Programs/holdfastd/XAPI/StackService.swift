@@ -107,7 +107,8 @@ final class StackService: Sendable {
     private func answer(_ request: StackRequest) -> StackReply? {
         let rule = rule()
         switch rule.step(request) {
-        case .wait: break
+        // The engine publishes some changes only at its next interval.
+        case .wait: _ = shared.parts?.engineClient.refreshStatus()
         case .reply(let reply): return reply
         case .liveset: return rule.status.map { StackReply(.success, liveset($0)) }
         case .ask(let request): _ = shared.parts?.engineClient.ask(request)

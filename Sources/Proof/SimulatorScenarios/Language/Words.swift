@@ -50,7 +50,8 @@ enum Words {
     static let request = Vocabulary<OperatorRequest>([
         ("leave", .leave), ("stay", .stay), ("disable", .disable), ("enable", .enable),
         ("disable in an emergency", .emergencyDisable), ("clear its hold-out", .clearHoldOut),
-        ("form by force", .forceForm), ("give up", .giveUp),
+        ("form by force", .forceForm), ("give up", .giveUp), ("claim the lock", .claimMaster),
+        ("release the lock", .releaseMaster), ("fence for its toolstack", .fenceForToolstack),
     ])
 
     static let storageLoss = Vocabulary<StorageLossPolicy>([("stay", .stay), ("fence", .fence)])
@@ -61,7 +62,7 @@ enum Words {
         ("lease-expired", .own(.leaseExpired)), ("removed-from-view", .own(.removedFromView)),
         ("stalled-feed", .own(.stalledFeed)), ("watchdog-unavailable", .own(.watchdogUnavailable)),
         ("operator-request", .own(.operatorRequest)), ("crash-loop", .own(.crashLoop)),
-        ("not-fed", .notFed),
+        ("toolstack-failed", .own(.toolstackFailed)), ("not-fed", .notFed),
     ])
 
     static let clause = Vocabulary<CertificateClause>([
