@@ -29,6 +29,8 @@ public struct EngineLoopStatistics: BitwiseCopyable, Sendable {
     public var heartbeats = HeartbeatCounters()
     /// When each host was heard last over each of the networks; `distantPast` for never.
     public var lastHeard = PerHost(repeating: InlineArray<4, MonotonicInstant>(repeating: .distantPast))
+    /// Delays, extremes and the times of losses.
+    public var figures = EngineFigures()
     /// When this was taken.
     public var takenAt = MonotonicInstant.distantPast
 

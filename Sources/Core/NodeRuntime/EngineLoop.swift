@@ -42,6 +42,7 @@ public struct EngineLoop<
     private var nextPublication = MonotonicInstant.distantPast
     private var hasNews = false
     private var statistics = EngineLoopStatistics()
+    private var watch = EngineWatch()
     private let publicationInterval: TimeSpan
     private let publishesStatus: Bool
 
@@ -157,7 +158,7 @@ public struct EngineLoop<
     /// The loop's current statistics, for its driver.
     public borrowing func currentStatistics() -> EngineLoopStatistics {
         var statistics = statistics
-        statistics.heartbeats = gate.counters
+        (statistics.heartbeats, statistics.figures) = (gate.counters, watch.figures)
         statistics.takenAt = clock.now()
         return statistics
     }
@@ -241,6 +242,7 @@ public struct EngineLoop<
         let now = clock.now()
         switch verdict {
         case .accepted:
+            watch.heard(heartbeat.sender, as: heartbeat.incarnation, now: now)
             noteHeard(heartbeat.sender, received.network, now: now)
             recorder?.take(heartbeat, at: now, before: &engine)
             engine.heartbeatReceived(heartbeat, now: now, into: &orders)
@@ -254,6 +256,10 @@ public struct EngineLoop<
 
     private mutating func noteHeard(_ host: HostIndex, _ network: Int, now: MonotonicInstant) {
         guard (0..<4).contains(network) else { return }
+        let (former, interval) = (
+            statistics.lastHeard[host][network], engine.settings.timing.heartbeatInterval
+        )
+        watch.heard(host, over: network, former: former, interval: interval, now: now)
         statistics.lastHeard[host][network] = now
     }
 
@@ -339,6 +345,7 @@ public struct EngineLoop<
     // MARK: orders
 
     private mutating func carryOut(at place: Int) {
+        if publishesStatus { watch.take(orders.list[place], now: turnStartedAt) }
         switch orders.list[place] {
         case .renewLease(let end): sink.renewLease(until: end)
         case .broadcastHeartbeat: broadcast()

@@ -16,6 +16,8 @@ public struct StatefileStatistics: BitwiseCopyable, Sendable {
     public var lastDuration = TimeSpan.zero
     /// How long the longest round took.
     public var longestDuration = TimeSpan.zero
+    /// How long all rounds took.
+    public var durations = LatencyHistogram()
     /// Counts of the slots read, by outcome.
     public var slots = RecordCounters()
     /// Counts of the ballot sub-blocks read, by outcome; unchanged ones are not counted again.
@@ -289,6 +291,7 @@ public struct StatefileRound<
         }
         if result.completedAt >= deadline { statistics.overdueCount &+= 1 }
         statistics.lastDuration = result.completedAt - startedAt
+        statistics.durations.add(statistics.lastDuration)
         statistics.longestDuration = max(statistics.longestDuration, statistics.lastDuration)
     }
 

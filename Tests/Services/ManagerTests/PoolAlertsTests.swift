@@ -15,6 +15,7 @@ struct PoolAlertsTests {
         var outlook: PoolOutlook?
         private var alerts = PoolAlerts()
         private var seconds: Int64 = 100
+        var standing: [PoolAlert.Kind]? { alerts.standing?.map(\.kind) }
 
         init() {
             fixture.register("db", host: 1, with: &decider)
@@ -24,6 +25,7 @@ struct PoolAlertsTests {
             status.hosts = fixture.liveset.hosts.enumerated().map { row, name in
                 var host = HostReport()
                 (host.name, host.isOwn, host.standing, host.phase) = (name, row == 0, .member, .member)
+                host.index = row
                 (host.isHeard, host.isStorageLive, host.incarnation.number) = (true, true, 1)
                 return host
             }
@@ -63,6 +65,22 @@ struct PoolAlertsTests {
         #expect(watch.look().isEmpty)
     }
 
+    @Test(
+        "a lost host stays a problem until it is a member again or in maintenance",
+        arguments: [true, false]
+    )
+    func standingLoss(returns: Bool) {
+        let watch = Watch()
+        (watch.status.hosts[2].standing, watch.status.hosts[2].removedFor) = (.absent, .silent)
+        #expect(watch.look().isEmpty && watch.look(after: 600).isEmpty && watch.standing == [.hostLost])
+        if returns {
+            watch.status.hosts[2].standing = .member
+        } else {
+            watch.fixture.record.maintenance = [Maintenance(host: 2, by: "ada", wallSeconds: 0)]
+        }
+        #expect(watch.look().isEmpty && watch.standing == [])
+    }
+
     @Test("what happens while the daemon is slow to answer is reported once it does")
     func muteDaemon() {
         let watch = Watch()
@@ -85,11 +103,12 @@ struct PoolAlertsTests {
         let found = watch.look(after: 11)
         #expect(found.map(\.kind) == [.vmDown])
         #expect(found.first?.sentence.contains("needs 100 MiB") == true)
+        #expect(watch.look().isEmpty && watch.standing == [.vmDown])
         watch.fixture.reports[2]?.totalMiB = 1000
         watch.fixture.decide(&watch.decider)
         watch.fixture.obey()
         watch.fixture.decide(&watch.decider)
-        #expect(watch.look().map(\.kind) == [.vmBack])
+        #expect(watch.look().map(\.kind) == [.vmBack] && watch.standing == [])
     }
 
     @Test("a VM that runs on two hosts is reported once, when it is not just being moved by hand")
@@ -101,11 +120,11 @@ struct PoolAlertsTests {
         let found = watch.look(after: 6)
         #expect(found.map(\.kind) == [.vmTwice])
         #expect(found.first?.sentence.hasPrefix("db runs on lab2 and on lab3, ") == true)
-        #expect(watch.look(after: 60).isEmpty)
+        #expect(watch.look(after: 60).isEmpty && watch.standing == [.vmTwice])
         watch.fixture.end("db")
         watch.fixture.decide(&watch.decider)
         #expect(watch.fixture.place("db") == 2)
-        #expect(watch.look(after: 60).isEmpty)
+        #expect(watch.look(after: 60).isEmpty && watch.standing == [])
     }
 
     @Test("a host that stopped itself is reported once, also when only its next life can say so")
@@ -132,11 +151,11 @@ struct PoolAlertsTests {
         #expect(watch.look(after: 6).map(\.kind) == [.hostStorageLost])
         (watch.status.statefile.isLive, watch.status.lease.ground) = (false, .allLost)
         _ = watch.look()
-        #expect(watch.look(after: 6).map(\.kind) == [.statefileLost])
+        #expect(watch.look(after: 6).map(\.kind) == [.statefileLost] && watch.standing == [.statefileLost])
         (watch.status.statefile.isLive, watch.status.lease.ground) = (true, .storage)
         watch.status.hosts[1].isStorageLive = true
         _ = watch.look()
-        #expect(watch.look(after: 6).map(\.kind) == [.statefileBack])
+        #expect(watch.look(after: 6).map(\.kind) == [.statefileBack] && watch.standing == [])
         // A host that dies is silent on both paths.
         (watch.status.hosts[2].isStorageLive, watch.status.hosts[2].isHeard) = (false, false)
         _ = watch.look()

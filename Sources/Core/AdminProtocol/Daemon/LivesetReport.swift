@@ -46,6 +46,8 @@ package struct LivesetReport: Codable, Sendable, Equatable {
     package var isFencing = false
     /// Peers that reach the statefile keep this host alive without it ([LEASE-M]).
     package var isVouched: Bool?
+    /// The newest loss of each host that this run of the daemon saw; nil for none.
+    package var losses: [LossReport]?
 
     /// Creates an empty value.
     package init() {}

@@ -22,6 +22,8 @@ package struct HostFacts: Codable, Hashable, Sendable {
     package var gaps: HostGaps?
     /// The result of its test of another statefile; nil if none was requested or the test still runs.
     package var trial: StatefileTrialAnswer?
+    /// The pool's open incident; nil if there is none, or no receiver of alerts.
+    package var incident: IncidentMark?
 
     /// The facts of a host whose daemon does not answer, for this reason.
     package init(daemonTrouble: String) { obstacles = ["its daemon does not answer: \(daemonTrouble)"] }

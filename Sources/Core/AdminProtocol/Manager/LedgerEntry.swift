@@ -47,6 +47,8 @@ package struct LedgerEntry: Codable, Hashable, Sendable {
     package var proofs: [CertificateReport]
     /// A description for operators.
     package var text: String
+    /// In a `running` line after the loss of a host: how long each phase took, if the master saw them all.
+    package var recovery: RecoveryTimes?
 
     package init(
         number: UInt64,

@@ -7,6 +7,8 @@ import PoolModel
 struct DoubleRuns: Sendable {
     private var doubles = OngoingCondition()
 
+    func wasTold(_ name: String) -> Bool { doubles.wasTold(name) }
+
     /// What is new in `record`.
     mutating func look(_ record: PoolRecord, _ liveset: LivesetSnapshot, now: MonotonicInstant) -> [PoolAlert]
     {

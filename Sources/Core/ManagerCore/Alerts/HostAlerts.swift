@@ -18,6 +18,16 @@ struct HostAlerts: Sendable {
     private var sights: [String: Sight] = [:]
     private var loss = Debounced(Loss.hosts([]))
 
+    var isStatefileLost: Bool { loss.value == .everybody }
+
+    /// One alert for each host that is without the statefile while others have it.
+    var storageLosses: [PoolAlert] {
+        guard case .hosts(let names) = loss.value else { return [] }
+        return names.sorted().map {
+            PoolAlert(.hostStorageLost, $0, "\($0) has lost access to the statefile and gets no VMs")
+        }
+    }
+
     /// What is new in `status`.
     mutating func look(_ status: StatusReport, now: MonotonicInstant) -> [PoolAlert] {
         masterChange(status) + status.hosts.filter { !$0.isOwn }.compactMap { fence(of: $0) }
@@ -53,13 +63,7 @@ struct HostAlerts: Sendable {
         guard let former = loss.take(present, after: PoolAlerts.settling, now: now) else { return [] }
         switch (former, present) {
         case (.hosts(let before), .hosts(let after)):
-            let lost = after.subtracting(before).sorted().map { name in
-                PoolAlert(
-                    .hostStorageLost,
-                    name,
-                    "\(name) has lost access to the statefile and gets no VMs"
-                )
-            }
+            let lost = storageLosses.filter { !before.contains($0.subject) }
             let back = before.subtracting(after).sorted().map { name in
                 PoolAlert(.hostStorageBack, name, "\(name) reaches the statefile again")
             }

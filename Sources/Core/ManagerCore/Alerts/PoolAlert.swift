@@ -78,6 +78,8 @@ struct OngoingCondition: Sendable {
         return now - begin >= span && told.insert(name).inserted
     }
 
+    func wasTold(_ name: String) -> Bool { told.contains(name) }
+
     /// Ends a condition and returns whether it was reported.
     @discardableResult
     mutating func end(_ name: String) -> Bool {

@@ -17,6 +17,7 @@ package struct PoolAlerts: Sendable {
     private var promise = Debounced(Promise())
     private var hosts = HostAlerts()
     private var doubles = DoubleRuns()
+    private var lasting = StandingAlerts()
     private var isFirst = true
     private var risks = OngoingCondition()
     private var managers = OngoingCondition()
@@ -30,6 +31,9 @@ package struct PoolAlerts: Sendable {
 
     /// Alerts of a host that has seen nothing yet.
     package init() {}
+
+    /// The problems that lasted at the latest look; nil if this host cannot judge the pool.
+    package var standing: [PoolAlert]? { isFirst ? nil : lasting.alerts }
 
     /// Returns the new alerts.
     ///
@@ -63,8 +67,28 @@ package struct PoolAlerts: Sendable {
                     return alert
                 }
         }
+        states += plan(outlook, now)
+        var next = lasting
+        next.update(hosts.storageLosses + events + states, status, record) { lasts($0, record) }
+        lasting = next
         defer { isFirst = false }
-        return (isFirst ? [] : events) + states + plan(outlook, now)
+        return (isFirst ? [] : events) + states
+    }
+
+    private func lasts(_ alert: PoolAlert, _ record: PoolRecord) -> Bool {
+        let vm = record.vm(alert.subject) ?? alert.uuid.flatMap(record.vm(uuid:))
+        return switch alert.kind {
+        case .vmDown: vm.map { $0.priority == .restart && down.wasTold($0.id) } ?? false
+        case .vmAtRisk: vm.map { $0.priority == .restart && risks.wasTold($0.id) } ?? false
+        case .vmTwice: vm.map { doubles.wasTold($0.name) } ?? false
+        case .managerSilent: managers.wasTold(alert.subject)
+        case .overcommitted: promise.value.isBroken
+        case .hostStorageLost: hosts.storageLosses.contains(alert)
+        case .statefileLost: hosts.isStatefileLost
+        case .hostLost, .hostFenced, .hostStorageBack, .statefileBack, .masterChanged, .vmBack, .managerBack,
+            .planHolds, .planDropped:
+            false
+        }
     }
 
     private mutating func lostHosts(_ liveset: LivesetSnapshot, _ record: PoolRecord) -> [PoolAlert] {

@@ -43,6 +43,8 @@ package struct LivesetSnapshot: Hashable, Sendable {
     package var statefile = ""
     /// Peers that reach the statefile keep this host alive without it.
     package var isVouched = false
+    /// When the daemon saw each step of the newest loss of each host; only the ledger uses it.
+    package var losses: [LossReport] = []
 
     /// The snapshot of a host that knows of nobody yet.
     package init(hosts: [String], own: Int, boot: String) {
@@ -89,6 +91,6 @@ extension LivesetSnapshot {
         isFencing = report.isFencing
         isVouched = report.isVouched == true
         (generation, statefile) = (report.generation, report.statefilePath)
-        certificates = report.certificates
+        (certificates, losses) = (report.certificates, report.losses ?? [])
     }
 }

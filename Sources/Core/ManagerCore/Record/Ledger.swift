@@ -13,6 +13,8 @@ package struct Ledger: Codable, Hashable, Sendable {
     package private(set) var entries: [LedgerEntry] = []
     /// How many lines were ever written.
     package private(set) var count: UInt64 = 0
+    /// Nil before the first start, and after a master of an earlier version.
+    package private(set) var totals: LedgerTotals?
 
     package init() {}
 
@@ -41,6 +43,15 @@ package struct Ledger: Codable, Hashable, Sendable {
         )
         dropSuperseded()
         shorten(to: Ledger.limit)
+    }
+
+    /// Counts the start that the newest line reports, and adds the times of its recovery to that line.
+    mutating func countStart(_ cause: StartCause, recovery: RecoveryTimes?) {
+        guard let line = entries.last, line.kind == .running else { return }
+        var totals = totals ?? LedgerTotals()
+        totals.starts[cause.rawValue, default: 0] &+= 1
+        if let recovery { totals.add(recovery, wallSeconds: line.wallSeconds) }
+        (self.totals, entries[entries.count - 1].recovery) = (totals, recovery)
     }
 
     /// Drops old lines for which a newer line has the same kind and VM.

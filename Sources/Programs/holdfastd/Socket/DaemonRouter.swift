@@ -42,6 +42,7 @@ enum DaemonRouter {
     private static func addReports(_ router: inout AdminRouter, _ shared: DaemonSharedState, _ log: DaemonLog)
     {
         router.on(StatusCommand.self) { _, _ throws(AdminFailure) in StatusReport(shared.facts()) }
+        router.on(FiguresCommand.self) { _, _ throws(AdminFailure) in FiguresReport(shared.facts()) }
         router.on(EventsCommand.self) { command, _ throws(AdminFailure) in
             log.history.report(since: command.since, limit: command.limit)
         }

@@ -217,5 +217,6 @@ extension LivesetReport {
         guard let engine = facts.engine else { return nil }
         self.init(engine, hosts: facts.hosts, isFencing: isFencing)
         (statefilePath, generation) = (facts.settings.statefile.path, facts.generation)
+        losses = LossReport.all(facts)
     }
 }

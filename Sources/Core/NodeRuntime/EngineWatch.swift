@@ -1,0 +1,163 @@
+import LivesetEngine
+public import PoolModel
+
+/// When this host saw each step of another host's loss, on its own clock.
+public struct HostLoss: BitwiseCopyable, Sendable {
+    /// The lost life; `none` if this run has seen no loss of the host.
+    public var number = IncarnationNumber.none
+    /// The view that removed it.
+    public var removedIn = Epoch.zero
+    /// Its last sign of life on the channel that failed.
+    public var lastSignAt = MonotonicInstant.distantPast
+    /// When this host noticed the silence.
+    public var noticedAt = MonotonicInstant.distantPast
+    /// When this host adopted the view without it.
+    public var removedAt = MonotonicInstant.distantPast
+    /// When this host knew that it was dead; `distantFuture` until then.
+    public var certifiedAt = MonotonicInstant.distantFuture
+
+    /// No loss.
+    public init() {}
+}
+
+/// What the engine loop measures for operators.
+///
+/// No decision depends on it.
+public struct EngineFigures: BitwiseCopyable, Sendable {
+    /// For each network: how much later than one heartbeat interval each heartbeat followed the one before.
+    public var heartbeatDelays = InlineArray<4, LatencyHistogram>(repeating: LatencyHistogram())
+    /// The least lease that was left at a renewal in this run; `forever` before the second renewal.
+    public var lowestLease = TimeSpan.forever
+    /// The same for the last one to two minutes.
+    public var recentLowestLease = TimeSpan.forever
+    /// The newest loss of each host.
+    ///
+    /// A clean leave is not a loss.
+    public var losses = PerHost(repeating: HostLoss())
+
+    /// Creates figures at zero.
+    public init() {}
+}
+
+/// Derives `EngineFigures` from the heartbeats and orders that pass the engine loop.
+///
+/// It reads no clock and does not allocate.
+struct EngineWatch {
+    private struct Silence: BitwiseCopyable {
+        var lastSignAt: MonotonicInstant
+        var noticedAt: MonotonicInstant
+    }
+    private struct Peer: BitwiseCopyable {
+        var heardAs = Incarnation.none
+        /// When that life and run was first heard.
+        var heardSince = MonotonicInstant.distantFuture
+        var unheard: Silence?
+        var stale: Silence?
+        /// Its number in the adopted view; `none` unless it is a member.
+        var memberNumber = IncarnationNumber.none
+    }
+
+    private(set) var figures = EngineFigures()
+    private var peers = PerHost(repeating: Peer())
+    private var leaseEnd: MonotonicInstant?
+    private var lowestOfMinute = TimeSpan.forever
+    private var nextMinute = MonotonicInstant.distantPast
+
+    /// Notes who sent a heartbeat.
+    ///
+    /// The pause between two runs of a daemon is not a delay.
+    mutating func heard(_ host: HostIndex, as incarnation: Incarnation, now: MonotonicInstant) {
+        guard peers[host].heardAs != incarnation else { return }
+        (peers[host].heardAs, peers[host].heardSince) = (incarnation, now)
+    }
+
+    /// Counts the delay of a heartbeat; the one before it came over the same network at `former`.
+    mutating func heard(
+        _ host: HostIndex,
+        over network: Int,
+        former: MonotonicInstant,
+        interval: TimeSpan,
+        now: MonotonicInstant
+    ) {
+        guard former >= peers[host].heardSince else { return }
+        figures.heartbeatDelays[network].add(now - former - interval)
+    }
+
+    mutating func take(_ order: Order, now: MonotonicInstant) {
+        switch order {
+        case .renewLease(let end): renewed(until: end, now: now)
+        case .disarm: disarmed()
+        case .announce(let announcement): take(announcement, now: now)
+        case .broadcastHeartbeat, .startRound, .persist, .openWatchdog, .selfFence, .fire: break
+        }
+    }
+
+    private mutating func renewed(until end: MonotonicInstant, now: MonotonicInstant) {
+        defer { leaseEnd = end }
+        guard let leaseEnd else { return }
+        if now >= nextMinute {
+            (figures.recentLowestLease, lowestOfMinute) = (lowestOfMinute, .forever)
+            nextMinute = now + .milliseconds(60_000)
+        }
+        let left = leaseEnd - now
+        lowestOfMinute = min(lowestOfMinute, left)
+        figures.recentLowestLease = min(figures.recentLowestLease, left)
+        figures.lowestLease = min(figures.lowestLease, left)
+    }
+
+    /// A disarmed host needs no lease, so the time until the next one does not count.
+    private mutating func disarmed() {
+        (leaseEnd, lowestOfMinute, figures.recentLowestLease) = (nil, .forever, .forever)
+    }
+
+    private mutating func take(_ announcement: Announcement, now: MonotonicInstant) {
+        if case .peerUnheard(let host, let last) = announcement {
+            peers[host].unheard = Silence(lastSignAt: last, noticedAt: now)
+        } else if case .peerSlotStale(let host, let last) = announcement {
+            peers[host].stale = Silence(lastSignAt: last, noticedAt: now)
+        } else if case .peerHeard(let host) = announcement {
+            peers[host].unheard = nil
+        } else if case .peerSlotFresh(let host) = announcement {
+            peers[host].stale = nil
+        } else if case .certified(let certificate) = announcement {
+            if figures.losses[certificate.host].number == certificate.number {
+                certify(certificate.host, now)
+            }
+        } else if case .viewAdopted(let view) = announcement {
+            for row in 0..<HostIndex.limit {
+                follow(HostIndex(row), view.entries[HostIndex(row)], in: view.epoch, now)
+            }
+        }
+    }
+
+    private mutating func certify(_ host: HostIndex, _ now: MonotonicInstant) {
+        figures.losses[host].certifiedAt = min(figures.losses[host].certifiedAt, now)
+    }
+
+    private mutating func follow(
+        _ host: HostIndex,
+        _ entry: ViewEntry,
+        in epoch: Epoch,
+        _ now: MonotonicInstant
+    ) {
+        let former = peers[host].memberNumber
+        peers[host].memberNumber = entry.standing == .member ? entry.number : .none
+        let hasLeft = entry.standing != .member && entry.reason == .left
+        if former != .none, former != peers[host].memberNumber, !hasLeft {
+            let silence = cause(peers[host]) ?? Silence(lastSignAt: now, noticedAt: now)
+            var loss = HostLoss()
+            (loss.number, loss.removedIn, loss.removedAt) = (former, epoch, now)
+            (loss.lastSignAt, loss.noticedAt) = (silence.lastSignAt, silence.noticedAt)
+            figures.losses[host] = loss
+        }
+        // A view that no longer carries the life proves its death as well ([SAFE-1]).
+        if entry.standing == .absent || entry.number != figures.losses[host].number { certify(host, now) }
+    }
+
+    /// The silence that led to the removal: that of the network, unless the host lived on without it.
+    private func cause(_ peer: Peer) -> Silence? {
+        guard let unheard = peer.unheard else { return peer.stale }
+        guard let stale = peer.stale, stale.lastSignAt > unheard.noticedAt else { return unheard }
+        return stale
+    }
+}
