@@ -15,15 +15,21 @@ SEED ?=
 # Which seeds `make swarm` plays in the simulator, and for how many simulated hours each.
 SEEDS ?= 1..100
 HOURS ?= 2
+# The programs that go into the packages. If this names a folder with ready programs, nothing is compiled.
+BINARIES ?=
+# The GnuPG key that signs the apt repository. If it is empty, a key is made and kept in SCRATCH/apt-key.
+APT_KEY ?=
 
 swift_build := swift build --scratch-path $(SCRATCH)
 release_build := $(swift_build) -c release --static-swift-stdlib
 binaries = $(SCRATCH)/release
+packaged = $(or $(BINARIES),$(binaries))
 
 .PHONY: help deps build debug demo demo-xapi test-xapi xcp-bundle test test-all test-libvirt mutants exhaust lint format storm bench matrix swarm test-vm install uninstall clean
+.PHONY: deb rpm apt-repo test-packages
 
 help:  ## Say what each target does
-	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | expand -t 14
+	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | expand -t 15
 	@echo
 	@echo "Settings: SCRATCH=$(SCRATCH) PREFIX=$(PREFIX) SYSCONFDIR=$(SYSCONFDIR) DESTDIR=$(DESTDIR) FAULTS=$(FAULTS) SEED=$(SEED)"
 
@@ -100,6 +106,22 @@ install:  ## Install binaries, units, sample configuration, completions and manu
 
 uninstall:  ## Remove what make install installed; configuration, keys and state stay
 	@scripts/install.sh uninstall $(binaries) "$(DESTDIR)" "$(PREFIX)" "$(SYSCONFDIR)"
+
+deb: $(if $(BINARIES),,build)  ## Build the Debian packages for this machine's Debian release, in SCRATCH/deb
+	@scripts/install-deps.sh --packages
+	@packaging/build.sh deb $(packaged) $(SCRATCH)/deb
+
+rpm: $(if $(BINARIES),,build)  ## Build the RPM packages with this machine's libraries, in SCRATCH/rpm
+	@scripts/install-deps.sh --packages
+	@packaging/build.sh rpm $(packaged) $(SCRATCH)/rpm
+
+apt-repo: deb  ## Make a signed apt repository of the Debian packages, in SCRATCH/apt
+	@packaging/apt-repo.sh $(SCRATCH)/deb $(SCRATCH)/apt $(APT_KEY)
+
+test-packages: apt-repo rpm  ## Check the packages, then install, upgrade and remove them on three container hosts (root)
+	@scripts/install-deps.sh --package-tests
+	packaging/lint.sh $(SCRATCH)/deb $(SCRATCH)/rpm
+	scripts/package-test.sh $(SCRATCH)/apt
 
 clean:  ## Remove everything that was built
 	rm -rf $(SCRATCH) $(SCRATCH)-quick $(SCRATCH)-mutants

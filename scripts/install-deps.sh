@@ -1,9 +1,11 @@
 #!/usr/bin/env bash
 # Installs the Debian packages that building, testing and the lab need, and only those that are missing.
 #
-# usage: scripts/install-deps.sh [--servers | --xapi] [--check]
+# usage: scripts/install-deps.sh [--servers | --xapi | --packages | --package-tests] [--check]
 #   --xapi    also the tools for the XAPI lab and the XCP-ng bundle
 #   --servers also the iSCSI and NFS servers, libvirtd and QEMU, for the long tests
+#   --packages       also the tools that build the Debian and RPM packages and their repository
+#   --package-tests  also those that check the packages, and what the containers need
 #   --check   say what is missing and install nothing; exit status 1 when something is
 #
 # Exit status: 0 everything is there; 1 something is missing; 2 this machine is not one that the script knows.
@@ -20,6 +22,12 @@ if [ "${1:-}" = --servers ]; then
     shift
 elif [ "${1:-}" = --xapi ]; then
     packages+=(busybox-static binutils rpm)
+    shift
+elif [ "${1:-}" = --packages ]; then
+    packages+=(build-essential chrpath debhelper dpkg-dev apt-utils gpg gpg-agent rpm)
+    shift
+elif [ "${1:-}" = --package-tests ]; then
+    packages+=(lintian rpmlint debootstrap systemd-container tgt bc)
     shift
 fi
 swift_needed="6.2"

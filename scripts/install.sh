@@ -2,7 +2,11 @@
 # Installs what `make build` made, or removes it again.
 #
 # usage: scripts/install.sh install|uninstall BINARIES DESTDIR PREFIX SYSCONFDIR
+#   UNIT_DIRECTORY   where the systemd units go; default PREFIX/lib/systemd/system
+#   ZSH_FOLDER       the folder for completions in PREFIX/share/zsh; default site-functions
+#   KEEP_SYMBOLS     if set, the programs are not stripped, so that a package can split off their symbols
 #
+# This is the only list of files: the Debian and RPM packages are made from what it installs (docs/PACKAGES.md).
 # It never touches /etc/holdfast/holdfast.toml, the pool's key or /var/lib/holdfast. Installing again is an
 # upgrade, and `uninstall` leaves these files to the operator.
 set -euo pipefail
@@ -13,13 +17,15 @@ root=$destdir$prefix
 user_programs=(holdfast holdfast-sim)
 system_programs=(holdfastd holdfast-manager)
 lab_programs=(holdfast-lab holdfast-lab-host holdfast-lab-guest)
-units_folder=$root/lib/systemd/system
+units_folder=$destdir${UNIT_DIRECTORY:-$prefix/lib/systemd/system}
+install_program=(install -m 755)
+[ -n "${KEEP_SYMBOLS:-}" ] || install_program+=(-s)
 sample=$destdir$sysconfdir/holdfast/holdfast.toml.sample
 
 completion_path() {  # SHELL PROGRAM
     case $1 in
         bash) printf '%s' "$root/share/bash-completion/completions/$2" ;;
-        zsh) printf '%s' "$root/share/zsh/site-functions/_$2" ;;
+        zsh) printf '%s' "$root/share/zsh/${ZSH_FOLDER:-site-functions}/_$2" ;;
         fish) printf '%s' "$root/share/fish/vendor_completions.d/$2.fish" ;;
     esac
 }
@@ -30,11 +36,11 @@ install_programs() {
         [ -x "$binaries/$program" ] || { echo "install: no $binaries/$program; run 'make build' first" >&2; exit 2; }
     done
     install -d "$root/bin" "$root/sbin"
-    for program in "${user_programs[@]}"; do install -s -m 755 "$binaries/$program" "$root/bin/"; done
-    for program in "${system_programs[@]}"; do install -s -m 755 "$binaries/$program" "$root/sbin/"; done
+    for program in "${user_programs[@]}"; do "${install_program[@]}" "$binaries/$program" "$root/bin/"; done
+    for program in "${system_programs[@]}"; do "${install_program[@]}" "$binaries/$program" "$root/sbin/"; done
     # The lab looks for the programs of its hosts next to itself.
     install -d "$root/lib/holdfast"
-    for program in "${lab_programs[@]}"; do install -s -m 755 "$binaries/$program" "$root/lib/holdfast/"; done
+    for program in "${lab_programs[@]}"; do "${install_program[@]}" "$binaries/$program" "$root/lib/holdfast/"; done
     install -m 644 "$binaries/libholdfast-lab-clock.so" "$root/lib/holdfast/"
     for program in "${system_programs[@]}"; do ln -sfn "../../sbin/$program" "$root/lib/holdfast/$program"; done
     ln -sfn ../../bin/holdfast "$root/lib/holdfast/holdfast"
@@ -48,6 +54,8 @@ install_completions() {
             path=$(completion_path "$shell" "$program")
             install -d "$(dirname "$path")"
             "$binaries/$program" --generate-completion-script "$shell" >"$path"
+            # A completion is read by the shell, and never executed.
+            sed -i '1{/^#!/d}' "$path"
             chmod 644 "$path"
         done
     done
@@ -66,6 +74,7 @@ install_files() {
         [ -f "$file" ] || continue
         install -D -m 644 "$file" "$root/lib/tmpfiles.d/$(basename "$file")"
     done
+    install -D -m 755 packaging/package-step "$root/libexec/holdfast/package-step"
     install -D -m 644 systemd/sysusers.d/holdfast.conf "$root/lib/sysusers.d/holdfast.conf"
     install -D -m 644 systemd/holdfast.catalog "$root/lib/systemd/catalog/holdfast.catalog"
     for file in docs/man/*.[1-8]; do
@@ -96,6 +105,8 @@ remove_files() {
     rmdir "$root/lib/holdfast" 2>/dev/null || true
     for file in systemd/*.service; do rm -f "$units_folder/$(basename "$file")"; done
     for file in systemd/tmpfiles.d/*.conf; do rm -f "$root/lib/tmpfiles.d/$(basename "$file")"; done
+    rm -f "$root/libexec/holdfast/package-step"
+    rmdir "$root/libexec/holdfast" 2>/dev/null || true
     rm -f "$root/lib/sysusers.d/holdfast.conf" "$root/lib/systemd/catalog/holdfast.catalog"
     for file in docs/man/*.[1-8]; do rm -f "$root/share/man/man${file##*.}/$(basename "$file")"; done
     rm -f "$sample"

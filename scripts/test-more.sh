@@ -69,5 +69,6 @@ step 17 "fencing on real kernels" scripts/test-vm.sh "$programs" --short
 
 skip "libvirt driver under faults, and the other guest cases" "they do not fit into CI's time; run 'make test-libvirt'"
 skip "the other XAPI cases, and their storm" "they do not fit into CI's time; run 'make test-xapi'"
+skip "the packages on three container hosts" "they do not fit into CI's time; run 'make test-packages'"
 skip "all trials on real kernels, and the systemd units" "they do not fit into CI's time; run 'make test-vm'"
 finish

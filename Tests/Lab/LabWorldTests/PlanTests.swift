@@ -17,14 +17,15 @@ struct PlanTests {
         #expect(plan().hostNames == ["lab1", "lab2", "lab3"])
     }
 
-    @Test("the plan that scripts/systemd-test.sh writes by hand is one")
+    @Test("the plan that scripts/containers.sh writes by hand is one")
     func planOfTheSystemdTest() throws {
         let root = #filePath.split(separator: "/").dropLast(4).map { "/" + $0 }.joined()
-        let script = try #require(FileTree.text(root + "/scripts/systemd-test.sh"))
+        let script = try #require(FileTree.text(root + "/scripts/containers.sh"))
         let beginning = try #require(script.firstRange(of: "<<JSON\n"))
         let rest = script[beginning.upperBound...]
         let end = try #require(rest.firstRange(of: "\nJSON"))
-        let plan = try LabJSON.decode(LabPlan.self, from: String(rest[..<end.lowerBound]))
+        let text = String(rest[..<end.lowerBound]).replacing("$host_count", with: "2")
+        let plan = try LabJSON.decode(LabPlan.self, from: text)
         #expect(plan.hostCount == 2)
     }
 

@@ -1,0 +1,104 @@
+# scripts/install.sh has the list of files, and debian/holdfast-lab.install says which of them are the lab's.
+#
+# `make rpm` defines holdfast_version, and holdfast_binaries for programs that are ready. Without that, they are
+# compiled here, which needs Swift 6.2 or newer in PATH.
+%{!?holdfast_version: %global holdfast_version 0.1.0}
+%global binaries %{?holdfast_binaries}%{!?holdfast_binaries:.build/release}
+%global step /usr/libexec/holdfast/package-step
+%global _binary_payload w3.zstdio
+%global debug_package %{nil}
+%global _build_id_links none
+
+Name:           holdfast
+Version:        %{holdfast_version}
+Release:        1%{?dist}
+Summary:        High availability for virtual machines
+License:        Apache-2.0 AND MIT
+Group:          System/Daemons
+Source0:        holdfast-%{version}.tar.gz
+BuildRequires:  chrpath
+BuildRequires:  file
+BuildRequires:  git
+BuildRequires:  make
+BuildRequires:  pkgconfig(expat)
+BuildRequires:  pkgconfig(fuse3)
+BuildRequires:  pkgconfig(libcrypto)
+BuildRequires:  pkgconfig(libiscsi)
+BuildRequires:  pkgconfig(libnfs)
+BuildRequires:  pkgconfig(libvirt)
+BuildRequires:  pkgconfig(libxml-2.0)
+Requires:       systemd
+Requires(post): systemd
+
+%description
+Holdfast restarts virtual machines on another host when their host fails. It
+first proves that the failed host is dead, so a machine never runs twice.
+The package starts nothing until you run "holdfast pool create" or
+"holdfast pool join".
+
+%package lab
+Summary:        Lab and simulator of Holdfast
+Group:          Development/Tools
+Requires:       %{name} = %{version}-%{release}
+Requires:       fuse3
+Requires:       iproute
+Requires:       nftables
+
+%description lab
+The lab runs a whole Holdfast pool on one machine with emulated watchdogs. The
+simulator plays faults in simulated time, and explains flight recordings.
+
+%prep
+%setup -q
+
+%build
+%{!?holdfast_binaries:%make_build build SCRATCH=.build HOLDFAST_SKIP_DEPS=1}
+
+%install
+scripts/install.sh install %{binaries} %{buildroot} %{_prefix} %{_sysconfdir}
+for file in $(find %{buildroot} -type f -name '*holdfast*' -exec file {} + | sed -n 's/: *ELF.*//p'); do
+    chrpath --delete "$file"
+    strip "$file"
+done
+gzip -9n %{buildroot}%{_mandir}/man?/*
+packaging/licences.sh %{binaries} >third-party-notices
+sed 's|^|/|' debian/holdfast-lab.install >lab.files
+packaging/unclaimed.sh %{buildroot} debian/holdfast-lab.install >unclaimed
+sed 's|^|/|; s|^/etc/|%%config(noreplace) &|; s|/man/man.*|&*|' unclaimed >main.files
+# The package also owns the folders that have its name.
+(cd %{buildroot} && find . -type d -path '*holdfast*' -printf '%%%%dir /%%P\n') >>main.files
+
+%check
+test "$(%{buildroot}%{_bindir}/holdfast --version)" = %{version}
+
+%post
+systemd-sysusers holdfast.conf || :
+systemd-tmpfiles --create holdfast.conf || :
+journalctl --update-catalog || :
+
+# This runs after the files of the former version are gone.
+%posttrans
+%{step} after-install
+
+%preun
+if [ "$1" -eq 0 ]; then
+    %{step} before-remove || exit 1
+    systemctl --no-reload disable holdfastd holdfast-manager holdfast-leave || :
+fi
+
+%postun
+if [ "$1" -eq 0 ] && [ -d /run/systemd/system ]; then
+    # These two refuse a stop while their files exist. Without their files, a stop runs nothing.
+    systemctl daemon-reload || :
+    systemctl stop holdfast-evacuate holdfast-leave 2>/dev/null || :
+fi
+
+%files -f main.files
+%license LICENSE third-party-notices
+%doc README.md CHANGELOG.md docs/*.md
+
+%files lab -f lab.files
+
+%changelog
+* Fri Dec 25 2026 Holdfast maintainers <maintainers@holdfast.example.org> - 0.1.0-1
+- The first packages. CHANGELOG.md lists the changes of each version.
