@@ -19,6 +19,8 @@ HOURS ?= 2
 BINARIES ?=
 # The GnuPG key that signs the apt repository. If it is empty, a key is made and kept in SCRATCH/apt-key.
 APT_KEY ?=
+# Which cases `make test-recovery` plays; all if empty.
+CASES ?=
 
 swift_build := swift build --scratch-path $(SCRATCH)
 release_build := $(swift_build) -c release --static-swift-stdlib
@@ -27,6 +29,7 @@ packaged = $(or $(BINARIES),$(binaries))
 
 .PHONY: help deps build debug demo demo-xapi test-xapi xcp-bundle test test-all test-libvirt mutants exhaust lint format storm bench matrix swarm test-vm install uninstall clean
 .PHONY: deb rpm apt-repo test-packages
+.PHONY: test-recovery
 
 help:  ## Say what each target does
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | expand -t 15
@@ -72,6 +75,12 @@ test-libvirt:  ## Test the libvirt driver on real libvirtds with QEMU guests, al
 	scripts/quick.sh test --no-parallel --filter HypervisorLibvirtTests
 	@scripts/install-vm-deps.sh --short
 	scripts/guests/cases.py $(SCRATCH)-quick/release
+
+test-recovery: build  ## Test fence agents on emulated management boards, and print the table of recovery times (root)
+	@scripts/install-deps.sh --recovery
+	@test -x $(SCRATCH)/sushy/bin/sushy-emulator || \
+		{ python3 -m venv $(SCRATCH)/sushy && $(SCRATCH)/sushy/bin/pip install --quiet sushy-tools==2.2.0; }
+	HOLDFAST_SUSHY_PYTHON=$(abspath $(SCRATCH))/sushy/bin/python scripts/recovery/cases.py $(binaries) $(CASES)
 
 test-vm: build  ## Prove fencing on real kernels in virtual machines, and the units under systemd (root)
 	@scripts/install-deps.sh --servers

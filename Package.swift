@@ -81,6 +81,7 @@ let package = Package(
         library("Core/ClusterStack", ["LivesetEngine", "PoolModel"]),
         library("Core/DaemonRules", ["AdminProtocol", "LivesetEngine", "PoolModel"]),
         library("Core/FailoverPlanner", ["AdminProtocol", "PoolModel"]),
+        library("Core/FastRecovery", ["AdminProtocol", "ManagerCore", "PoolModel"]),
         library("Core/FlightFormat", ["ByteFormat", "LivesetEngine", "PoolModel"]),
         library("Core/HeartbeatWire", ["ByteFormat", "PoolModel"]),
         library("Core/HypervisorAPI", ["PoolModel"]),
@@ -168,7 +169,8 @@ let package = Package(
         program(
             "Programs/holdfast-manager",
             [
-                "AdminProtocol", "AdminSocket", "DaemonConfig", "FailoverPlanner", "HypervisorAPI",
+                "AdminProtocol", "AdminSocket", "DaemonConfig", "FailoverPlanner", "FastRecovery",
+                "HypervisorAPI",
                 "HypervisorLibvirt", "HypervisorProcess", "JournalLog", "LinuxPlatform", "ManagerCore",
                 "ManagerRuntime", "PoolModel", "StatefileMedium", argumentParser, logging,
             ]
@@ -197,7 +199,13 @@ let package = Package(
                 "LivesetEngine", "ManagerCore", "NodeRuntime", "PoolModel", "RuntimeFakes", "StatefileLayout",
             ]
         ),
-        library("Proof/SimulatorProof", ["LivesetEngine", "PoolModel", "Simulator", "SimulatorScenarios"]),
+        library(
+            "Proof/SimulatorProof",
+            [
+                "AdminProtocol", "DaemonRules", "FastRecovery", "LivesetEngine", "PoolModel", "Simulator",
+                "SimulatorScenarios",
+            ]
+        ),
         library("Proof/SimulatorScenarios", ["ClusterStack", "LivesetEngine", "PoolModel", "Simulator"]),
         program(
             "Proof/holdfast-alloc-check",
@@ -237,6 +245,7 @@ let package = Package(
             ]
         ),
         tests("Core/FailoverPlannerTests", ["FailoverPlanner", "PoolModel"]),
+        tests("Core/FastRecoveryTests", ["AdminProtocol", "FastRecovery", "PoolModel"]),
         tests("Core/FlightFormatTests", ["ByteFormat", "FlightFormat", "LivesetEngine", "PoolModel"]),
         tests(
             "Core/HeartbeatWireTests",

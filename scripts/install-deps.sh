@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
 # Installs the Debian packages that building, testing and the lab need, and only those that are missing.
 #
-# usage: scripts/install-deps.sh [--servers | --xapi | --packages | --package-tests] [--check]
+# usage: scripts/install-deps.sh [--servers | --xapi | --recovery | --packages | --package-tests] [--check]
 #   --xapi    also the tools for the XAPI lab and the XCP-ng bundle
 #   --servers also the iSCSI and NFS servers, libvirtd and QEMU, for the long tests
 #   --packages       also the tools that build the Debian and RPM packages and their repository
 #   --package-tests  also those that check the packages, and what the containers need
+#   --recovery also fence agents, an IPMI simulator and an NFS server, for scripts/recovery
 #   --check   say what is missing and install nothing; exit status 1 when something is
 #
 # Exit status: 0 everything is there; 1 something is missing; 2 this machine is not one that the script knows.
@@ -19,6 +20,9 @@ packages=(
 if [ "${1:-}" = --servers ]; then
     packages+=(tgt nfs-ganesha nfs-ganesha-vfs rpcbind libvirt-daemon libvirt-daemon-driver-qemu libvirt-clients qemu-system-x86)
     packages+=(python3 bindfs qemu-utils qemu-block-extra swtpm swtpm-tools ovmf)
+    shift
+elif [ "${1:-}" = --recovery ]; then
+    packages+=(fence-agents ipmitool openipmi openssl python3-requests python3-venv nfs-ganesha nfs-ganesha-vfs)
     shift
 elif [ "${1:-}" = --xapi ]; then
     packages+=(busybox-static binutils rpm)

@@ -23,7 +23,7 @@ struct LayerTests {
         for file in try SourceTree.files(in: "Sources")
         where file.imports.contains(where: { $0.module.hasPrefix("Manager") }) {
             #expect(
-                ["ManagerRuntime", "holdfast-manager", "Simulator"].contains(file.target),
+                ["ManagerRuntime", "holdfast-manager", "Simulator", "FastRecovery"].contains(file.target),
                 "\(file.path)"
             )
         }

@@ -6,7 +6,7 @@ enum Layers {
         "ByteFormat": 1, "HeartbeatWire": 1, "StatefileLayout": 1, "LivesetEngine": 1, "FailoverPlanner": 1,
         "FlightFormat": 1,
         "HypervisorAPI": 1, "AdminProtocol": 1, "DaemonRules": 1, "ClusterStack": 1,
-        "NodeRuntime": 2, "ManagerCore": 2,
+        "NodeRuntime": 2, "ManagerCore": 2, "FastRecovery": 2,
         "LinuxPlatform": 3, "MessageAuthentication": 3, "StatefileMedium": 3, "StatefileBlock": 3,
         "LibvirtClient": 3, "DomainXML": 3, "StatefileISCSI": 3, "StatefileNFS": 3, "StatefileTransports": 3,
         "Simulator": 3, "SimulatorScenarios": 3, "SimulatorProof": 3, "Explorer": 3, "RuntimeFakes": 3,

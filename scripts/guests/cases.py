@@ -7,13 +7,12 @@ Exit status: 0 passed; 1 a guest lost data or ran twice; 2 any other failure, wh
 
 import os
 import sys
-import time
 
 sys.dont_write_bytecode = True
 import data
 import storage
 import uptime
-from lab import Broken, Failed, Lab
+from lab import Failed, Lab, play_cases
 
 
 def play(case, programs):
@@ -26,23 +25,4 @@ def play(case, programs):
             raise
 
 
-def main():
-    cases = {case.__name__: case for case in data.CASES + uptime.CASES + storage.CASES}
-    if len(sys.argv) < 2 or not set(sys.argv[2:]) <= set(cases):
-        print(f"{__doc__}Cases: {' '.join(cases)}", file=sys.stderr)
-        return 64
-    sys.stdout.reconfigure(line_buffering=True)
-    statuses = []
-    for name in sys.argv[2:] or cases:
-        print(f"== {name}: {cases[name].__doc__}")
-        begun = time.monotonic()
-        try:
-            play(cases[name], sys.argv[1])
-            print(f"  passed in {time.monotonic() - begun:.0f} s")
-        except (Failed, Broken) as error:
-            print(f"  FAILED: {error}")
-            statuses.append(1 if isinstance(error, Broken) else 2)
-    return min(statuses, default=0)
-
-
-sys.exit(main())
+sys.exit(play_cases(data.CASES + uptime.CASES + storage.CASES, play, __doc__))

@@ -9,6 +9,7 @@ import os
 import re
 import shutil
 import subprocess
+import sys
 import time
 import uuid
 from pathlib import Path
@@ -49,6 +50,26 @@ def within(seconds, sentence, condition):
             problem = f" ({error})"
         time.sleep(0.5)
     raise Failed(f"not within {seconds} s: {sentence}{problem}")
+
+
+def play_cases(known, play, usage):
+    """Plays the cases that the command line names, and returns the exit status."""
+    cases = {case.__name__: case for case in known}
+    if len(sys.argv) < 2 or not set(sys.argv[2:]) <= set(cases):
+        print(f"{usage}Cases: {' '.join(cases)}", file=sys.stderr)
+        return 64
+    sys.stdout.reconfigure(line_buffering=True)
+    statuses = []
+    for name in sys.argv[2:] or cases:
+        print(f"== {name}: {cases[name].__doc__}")
+        begun = time.monotonic()
+        try:
+            play(cases[name], sys.argv[1])
+            print(f"  passed in {time.monotonic() - begun:.0f} s")
+        except (Failed, Broken) as error:
+            print(f"  FAILED: {error}")
+            statuses.append(1 if isinstance(error, Broken) else 2)
+    return min(statuses, default=0)
 
 
 class Lab:

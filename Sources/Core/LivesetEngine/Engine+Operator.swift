@@ -25,6 +25,11 @@ extension Engine {
             return takeFence(host, now: now, into: &orders)
         case .confirmOff(let host):
             return confirm(host, .confirmedOff)
+        case .confirmRemovedOff(let host, let removedIn):
+            guard life == .member else { return .wrongPhase }
+            let entry = adopted.entries[host]
+            let isThatLife = entry.standing == .removed && entry.removedIn == removedIn
+            return isThatLife || mutation.proofOfWrongLife ? confirm(host, .confirmedOff) : .wrongHost
         case .confirmDead(let host) where host == own:
             // [INC-2]: the operator confirms that no other life runs under this host's name.
             guard life == .surveying || life == .joining else { return .wrongPhase }

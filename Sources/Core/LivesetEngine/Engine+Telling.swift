@@ -198,6 +198,7 @@ extension Engine {
         row.isStorageLive = isStorageLive(host, at: now)
         row.netOK = record.slot.netOK
         row.hasGuests = record.slot.hasGuests
+        row.wasUnguarded = record.unguarded != .none && record.unguarded == record.newest.number
         for other in HostSet(first: settings.hostCount) {
             if record.slot.hears[other] != .none { row.hears.insert(other) }
             if record.slot.vouches[other] != .none { row.vouches.insert(other) }

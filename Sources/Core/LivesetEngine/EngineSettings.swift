@@ -119,6 +119,10 @@ public enum OperatorRequest: BitwiseCopyable, Sendable, Equatable {
     case fence(HostIndex)
     /// [DEAD-4]: a fence agent or the target confirmed that the host is off.
     case confirmOff(HostIndex)
+    /// [DEAD-4]: fence agents confirmed that the life which the view `removedIn` removed is off.
+    ///
+    /// It is refused for any other life, so it may arrive arbitrarily late.
+    case confirmRemovedOff(HostIndex, removedIn: Epoch)
     /// [DEAD-5]: the operator confirms that the host is dead.
     ///
     /// For this host itself, it confirms that no earlier life and no other host with its name is alive

@@ -32,6 +32,8 @@ public struct PeerStatus: BitwiseCopyable, Sendable {
     public var netOK = false
     /// Whether it reports running guests.
     public var hasGuests = false
+    /// Whether its newest life ever said *unguarded*, in its slot or in a heartbeat.
+    public var wasUnguarded = false
     /// The hosts that it reports hearing.
     public var hears = HostSet()
     /// The hosts that it reports vouching for.

@@ -59,6 +59,8 @@ extension WatchdogOutcome: StateCodable {
 
 extension OperatorRequest: StateCodable {
     /// Codes the request's number, then its host, or row 0 if it has none.
+    ///
+    /// An epoch shares the first word with the number, so that all requests keep the same width.
     public mutating func code(in coder: inout StateCoder) {
         var (code, host) = parts
         coder.code(&code)
@@ -79,14 +81,16 @@ extension OperatorRequest: StateCodable {
         case 12: self = .claimMaster
         case 13: self = .releaseMaster
         case 14: self = .fenceForToolstack
+        case _ where code & 0xFF == 32: self = .confirmRemovedOff(host, removedIn: Epoch(code >> 8))
         default: coder.refuse()
         }
     }
 
-    private var parts: (code: UInt8, host: HostIndex) {
+    private var parts: (code: UInt64, host: HostIndex) {
         switch self {
         case .fence(let host): (0, host)
         case .confirmOff(let host): (1, host)
+        case .confirmRemovedOff(let host, let epoch): (32 | epoch.rawValue << 8, host)
         case .confirmDead(let host): (2, host)
         case .leave: (3, HostIndex(0))
         case .stay: (4, HostIndex(0))

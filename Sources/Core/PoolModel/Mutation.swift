@@ -66,6 +66,12 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case newBootByBootID
         /// [DEAD-2] The tombstone of an earlier life certifies the current one.
         case tombstoneOfAnotherLife
+        /// [DEAD-4] Fence agents are asked about a host that is unheard, before a view has removed it.
+        case agentBeforeView
+        /// [DEAD-4] The agents' proof counts for whichever life the view names when the proof arrives.
+        case proofOfWrongLife
+        /// [DEAD-4] The agents' word counts although the host still shows signs of life.
+        case agentBelievedAtOnce
 
         // MARK: Leases
 

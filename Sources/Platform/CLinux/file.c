@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/mman.h>
 #include <sys/random.h>
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
@@ -54,6 +55,15 @@ int hf_open(const char *path, unsigned how, unsigned mode) {
 
 /* close(2) is never retried: on Linux the descriptor is gone even after EINTR. */
 int hf_close(int fd) { return close(fd) < 0 && errno != EINTR ? -errno : 0; }
+
+int hf_memory_file(uint64_t size) {
+    int fd = memfd_create("holdfast", MFD_CLOEXEC | MFD_ALLOW_SEALING);
+    if (fd < 0) return -errno;
+    if (ftruncate(fd, (off_t)size) == 0 && fcntl(fd, F_ADD_SEALS, F_SEAL_GROW) == 0) return fd;
+    int error = errno;
+    close(fd);
+    return -error;
+}
 
 int hf_duplicate(int fd) {
     int copy = fcntl(fd, F_DUPFD_CLOEXEC, 3);

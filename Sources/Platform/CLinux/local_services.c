@@ -232,6 +232,33 @@ bool ls_tcp_accepts(const char *host, const char *port, int milliseconds) {
     return accepts;
 }
 
+/* The range is that of the kernel's NFS client. The port is at the same offset in IPv4 and IPv6 addresses. */
+static void bind_reserved_port(int fd, const struct addrinfo *peer) {
+    struct sockaddr_in6 own = {.sin6_family = (sa_family_t)peer->ai_family};
+    for (uint16_t port = 1023; port >= 665; port--) {
+        own.sin6_port = htons(port);
+        if (bind(fd, (struct sockaddr *)&own, peer->ai_addrlen) == 0 || errno != EADDRINUSE) return;
+    }
+}
+
+int ls_tcp_connect(const char *address, const char *port, int milliseconds) {
+    struct addrinfo hints = {.ai_socktype = SOCK_STREAM, .ai_flags = AI_NUMERICHOST | AI_NUMERICSERV}, *found;
+    if (getaddrinfo(address, port, &hints, &found) != 0) return -EINVAL;
+    int fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    int error = fd < 0 ? errno : 0;
+    if (!error) {
+        struct timeval limit = {milliseconds / 1000, milliseconds % 1000 * 1000};
+        setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
+        bind_reserved_port(fd, found);
+        if (connect(fd, found->ai_addr, found->ai_addrlen) < 0 || fcntl(fd, F_SETFL, O_NONBLOCK) < 0) {
+            error = errno == EINPROGRESS ? ETIMEDOUT : errno;
+            close(fd);
+        }
+    }
+    freeaddrinfo(found);
+    return error ? -error : fd;
+}
+
 void ls_trim_heap(void) { malloc_trim(0); }
 void ls_share_heap(void) { mallopt(M_ARENA_MAX, 1); }
 

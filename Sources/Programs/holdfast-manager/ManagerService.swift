@@ -233,7 +233,7 @@ final class ManagerService {
         let hooks = try HookRunner(directory: hookDirectory, log: log.logger)
         try hooks.start()
         let rearming = Rearming(directory: settings.paths.stateDirectory)
-        let monitor = PoolMonitor(
+        let monitor = try PoolMonitor(
             settings: settings,
             shared: shared,
             log: log,
@@ -252,6 +252,7 @@ final class ManagerService {
         _ waker: Waker
     ) throws(SystemError) {
         var router = ManagerRouter.make(shared)
+        monitor.agents.addCommands(to: &router)
         router.on(EventsCommand.self) { command, _ throws(AdminFailure) in
             monitor.history.report(since: command.since, limit: command.limit)
         }

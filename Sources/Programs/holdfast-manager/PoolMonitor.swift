@@ -2,6 +2,7 @@ import AdminProtocol
 import AdminSocket
 import DaemonConfig
 import FailoverPlanner
+import FastRecovery
 import JournalLog
 import LinuxPlatform
 import ManagerCore
@@ -18,6 +19,7 @@ final class PoolMonitor: Sendable {
     private let hooks: HookRunner
     private let settings: DaemonSettings
     private let rearming: Rearming
+    let agents: FenceAgentRunner
     /// What `events` shows.
     let history = EventHistory()
 
@@ -32,7 +34,8 @@ final class PoolMonitor: Sendable {
         log: ManagerLog,
         hooks: HookRunner,
         rearming: Rearming
-    ) {
+    ) throws(SystemError) {
+        agents = try FenceAgentRunner(settings: settings, shared: shared, log: log.logger)
         (self.settings, self.shared, self.log, self.hooks) = (settings, shared, log, hooks)
         (host, self.rearming) = (settings.host.name, rearming)
     }
@@ -51,6 +54,10 @@ final class PoolMonitor: Sendable {
             }
         }
         _ = try PlatformThread.start(name: "hf-monitor", stackByteCount: 8 << 20) { self.run(monitor) }
+        try agents.start { notice in
+            self.tell(notice)
+            monitor.wake()
+        }
     }
 
     private func run(_ waker: Waker) {
@@ -62,7 +69,9 @@ final class PoolMonitor: Sendable {
         var next: UInt64?
         var busyAt = clock.now()
         while true {
-            shared.note(survey.look(daemon, now: clock.now()))
+            var facts = survey.look(daemon, now: clock.now())
+            facts.agentTrust = agents.trust
+            shared.note(facts)
             let view = shared.view
             let found = alerts.look(view, shared.outlook, survey.status, now: clock.now()).map(makeEvent)
             for event in found { history.append(event) }
@@ -137,6 +146,19 @@ final class PoolMonitor: Sendable {
             sentence: sentence,
             fields: fields
         )
+    }
+
+    private func tell(_ notice: RecoveryNotice) {
+        let (kind, level): (EventKind, EventLevel) =
+            switch notice.kind {
+            case .powerSwitched: (.powerSwitched, .notice)
+            case .agentFailed: (.fenceAgentFailed, .warning)
+            case .agentBack: (.fenceAgentBack, .notice)
+            case .agentLied: (.fenceAgentLied, .critical)
+            }
+        let event = makeEvent(kind, level, notice.sentence, subject: notice.host)
+        history.append(event)
+        tell(event)
     }
 
     /// Sends an event to the journal and the hooks.

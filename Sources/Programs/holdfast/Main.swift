@@ -15,7 +15,7 @@ struct Holdfast: ParsableCommand {
         version: Version.text,
         subcommands: [
             Status.self, Events.self, Why.self, Statefile.self, Plan.self, TimingCommand.self, Flight.self,
-            VM.self, Host.self, Watchdog.self, Pool.self, XAPI.self,
+            VM.self, Host.self, Fence.self, Watchdog.self, Pool.self, XAPI.self,
         ]
     )
 

@@ -91,6 +91,8 @@ struct StepSentence {
         switch request {
         case .fence(let host): "fence \(name(host)) [FAULT-6]"
         case .confirmOff(let host): "\(name(host)) is confirmed off [DEAD-4]"
+        case .confirmRemovedOff(let host, let epoch):
+            "\(name(host)), removed by view \(epoch), is confirmed off [DEAD-4]"
         case .confirmDead(let host): "\(name(host)) is confirmed dead [DEAD-5]"
         case .leave: "leave [LEAVE-1]"
         case .stay: "stay"

@@ -122,6 +122,10 @@ package struct FencingSettings: Sendable, Equatable {
     package var sysrq = "/proc/sysrq-trigger"
     /// The cgroup v2 directory that holds every guest; nil when there is none.
     package var guestCgroup: String?
+    /// The fence agents of all hosts.
+    package var agents: [FenceAgent] = []
+    /// How often each host checks the agents of the others.
+    package var agentCheckInterval = TimeSpan.seconds(3600)
 }
 
 /// What to do where the protocol leaves a choice.

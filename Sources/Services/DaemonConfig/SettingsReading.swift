@@ -151,6 +151,13 @@ extension FencingSettings {
         isWatchdogTimeMeasured = table.truth("watchdog-time-measured", default: false)
         sysrq = table.path("sysrq", default: sysrq)
         guestCgroup = table.optionalPath("guest-cgroup")
+        agents = FenceAgent.list(reading: table)
+        agentCheckInterval =
+            table.timeSpan(
+                "agent-check-interval",
+                in: TimeSpan.seconds(5)...TimeSpan.seconds(7 * 86_400),
+                "how often each host checks the fence agents"
+            ) ?? agentCheckInterval
         end = table.word(
             "end",
             default: .reset,

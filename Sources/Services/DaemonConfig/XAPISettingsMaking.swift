@@ -51,6 +51,12 @@ extension DaemonSettings {
         )
         fencing = FencingSettings(reading: fence, watchdogTimeout: timing.derived.watchdog)
         if fence.value("watchdog") == nil, let xen = Dom0.xenWatchdog() { fencing.watchdog = xen }
+        if !fencing.agents.isEmpty {
+            fence.complainHidden(
+                "agent",
+                "fence agents need holdfast-manager, which XAPI replaces; remove them"
+            )
+        }
         if fencing.guestCgroup != nil {
             fence.complain("guest-cgroup", "Xen's VMs are in no cgroup; remove it")
         }

@@ -85,6 +85,14 @@ package enum EventKind: String, Sendable, CaseIterable {
     case flightRecording = "flight-recording"
     /// The master reports a lost host and what becomes of its VMs.
     case hostLost = "host-lost"
+    /// Fence agents switched a host off or on.
+    case powerSwitched = "power-switched"
+    /// A fence agent failed a check, or did not switch its host.
+    case fenceAgentFailed = "fence-agent-failed"
+    /// That agent works again.
+    case fenceAgentBack = "fence-agent-back"
+    /// A fence agent said *off* about a host that ran.
+    case fenceAgentLied = "fence-agent-lied"
     /// A protected VM does not run and could not be started.
     case vmDown = "machine-down"
     /// A protected VM is no longer down.
@@ -159,6 +167,10 @@ package enum EventKind: String, Sendable, CaseIterable {
         case .rejections: "92f62c6b2c9d470ea097255c27a0b063"
         case .manager: "40c58f2f102042ec99197ccdb4a488fe"
         case .flightRecording: "ed5bb3f6809c4232a351c9a18a74d60a"
+        case .powerSwitched: "2f798f1874434e0fa2cdabe0e64cda54"
+        case .fenceAgentFailed: "1c9f16f7679c487db2716693d6f2ec77"
+        case .fenceAgentBack: "1d603e96d0cd4228b72215b66da06e1f"
+        case .fenceAgentLied: "774beea9b67a4dddbea0e9b57d36c69a"
         case .hostLost: "5d0c7a1e3f7b4c2b9a54e1f0b6c83d21"
         case .vmDown: "8e2f64b0c9d14f6fa3d7152a7be90c44"
         case .vmBack: "b71d9c3a52e84e0d8c06fa4e913d27f5"

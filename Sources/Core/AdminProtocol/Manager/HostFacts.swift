@@ -24,6 +24,10 @@ package struct HostFacts: Codable, Hashable, Sendable {
     package var trial: StatefileTrialAnswer?
     /// The pool's open incident; nil if there is none, or no receiver of alerts.
     package var incident: IncidentMark?
+    /// What it knows about fence agents that lied; nil if none ever did.
+    package var agentTrust: AgentTrust?
+    /// Its NFS mounts; nil if it has none.
+    package var nfsMounts: [NFSMount]?
 
     /// The facts of a host whose daemon does not answer, for this reason.
     package init(daemonTrouble: String) { obstacles = ["its daemon does not answer: \(daemonTrouble)"] }

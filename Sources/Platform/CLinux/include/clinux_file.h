@@ -48,6 +48,8 @@ int hf_open(const char *path, unsigned how, unsigned mode);
 int hf_close(int fd);
 /* dup with O_CLOEXEC. */
 int hf_duplicate(int fd);
+/* memfd_create: a nameless file of `size` zero bytes that cannot grow. */
+int hf_memory_file(uint64_t size);
 int hf_set_cloexec(int fd, bool on);
 int hf_set_nonblocking(int fd, bool on);
 long hf_read(int fd, void *buffer, size_t count);

@@ -55,6 +55,9 @@ int32_t ls_own_process(void);
 
 /* Whether a TCP port accepts a connection within the time. The name lookup has no limit. */
 bool ls_tcp_accepts(const char *host, const char *port, int milliseconds);
+/* Connects to a numeric address within the time, from a port below 1024 if that is permitted.
+ * The socket does not block. */
+int ls_tcp_connect(const char *address, const char *port, int milliseconds);
 /* Gives free heap memory back to the kernel. */
 void ls_trim_heap(void);
 /* Makes all threads share one heap, which can then be trimmed as a whole. */

@@ -7,13 +7,17 @@ struct TimingCommand: ParsableCommand {
         commandName: "timing",
         abstract: "Show the timeouts of a timing choice, and how long recovery from a failure takes.",
         discussion: """
-            This command only computes; it needs neither a pool nor root. All times derive from one choice: a \
+            A preview only computes; it needs neither a pool nor root. All times derive from one choice: a \
             profile, or the longest storage stall to survive. An unsafe choice is refused, and the conflicting \
             values are shown. docs/TIMING.md explains the derivation.
 
             To see whether your storage is fast enough, run 'holdfast statefile check' and pass its longest round as \
             --round-time.
 
+            With --vms it asks the running pool instead. For each VM it shows when the restart would be ordered if \
+            its host fell silent, and what would make that faster. Without any choice, that table comes last.
+
+            EXAMPLE: holdfast timing --vms
             EXAMPLE: holdfast timing --profile fast
             EXAMPLE: holdfast timing --storage-stall-tolerance 20 --round-time 150
             """
@@ -35,9 +39,16 @@ struct TimingCommand: ParsableCommand {
     )
     var roundTime = 25
 
+    @Flag(help: "Show only when each VM of the running pool would be back.")
+    var vms = false
+
+    @OptionGroup var connection: Connection
     @OptionGroup var output: Output
 
     func validate() throws {
+        guard !vms || isWithoutChoice else {
+            throw ValidationError("--vms shows the running pool with its own times; give no other choice")
+        }
         guard profile == nil || storageStallTolerance == nil else {
             throw ValidationError(
                 "give either --profile or --storage-stall-tolerance; all times follow from one of them"
@@ -51,7 +62,13 @@ struct TimingCommand: ParsableCommand {
         }
     }
 
+    private var isWithoutChoice: Bool { profile == nil && storageStallTolerance == nil }
+
     func run() throws {
+        if vms {
+            let outlook = try RecoveryOutlook(asking: connection)
+            return try output.show(outlook) { outlook.text($0) }
+        }
         let reports = try choices.map { name, choice throws(CommandFailure) in
             let timing = Timing(choice)
             do throws(TimingError) { try timing.check() } catch { throw CommandFailure(.usage, "\(error)") }
@@ -67,6 +84,9 @@ struct TimingCommand: ParsableCommand {
             return TimingReport(name: name, timing: timing, roundTime: round)
         }
         try output.show(reports) { ink in reports.map { $0.text(ink) }.joined(separator: "\n\n") }
+        if isWithoutChoice, !output.json, let outlook = try? RecoveryOutlook(asking: connection) {
+            print("\n" + outlook.text(output.ink))
+        }
     }
 
     private var choices: [(String, TimingChoice)] {

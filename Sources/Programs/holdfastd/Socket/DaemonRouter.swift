@@ -20,6 +20,7 @@ enum DaemonRouter {
         addReports(&router, requests.shared, requests.log)
         addFlight(&router, requests)
         addManager(&router, requests)
+        addLives(&router, requests)
         addHostRequests(&router, requests)
         addOwnRequests(&router, requests)
         addReturnRequests(&router, requests, clearReturns)

@@ -23,6 +23,9 @@
             case .unarmedExpires: .template("enabled-and-gone", seed: 1)
             case .newBootByBootID: .template("late-writes", seed: 1)
             case .tombstoneOfAnotherLife: .template("fenced-and-back", seed: 1)
+            case .agentBeforeView: .template("agents-in-a-hold", seed: 1)
+            case .proofOfWrongLife: .template("late-proof", seed: 1)
+            case .agentBelievedAtOnce: .template("lying-agent", seed: 1)
             case .grantDatedAtReceipt: .template("late-grants", seed: 1)
             case .grantAcrossEpochs: .equivalent
             case .grantOutsideView: .template("grant-in-hand", seed: 2)

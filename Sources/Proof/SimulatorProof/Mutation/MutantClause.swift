@@ -25,6 +25,7 @@
             case .unarmedExpires: "DEAD-1"
             case .newBootByBootID: "DEAD-3"
             case .tombstoneOfAnotherLife: "DEAD-2"
+            case .agentBeforeView, .proofOfWrongLife, .agentBelievedAtOnce: "DEAD-4"
             case .grantDatedAtReceipt, .leaseDatedAtCompletion: "TIME-2"
             case .grantAcrossEpochs, .grantOutsideView, .grantWithoutStorage, .vouchUnwritten: "LEASE-M"
             case .grantCheckedEarlier: "TIME-4"

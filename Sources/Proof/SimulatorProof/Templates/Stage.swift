@@ -14,7 +14,7 @@ package final class Stage {
     package private(set) var report: String?
     /// How much time passed in the worlds.
     package private(set) var simulated = TimeSpan.zero
-    private let mutation: Mutation
+    let mutation: Mutation
     private let keepsReport: Bool
     private var worlds: [World] = []
 

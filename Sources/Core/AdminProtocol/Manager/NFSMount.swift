@@ -1,0 +1,26 @@
+/// An NFS mount of a host, and the name under which the server keeps that host's locks.
+package struct NFSMount: Codable, Hashable, Sendable {
+    /// The mount point.
+    package var folder: String
+    /// The server's numeric address.
+    package var server: String
+    package var port: UInt16 = 2049
+    /// `3`, `4.0`, `4.1` or `4.2`.
+    package var version: String
+    /// The client's name at the server; nil unless the mount is NFSv4.1 or later, over TCP, with `sec=sys`.
+    package var client: String?
+
+    package init(folder: String, server: String, version: String) {
+        (self.folder, self.server, self.version) = (folder, server, version)
+    }
+
+    /// Whether `path` is the mount point or lies below it; links are not followed.
+    package func holds(_ path: String) -> Bool {
+        path == folder || path.hasPrefix(folder == "/" ? folder : folder + "/")
+    }
+
+    /// Whether the server cannot tell the hosts of the two mounts apart.
+    ///
+    /// Addresses are not compared, because one server can have several.
+    package func sharesClient(with other: NFSMount) -> Bool { client != nil && client == other.client }
+}

@@ -1,0 +1,68 @@
+package import PoolModel
+
+/// One run of a fence agent's program.
+package struct AgentCall: Hashable, Sendable {
+    /// The actions of the convention that Holdfast uses.
+    package enum Action: String, Sendable {
+        case off, on, status, monitor, metadata
+    }
+
+    package let id: Int
+    package let agent: FenceAgent
+    package let action: Action
+
+    package init(id: Int, agent: FenceAgent, action: Action) {
+        (self.id, self.agent, self.action) = (id, agent, action)
+    }
+
+    /// The program's standard input; `secrets` holds the contents of the agent's secret files.
+    package func input(secrets: [String: String]) -> String {
+        let pairs = agent.options.merging(secrets) { $1 }.sorted { $0.key < $1.key }
+        return (["action=\(action.rawValue)"] + pairs.map { "\($0)=\($1)" }).joined(separator: "\n") + "\n"
+    }
+
+    /// What the program's exit status and output mean; no secret appears in the answer.
+    package func answer(status: Int32, output: String, secrets: [String: String]) -> AgentAnswer {
+        let lines = output.split(whereSeparator: \.isNewline)
+        switch (action, status) {
+        case (.status, 0): return .power(isOn: true)
+        // Shells and Python also exit with 2 on their own errors, so the status alone proves nothing.
+        case (.status, 2) where lines.contains("Status: OFF"): return .power(isOn: false)
+        case (.metadata, 0): return check(metadata: output)
+        case (_, 0): return .done
+        default:
+            let hidden = secrets.values.sorted { $0.count > $1.count }
+            let ending = lines.suffix(2).map { line in
+                hidden.reduce(String(line)) {
+                    $0.split(separator: $1, omittingEmptySubsequences: false).joined(separator: "***")
+                }
+            }
+            let text = String(ending.joined(separator: " ").prefix(300))
+            return .failed("exit status \(status)" + (text.isEmpty ? "" : ": \(text)"))
+        }
+    }
+
+    /// Agents ignore an option that they do not know, so a typing mistake would go unnoticed.
+    private func check(metadata: String) -> AgentAnswer {
+        func spelled(_ name: some StringProtocol) -> String { String(name.map { $0 == "-" ? "_" : $0 }) }
+        let known = Set(
+            metadata.split(separator: "<parameter name=\"").dropFirst().map {
+                spelled($0.prefix { $0 != "\"" })
+            }
+        )
+        let given = Array(agent.options.keys) + agent.secretFiles.keys
+        let unknown = given.filter { !known.contains(spelled($0)) }.sorted()
+        guard !unknown.isEmpty else { return .done }
+        return .failed("it has no option \(unknown.joined(separator: ", ")); see 'man \(agent.name)'")
+    }
+}
+
+/// The result of an `AgentCall`.
+package enum AgentAnswer: Hashable, Sendable {
+    /// The action succeeded.
+    case done
+    /// The answer to `status`.
+    case power(isOn: Bool)
+    /// It failed, timed out or could not be run, for this reason.
+    case failed(String)
+}

@@ -1,0 +1,41 @@
+import AdminProtocol
+package import PoolModel
+
+extension LivesReport {
+    var networkTimeout: TimeSpan { .milliseconds(networkTimeoutMilliseconds) }
+    var storageTimeout: TimeSpan { .milliseconds(storageTimeoutMilliseconds) }
+    var lastRound: MonotonicInstant { lastRoundNanoseconds.map { .init(nanoseconds: $0) } ?? .distantPast }
+
+    func host(named name: String) -> Host? { hosts.first { $0.name == name } }
+
+    /// Whether this host is the master of a view that a recent round has shown to be the newest.
+    ///
+    /// It need not act yet. A new master acts only after the old one's certificate, which agents can provide.
+    func leads(at now: MonotonicInstant) -> Bool {
+        isActive && master == own && now - lastRound < storageTimeout
+    }
+
+    /// Whether a view may remove a host soon, or a removed host awaits its certificate.
+    package func isUnsettled(at now: MonotonicInstant) -> Bool {
+        isActive
+            && hosts.contains { host in
+                guard host.name != own, !host.isCertified else { return false }
+                return !host.isMember || !host.isHeard || now - (host.lastSign ?? now) > networkTimeout / 2
+            }
+    }
+}
+
+extension LivesReport.Host {
+    var lastSign: MonotonicInstant? { lastSignNanoseconds.map { .init(nanoseconds: $0) } }
+
+    /// Whether a decided view removed this life because it failed, and no later life was seen.
+    ///
+    /// It is false for a host that was leaving, had left, was disabled or ran unguarded.
+    var hasFailed: Bool {
+        guard !isMember, newestNumber == number, phase == .member else { return false }
+        switch reason {
+        case .silent, .partitioned, .storageLost: return true
+        case .askedOut, .left, .knownDead, .formedWithout, nil: return false
+        }
+    }
+}

@@ -1,0 +1,105 @@
+import AdminProtocol
+
+/// For each running VM: when its restart would be ordered after its host fell silent, and what would help.
+struct RecoveryOutlook: Encodable {
+    struct Row: Encodable, Equatable {
+        let vm: String
+        let host: String
+        /// Nil if the VM would not be restarted.
+        let milliseconds: Int?
+        /// `power` or `time`; nil if the VM would not be restarted.
+        let proof: String?
+        let advice: String
+    }
+
+    /// D and one round: the wait when no agent answers.
+    let byTimeMilliseconds: Int
+    let vms: [Row]
+
+    /// `own` is the host that was asked, which cannot check its own agents.
+    init(timing: AdminProtocol.TimingReport, vms: [VMReport], agents: FenceListReport, own: String) {
+        let round = timing.roundIntervalMilliseconds
+        let byTime = timing.certainlyDeadMilliseconds + round
+        byTimeMilliseconds = byTime
+        self.vms = vms.compactMap { vm in
+            guard let host = vm.host else { return nil }
+            guard !vm.haRestartPriority.isEmpty else {
+                let advice = "protect it: holdfast vm set \(vm.name) ha-restart-priority=restart"
+                return Row(vm: vm.name, host: host, milliseconds: nil, proof: nil, advice: advice)
+            }
+            if let doubt = vm.doubt {
+                return Row(vm: vm.name, host: host, milliseconds: nil, proof: nil, advice: doubt)
+            }
+            let levels = agents.levels.filter { $0.host == host }
+            let usable = levels.first { $0.state == .working || $0.state == .untested && host == own }
+            // Tn and a round until the view, the calls *off* and *status*, and the round that follows them.
+            let byPower = usable.map {
+                timing.networkTimeoutMilliseconds + 2 * round + 2 * ($0.answerMilliseconds ?? 500)
+            }
+            var advice: [String] = []
+            if levels.isEmpty {
+                advice.append("add a fence agent for \(host)")
+            } else if usable == nil || usable != levels.first {
+                advice.append("check the agents: holdfast fence test \(host)")
+            }
+            if timing.networkTimeoutMilliseconds > 2000 { advice.append("a faster profile") }
+            if vms.contains(where: { $0.host == host && $0.restarts(before: vm) }) {
+                advice.append("a lower order: it waits for earlier groups")
+            }
+            let best = min(byPower ?? byTime, byTime)
+            return Row(
+                vm: vm.name,
+                host: host,
+                milliseconds: best,
+                proof: best < byTime ? "power" : "time",
+                advice: advice.joined(separator: "; ")
+            )
+        }
+    }
+
+    /// Asks this host's daemon and manager.
+    init(asking connection: Connection) throws(CommandFailure) {
+        let status = try connection.ask(.daemon, StatusCommand())
+        guard status.poolState == .active else {
+            throw CommandFailure(
+                .reduced,
+                "the pool is \(status.poolState.rawValue), so no VM would be restarted"
+            )
+        }
+        self.init(
+            timing: status.timing,
+            vms: try connection.ask(.manager, VMListCommand()).vms,
+            agents: try connection.ask(.manager, FenceListCommand()),
+            own: status.host
+        )
+    }
+
+    func text(_ ink: Ink) -> String {
+        guard !vms.isEmpty else { return "no VM runs in this pool" }
+        var table = TextTable(["VM", "HOST", "RESTART AFTER", "PROOF", "WHAT WOULD MAKE IT FASTER"])
+        for row in vms {
+            table.add([
+                .init(row.vm) { $0.strong }, .init(row.host), .init(TimeText.span(row.milliseconds)),
+                .init(row.proof ?? "-"), .init(row.advice),
+            ])
+        }
+        var lines = [
+            "If a host of this pool fell silent now (estimates; add each guest's boot time):",
+            table.text(ink),
+        ]
+        if vms.contains(where: { $0.proof == "power" }) {
+            lines.append(
+                "If the power device fails with its host, it takes \(TimeText.span(byTimeMilliseconds))."
+            )
+        }
+        lines.append("'holdfast pool check' and 'holdfast plan' show whether another host can take each VM.")
+        return lines.joined(separator: "\n")
+    }
+}
+
+extension VMReport {
+    /// Whether this protected VM is in an earlier restart group; a negative order comes last.
+    fileprivate func restarts(before other: VMReport) -> Bool {
+        haRestartPriority == "restart" && order >= 0 && (other.order < 0 || order < other.order)
+    }
+}
