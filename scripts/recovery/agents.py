@@ -101,6 +101,7 @@ def two_supplies(pool):
     second[host].behave("hangs")
     expect(fail_over(pool, host, pool.power_off)[1] != "power", "one supply proves nothing")
     second[host].behave("honest")
+    time.sleep(2)  # The board works off its queue.
     pool.heal()
     expect(fail_over(pool, host, pool.power_off)[1] == "power", "both supplies are a proof")
     pool.heal()

@@ -79,8 +79,9 @@ extension FenceAgentDecider {
                 watch(&job, host, lives, now: now)
             }
         case .switchingOff(let level, let sequence):
-            // After a certificate the calls may finish, so that a later *on* cannot overtake their *off*.
-            guard mayAct || host?.isCertified == true else {
+            // After a certificate, an *off* could only hit the host's next boot. It may still finish if an
+            // *on* follows, which must not overtake it.
+            guard mayAct || host?.isCertified == true && level.agents.contains(where: \.powersOn) else {
                 book.cancel(sequence.calls)
                 job.stage = .waiting(until: now)
                 return

@@ -72,10 +72,7 @@ struct PowerOffTests {
         #expect(bench.notices == [.agentFailed, .agentFailed] && bench.proofs.isEmpty)
     }
 
-    @Test(
-        "a call is cancelled for a new life, a new master, or a row given to another host",
-        arguments: 0..<3
-    )
+    @Test("a new life, a new master, a certificate or a reused row cancels a call", arguments: 0..<4)
     func cancelled(variant: Int) {
         var bench = bench()
         bench.pass()
@@ -83,6 +80,7 @@ struct PowerOffTests {
         switch variant {
         case 0: bench.lives.hosts[1].newestNumber = 5
         case 1: bench.lives.master = "lab3"
+        case 2: bench.lives.hosts[1].isCertified = true
         default: bench.lives.hosts[1].name = "lab9"
         }
         bench.pass()

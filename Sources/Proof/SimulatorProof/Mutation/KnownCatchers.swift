@@ -24,7 +24,7 @@
             case .newBootByBootID: .template("late-writes", seed: 1)
             case .tombstoneOfAnotherLife: .template("fenced-and-back", seed: 1)
             case .agentBeforeView: .template("agents-in-a-hold", seed: 1)
-            case .proofOfWrongLife: .template("late-proof", seed: 1)
+            case .proofOfWrongLife: .template("late-power-proof", seed: 1)
             case .agentBelievedAtOnce: .template("lying-agent", seed: 1)
             case .grantDatedAtReceipt: .template("late-grants", seed: 1)
             case .grantAcrossEpochs: .equivalent

@@ -42,7 +42,7 @@ extension Template {
             world.powerOff(1)
             stage.mend(world)
         },
-        Template("late-proof", "a true proof arrives when the host's next life runs") { stage in
+        Template("late-power-proof", "a true proof arrives when the host's next life runs") { stage in
             guard let world = stage.pool(hosts: 3), let master = world.actingMaster else { return }
             let (agents, victim) = (SimulatedAgents(world, stage), (master + 1) % 3)
             agents.holdsProofs = true
