@@ -149,16 +149,9 @@ def liar(pool):
     pool.holdfast("fence", "test", host, "--trust", on=master)
     within(30, "all hosts trust it", lambda: all(pool.levels(host, asker)[0]["state"] != "distrusted" for asker in HOSTS))
 
-    # A lie that is believed, about a suspended host without VMs. Its slot changes when it wakes.
-    expect(not any(vm["host"] == host for vm in pool.vms()), f"{host} runs no VM")
+    # The host has lost only its network, so its slot still changes when the board says off.
     boards[host].behave("lies")
-    begun = time.time()
-    pool.control("fault", "suspend", host)
-    pool.away.add(host)
-    pool.told("certified", "DEAD-4", begun)
-    time.sleep(4)
-    pool.control("fault", "thaw", host)
-    pool.told("fence-agent-lied", "may have run twice", begun)
+    expect(fail_over(pool, host, pool.unplug_network)[1] != "power", "the lie is not believed")
     pool.heal()
 
 
@@ -168,7 +161,7 @@ def storm(pool):
     chance, boards = random.Random(seed), pool.boards(IPMI)
     pool.configure(board.agent(ON) for board in boards.values())
     faults = {"power-off": pool.power_off, "isolate": pool.isolate,
-              "cut-network": lambda host: (pool.control("fault", "cut-network", host, "--silent"), pool.away.add(host)),
+              "cut-network": pool.unplug_network,
               "freeze": lambda host: (pool.control("fault", "freeze", host), pool.away.add(host))}
     for number in range(1, count + 1):
         host, manner = chance.choice(HOSTS), chance.choice(["honest", "lies", "hangs", "late", "wrong"])

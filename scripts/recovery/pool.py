@@ -4,7 +4,7 @@ import json
 import time
 
 from boards import SECRET
-from lab import HOSTS, Broken, Failed, Lab, within
+from lab import HOSTS, Broken, Failed, Lab, run, within
 
 
 class Pool(Lab):
@@ -17,6 +17,8 @@ class Pool(Lab):
         try:
             self.write_secret("secret", SECRET)
             self.control("up", "--profile", self.profile)
+            # A bridge borrows a port's MAC address, and changes it when that host loses power. The boards need a fixed one.
+            run("ip", "-n", self.switch, "link", "set", "br-mgmt", "address", "02:77:00:00:00:fe")
         except BaseException:
             self.__exit__(None, None, None)
             raise
@@ -35,8 +37,9 @@ class Pool(Lab):
 
     def configure(self, agents, fencing=""):
         """Replaces the fence agents, and restarts the managers."""
+        entries = "".join(agents)
         for host in HOSTS:
-            text = self.plain[host].replace("[fencing]\n", f"[fencing]\n{fencing}\n") + "".join(agents)
+            text = self.plain[host].replace("[fencing]\n", f"[fencing]\n{fencing}\n") + entries
             (self.root / host / "holdfast.toml").write_text(text)
         self.restart_managers()
 
@@ -76,8 +79,11 @@ class Pool(Lab):
 
     def isolate(self, host):
         """The host runs on, and nobody can see that."""
-        self.control("fault", "cut-network", host, "--silent")
+        self.unplug_network(host)
         self.control("fault", "cut-storage", host)
+
+    def unplug_network(self, host):
+        self.control("fault", "cut-network", host, "--silent")
         self.away.add(host)
 
     def events(self, name, since=0, on=None):

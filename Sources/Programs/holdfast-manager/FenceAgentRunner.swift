@@ -93,6 +93,14 @@ final class FenceAgentRunner: Sendable {
                 "a host never runs its own fence agents; run the test on another host"
             )
         }
+        do throws(AdminClientError) {
+            _ = try AdminClient(path: settings.paths.daemonSocket, timeout: .seconds(2)).call(LivesCommand())
+        } catch {
+            throw AdminFailure(
+                .notReady,
+                "no agent runs unless the daemon reports the pool's hosts: \(error)"
+            )
+        }
         state.withLock { $0.step(.testAsked(host: command.host, trustsAgain: command.trustsAgain)) }
         waker.wake()
         return FenceListReport(levels: report.levels.filter { $0.host == command.host })
