@@ -76,7 +76,7 @@ test-libvirt:  ## Test the libvirt driver on real libvirtds with QEMU guests, al
 	@scripts/install-vm-deps.sh --short
 	scripts/guests/cases.py $(SCRATCH)-quick/release
 
-test-recovery: build  ## Test fence agents on emulated management boards, and print the table of recovery times (root)
+test-recovery: build  ## Test fence agents and the release of NFS locks, and print the table of recovery times (root)
 	@scripts/install-deps.sh --recovery
 	@test -x $(SCRATCH)/sushy/bin/sushy-emulator || \
 		{ python3 -m venv $(SCRATCH)/sushy && $(SCRATCH)/sushy/bin/pip install --quiet sushy-tools==2.2.0; }

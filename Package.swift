@@ -245,7 +245,7 @@ let package = Package(
             ]
         ),
         tests("Core/FailoverPlannerTests", ["FailoverPlanner", "PoolModel"]),
-        tests("Core/FastRecoveryTests", ["AdminProtocol", "FastRecovery", "PoolModel"]),
+        tests("Core/FastRecoveryTests", ["AdminProtocol", "FastRecovery", "ManagerCore", "PoolModel"]),
         tests("Core/FlightFormatTests", ["ByteFormat", "FlightFormat", "LivesetEngine", "PoolModel"]),
         tests(
             "Core/HeartbeatWireTests",

@@ -190,6 +190,19 @@ class Lab:
         within(seconds, "every host takes VMs", lambda: "objection" not in self.holdfast("host", "list", "--json").stdout)
 
 
+def ganesha(lab, prefix, folder):
+    """Exports a folder as /disks over NFSv4; `prefix` enters the server's network namespace."""
+    (lab.work / "ganesha.conf").write_text(f"""
+        NFS_CORE_PARAM {{ Protocols = 4; Enable_NLM = false; Enable_RQUOTA = false; Enable_UDP = false; }}
+        NFSV4 {{ Graceless = true; RecoveryRoot = {lab.work}/recovery; }}
+        NFS_KRB5 {{ Active_krb5 = false; }}
+        EXPORT {{ Export_Id = 1; Path = {folder}; Pseudo = /disks; Protocols = 4; Access_Type = RW; Squash = None;
+                  SecType = sys; FSAL {{ Name = VFS; }} }}""")
+    # An empty /run hides this machine's own portmapper.
+    lab.spawn(*prefix, "unshare", "-m", "sh", "-c", "mount -t tmpfs none /run && exec ganesha.nfsd -F "
+              f"-f {lab.work}/ganesha.conf -L {lab.work}/ganesha.log -p /run/ganesha.pid")
+
+
 def disk_xml(path, target="vdb", kind="raw", extra=""):
     return (f"<disk type='file' device='disk'><driver name='qemu' type='{kind}' cache='directsync'/>"
             f"<source file='{path}'/><target dev='{target}' bus='virtio'/>{extra}</disk>")

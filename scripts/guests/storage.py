@@ -3,7 +3,7 @@
 import subprocess
 import time
 
-from lab import HOSTS, Guest, expect, run, within
+from lab import HOSTS, Guest, expect, ganesha, run, within
 from linux import Linux, make_initrd
 
 
@@ -84,15 +84,7 @@ def nfs_lock(lab):
     disk = lab.work / "export/disk"
     disk.parent.mkdir()
     disk.write_bytes(bytes(512 * 1024))
-    (lab.work / "ganesha.conf").write_text(f"""
-        NFS_CORE_PARAM {{ Protocols = 4; Enable_NLM = false; Enable_RQUOTA = false; Enable_UDP = false; }}
-        NFSV4 {{ Graceless = true; RecoveryRoot = {lab.work}/recovery; }}
-        NFS_KRB5 {{ Active_krb5 = false; }}
-        EXPORT {{ Export_Id = 1; Path = {disk.parent}; Pseudo = /disks; Protocols = 4; Access_Type = RW; Squash = None;
-                  SecType = sys; FSAL {{ Name = VFS; }} }}""")
-    # An empty /run hides this machine's own portmapper.
-    lab.spawn(*lab.on_network("lab1"), "unshare", "-m", "sh", "-c", "mount -t tmpfs none /run && exec ganesha.nfsd -F "
-              f"-f {lab.work}/ganesha.conf -L {lab.work}/ganesha.log -p /run/ganesha.pid")
+    ganesha(lab, lab.on_network("lab1"), disk.parent)
     script = """set -e; ip link set eth0 up; ip address add 10.0.2.15/24 dev eth0
         mount -t nfs4 -o vers=4.2,addr=10.0.2.2,clientaddr=10.0.2.15 10.0.2.2:/disks /mnt
         echo mounted; read line

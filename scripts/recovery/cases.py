@@ -16,10 +16,11 @@ from pathlib import Path
 sys.dont_write_bytecode = True
 sys.path.append(str(Path(__file__).resolve().parents[1] / "guests"))
 import agents
+import locks
 from lab import play_cases
 from pool import Pool
 
-PROFILES = dict(agents.CASES)
+PROFILES = dict(locks.CASES + agents.CASES)
 
 
 def play(case, programs):

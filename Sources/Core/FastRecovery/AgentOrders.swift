@@ -20,6 +20,9 @@ package struct RecoveryNotice: Equatable, Sendable {
         case agentFailed
         case agentBack
         case agentLied
+        /// An NFS server dropped a dead host's locks.
+        case locksReleased
+        case locksKept
     }
 
     package let kind: Kind

@@ -11,9 +11,13 @@ struct HostSurvey {
     private(set) var status: StatusReport?
     private var watchdogObstacles: [String] = []
     private var nextWatchdogLook = MonotonicInstant.distantPast
+    private var nfsMounts: [NFSMount]?
+    private var nextMountLook = MonotonicInstant.distantPast
 
     /// How often the watchdog is checked; each check scans every process.
     private static let watchdogInterval = TimeSpan.seconds(10)
+    /// How often the mount table is read.
+    private static let mountInterval = TimeSpan.seconds(10)
 
     init(_ settings: DaemonSettings) { self.settings = settings }
 
@@ -22,13 +26,21 @@ struct HostSurvey {
         let status: StatusReport
         do throws(AdminClientError) { status = try daemon.call(StatusCommand()) } catch {
             self.status = nil
-            return HostFacts(daemonTrouble: error.description)
+            // A host often dies just after its daemon. Its last report must still name its mounts.
+            var facts = HostFacts(daemonTrouble: error.description)
+            facts.nfsMounts = nfsMounts
+            return facts
         }
         self.status = status
         if !status.fencing.isArmed, now >= nextWatchdogLook {
             nextWatchdogLook = now + HostSurvey.watchdogInterval
             watchdogObstacles = settings.watchdogObstacles(of: settings.fencing.watchdog)
         }
-        return HostFacts(status, watchdogObstacles: watchdogObstacles)
+        if now >= nextMountLook {
+            (nfsMounts, nextMountLook) = (LockReleaser.ownMounts(), now + HostSurvey.mountInterval)
+        }
+        var facts = HostFacts(status, watchdogObstacles: watchdogObstacles)
+        facts.nfsMounts = nfsMounts
+        return facts
     }
 }

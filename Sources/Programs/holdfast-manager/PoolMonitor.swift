@@ -54,6 +54,7 @@ final class PoolMonitor: Sendable {
             }
         }
         _ = try PlatformThread.start(name: "hf-monitor", stackByteCount: 8 << 20) { self.run(monitor) }
+        try LockReleaser.start(shared: shared, daemonSocket: settings.paths.daemonSocket) { self.tell($0) }
         try agents.start { notice in
             self.tell(notice)
             monitor.wake()
@@ -155,6 +156,8 @@ final class PoolMonitor: Sendable {
             case .agentFailed: (.fenceAgentFailed, .warning)
             case .agentBack: (.fenceAgentBack, .notice)
             case .agentLied: (.fenceAgentLied, .critical)
+            case .locksReleased: (.locksReleased, .notice)
+            case .locksKept: (.locksKept, .warning)
             }
         let event = makeEvent(kind, level, notice.sentence, subject: notice.host)
         history.append(event)

@@ -93,6 +93,10 @@ package enum EventKind: String, Sendable, CaseIterable {
     case fenceAgentBack = "fence-agent-back"
     /// A fence agent said *off* about a host that ran.
     case fenceAgentLied = "fence-agent-lied"
+    /// An NFS server dropped a dead host's locks.
+    case locksReleased = "locks-released"
+    /// A dead host's NFS locks could not be freed.
+    case locksKept = "locks-kept"
     /// A protected VM does not run and could not be started.
     case vmDown = "machine-down"
     /// A protected VM is no longer down.
@@ -167,6 +171,8 @@ package enum EventKind: String, Sendable, CaseIterable {
         case .rejections: "92f62c6b2c9d470ea097255c27a0b063"
         case .manager: "40c58f2f102042ec99197ccdb4a488fe"
         case .flightRecording: "ed5bb3f6809c4232a351c9a18a74d60a"
+        case .locksReleased: "d27f5698d0bf45658a114540f6001c3e"
+        case .locksKept: "a5798295cb4f476fb657d92e891989dc"
         case .powerSwitched: "2f798f1874434e0fa2cdabe0e64cda54"
         case .fenceAgentFailed: "1c9f16f7679c487db2716693d6f2ec77"
         case .fenceAgentBack: "1d603e96d0cd4228b72215b66da06e1f"

@@ -1,5 +1,6 @@
 package import AdminProtocol
 import FailoverPlanner
+import HypervisorAPI
 import PoolModel
 
 extension ReportBuilder {
@@ -16,6 +17,8 @@ extension ReportBuilder {
         report.unanswered = hosts.filter {
             (transaction.input.reports[$0]?.checked ?? .zero) < since || transaction.input.silent.contains($0)
         }.map(self.name)
+        var mounts: [String: [NFSMount]] = [:]
+        for row in hosts { mounts[self.name(row)] = transaction.input.reports[row]?.facts?.nfsMounts }
         for vm in vms {
             var texts = transaction.obstacles(to: vm, on: hosts)
             if !hosts.isEmpty, texts.count == hosts.count { report.unstartable.append(vm.name) }
@@ -23,6 +26,7 @@ extension ReportBuilder {
             if let reason = transaction.migrationBlocker(of: vm) {
                 texts.append("it cannot migrate: \(reason)")
             }
+            texts += NFSFindings.about(disks: vm.needs?.storages ?? [], mounts: mounts)
             report.findings += texts.map { PoolCheckReport.Finding(vm: vm.name, text: $0) }
         }
         return report

@@ -92,7 +92,7 @@ struct RecoveryOutlook: Encodable {
                 "If the power device fails with its host, it takes \(TimeText.span(byTimeMilliseconds))."
             )
         }
-        lines.append("'holdfast pool check' and 'holdfast plan' show whether another host can take each VM.")
+        lines.append("Missing disks, NFS locks and a lack of memory can delay a restart: see 'holdfast pool check' and 'plan'.")
         return lines.joined(separator: "\n")
     }
 }

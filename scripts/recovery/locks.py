@@ -1,0 +1,106 @@
+"""The locks of dead hosts on a real nfs-ganesha with its default lease of 60 s.
+
+The lab's hosts cannot mount NFS. So nfs_client.py takes their locks, and each manager is shown a mount table and a host name.
+"""
+
+import fcntl
+import time
+from pathlib import Path
+
+from agents import other
+from boards import ADDRESS
+from lab import HOSTS, Broken, expect, ganesha, run, within
+
+
+class Export:
+    def __init__(self, pool):
+        self.pool, self.folder = pool, pool.work / "export"
+        self.folder.mkdir()
+        ganesha(pool, ("ip", "netns", "exec", pool.switch), self.folder)
+        within(60, "the server listens", lambda: ":2049 " in run("ip", "netns", "exec", pool.switch, "ss", "-lnt").stdout)
+
+    def mount(self, names=None, version="4.2"):
+        """Shows each manager a mount of the export, and waits until the pool record has it."""
+        self.pool.restart_managers()
+        self.version, self.names = version, {host: host for host in HOSTS} | (names or {})
+        for host in HOSTS:
+            pid = self.pool.pid(host, "holdfast-manager")
+            inner = next(line for line in Path(f"/proc/{pid}/status").read_text().splitlines() if "NSpid" in line).split()[-1]
+            table = f"90 22 0:51 / /srv/disks rw - nfs4 nas:/disks rw,vers={version},proto=tcp,sec=sys,addr={ADDRESS}\n"
+            for text, place in ((self.names[host] + "\n", "/proc/sys/kernel/hostname"), (table, f"/proc/{inner}/mountinfo")):
+                source = self.pool.work / f"{host}-{Path(place).name}"
+                source.write_text(text)
+                run("nsenter", "-m", "-p", "-t", pid, "mount", "--bind", source, place)
+        within(60, "every host reports its mount",
+               lambda: self.pool.holdfast("host", "list", "--json").stdout.count(f"Linux NFSv{version} ") == len(HOSTS))
+
+    def lock(self, host):
+        (self.folder / host).touch()
+        within(30, f"{host} locks its file", lambda: run(
+            *self.pool.on_network(host), Path(__file__).with_name("nfs_client.py"), ADDRESS, self.version[-1],
+            f"Linux NFSv{self.version} {self.names[host]}", "disks", host))
+        expect(self.is_locked(host), f"the server holds the lock of {host}")
+
+    def is_locked(self, host):
+        with open(self.folder / host, "r+") as file:
+            try:
+                fcntl.lockf(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
+            except OSError:
+                return True
+        return False
+
+    def must_keep(self, hosts):
+        for host in hosts:
+            if not self.is_locked(host):
+                raise Broken(f"the lock of {host} was taken away")
+
+
+def dead_locks(pool):
+    """A dead host's lock is kept until its certificate, and freed within a second of it. Other hosts keep theirs."""
+    export = Export(pool)
+    for version, role in (("4.2", "member"), ("4.1", "master")):
+        export.mount(version=version)
+        host = pool.master() if role == "master" else other(pool.master())
+        for each in HOSTS:
+            export.lock(each)
+        begun = time.time()
+        pool.power_off(host)
+        while export.is_locked(host):
+            expect(time.time() < begun + 45, "the lock is freed before the lease runs out")
+            time.sleep(0.02)
+        freed = time.time()
+        export.must_keep(set(HOSTS) - {host})
+        pool.told("locks-released", f"Linux NFSv{version} {host}", begun)
+        delay = freed - pool.events("certified", begun)[0]["wallMilliseconds"] / 1000
+        print(f"  NFSv{version}, the {role} is lost: its lock is free after {freed - begun:.1f} s, {delay:.2f} s after the certificate")
+        # The event's time is taken a moment after the certificate.
+        if delay < -0.2:
+            raise Broken("the lock was freed before the certificate")
+        expect(delay < 1, "the lock is freed within a second")
+        pool.heal()
+        for each in HOSTS:
+            (export.folder / each).unlink()
+
+
+def living_locks(pool):
+    """No lock is taken from a host that has left cleanly, or from one that has the same name as a dead host."""
+    export = Export(pool)
+    master = pool.master()
+    host, twin = other(master), other(other(master))
+    export.mount()
+    export.lock(host)
+    pool.holdfast("host", "maintenance", "on", host)
+    within(40, f"{host} has left", lambda: '"left"' in pool.holdfast("host", "list", "--json", on=master).stdout)
+    time.sleep(5)
+    export.must_keep([host])
+    pool.holdfast("host", "maintenance", "off", host, on=master)
+    pool.wait_until_whole()
+
+    export.mount({host: "same", twin: "same"})
+    export.lock(twin)
+    pool.power_off(host)
+    pool.told("locks-kept", f"{twin} has the same client name")
+    export.must_keep([twin])
+
+
+CASES = [(dead_locks, "fast"), (living_locks, "fast")]
