@@ -168,12 +168,14 @@ def storm(pool):
         # Nothing can refute a false "off" about a host that is cut off from everything (docs/RECOVERY.md).
         fault = chance.choice(["power-off", "cut-network"] if manner in ("lies", "wrong") else list(faults))
         name, begun = pool.place(host), time.time()
+        order = pool.vm(name)["orderID"]
         boards[host].behave(manner, switches=other(host) if manner == "wrong" else None)
         faults[fault](host)
         if manner == "wrong":
             time.sleep(12)
         else:
-            pool.wait_until_moved(name, host)
+            # It may come back on the same host, after that host's reboot.
+            within(120, f"{name} runs again", lambda: (vm := pool.vm(name))["state"] == "running" and vm["orderID"] != order)
             expect(manner == "lies" or not pool.events("fence-agent-lied", begun), "no honest board is accused")
         print(f"  {number}: {fault} {host}, its board: {manner}; {time.time() - begun:.0f} s")
         boards[host].behave("honest")

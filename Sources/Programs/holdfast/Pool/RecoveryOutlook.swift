@@ -92,7 +92,9 @@ struct RecoveryOutlook: Encodable {
                 "If the power device fails with its host, it takes \(TimeText.span(byTimeMilliseconds))."
             )
         }
-        lines.append("Missing disks, NFS locks and a lack of memory can delay a restart: see 'holdfast pool check' and 'plan'.")
+        lines.append(
+            "Missing disks, NFS locks and a lack of memory can delay a restart: see 'holdfast pool check' and 'plan'."
+        )
         return lines.joined(separator: "\n")
     }
 }
