@@ -30,6 +30,7 @@ packaged = $(or $(BINARIES),$(binaries))
 .PHONY: help deps build debug demo demo-xapi test-xapi xcp-bundle test test-all test-libvirt mutants exhaust lint format storm bench matrix swarm test-vm install uninstall clean
 .PHONY: deb rpm apt-repo test-packages
 .PHONY: test-recovery
+.PHONY: test-page
 
 help:  ## Say what each target does
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | expand -t 15
@@ -81,6 +82,12 @@ test-recovery: build  ## Test fence agents and the release of NFS locks, and pri
 	@test -x $(SCRATCH)/sushy/bin/sushy-emulator || \
 		{ python3 -m venv $(SCRATCH)/sushy && $(SCRATCH)/sushy/bin/pip install --quiet sushy-tools==2.2.0; }
 	HOLDFAST_SUSHY_PYTHON=$(abspath $(SCRATCH))/sushy/bin/python scripts/recovery/cases.py $(binaries) $(CASES)
+
+test-page:  ## Drive the Cockpit page in Chromium against the lab, and test the support bundle under sos (root)
+	@scripts/install-deps.sh --page
+	scripts/quick.sh build
+	scripts/page/cases.py $(SCRATCH)-quick/release
+	scripts/page/support.py $(SCRATCH)-quick/release
 
 test-vm: build  ## Prove fencing on real kernels in virtual machines, and the units under systemd (root)
 	@scripts/install-deps.sh --servers

@@ -103,6 +103,7 @@ let package = Package(
         ),
         library("Platform/MessageAuthentication", ["ByteFormat", "CCrypto"]),
         library("Platform/SmallXML", ["CExpat"]),
+        library("Platform/TerminalScreen", []),
 
         system("Statefile/CISCSI", pkgConfig: "libiscsi", apt: "libiscsi-dev"),
         system("Statefile/CNFS", pkgConfig: "libnfs", apt: "libnfs-dev"),
@@ -163,6 +164,7 @@ let package = Package(
                 "AdminProtocol", "AdminSocket", "ByteFormat", "ClusterStack", "DaemonConfig", "Dom0",
                 "FailoverPlanner", "HypervisorAPI", "LinuxPlatform", "MessageAuthentication", "NodeRuntime",
                 "PoolModel", "StatefileLayout", "StatefileMedium", "StatefileTransports", argumentParser,
+                "TerminalScreen",
             ]
         ),
         program("Programs/holdfast-cluster-stack", ["ClusterStack", "Dom0", "LinuxPlatform", "PoolModel"]),
@@ -234,6 +236,13 @@ let package = Package(
         ),
         program("Lab/holdfast-lab-guest", ["LabPlatform", "LabWorld"]),
         program("Lab/holdfast-lab-host", ["LabPlatform", "LabWorld"]),
+        program(
+            "Lab/holdfast-large-pool",
+            [
+                "AdminProtocol", "AdminSocket", "FailoverPlanner", "HypervisorAPI", "LinuxPlatform",
+                "ManagerCore", "ManagerRuntime", "PoolModel",
+            ]
+        ),
         program("Lab/holdfast-silence-check", ["LinuxPlatform", "NodeRuntime", "PoolModel"]),
 
         tests("Core/ByteFormatTests", ["ByteFormat", "MessageAuthentication"]),

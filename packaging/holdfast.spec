@@ -48,6 +48,17 @@ Requires:       nftables
 The lab runs a whole Holdfast pool on one machine with emulated watchdogs. The
 simulator plays faults in simulated time, and explains flight recordings.
 
+%package cockpit
+Summary:        Cockpit page of Holdfast
+Group:          System/Management
+BuildArch:      noarch
+Requires:       %{name} = %{version}-%{release}
+Requires:       cockpit-system
+
+%description cockpit
+The page shows the hosts, virtual machines and events of a Holdfast pool in
+Cockpit, and takes hosts into maintenance.
+
 %prep
 %setup -q
 
@@ -63,10 +74,11 @@ done
 gzip -9n %{buildroot}%{_mandir}/man?/*
 packaging/licences.sh %{binaries} >third-party-notices
 sed 's|^|/|' debian/holdfast-lab.install >lab.files
-packaging/unclaimed.sh %{buildroot} debian/holdfast-lab.install >unclaimed
+sed 's|^|/|' debian/holdfast-cockpit.install >cockpit.files
+packaging/unclaimed.sh %{buildroot} debian/holdfast-{lab,cockpit}.install >unclaimed
 sed 's|^|/|; s|^/etc/|%%config(noreplace) &|; s|/man/man.*|&*|' unclaimed >main.files
 # The package also owns the folders that have its name.
-(cd %{buildroot} && find . -type d -path '*holdfast*' -printf '%%%%dir /%%P\n') >>main.files
+(cd %{buildroot} && find . -type d -path '*holdfast*' ! -path '*/cockpit/*' -printf '%%%%dir /%%P\n') >>main.files
 
 %check
 test "$(%{buildroot}%{_bindir}/holdfast --version)" = %{version}
@@ -98,6 +110,8 @@ fi
 %doc README.md CHANGELOG.md docs/*.md
 
 %files lab -f lab.files
+
+%files cockpit -f cockpit.files
 
 %changelog
 * Fri Dec 25 2026 Holdfast maintainers <maintainers@holdfast.example.org> - 0.1.0-1

@@ -1,8 +1,9 @@
 #!/usr/bin/env bash
 # Installs the Debian packages that building, testing and the lab need, and only those that are missing.
 #
-# usage: scripts/install-deps.sh [--servers | --xapi | --recovery | --packages | --package-tests] [--check]
+# usage: scripts/install-deps.sh [--servers | --xapi | --page | --recovery | --packages | --package-tests] [--check]
 #   --xapi    also the tools for the XAPI lab and the XCP-ng bundle
+#   --page    also Cockpit, Chromium, sos and tgt, for the tests of the page and the support bundle
 #   --servers also the iSCSI and NFS servers, libvirtd and QEMU, for the long tests
 #   --packages       also the tools that build the Debian and RPM packages and their repository
 #   --package-tests  also those that check the packages, and what the containers need
@@ -26,6 +27,9 @@ elif [ "${1:-}" = --recovery ]; then
     shift
 elif [ "${1:-}" = --xapi ]; then
     packages+=(busybox-static binutils rpm)
+    shift
+elif [ "${1:-}" = --page ]; then
+    packages+=(cockpit-ws cockpit-bridge cockpit-system sudo chromium chromium-driver python3-selenium sosreport tgt)
     shift
 elif [ "${1:-}" = --packages ]; then
     packages+=(build-essential chrpath debhelper dpkg-dev apt-utils gpg gpg-agent rpm)

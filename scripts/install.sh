@@ -74,6 +74,8 @@ install_files() {
         [ -f "$file" ] || continue
         install -D -m 644 "$file" "$root/lib/tmpfiles.d/$(basename "$file")"
     done
+    install -D -m 644 -t "$root/share/cockpit/holdfast" cockpit/holdfast/*
+    install -D -m 644 sos/holdfast.py "$root/share/holdfast/sos/holdfast.py"
     install -D -m 755 packaging/package-step "$root/libexec/holdfast/package-step"
     install -D -m 644 systemd/sysusers.d/holdfast.conf "$root/lib/sysusers.d/holdfast.conf"
     install -D -m 644 systemd/holdfast.catalog "$root/lib/systemd/catalog/holdfast.catalog"
@@ -84,8 +86,15 @@ install_files() {
     [ ! -f config/holdfast.toml ] || install -D -m 644 config/holdfast.toml "$sample"
 }
 
+# Prints where sos looks for our plugin. It fails if sos is not installed.
+sos_plugin() {
+    /usr/bin/python3 -IB -c 'import sos.report.plugins as p; print(p.__path__[0] + "/holdfast.py")' 2>/dev/null
+}
+
 # Runs the usual post-install steps of a package. A step is skipped if its tool is missing.
 tell_system() {
+    local plugin
+    if plugin=$(sos_plugin) && [ ! -e "$plugin" ]; then ln -sfn "$root/share/holdfast/sos/holdfast.py" "$plugin" || true; fi
     if command -v systemd-sysusers >/dev/null; then systemd-sysusers "$root/lib/sysusers.d/holdfast.conf" || true; fi
     if command -v journalctl >/dev/null; then journalctl --update-catalog 2>/dev/null || true; fi
     if [ -d /run/systemd/system ]; then systemctl daemon-reload || true; fi
@@ -105,6 +114,8 @@ remove_files() {
     rmdir "$root/lib/holdfast" 2>/dev/null || true
     for file in systemd/*.service; do rm -f "$units_folder/$(basename "$file")"; done
     for file in systemd/tmpfiles.d/*.conf; do rm -f "$root/lib/tmpfiles.d/$(basename "$file")"; done
+    rm -rf "$root/share/cockpit/holdfast" "$root/share/holdfast/sos"
+    rmdir "$root/share/holdfast" 2>/dev/null || true
     rm -f "$root/libexec/holdfast/package-step"
     rmdir "$root/libexec/holdfast" 2>/dev/null || true
     rm -f "$root/lib/sysusers.d/holdfast.conf" "$root/lib/systemd/catalog/holdfast.catalog"
@@ -126,6 +137,7 @@ case $verb in
             exit 1
         fi
         remove_files
+        if [ -z "$destdir" ] && plugin=$(sos_plugin) && [ ! -e "$plugin" ]; then rm -f "$plugin"; fi
         echo "uninstall: done. $sysconfdir/holdfast and /var/lib/holdfast are left as they are."
         ;;
     *) echo "install: unknown verb '$verb'" >&2; exit 2 ;;

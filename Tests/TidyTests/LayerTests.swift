@@ -23,7 +23,8 @@ struct LayerTests {
         for file in try SourceTree.files(in: "Sources")
         where file.imports.contains(where: { $0.module.hasPrefix("Manager") }) {
             #expect(
-                ["ManagerRuntime", "holdfast-manager", "Simulator", "FastRecovery"].contains(file.target),
+                ["ManagerRuntime", "holdfast-manager", "Simulator", "FastRecovery", "holdfast-large-pool"]
+                    .contains(file.target),
                 "\(file.path)"
             )
         }

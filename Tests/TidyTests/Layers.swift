@@ -10,13 +10,14 @@ enum Layers {
         "LinuxPlatform": 3, "MessageAuthentication": 3, "StatefileMedium": 3, "StatefileBlock": 3,
         "LibvirtClient": 3, "DomainXML": 3, "StatefileISCSI": 3, "StatefileNFS": 3, "StatefileTransports": 3,
         "Simulator": 3, "SimulatorScenarios": 3, "SimulatorProof": 3, "Explorer": 3, "RuntimeFakes": 3,
-        "LabPlatform": 3, "SmallXML": 3,
+        "LabPlatform": 3, "SmallXML": 3, "TerminalScreen": 3,
         "DaemonConfig": 4, "JournalLog": 4, "AdminSocket": 4, "HypervisorProcess": 4,
         "HypervisorContract": 4, "FlightReplay": 4,
         "HypervisorLibvirt": 4, "ManagerRuntime": 4, "LabWorld": 4, "Dom0": 4,
         "holdfastd": 5, "holdfast-manager": 5, "holdfast": 5, "holdfast-lab": 5, "holdfast-sim": 5,
         "holdfast-cluster-stack": 5, "holdfast-alloc-check": 5,
         "holdfast-silence-check": 5, "holdfast-lab-host": 5, "holdfast-lab-guest": 5,
+        "holdfast-large-pool": 5,
     ]
 
     /// Folders below `Sources` that hold C or module maps.

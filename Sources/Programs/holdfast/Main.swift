@@ -16,6 +16,7 @@ struct Holdfast: ParsableCommand {
         subcommands: [
             Status.self, Events.self, Why.self, Statefile.self, Plan.self, TimingCommand.self, Flight.self,
             VM.self, Host.self, Fence.self, Watchdog.self, Pool.self, XAPI.self,
+            Feed.self, SupportBundle.self,
         ]
     )
 

@@ -7,8 +7,23 @@ extension ReportBuilder {
     package func hosts(now: MonotonicInstant, wallSeconds: Int64) -> HostListReport {
         var report = HostListReport()
         report.hosts = liveset.hosts.indices.map { summary(of: $0, now, wallSeconds) }
+        if let record { addLoads(to: &report.hosts, record) }
         report.warnings = warnings()
         return report
+    }
+
+    private func addLoads(to hosts: inout [HostSummary], _ record: PoolRecord) {
+        let transaction = transaction(record)
+        for (row, host) in transaction.plannerHosts().enumerated() {
+            hosts[row].isInMaintenance = record.isInMaintenance(row)
+            hosts[row].objection = transaction.targetObjection(row)
+            hosts[row].freeMiB = max(0, host.freeMiB)
+        }
+        for vm in record.vms {
+            for row in Set(vm.startOrders.map(\.host)) where hosts.indices.contains(row) {
+                hosts[row].vmCount += 1
+            }
+        }
     }
 
     private func summary(of row: Int, _ now: MonotonicInstant, _ wallSeconds: Int64) -> HostSummary {
@@ -22,13 +37,6 @@ extension ReportBuilder {
         summary.facts = isSilent ? nil : report?.facts
         summary.state = state(of: row, summary.facts, isSilent: isSilent)
         summary.totalMiB = report?.totalMiB ?? 0
-        if let record {
-            let transaction = transaction(record)
-            summary.isInMaintenance = record.isInMaintenance(row)
-            summary.objection = transaction.targetObjection(row)
-            summary.freeMiB = max(0, transaction.plannerHosts()[row].freeMiB)
-            summary.vmCount = record.vms.filter { $0.startOrders.contains { $0.host == row } }.count
-        }
         if !isSilent, row != liveset.own, let lastSign, let beat = report?.beatWallSeconds {
             summary.clockAheadSeconds = beat - (wallSeconds - (now - lastSign).nanoseconds / 1_000_000_000)
         }

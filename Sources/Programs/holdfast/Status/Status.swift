@@ -13,6 +13,9 @@ struct Status: ParsableCommand {
             It is 3 when the daemon answers but one of these conditions \
             is not met.
 
+            On a terminal, --watch fills the screen and adds the VMs, the failures that the pool tolerates and \
+            the last incident. The arrow keys scroll, and q ends it.
+
             EXAMPLE: holdfast status --watch
             EXAMPLE: holdfast status --json | jq -r .master
             """
@@ -34,6 +37,9 @@ struct Status: ParsableCommand {
     }
 
     func run() throws {
+        if watch, !output.json, FullScreen.isPossible {
+            return try FullScreen(connection: connection, ink: output.ink, interval: interval).run()
+        }
         guard !watch else { return try lookAgainAndAgain() }
         let report = withManagers(try connection.ask(.daemon, StatusCommand()))
         try output.show(report) { StatusText(report: report, ink: $0).text }
@@ -48,20 +54,16 @@ struct Status: ParsableCommand {
         do throws(CommandFailure) {
             report.managerFaults = try connection.ask(.manager, ManagerStatusCommand()).faults
         } catch {
-            report.managerFaults = [
-                "the manager of this host does not answer, so no VM is started here; see"
-                    + " 'systemctl status holdfast-manager'"
-            ]
+            report.managerFaults = [PoolWatch.managerIsSilent]
         }
         return report
     }
 
-    /// Refreshes until interrupted.
+    /// Prints one report after another, for a pipe or a file.
     ///
     /// If the daemon does not answer, it shows the error and retries.
     private func lookAgainAndAgain() throws {
         let client = connection.client(of: .daemon)
-        let clear = isatty(STDOUT_FILENO) == 1 && !output.json ? "\u{1B}[H\u{1B}[2J" : ""
         while true {
             do throws(CommandFailure) {
                 let report = withManagers(try client.ask(.daemon, StatusCommand()))
@@ -69,10 +71,10 @@ struct Status: ParsableCommand {
                     output.json
                     ? try Output.json(BothSpellings(report), isOneLine: true)
                     : StatusText(report: report, ink: output.ink).text
-                print(clear + text)
+                print(text)
             } catch {
                 guard error.status != .forbidden, error.status != .badData else { throw error }
-                print(output.json ? "{\"error\":\"\(error.status)\"}" : clear + output.ink.bad(error.message))
+                print(output.json ? "{\"error\":\"\(error.status)\"}" : output.ink.bad(error.message))
             }
             fflush(nil)
             usleep(UInt32(interval * 1_000_000))

@@ -15,6 +15,8 @@ struct WhyHost {
         let events: [EventReport]
         let vms: HostWhyReport?
         let managerTrouble: String?
+        /// The text's sentences about the host, the most important first.
+        var sentences: [String] = []
     }
 
     /// Fetches the events and prints the explanation.
@@ -31,7 +33,7 @@ struct WhyHost {
             // The daemon's report is useful even without the manager's.
             trouble = error.message
         }
-        let explanation = Explanation(
+        var explanation = Explanation(
             host: host,
             joinObstacle: host.isOwn ? report.joinObstacle : nil,
             shortcomings: host.isOwn ? Protection(of: report).shortcomings : [],
@@ -39,6 +41,10 @@ struct WhyHost {
             vms: vms,
             managerTrouble: trouble
         )
+        let sentences = [standing] + certificate + present + history + [advice] + (vms?.sentences ?? [])
+        explanation.sentences = sentences.map { String($0.drop(while: \.isWhitespace)) }.filter {
+            !$0.isEmpty
+        }
         try output.show(explanation) { ink in
             labels.reduce(text(explanation, ink)) { $0.replacing($1.key, with: $1.value) } + advice
         }

@@ -31,6 +31,13 @@ extension ManagerRouter {
             }
             return report
         }
+        router.on(HostLossCommand.self) { command, _ throws(AdminFailure) in
+            let view = shared.view
+            guard let report = ReportBuilder(view).loss(of: try row(command.host, view)) else {
+                throw AdminFailure(.notReady, "the pool record was not read yet")
+            }
+            return report
+        }
         router.on(PoolSetCommand.self) { command, peer throws(AdminFailure) in
             try ask(.pool(command.wish), command.by, peer, shared)
         }

@@ -1,0 +1,136 @@
+import AdminProtocol
+import AdminSocket
+import FailoverPlanner
+import Glibc
+import HypervisorAPI
+import LinuxPlatform
+import ManagerCore
+import ManagerRuntime
+import PoolModel
+
+/// Serves the sockets of one host of a simulated pool with 64 hosts and 2,000 VMs, for benchmarks.
+///
+/// The manager's own code builds the pool record and answers from it. The daemon's answers are made up.
+@main
+enum LargePool {
+    private static let names = (1...64).map { "host\($0 < 10 ? "0" : "")\($0)" }
+    private static let vmCount = 2000
+    private static let epoch: UInt64 = 7
+
+    static func main() throws {
+        guard CommandLine.arguments.count == 3, ["daemon", "manager"].contains(CommandLine.arguments[1])
+        else {
+            print("usage: holdfast-large-pool daemon|manager SOCKET")
+            exit(64)
+        }
+        let router = CommandLine.arguments[1] == "daemon" ? daemon() : try manager()
+        try AdminServer(path: CommandLine.arguments[2], router: router).run()
+    }
+
+    private static func daemon() -> AdminRouter {
+        var report = StatusReport()
+        (report.host, report.master, report.members, report.liveset) = (names[0], names[0], names, names)
+        (report.phase, report.poolState, report.epoch, report.netOK) = (.member, .active, epoch, true)
+        (report.lease.ground, report.lease.leftMilliseconds, report.fencing.isArmed) = (.storage, 7700, true)
+        (report.statefile.path, report.statefile.isLive) = ("/dev/mapper/statefile", true)
+        report.fencing.timeoutMilliseconds = 4000
+        report.statefile.lastGoodRoundAgeMilliseconds = 300
+        (report.timing.heartbeatIntervalMilliseconds, report.timing.roundIntervalMilliseconds) = (1000, 1000)
+        (report.timing.graceMilliseconds, report.timing.certainlyDeadMilliseconds) = (8000, 21_018)
+        (report.timing.storageTimeoutMilliseconds, report.timing.choice) = (3000, "profile \"default\"")
+        report.hosts = names.enumerated().map { row, name in
+            var host = HostReport()
+            (host.name, host.index, host.isOwn, host.epoch) = (name, row, row == 0, epoch)
+            (host.standing, host.phase, host.slotVerdict, host.isInLiveset) = (.member, .member, .valid, true)
+            (host.isHeard, host.isStorageLive, host.netOK, host.hasGuests) = (true, true, true, true)
+            (host.heartbeatAgeMilliseconds, host.slotAgeMilliseconds) = (row * 15, 300)
+            // One link is broken, so that the picture has something to show.
+            host.hears = names.filter { $0 != name && (row != 20 || $0 != names[40]) }
+            return host
+        }
+        var router = AdminRouter()
+        router.on(StatusCommand.self) { [report] _, _ in report }
+        router.on(EventsCommand.self) { _, _ in EventsReport(events: [], oldestKept: 1, next: 1) }
+        return router
+    }
+
+    private static func manager() throws -> AdminRouter {
+        var liveset = LivesetSnapshot(hosts: names, own: 0, boot: "boot")
+        (liveset.ownNumber, liveset.isMember, liveset.phase) = (1, true, "member")
+        (liveset.poolState, liveset.epoch) = (.active, epoch)
+        liveset.members = Dictionary(uniqueKeysWithValues: names.indices.map { ($0, 1) })
+        (liveset.liveset, liveset.storageLive) = (Set(names.indices), Set(names.indices))
+        (liveset.master, liveset.masterNumber, liveset.isActingMaster) = (0, 1, true)
+        let (record, reports) = importVMs(liveset)
+        var core = ManagerState(host: 0, boot: "boot", content: .blank, budgetBytes: 16 << 20)
+        core.learn(liveset)
+        let areas = names.indices.map { row in
+            AreaContent.payload(
+                sequence: 1,
+                RecordPayload(report: reports[row], master: row == 0 ? record : nil)
+            )
+        }
+        // The reading is dated ahead, so that no manager counts as silent during a benchmark.
+        let later = BootClock().now() + .seconds(3600)
+        core.learn(AreaReading(number: core.beginReading(), areas: areas), now: later)
+        var view = ManagerView(host: names[0])
+        (view.core, view.liveset, view.hosts) = (core, liveset, names)
+        (view.turnedAt, view.readAt, view.writtenAt, view.daemonAnsweredAt) = (later, later, later, later)
+        let shared = ManagerSharedState(host: names[0], waker: try Waker())
+        shared.publish(view)
+        let pool = SavedPool(record, liveset: liveset, reports: byRow(reports))
+        if let outlook = PoolOutlook(pool, failuresToTolerate: 2) { shared.note(outlook) }
+        return ManagerRouter.make(shared)
+    }
+
+    private static func byRow(_ reports: [AgentReport]) -> [Int: AgentReport] {
+        Dictionary(uniqueKeysWithValues: reports.map { ($0.host, $0) })
+    }
+
+    /// Imports a backup whose VMs already run, as after a new format of the statefile.
+    private static func importVMs(_ liveset: LivesetSnapshot) -> (PoolRecord, [AgentReport]) {
+        var reports = names.indices.map { row in
+            var report = AgentReport(host: row, boot: "boot")
+            (report.number, report.epoch, report.totalMiB) = (1, epoch, 192 << 10)
+            report.seen = RecordVersion(epoch: epoch, sequence: 100)
+            return report
+        }
+        let vms = (0..<vmCount).map { number in
+            var vm = Registration(
+                name: "vm-\(1000 + number)",
+                memoryMiB: 2048 << (number % 3),
+                definition: "true"
+            )
+            (vm.priority, vm.order) = (number % 5 == 0 ? .bestEffort : .restart, number % 3)
+            reports[number % names.count].running.append(
+                RunningGuest(
+                    name: vm.name,
+                    orderID: nil,
+                    state: .running,
+                    memoryMiB: vm.memoryMiB,
+                    detail: "pid 1"
+                )
+            )
+            return vm
+        }
+        var settings = PoolSettingsChange()
+        settings.failuresToTolerate = 2
+        let backup = PoolBackup(settings: settings, vms: vms, hosts: nil)
+        reports[0].requests = [ManagerRequest(id: "import", by: "benchmark", kind: .restore(backup))]
+        var record = PoolRecord(version: RecordVersion(epoch: epoch, sequence: 1), master: 0, masterNumber: 1)
+        var decider = RestartDecider()
+        for _ in 0..<2 {
+            var input = DecisionInput(
+                liveset: liveset,
+                record: record,
+                reports: byRow(reports),
+                now: BootClock().now(),
+                wallSeconds: WallClock.secondsSince1970
+            )
+            input.budgetBytes = 16 << 20
+            record = decider.decide(input).record
+            reports[0].requests = []
+        }
+        return (record, reports)
+    }
+}

@@ -1,0 +1,49 @@
+// Runs `holdfast` through Cockpit's bridge. The page has no other connection.
+import { state } from "./state.js";
+
+function spawn(words) {
+    return cockpit.spawn(["holdfast", ...words], { superuser: "try", err: "message" });
+}
+
+/** Names follow `--`, so that a name is never taken for an option. */
+function line(command, options, names) {
+    return [...command.split(" "), "--json", ...options, "--", ...names];
+}
+
+export function reasonOf(error) {
+    if (error.problem === "not-found") return "The program holdfast is not installed on this host.";
+    return (error.message || String(error)).replace(/^(holdfast|Error): /, "").replace(/\nHelp: [^]*|\nUsage: [^]*/, "");
+}
+
+/** Asks a question. An exit status other than 0 is part of the answer if there is a report. */
+export function ask(command, names, options = []) {
+    return new Promise((resolve, reject) => {
+        spawn(line(command, options, names))
+            .then(resolve)
+            .catch((error, output) => output ? resolve(output) : reject(error));
+    }).then(JSON.parse);
+}
+
+/** Makes a request in the user's name, and resolves to the master's answer. */
+export async function request(command, names, options = []) {
+    const by = state.user ? [`--by=${state.user}`] : [];
+    return JSON.parse(await spawn(line(command, [...options, ...by], names))).message;
+}
+
+/** Follows a feed, and returns the function that ends it. */
+export function follow(kind, take, ended) {
+    let rest = "";
+    let isWanted = true;
+    const process = spawn(["feed", kind]);
+    process.stream(data => {
+        const lines = (rest + data).split("\n");
+        rest = lines.pop();
+        if (isWanted) lines.forEach(text => take(JSON.parse(text)));
+    });
+    const end = error => isWanted && ended(error);
+    process.then(() => end({ message: `holdfast feed ${kind} has ended` }), end);
+    return () => {
+        isWanted = false;
+        process.close("cancelled");
+    };
+}

@@ -1,0 +1,47 @@
+// The events of this host and its pool, and the last incident.
+import { h } from "./dom.js";
+import { card, icon, input, message, select, unseen } from "./parts.js";
+import { changed, state } from "./state.js";
+import { count, moment, sentence, span } from "./words.js";
+
+const LEVELS = ["debug", "info", "notice", "warning", "error", "critical"];
+const TONES = { debug: "off", info: "off", notice: "info", warning: "warning", error: "bad", critical: "bad" };
+
+export function eventList(events, when = event => moment(event.wallMilliseconds)) {
+    return h("ol", { class: "events" }, events.map(event =>
+        h("li", { key: event.messageID && `${event.atNanoseconds} ${event.messageID} ${event.sequence}` },
+            h("time", null, when(event)), icon(TONES[event.level] ?? "bad"),
+            h("span", null, unseen(`${event.level}: `), message(sentence(event.sentence))))));
+}
+
+export function incidentCard() {
+    const { incident } = state;
+    const link = h("a", { href: "#/events" }, "All events");
+    if (!incident) {
+        const recent = state.events.filter(event => event.level === "notice").slice(-4).reverse();
+        return card("incident", "Recent events", link,
+            h("p", { class: "faint" }, "No incident since this host's daemon started."), eventList(recent));
+    }
+    return card("incident", "Last incident", link,
+        h("p", { class: "faint" }, `It began at ${moment(incident.wallMilliseconds)}.`),
+        h("div", { class: "scroller steps", role: "group", "aria-label": "Steps of the incident", tabindex: 0 },
+            eventList(incident.steps, step => `+${span(step.wallMilliseconds - incident.wallMilliseconds)}`)));
+}
+
+export function eventsCard() {
+    const { text, level } = state.eventFilter;
+    const filter = change => {
+        Object.assign(state.eventFilter, change);
+        changed();
+    };
+    const events = state.events.filter(event =>
+        LEVELS.indexOf(event.level) >= LEVELS.indexOf(level) && event.sentence.toLowerCase().includes(text.trim().toLowerCase()));
+    const choices = [["debug", "Everything"], ["notice", "Notices and worse"], ["warning", "Warnings and worse"], ["error", "Errors"]];
+    return card("events", "Events", null,
+        h("div", { class: "tools" },
+            input("event-search", "Text", text, text => filter({ text }), { type: "search" }),
+            select("event-level", "Show", level, choices, level => filter({ level })),
+            h("div", { class: "pages" }, count(events.length, "event"))),
+        eventList(events.reverse()),
+        h("p", { class: "faint legend" }, message("The newest event is first. 'journalctl -u holdfastd -u holdfast-manager' shows older ones.")));
+}

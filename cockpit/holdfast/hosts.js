@@ -1,0 +1,53 @@
+// The table of hosts.
+import { h } from "./dom.js";
+import { beginMaintenance, endMaintenance, explainHost, whatIf } from "./host-dialogs.js";
+import { adminButton, badge, bar, button, card, table } from "./parts.js";
+import { hears } from "./verdicts.js";
+import { count, list, memory, span } from "./words.js";
+
+function hearing(host, hosts) {
+    if (host.isAway || host.isSilent) return h("span", { class: "faint" }, host.isAway ? "–" : "unknown");
+    const missing = hosts.filter(other => other !== host && hears(host, other) === false).map(other => other.name);
+    return missing.length ? h("span", { class: "trouble" }, `not ${list(missing, 3)}`) : "all";
+}
+
+function remark(host, { timing, statefile }) {
+    if (host.word === "Entering maintenance") return `${count(host.summary.vmCount, "VM")} left`;
+    if (!host.isInLiveset || !host.isSilent || host.isStorageLive || !statefile.isLive) return "";
+    const left = timing.certainlyDeadMilliseconds - Math.min(host.slotAge ?? 0, host.heartbeatAgeMilliseconds ?? Infinity);
+    return left > 0 ? `certainly dead in about ${Math.ceil(left / 1000)} s` : "not yet certified dead";
+}
+
+function used({ totalMiB, freeMiB }) {
+    return [bar(1 - freeMiB / (totalMiB || 1)), `${memory(freeMiB)} free`];
+}
+
+function actions({ name, summary, standing }) {
+    return [
+        button("Why", name, () => explainHost(name)),
+        summary && button("What if", `${name} dies`, () => whatIf(name), { disabled: standing !== "member" }),
+        summary && (summary.isInMaintenance
+            ? adminButton("End maintenance", name, () => endMaintenance(name))
+            : adminButton("Maintenance", name, () => beginMaintenance(name))),
+    ];
+}
+
+export function hostsCard(hosts, report) {
+    const age = (host, milliseconds, isWell) =>
+        h("span", { class: host.isAway ? "faint" : isWell ? null : "trouble" }, span(milliseconds));
+    const titles = ["Host", "State", "Hears", "#Heartbeat", "#Statefile", "#Lease", "#VMs", "Memory", "Actions"];
+    return card("hosts", "Hosts", null, table("Hosts", titles, hosts.map(host => ({
+        key: host.name,
+        cells: [
+            [host.name, host.isMaster && [" ", h("span", { class: "tag" }, "master")]],
+            [badge(host.tone, host.word), h("div", { class: "faint" }, remark(host, report))],
+            hearing(host, hosts),
+            host.isOwn ? h("span", { class: "faint" }, "this host") : age(host, host.heartbeatAgeMilliseconds, !host.isLate),
+            age(host, host.slotAge, host.isStorageLive),
+            host.lease.text,
+            host.summary?.vmCount ?? "–",
+            host.summary && host.standing === "member" ? h("span", { class: "whole" }, used(host.summary)) : "–",
+            actions(host),
+        ],
+    }))));
+}

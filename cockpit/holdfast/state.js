@@ -1,0 +1,31 @@
+// All that the page knows. The keys of `holdfast feed` are stored under their own names.
+export const state = {
+    status: null, manager: null, vms: null, promise: null, hosts: null, events: [], incident: null,
+    /** Why the feeds ended, as the error of `cockpit.spawn`. */
+    failure: null,
+    /** When the last status arrived, by `performance.now()`. */
+    statusAt: 0,
+    mayChange: false,
+    user: "",
+    /** The outcome of the last action. */
+    notice: "",
+    vmFilter: { text: "", show: "all", page: 0 },
+    eventFilter: { text: "", level: "notice" },
+};
+
+let draw = () => {};
+let isDue = false;
+
+export function drawWith(drawing) {
+    draw = drawing;
+}
+
+/** Asks for a redraw. All requests before the next frame share one. */
+export function changed() {
+    if (isDue) return;
+    isDue = true;
+    requestAnimationFrame(() => {
+        isDue = false;
+        draw();
+    });
+}

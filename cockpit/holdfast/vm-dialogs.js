@@ -1,0 +1,81 @@
+// What an operator can ask about a VM, or do to it.
+import { ask, request } from "./commands.js";
+import { open } from "./dialog.js";
+import { h } from "./dom.js";
+import { eventList } from "./events.js";
+import { openAnswer } from "./host-dialogs.js";
+import { checkbox, input, message, select, table } from "./parts.js";
+import { changed, state } from "./state.js";
+import { PRIORITIES, memory, sentence } from "./words.js";
+
+const MEANINGS = {
+    "restart": "It restarts before all others, and the pool keeps room for it.",
+    "best-effort": "It restarts if the protected VMs leave room.",
+    "": "It stays off when its host fails.",
+};
+
+export function explainVM(name) {
+    openAnswer(`Why: ${name}`, ask("why", [name], ["--vm"]), ({ sentences, hosts, ledger }) => [
+        h("p", null, h("strong", null, message(sentences[0]))),
+        h("ul", null, sentences.slice(1).map(text => h("li", null, message(sentence(text))))),
+        table("Hosts", ["Host", "For this VM"], Object.entries(hosts).map(([host, text]) => ({ key: host, cells: [host, text] }))),
+        ledger.length > 0 && [h("h3", null, "Ledger"), eventList(ledger.slice(-10).reverse().map(entry => ({
+            wallMilliseconds: entry.wallSeconds * 1000, level: "notice", sentence: entry.text,
+        })))],
+    ]);
+}
+
+export function editVM(vm) {
+    const former = { "ha-restart-priority": vm.haRestartPriority, "order": String(vm.order), "start-delay": String(vm.startDelaySeconds) };
+    const values = { ...former };
+    const set = key => value => { values[key] = value; changed(); };
+    // Only changed settings are sent, so that another operator's change is not undone.
+    const changes = () => Object.keys(values).filter(key => values[key] !== former[key])
+        .map(key => `${key}=${values[key]}${key === "start-delay" ? "s" : ""}`);
+    open(dialog => ({
+        title: `Edit ${vm.name}`,
+        body: [
+            h("fieldset", null, h("legend", null, "Protection"), Object.entries(PRIORITIES).map(([value, label]) =>
+                h("label", { class: "choice" },
+                    h("input", {
+                        type: "radio", name: "priority", checked: values["ha-restart-priority"] === value,
+                        onchange: () => set("ha-restart-priority")(value),
+                    }),
+                    h("span", null, label, h("span", { class: "faint" }, MEANINGS[value]))))),
+            input("order", "Order", values.order, set("order"), { type: "number", min: -1, required: true },
+                "VMs restart in groups. 0 is the first group, and -1 the last."),
+            input("start-delay", "Start delay in seconds", values["start-delay"], set("start-delay"),
+                { type: "number", min: 0, required: true }, "The next group waits this long after this VM runs."),
+        ],
+        action: {
+            label: "Save", isDisabled: changes().length === 0,
+            run: () => dialog.conclude(request("vm set", [vm.name, ...changes()])),
+        },
+    }));
+}
+
+function placeVM(vm, label, command, options) {
+    let host = "";
+    const choices = (state.hosts?.hosts ?? []).filter(one => one.name !== vm.host)
+        .map(one => [one.name, `${one.name} (${one.objection ?? `${memory(one.freeMiB)} free`})`]);
+    open(dialog => ({
+        title: `${label} ${vm.name}`,
+        body: select("target", "Host", host, [["", "Let the pool choose"], ...choices], choice => { host = choice; changed(); }),
+        action: { label, run: () => dialog.conclude(request(command, [vm.name], host ? [...options, `--host=${host}`] : options)) },
+    }));
+}
+
+export const startVM = vm => placeVM(vm, "Start", "vm start", ["--no-wait"]);
+export const migrateVM = vm => placeVM(vm, "Migrate", "vm migrate", []);
+
+export function stopVM(vm) {
+    let isForced = false;
+    open(dialog => ({
+        title: `Stop ${vm.name}`,
+        body: [
+            h("p", null, `The guest is asked to shut down, and is killed after ${state.vms.stopGraceSeconds} s. It stays off until you start it.`),
+            checkbox("Kill it at once; unsaved data is lost", isForced, checked => { isForced = checked; changed(); }),
+        ],
+        action: { label: "Stop", isDangerous: true, run: () => dialog.conclude(request("vm stop", [vm.name], isForced ? ["--force"] : [])) },
+    }));
+}

@@ -1,0 +1,60 @@
+// The table of VMs, one page at a time.
+import { h } from "./dom.js";
+import { adminButton, badge, button, card, input, message, select, table } from "./parts.js";
+import { changed, state } from "./state.js";
+import { judgeVM } from "./verdicts.js";
+import { editVM, explainVM, migrateVM, startVM, stopVM } from "./vm-dialogs.js";
+import { PRIORITIES, count, memory } from "./words.js";
+
+const PAGE_SIZE = 50;
+const byName = new Intl.Collator("en", { numeric: true }).compare;
+const sorted = new WeakMap();
+
+function filter(change) {
+    Object.assign(state.vmFilter, { page: 0 }, change);
+    changed();
+}
+
+function row({ vm, verdict }) {
+    return {
+        key: vm.name,
+        cells: [
+            vm.name, badge(verdict.tone, verdict.word), vm.host ?? "–",
+            h("span", { class: vm.haRestartPriority ? "whole" : "whole faint" }, PRIORITIES[vm.haRestartPriority]),
+            vm.order === -1 ? "last" : vm.order, memory(vm.memoryMiB), h("div", { class: "note" }, message(verdict.note)),
+            [
+                button("Why", vm.name, () => explainVM(vm.name)),
+                adminButton("Edit", vm.name, () => editVM(vm)),
+                vm.state === "running" ? adminButton("Migrate", vm.name, () => migrateVM(vm)) : button("Migrate", vm.name, null, { disabled: true }),
+                vm.isWantedOn ? adminButton("Stop", vm.name, () => stopVM(vm)) : adminButton("Start", vm.name, () => startVM(vm)),
+            ],
+        ],
+    };
+}
+
+export function vmsCard(unsure) {
+    if (!state.vms) return card("vms", "VMs", null, h("p", { class: "faint" }, "The manager has not listed the VMs yet."));
+    const all = state.vms.vms;
+    if (!all.length) return card("vms", "VMs", null, h("p", null, message("No VM is registered. 'holdfast vm register' adds one.")));
+    if (!sorted.has(all)) sorted.set(all, [...all].sort((one, two) => byName(one.name, two.name)));
+    const { text, show } = state.vmFilter;
+    const wanted = text.trim().toLowerCase();
+    const found = sorted.get(all).map(vm => ({ vm, verdict: judgeVM(vm, state.promise, unsure) })).filter(({ vm, verdict }) =>
+        (show === "all" || (show === "odd" ? verdict.isOdd : show === vm.haRestartPriority)) &&
+        `${vm.name} ${vm.host ?? ""}`.toLowerCase().includes(wanted));
+    const lastPage = Math.max(0, Math.ceil(found.length / PAGE_SIZE) - 1);
+    const page = Math.min(state.vmFilter.page, lastPage);
+    const rows = found.slice(page * PAGE_SIZE, (page + 1) * PAGE_SIZE);
+    const turn = (label, to) => button(label, "page of VMs", () => filter({ page: Math.min(lastPage, Math.max(0, to)) }),
+        { "aria-disabled": String(to < 0 || to > lastPage) });
+    const range = lastPage ? `${page * PAGE_SIZE + 1}–${page * PAGE_SIZE + rows.length} of ` : "";
+    return card("vms", "VMs", null,
+        h("div", { class: "tools" },
+            input("vm-search", "Name or host", text, text => filter({ text }), { type: "search" }),
+            select("vm-show", "Show", show, [["all", "All"], ["odd", "Down or at risk"], ...Object.entries(PRIORITIES)], show => filter({ show })),
+            h("div", { class: "pages" }, h("span", { role: "status" }, range + count(found.length, "VM")),
+                lastPage > 0 && [turn("Previous", page - 1), turn("Next", page + 1)])),
+        rows.length
+            ? table("VMs", ["VM", "State", "Host", "Protection", "#Order", "#Memory", "Note", "Actions"], rows.map(row))
+            : h("p", { class: "faint" }, "No VM matches."));
+}
