@@ -60,10 +60,12 @@ package struct WatchdogHolder: Hashable, Sendable, CustomStringConvertible {
     private static func holds(_ process: Int32, _ devices: [FileStatus]) -> Bool {
         let folder = "/proc/\(process)/fd"
         for name in (try? Folder.names(in: folder)) ?? [] {
-            guard let target = Folder.target(ofLink: folder + "/" + name), target.hasPrefix("/dev/") else {
-                continue
-            }
-            guard let status = try? FileStatus.of(target), status.kind == .character else { continue }
+            let link = folder + "/" + name
+            // The link lacks "/dev" if the device was opened in a mount namespace that is gone.
+            guard let target = Folder.target(ofLink: link),
+                target.hasPrefix("/dev/") || target.hasPrefix("/watchdog")
+            else { continue }
+            guard let status = try? FileStatus.of(link), status.kind == .character else { continue }
             if devices.contains(where: { $0.device == status.device }) { return true }
         }
         return false

@@ -1,4 +1,5 @@
 import FoundationEssentials
+import LinuxPlatform
 
 /// The descriptors that systemd passed at startup, as in sd_listen_fds(3).
 enum InheritedDescriptors {
@@ -32,6 +33,12 @@ enum OpenDescriptors {
                 continue
             }
             if target == path { return Int32(name) }
+            // An inherited descriptor was opened in the former daemon's mount namespace, which is gone. Its
+            // link lacks the mount point: "/watchdog". Other files are not touched, because they may hang.
+            guard target == "/" || path.hasSuffix(target), let wanted = try? FileStatus.of(path) else {
+                continue
+            }
+            if (try? FileStatus.of("/proc/self/fd/\(name)")) == wanted { return Int32(name) }
         }
         return nil
     }
