@@ -174,7 +174,7 @@ let package = Package(
                 "AdminProtocol", "AdminSocket", "DaemonConfig", "FailoverPlanner", "FastRecovery",
                 "HypervisorAPI",
                 "HypervisorLibvirt", "HypervisorProcess", "JournalLog", "LinuxPlatform", "ManagerCore",
-                "ManagerRuntime", "PoolModel", "StatefileMedium", argumentParser, logging,
+                "ManagerRuntime", "PoolModel", "StatefileBlock", "StatefileMedium", argumentParser, logging,
             ]
         ),
         program(

@@ -184,6 +184,24 @@ power_returns() {
     vm_is_untouched
 }
 
+# finds CODE WORDS: the audit exits with 3, and has such a finding.
+finds() {
+    attempt lab1 holdfast pool check || [ $? -eq 3 ] || return 1
+    said lab1 " $1\$" && said lab1 "$2"
+}
+
+audit() {
+    local status=0
+    finds one-cable "lab1, lab2, lab3: all heartbeats and the statefile use port eth0" && said lab1 " one-portal" || return 1
+    holds "the MTU is fine" eval '! grep -q "mtu\|no-answer" "$work/lab1/said"' || return 1
+    # A switch port that drops large packets, which no host can see in its own settings.
+    ip netns exec "${netns}0" nft -f - <<<'table bridge narrow {
+        chain forward { type filter hook forward priority 0; oifname lab3 ip length > 1400 drop; }; }'
+    finds small-mtu "lab1, lab2: packets of 1480 bytes do not reach lab3" || status=1
+    ip netns exec "${netns}0" nft delete table bridge narrow
+    return "$status"
+}
+
 upgrade_each() {
     local host epoch
     epoch=$(field lab1 epoch)
@@ -212,7 +230,10 @@ upgrade_waits() {
 removal_is_refused() {
     local host since=$SECONDS
     host=$(vm_host)
+    # A failed autoremove makes apt forget which packages it had installed by itself.
+    cp "$work/$host/root/var/lib/apt/extended_states" "$work/marks"
     ! attempt "$host" apt-get autoremove -y --purge holdfast && said "$host" "VMs run on $host" || return 1
+    cp "$work/marks" "$work/$host/root/var/lib/apt/extended_states"
     holds "the refusal takes less than 10 s" test $((SECONDS - since)) -lt 10 || return 1
     is_installed "$host" && run "$host" apt-get check && holds "the pool is whole" within 30 pool_is_whole && vm_is_untouched
 }
@@ -258,6 +279,7 @@ must "a VM is protected" protect_vm
 must "it survives a power loss" power_loss
 check "few commands, under 5 minutes" is_within_limits
 must "the host comes back" power_returns
+check "pool check finds the weak spots" audit
 check "upgrade, host after host" upgrade_each
 check "an upgrade waits until it is safe" upgrade_waits
 check "removal with a VM is refused" removal_is_refused

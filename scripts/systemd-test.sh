@@ -237,8 +237,11 @@ hung_manager() {
     # An idle manager must outlive its WatchdogSec.
     sleep 35
     inside lab1 kill -STOP "$former" || return 1
-    within 45 inside lab1 test ! -e "/proc/$former" && within 20 runs_on lab1 1
+    within 45 inside lab1 test ! -e "/proc/$former" && within 20 runs_on lab1 1 || return 1
+    # The next step needs the new manager.
+    within 30 all_take_vms
 }
+all_take_vms() { inside lab2 holdfast host list --json >"$work/hosts.json" && ! grep -q objection "$work/hosts.json"; }
 
 was_reset() { [ -e "$work/lab2/end" ] || grep -q "event reset" "$work/lab2/log/hardware.log"; }
 # feeder: the process that feeds lab2's watchdog while no daemon runs.

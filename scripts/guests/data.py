@@ -111,7 +111,7 @@ def firmware(lab):
     guest.wait_until_running()
     identity = endorsement(tpm())
     within(40, "the binding is alerted", lambda: lab.alerted("machine-at-risk", "UEFI variables or TPM"))
-    lab.refuses("efi: lab1 does not have the current", "pool", "check")
+    lab.refuses("efi: lab1 does not have the current", "pool", "check", "--vms")
     guest.stop()
     guest.ask("start")
     expect(guest.host == "lab3", "it starts where its state is")
@@ -123,7 +123,7 @@ def firmware(lab):
     guest.wait_until_running()
     (lab.shared / "state").mkdir()
     lab.holdfast("pool", "set", f"guest-state-directory={lab.shared}/state")
-    within(40, "every host has the state", lambda: lab.holdfast("pool", "check"))
+    within(40, "every host has the state", lambda: lab.holdfast("pool", "check", "--vms"))
     # Stands for a boot entry: a mark in the unused end of the variable store.
     with variables().open("r+b") as file:
         file.seek(0x3FF00)
@@ -148,13 +148,13 @@ def shared_tpm(lab):
     state = lab.shared / f"swtpm/{guest.uuid}/tpm2/tpm2-00.permall"
     identity = endorsement(state.read_bytes())
     guest.counts_on()
-    within(40, "every host has the state", lambda: lab.holdfast("pool", "check"))
+    within(40, "every host has the state", lambda: lab.holdfast("pool", "check", "--vms"))
     guest.fail_over()
     check()
     guest.stop()
     guest.ask("start", "--host", "lab2")
     check()
-    within(40, "every host has the state", lambda: lab.holdfast("pool", "check"))
+    within(40, "every host has the state", lambda: lab.holdfast("pool", "check", "--vms"))
     guest.ask("migrate", "--host", "lab1")
     refusal = "swtpm does not support migration with shared storage"
     within(40, "it migrates, or says why not", lambda: refusal in guest.ask("ledger") or "runs on lab1" in guest.entry["note"])

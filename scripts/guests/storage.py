@@ -73,7 +73,7 @@ def several_monitors(lab):
     guest.register(check=False)
 
     def cut_off():
-        text = lab.holdfast("pool", "check", check=False).stdout
+        text = lab.holdfast("pool", "check", "--vms", check=False).stdout
         return [host for host in HOSTS if any(host in line and "tcp:127" in line for line in text.splitlines())]
     within(30, "only lab3 lacks the disk", lambda: cut_off() == ["lab3"])
 

@@ -1,5 +1,6 @@
 """Cases in which a protected VM could stay down."""
 
+import json
 import os
 import re
 import shutil
@@ -276,5 +277,29 @@ def iscsi_disk(lab):
     print(f"  it wrote again {guest.counts_on():.1f} s after the power loss")
 
 
-CASES = [hung_manager, failed_starts, dead_hosts_lock, paused_guests, lost_disks, definitions, large_requests, new_format,
-         reboot, slow_migration, readiness, guest_agent, iscsi_disk]
+def audit(lab):
+    """The audit names autostart, a disk that one host lacks, and exactly the pairs that cannot migrate."""
+    def found(*codes):
+        findings = json.loads(lab.holdfast("pool", "check", "--json", check=False).stdout)["findings"]
+        return [(each["code"], *each["hosts"], each["text"]) for each in findings if each["code"] in codes]
+
+    codes = ("autostart", "autostart-twice", "no-migration", "no-answer", "libvirt-down", "vm-obstacle")
+    expect(found(*codes) == [], "a sound pool has none of these findings")
+    for name, hosts in (("alone", ["lab1"]), ("both", ["lab2", "lab3"])):
+        guest = Guest(lab, name)
+        for host in hosts:
+            lab.virsh(host, "define", "/dev/stdin", input=guest.xml)
+            lab.virsh(host, "autostart", name)
+    port = re.search(r":(\d+)/", lab.migration_uri("lab3"))[1]
+    run(*lab.on_network("lab3"), "nft", "add table ip audit; add chain ip audit in { type filter hook input priority 0; };"
+        f"add rule ip audit in ip saddr {lab.address('lab1')} tcp dport {port} drop")
+    lab.inside("lab2", "mount", "-t", "tmpfs", "none", lab.shared)
+    Guest(lab, "web").start("lab1")
+    within(40, "lab2 lacks the disk", lambda: any("lab2" in text for _, text in found("vm-obstacle")))
+    seen = found(*codes[:-1])
+    expect([each[:-1] for each in seen] == [("autostart-twice", "lab2", "lab3"), ("autostart", "lab1"), ("no-migration", "lab1")]
+           and "to lab3" in seen[-1][-1], f"the findings are the expected ones: {seen}")
+
+
+CASES = [audit, hung_manager, failed_starts, dead_hosts_lock, paused_guests, lost_disks, definitions, large_requests,
+         new_format, reboot, slow_migration, readiness, guest_agent, iscsi_disk]

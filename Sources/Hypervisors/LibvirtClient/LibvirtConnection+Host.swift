@@ -22,6 +22,16 @@ extension LibvirtConnection {
         return names
     }
 
+    /// What `virsh capabilities` shows: XML.
+    ///
+    /// The corresponding C function is `virConnectGetCapabilities`.
+    package func capabilities() throws(LibvirtError) -> String {
+        guard let text = unsafe LibvirtConnection.take(virConnectGetCapabilities(connection)) else {
+            throw LibvirtError.last("ask for capabilities")
+        }
+        return text
+    }
+
     /// What `virsh domcapabilities` shows: XML.
     ///
     /// The corresponding C function is `virConnectGetDomainCapabilities`.

@@ -16,10 +16,10 @@ import HypervisorAPI
     private static let keepaliveInterval: Int32 = 3
     private static let keepaliveCount: UInt32 = 4
 
-    /// Connects; `changed` is called on a thread of libvirt's for each change of a domain's life.
+    /// Connects, for a few questions.
     ///
     /// The corresponding C function is `virConnectOpen`.
-    package init(uri: String, changed: @escaping @Sendable (DomainEvent) -> Void) throws(LibvirtError) {
+    package init(uri: String) throws(LibvirtError) {
         try LibvirtEvents.begin()
         guard let connection = unsafe virConnectOpen(uri) else {
             throw LibvirtError.last("connect to \(uri)")
@@ -31,6 +31,14 @@ import HypervisorAPI
             LibvirtConnection.keepaliveInterval,
             LibvirtConnection.keepaliveCount
         )
+    }
+
+    /// Connects; `changed` is called on a thread of libvirt's for each change of a domain's life.
+    package convenience init(
+        uri: String,
+        changed: @escaping @Sendable (DomainEvent) -> Void
+    ) throws(LibvirtError) {
+        try self.init(uri: uri)
         let listener = unsafe Unmanaged.passRetained(DomainListener(changed))
         let number = unsafe hf_libvirt_watch(
             connection,

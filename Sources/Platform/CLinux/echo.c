@@ -53,24 +53,54 @@ static uint16_t checksum(const uint8_t *bytes, size_t count) {
     return (uint16_t)~sum;
 }
 
-int hf_echo_send(int fd, const struct hf_address *to, uint16_t identifier, uint16_t sequence) {
-    /* type, code, checksum, identifier, sequence, 8 bytes of data; the same layout in both families */
-    uint8_t packet[16] = {to->family == 4 ? ICMP_ECHO : ICMP6_ECHO_REQUEST};
+static int send_echo(int fd, const struct hf_address *to, uint16_t identifier, uint16_t sequence,
+                     size_t size) {
+    /* type, code, checksum, identifier, sequence, then data; the same layout in both families */
+    uint8_t packet[1500] = {to->family == 4 ? ICMP_ECHO : ICMP6_ECHO_REQUEST};
     packet[4] = (uint8_t)(identifier >> 8), packet[5] = (uint8_t)identifier;
     packet[6] = (uint8_t)(sequence >> 8), packet[7] = (uint8_t)sequence;
     memcpy(packet + 8, "holdfast", 8);
     if (to->family == 4) { /* the kernel fills in the checksum of ICMPv6 */
-        uint16_t sum = checksum(packet, sizeof packet);
+        uint16_t sum = checksum(packet, size);
         packet[2] = (uint8_t)(sum >> 8), packet[3] = (uint8_t)sum;
     }
     struct sockaddr_storage storage;
     socklen_t length = socket_address(to, &storage);
     ssize_t result;
     do {
-        result = sendto(fd, packet, sizeof packet, MSG_DONTWAIT | MSG_NOSIGNAL,
-                        (struct sockaddr *)&storage, length);
+        result = sendto(fd, packet, size, MSG_DONTWAIT | MSG_NOSIGNAL, (struct sockaddr *)&storage, length);
     } while (result < 0 && errno == EINTR);
     return result < 0 ? -errno : 0;
+}
+
+int hf_echo_send(int fd, const struct hf_address *to, uint16_t identifier, uint16_t sequence) {
+    return send_echo(fd, to, identifier, sequence, 16);
+}
+
+int hf_echo_send_whole(int fd, const struct hf_address *to, uint16_t identifier, uint16_t sequence,
+                       size_t size) {
+    if (size < 16 || size > 1500) return -EINVAL;
+    int mode = IP_PMTUDISC_DO; /* IPV6_PMTUDISC_DO has the same value */
+    bool four = to->family == 4;
+    if (setsockopt(fd, four ? IPPROTO_IP : IPPROTO_IPV6, four ? IP_MTU_DISCOVER : IPV6_MTU_DISCOVER, &mode,
+                   sizeof mode) < 0)
+        return -errno;
+    return send_echo(fd, to, identifier, sequence, size);
+}
+
+int hf_route_source(const struct hf_address *to, struct hf_address *source) {
+    int fd = socket(to->family == 4 ? AF_INET : AF_INET6, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    if (fd < 0) return -errno;
+    struct sockaddr_storage storage;
+    socklen_t length = to_socket_address(to, &storage), room = sizeof storage;
+    int result = 0;
+    if (connect(fd, (struct sockaddr *)&storage, length) < 0 ||
+        getsockname(fd, (struct sockaddr *)&storage, &room) < 0)
+        result = -errno;
+    else
+        from_socket_address(&storage, source);
+    close(fd);
+    return result;
 }
 
 static bool is_from(const struct sockaddr_storage *storage, const struct hf_address *wanted) {

@@ -187,7 +187,7 @@ final class ManagerService {
             let address = LibvirtAddress(
                 uri: manager.libvirtURI,
                 runDirectory: manager.libvirtRunDirectory,
-                migrationURI: manager.migrationURI ?? "qemu+tls://\(settings.host.name)/system"
+                migrationURI: settings.migrationURI
             )
             return try LibvirtDriver(address, common) { waker.wake() }
         }
@@ -256,6 +256,7 @@ final class ManagerService {
         router.on(EventsCommand.self) { command, _ throws(AdminFailure) in
             monitor.history.report(since: command.since, limit: command.limit)
         }
+        router.on(PoolAuditCommand.self) { _, _ in monitor.auditor.request(now: BootClock().now()) }
         router.on(RearmCommand.self) { command, peer throws(AdminFailure) in
             guard let seconds = command.afterSeconds else {
                 rearming.clear()

@@ -22,6 +22,8 @@ final class PoolMonitor: Sendable {
     let agents: FenceAgentRunner
     /// What `events` shows.
     let history = EventHistory()
+    /// Does this host's part of `pool check`.
+    let auditor: HostAuditor
 
     /// How often it looks.
     private static let interval = TimeSpan.seconds(1)
@@ -38,6 +40,7 @@ final class PoolMonitor: Sendable {
         agents = try FenceAgentRunner(settings: settings, shared: shared, log: log.logger)
         (self.settings, self.shared, self.log, self.hooks) = (settings, shared, log, hooks)
         (host, self.rearming) = (settings.host.name, rearming)
+        auditor = HostAuditor(settings)
     }
 
     /// Starts its threads, which live as long as the process.
@@ -45,6 +48,7 @@ final class PoolMonitor: Sendable {
     /// The planner has its own thread, because it can be slow on a large pool just when a host is lost.
     func start() throws(SystemError) {
         let (planner, monitor) = (try shared.makeActivityWaker(), try shared.makeActivityWaker())
+        auditor.wakes(monitor)
         _ = try PlatformThread.start(name: "hf-planner", stackByteCount: 8 << 20) {
             while true {
                 let isIdle = self.shared.view.isIdle
@@ -72,8 +76,9 @@ final class PoolMonitor: Sendable {
         while true {
             var facts = survey.look(daemon, now: clock.now())
             facts.agentTrust = agents.trust
-            shared.note(facts)
             let view = shared.view
+            facts.audit = auditor.note(view, survey.status, now: clock.now())
+            shared.note(facts)
             let found = alerts.look(view, shared.outlook, survey.status, now: clock.now()).map(makeEvent)
             for event in found { history.append(event) }
             owed.add(found, now: clock.now())

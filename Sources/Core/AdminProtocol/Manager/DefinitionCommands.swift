@@ -23,8 +23,23 @@ package struct PoolCheckReport: Codable, Sendable, Equatable {
     package struct Finding: Codable, Sendable, Equatable {
         package var vm: String
         package var text: String
+        /// Nil from a manager of an earlier version.
+        package var kind: Kind?
 
-        package init(vm: String, text: String) { (self.vm, self.text) = (vm, text) }
+        package enum Kind: String, Codable, Sendable {
+            /// One host could not start the VM.
+            case obstacle
+            /// The VM is not started without the operator.
+            case doubt
+            /// The VM cannot migrate.
+            case migration
+            /// An NFS mount below its disks is slow or unsafe in a failover.
+            case nfs
+        }
+
+        package init(vm: String, text: String, kind: Kind) {
+            (self.vm, self.text, self.kind) = (vm, text, kind)
+        }
     }
 
     package var checkedCount = 0

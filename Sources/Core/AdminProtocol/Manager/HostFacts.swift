@@ -16,6 +16,8 @@ package struct HostFacts: Codable, Hashable, Sendable {
     package var watchdogTrouble: String?
     /// What weakens protection there: the codes of its daemon's warnings.
     package var warnings: [String] = []
+    /// Its part in `pool check`; nil from a manager of an earlier version.
+    package var audit: AuditNote?
     /// How many processors it has for VMs; nil: not known.
     package var cpuCount: Int?
     /// What VMs of the pool need and it does not have; nil: not known.

@@ -20,14 +20,17 @@ extension ReportBuilder {
         var mounts: [String: [NFSMount]] = [:]
         for row in hosts { mounts[self.name(row)] = transaction.input.reports[row]?.facts?.nfsMounts }
         for vm in vms {
-            var texts = transaction.obstacles(to: vm, on: hosts)
-            if !hosts.isEmpty, texts.count == hosts.count { report.unstartable.append(vm.name) }
-            if let doubt = vm.doubt { texts.append("it is not started without the operator: \(doubt)") }
-            if let reason = transaction.migrationBlocker(of: vm) {
-                texts.append("it cannot migrate: \(reason)")
+            func add(_ kind: PoolCheckReport.Finding.Kind, _ text: String) {
+                report.findings.append(PoolCheckReport.Finding(vm: vm.name, text: text, kind: kind))
             }
-            texts += NFSFindings.about(disks: vm.needs?.storages ?? [], mounts: mounts)
-            report.findings += texts.map { PoolCheckReport.Finding(vm: vm.name, text: $0) }
+            let obstacles = transaction.obstacles(to: vm, on: hosts)
+            if !hosts.isEmpty, obstacles.count == hosts.count { report.unstartable.append(vm.name) }
+            for text in obstacles { add(.obstacle, text) }
+            if let doubt = vm.doubt { add(.doubt, "it is not started without the operator: \(doubt)") }
+            if let reason = transaction.migrationBlocker(of: vm) {
+                add(.migration, "it cannot migrate: \(reason)")
+            }
+            for text in NFSFindings.about(disks: vm.needs?.storages ?? [], mounts: mounts) { add(.nfs, text) }
         }
         return report
     }

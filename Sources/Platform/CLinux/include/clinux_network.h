@@ -69,6 +69,11 @@ long hf_udp_tap_receive(int fd, int family, void *bytes, size_t count, struct hf
 int hf_echo_open(int32_t family, const struct hf_address *source, bool *raw);
 /* Sends one echo request. */
 int hf_echo_send(int fd, const struct hf_address *to, uint16_t identifier, uint16_t sequence);
+/* Sends an echo request of `size` bytes (16 to 1500, even) that must not be fragmented. */
+int hf_echo_send_whole(int fd, const struct hf_address *to, uint16_t identifier, uint16_t sequence,
+                       size_t size);
+/* The address of this host that packets to `to` come from. It sends nothing. */
+int hf_route_source(const struct hf_address *to, struct hf_address *source);
 /* Next packet: 1 = an echo reply from `from` with this sequence, 0 = something else, -EAGAIN when there is
    none. On a raw socket only replies that carry `identifier` count. */
 int hf_echo_receive(int fd, int32_t family, bool raw, const struct hf_address *from, uint16_t identifier,

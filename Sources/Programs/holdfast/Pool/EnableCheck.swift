@@ -51,7 +51,7 @@ struct EnableCheck: Encodable, Equatable {
 
 extension EnableCheck.Host {
     /// The clock difference above which a remark is added; the pool itself never compares clocks.
-    private static let clockSeconds: Int64 = 15
+    static let clockSeconds: Int64 = 15
 
     /// Checks `host` against all `hosts` of the pool.
     ///

@@ -2,31 +2,89 @@ import AdminProtocol
 import ArgumentParser
 import Glibc
 import LinuxPlatform
+import PoolModel
 
 /// `holdfast pool check`.
 struct PoolCheck: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "check",
-        abstract: "Show what would keep each VM from starting on each host, or from migrating.",
+        abstract: "Audit the pool: what would fail, what follows, and what to do about it.",
         discussion: """
-            Every host checks disks with their backing images, firmware state, and the definition against its \
-            emulator. The exit status is 3 if anything was found, or a host has not answered.
+            Every host checks its cables and storage paths for single points of failure. It also checks its \
+            watchdog, clock, MTU, storage latency, libvirt's autostart, and its way to every other host for \
+            heartbeats and migration. For each VM it checks disks, firmware state and the definition. This \
+            changes nothing and is safe while VMs run.
+
+            A finding is critical, a warning or a note. The exit status is 3 if there is more than notes.
 
             EXAMPLE: holdfast pool check
+            EXAMPLE: holdfast pool check --ignore one-portal --json
             """
     )
+
+    @Flag(help: "Check only whether each VM can start on each host, and migrate.")
+    var vms = false
+
+    @Option(
+        help: ArgumentHelp("Leave out findings that you accept; repeat it for several.", valueName: "code")
+    )
+    var ignore: [String] = []
 
     @OptionGroup var connection: Connection
     @OptionGroup var output: Output
 
+    /// How long the hosts may take, which is longer than all their probes together.
+    private static let patience = TimeSpan.seconds(30)
+
     func run() throws {
-        let report = try connection.check(nil)
-        try output.show(report) { ink in
-            report.lines.isEmpty
-                ? ink.good("every member can start each of the \(report.checkedCount) VMs")
-                : report.lines.map { ink.warning("! ") + $0 }.joined(separator: "\n")
+        let report = try audit()
+        try output.show(report, report.text)
+        if report.isOff { throw ExitCode(ExitStatus.reduced.rawValue) }
+    }
+
+    /// Asks the hosts, and prints nothing.
+    func audit() throws(CommandFailure) -> AuditReport {
+        let request = vms ? nil : try connection.ask(.manager, PoolAuditCommand())
+        let check = try connection.check(nil)
+        var report = AuditReport(checkedCount: check.checkedCount, unstartable: check.unstartable)
+        report.findings = AuditFinding.of(check)
+        if let request {
+            let hosts = try auditHosts(request)
+            report.unanswered = hosts.unanswered
+            report.findings += hosts.findings
+            // A manager that has just started has no plan yet.
+            if let plan = try? connection.ask(.manager, PoolPlanCommand()) {
+                report.findings += AuditFinding.of(plan, vmCount: check.checkedCount)
+            }
         }
-        if !report.lines.isEmpty { throw ExitCode(ExitStatus.reduced.rawValue) }
+        for host in check.unanswered where !report.unanswered.contains(host) {
+            report.unanswered.append(host)
+            report.findings.append(AuditFinding(.noAnswer, hosts: [host], "it has not checked the VMs yet"))
+        }
+        report.arrange(ignoring: ignore)
+        return report
+    }
+
+    /// Waits for every host whose manager works.
+    private func auditHosts(_ request: AuditRequest) throws(CommandFailure) -> PoolAudit {
+        let deadline = BootClock().now() + PoolCheck.patience
+        var list = try connection.ask(.manager, HostListCommand())
+        func isAwaited(_ host: HostSummary) -> Bool {
+            // A manager that has just started reports no facts for a moment.
+            guard let facts = host.facts else { return host.state == "member" }
+            return !facts.phase.isEmpty && !["removed", "lost"].contains(host.state)
+                && facts.audit?.answered.contains(request) == false
+        }
+        while list.hosts.contains(where: isAwaited), BootClock().now() < deadline {
+            usleep(200_000)
+            list = try connection.ask(.manager, HostListCommand())
+        }
+        return PoolAudit(
+            list,
+            request: request,
+            state: try connection.ask(.daemon, StatusCommand()).poolState,
+            vms: Set(try connection.ask(.manager, VMListCommand()).vms.map(\.name))
+        )
     }
 }
 
