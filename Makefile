@@ -63,6 +63,12 @@ test-xapi: xcp-bundle  ## Test that bundle below a stand-in for XAPI: all cases,
 	HOLDFAST_BUNDLE=$(SCRATCH)/xcp/tree scripts/xapi/cases.py $(binaries)
 	HOLDFAST_BUNDLE=$(SCRATCH)/xcp/tree scripts/xapi/storm.py $(binaries) --faults $(FAULTS) --seed $(or $(SEED),1)
 
+.PHONY: test-rehearsal
+test-rehearsal: deps  ## Give 20 faults to a rehearsing and an armed lab and compare them, then hold the drills (root)
+	@scripts/quick.sh build
+	scripts/lab-rehearsal.py $(SCRATCH)-quick/release faults
+	scripts/lab-rehearsal.py $(SCRATCH)-quick/release drills
+
 test: deps  ## Run the unit tests, a short swarm and one storm in the lab
 	@scripts/test.sh
 

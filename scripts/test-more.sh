@@ -70,6 +70,7 @@ step 17 "fencing on real kernels" scripts/test-vm.sh "$programs" --short
 skip "libvirt driver under faults, and the other guest cases" "they do not fit into CI's time; run 'make test-libvirt'"
 skip "fence agents on emulated management boards" "they do not fit into CI's time; run 'make test-recovery'"
 skip "the Cockpit page in a browser, and the support bundle" "they do not fit into CI's time; run 'make test-page'"
+skip "a rehearsal under 20 faults, and the drills" "they do not fit into CI's time; run 'make test-rehearsal'"
 skip "the other XAPI cases, and their storm" "they do not fit into CI's time; run 'make test-xapi'"
 skip "the packages on three container hosts" "they do not fit into CI's time; run 'make test-packages'"
 skip "all trials on real kernels, and the systemd units" "they do not fit into CI's time; run 'make test-vm'"

@@ -71,6 +71,7 @@ final class PoolMonitor: Sendable {
         var survey = HostSurvey(settings)
         var alerts = PoolAlerts()
         var owed = OwedEvents()
+        var drills = DrillCourier()
         var next: UInt64?
         var busyAt = clock.now()
         while true {
@@ -83,6 +84,7 @@ final class PoolMonitor: Sendable {
             for event in found { history.append(event) }
             owed.add(found, now: clock.now())
             if speaks(view.liveset, survey.status) { owed.takeAll().forEach(tell) }
+            if let refusal = drills.deliver(view, to: daemon) { shared.note(refusal) }
             next = follow(daemon, from: next)
             if let status = survey.status { rearm(daemon, status, clock.now()) }
             if !view.isIdle { busyAt = clock.now() }

@@ -19,12 +19,12 @@ import StatefileLayout
 struct Daemon {
     let settings: DaemonSettings
     let keys: PoolKeyPair
-    private let signals: StopSignals
+    let signals: StopSignals
     let log: DaemonLog
     private let logWaker: Waker
     /// Wakes once the last line was written.
     private let logEnd: Waker
-    private let notice: @Sendable (String, Int32?) -> Void
+    let notice: @Sendable (String, Int32?) -> Void
 
     /// Prepares what everything else needs: signals, log.
     init(settings: DaemonSettings, keys: PoolKeyPair) throws(StartFailure) {
@@ -133,6 +133,7 @@ struct Daemon {
         _ runs: RunKeeper
     ) throws(StartFailure) -> Bool {
         let resumes = former.resumes(in: boot)
+        prepareRehearsal(shared)
         if !resumes, try !hasPorts(shared) { return false }
         notice("READY=1\nSTATUS=reading the statefile's header", nil)
         let disarmed = DisarmedWatchdog(settings: settings, log: log)
@@ -142,6 +143,10 @@ struct Daemon {
         defer { if !restartsGracefully { disarmed.leaveFeeder(ifHeldBy: shared.parts?.fence) } }
         let bridgeWaker = try waker()
         guard let found = try waitForHeader(shared, bridgeWaker, disarmed) else { return false }
+        if shared.rehearsal.isRehearsing {
+            try rehearse(found, shared, boot, bridgeWaker, disarmed)
+            return false
+        }
         let recordings = FlightFolder(
             directory: settings.paths.flightDirectory,
             limit: settings.flight.fileLimit
@@ -157,6 +162,7 @@ struct Daemon {
         try Assembly(shared: shared, log: log, keys: keys, bridgeWaker: bridgeWaker).start(found, run: run)
         let isHeldOut = run.engine.holdOut != nil
         restartsGracefully = try bridge(shared, returns, runs, bridgeWaker, isHeldOut: isHeldOut, formerEnd)
+        if !restartsGracefully { commitRehearsal(shared) }
         return restartsGracefully
     }
 
@@ -220,7 +226,7 @@ struct Daemon {
         return try ports.wait(signals, try poller(try waker()))
     }
 
-    private func poller(_ waker: Waker) throws(StartFailure) -> Poller {
+    func poller(_ waker: Waker) throws(StartFailure) -> Poller {
         do throws(SystemError) {
             let poller = try Poller(waker: waker)
             try poller.watch(signals.descriptor)

@@ -61,7 +61,7 @@ package struct AnnouncementContext: Sendable {
     }
 
     /// What was seen of a peer last: `last heartbeat 5.2 s ago, slot last changed 5.1 s ago`.
-    func sight(of host: HostIndex) -> String {
+    package func sight(of host: HostIndex) -> String {
         guard let peer = status?.peers[host] else { return "nothing is known of it" }
         return "last heartbeat \(ago(peer.lastHeartbeat)), slot last changed \(ago(peer.lastSlotChange))"
     }

@@ -37,7 +37,7 @@ package enum ProtocolWords {
         }
     }
 
-    static func sentence(_ reason: RemovalReason) -> String {
+    package static func sentence(_ reason: RemovalReason) -> String {
         switch reason {
         case .silent: "nobody hears it, its slot does not change, nobody vouches for it [FAULT-1]"
         case .partitioned: "it is on the smaller side of a network partition [FAULT-2]"
@@ -61,7 +61,7 @@ package enum ProtocolWords {
         }
     }
 
-    static func sentence(_ reason: SelfFenceReason) -> String {
+    package static func sentence(_ reason: SelfFenceReason) -> String {
         switch reason {
         case .leaseExpired: "its lease ended: no statefile round, vouch or all-lost echo renewed it"
         case .removedFromView: "a decided view leaves this incarnation out [VIEW-5]"

@@ -17,6 +17,8 @@ package final class ManagerSharedState: OperatorPort, Sendable {
         var outlook: PoolOutlook?
         var facts: HostFacts?
         var trial: (question: StatefileTrial, until: MonotonicInstant)?
+        var drill: (order: DrillOrder, until: MonotonicInstant)?
+        var drillRefusal: DrillRefusal?
 
         mutating func settle(_ answer: RequestAnswer) {
             waiting.removeAll { $0 == answer.id }
@@ -51,7 +53,26 @@ package final class ManagerSharedState: OperatorPort, Sendable {
     package func note(_ outlook: PoolOutlook) { content.withLock { $0.outlook = outlook } }
 
     /// This host's facts; nil before the first survey.
-    package var facts: HostFacts? { content.withLock { $0.facts } }
+    package var facts: HostFacts? {
+        content.withLock { content in
+            var facts = content.facts
+            facts?.drill = content.drill.flatMap { BootClock().now() < $0.until ? $0.order : nil }
+            facts?.drillRefusal = content.drillRefusal
+            return facts
+        }
+    }
+
+    /// Shows the order for a drill to the other hosts until the given time; nil withdraws it.
+    package func send(_ order: DrillOrder?, until: MonotonicInstant) {
+        content.withLock { $0.drill = order.map { ($0, until) } }
+        waker.wake()
+    }
+
+    /// Shows the other hosts why this one has refused a drill.
+    package func note(_ refusal: DrillRefusal) {
+        content.withLock { $0.drillRefusal = refusal }
+        waker.wake()
+    }
 
     /// Stores this host's facts for its next report.
     package func note(_ facts: HostFacts) { content.withLock { $0.facts = facts } }

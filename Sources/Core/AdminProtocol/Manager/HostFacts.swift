@@ -30,6 +30,10 @@ package struct HostFacts: Codable, Hashable, Sendable {
     package var agentTrust: AgentTrust?
     /// Its NFS mounts; nil if it has none.
     package var nfsMounts: [NFSMount]?
+    /// The drill that an operator has ordered through this host, for another one.
+    package var drill: DrillOrder?
+    /// Why this host has refused the newest drill that was ordered for it.
+    package var drillRefusal: DrillRefusal?
 
     /// The facts of a host whose daemon does not answer, for this reason.
     package init(daemonTrouble: String) { obstacles = ["its daemon does not answer: \(daemonTrouble)"] }

@@ -210,6 +210,10 @@ package struct PoolSettingsChange: Codable, Hashable, Sendable {
     package var storageLossSeconds: Int?
     /// How long a migration may take before it is cancelled, in seconds.
     package var migrationLimitSeconds: Int?
+    /// A line about a drill for the ledger.
+    ///
+    /// It changes no setting, so an older master accepts it too.
+    package var drill: String?
 
     /// No change.
     package init() {}

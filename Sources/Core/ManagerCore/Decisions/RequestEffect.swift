@@ -174,7 +174,7 @@ extension ManagerRequest {
         case .stop(_, let isForced): isForced ? "stop it by force" : "stop it"
         case .remove: "remove it"
         case .move: "move it to another host"
-        case .pool: "change the pool's settings"
+        case .pool(let wish): wish.drill ?? "change the pool's settings"
         case .maintenance(let wish): wish.isOn ? "take a host into maintenance" : "end a host's maintenance"
         case .restore(let backup): "import \(backup.vms.count) VMs from a backup"
         }

@@ -71,7 +71,7 @@ extension ManagerLoop {
             try checkLength(change.antiAffinityGroup, change.newName, change.policy?.ready)
             if let new = change.definition { change.definition = try check(new, of: change.name) }
             request.kind = .set(change)
-        case .pool(let wish): try checkLength(wish.guestStateDirectory)
+        case .pool(let wish): try checkLength(wish.guestStateDirectory, wish.drill)
         case .maintenance(var wish) where wish.endingBoot != nil:
             wish.endingBoot = settings.boot
             request.kind = .maintenance(wish)

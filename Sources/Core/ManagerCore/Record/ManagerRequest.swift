@@ -46,6 +46,7 @@ package struct ManagerRequest: Codable, Hashable, Sendable {
         case .stop(let name, _): name
         case .remove(let name): name
         case .move(let name, _): name
+        case .pool(let wish) where wish.drill != nil: "(drill)"
         case .pool, .maintenance, .restore: "(pool)"
         }
     }

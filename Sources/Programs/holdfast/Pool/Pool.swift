@@ -6,7 +6,7 @@ struct Pool: ParsableCommand {
         abstract: "Manage the pool: high availability, failures to tolerate, master, key and backup.",
         subcommands: [
             PoolStatus.self, PoolCheck.self, PoolSet.self, PoolComputeMax.self, PoolExport.self,
-            PoolImport.self,
+            PoolImport.self, PoolRehearsal.self,
             PoolDisable.self, PoolEnable.self, PoolSetMaster.self, PoolForceForm.self, PoolKey.self,
         ]
     )

@@ -32,6 +32,9 @@ struct MovingPool {
             let why = status.statefile.trouble ?? "the daemon has just started"
             throw CommandFailure(.refused, "this host does not use its statefile: \(why)")
         }
+        guard !status.isRehearsing else {
+            throw CommandFailure(.refused, "the pool rehearses; first run 'holdfast pool rehearsal --end'")
+        }
         let isOn = status.poolState == .active
         let missing = status.hosts.filter { host in
             !(host.isOwn || host.isHeard) || !host.isStorageLive || (isOn && host.phase != .member)

@@ -25,11 +25,14 @@ enum DaemonRouter {
         addOwnRequests(&router, requests)
         addReturnRequests(&router, requests, clearReturns)
         addPoolRequests(&router, requests)
+        addRehearsal(&router, requests)
+        addDrills(&router, requests)
         if requests.shared.settings.xapi != nil {
             router.refuse(
                 [
                     LivesetCommand.name, GuestsCommand.name, PermitStartCommand.name, MoveMasterCommand.name,
                     LeaveCommand.name, EmergencyDisableCommand.name, DisableCommand.name, EnableCommand.name,
+                    RehearsalBeginCommand.name, DrillOutlookCommand.name, DrillOrder.name,
                 ],
                 with: AdminFailure(
                     .wrongPhase,
@@ -42,8 +45,10 @@ enum DaemonRouter {
 
     private static func addReports(_ router: inout AdminRouter, _ shared: DaemonSharedState, _ log: DaemonLog)
     {
-        router.on(StatusCommand.self) { _, _ throws(AdminFailure) in StatusReport(shared.facts()) }
         router.on(FiguresCommand.self) { _, _ throws(AdminFailure) in FiguresReport(shared.facts()) }
+        router.on(StatusCommand.self) { _, _ throws(AdminFailure) in
+            shared.rehearsal.masked(StatusReport(shared.facts()))
+        }
         router.on(EventsCommand.self) { command, _ throws(AdminFailure) in
             log.history.report(since: command.since, limit: command.limit)
         }
@@ -70,6 +75,7 @@ enum DaemonRouter {
     private static func addManager(_ router: inout AdminRouter, _ requests: OperatorRequests) {
         let shared = requests.shared
         router.on(LivesetCommand.self) { _, _ throws(AdminFailure) in
+            if let report = shared.rehearsal.liveset(now: BootClock().now()) { return report }
             let parts = try requests.parts()
             let isFencing = parts.fence.isGuestStopOrdered || parts.fence.fenceReason != nil
             guard let report = LivesetReport(shared.facts(), isFencing: isFencing) else {
@@ -289,7 +295,12 @@ enum DaemonRouter {
             )
         }
         router.on(EnableCommand.self) { command, peer throws(AdminFailure) in
-            try requests.ask(
+            // The timer of 'ha-disable --for' asks again, so a rehearsal does not keep the pool disabled.
+            if try requests.endRehearsal("\(command.by ?? "user \(peer.userID)") turns high availability on")
+            {
+                throw AdminFailure(.notReady, "the rehearsal ends first; ask again in a few seconds")
+            }
+            return try requests.ask(
                 .enable,
                 "enable the pool",
                 by: command.by,

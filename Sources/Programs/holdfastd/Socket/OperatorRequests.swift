@@ -13,6 +13,7 @@ struct OperatorRequests: Sendable {
     /// The running parts, or a refusal that says why there are none.
     func parts() throws(AdminFailure) -> RunningParts {
         if let parts = shared.parts { return parts }
+        if shared.rehearsal.isRehearsing { throw RehearsalDesk.refusal }
         let why = shared.facts().statefileTrouble.map { " (\($0))" } ?? ""
         throw AdminFailure(.notReady, "\(JoinSentence.noStatefile)\(why)")
     }

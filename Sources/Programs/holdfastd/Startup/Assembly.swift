@@ -32,6 +32,16 @@ struct Assembly {
 
     /// Builds everything and starts the threads.
     func start(_ found: HeaderFound, run: RunStart) throws(StartFailure) {
+        let engineSettings = try engineSettings(found)
+        let device = try device(engineSettings)
+        do throws(SystemError) {
+            try start(found, device, engineSettings, run)
+        } catch {
+            throw StartFailure(.system, "the daemon cannot start: \(error)")
+        }
+    }
+
+    func engineSettings(_ found: HeaderFound) throws(StartFailure) -> EngineSettings {
         let settings = shared.settings
         var engineSettings: EngineSettings
         do throws(ConfigError) {
@@ -43,22 +53,20 @@ struct Assembly {
         }
         engineSettings.origin = MachineIdentity.origin(settings)
         engineSettings.pathMayRepeatWrites = settings.statefile.pathMayRepeatWrites(found.facts)
-        let device: TransportDevice
+        return engineSettings
+    }
+
+    func device(_ engineSettings: EngineSettings) throws(StartFailure) -> sending TransportDevice {
         do throws(StatefileError) {
             let use = StatefileUse(.readWrite, .rounds, patience: engineSettings.timing.ioDeadline)
-            device = try settings.statefile.source.device(for: use)
+            return try shared.settings.statefile.source.device(for: use)
         } catch {
             throw StartFailure(.configuration, error.description)
-        }
-        do throws(SystemError) {
-            try start(found, device, engineSettings, run)
-        } catch {
-            throw StartFailure(.system, "the daemon cannot start: \(error)")
         }
     }
 
     /// One waker per thread.
-    private struct Wakers {
+    struct Wakers {
         let engine: Waker
         let fence: Waker
         let storage: Waker
@@ -94,8 +102,8 @@ struct Assembly {
             wakers,
             transport.counters,
             device.paths,
-            run,
-            engineSettings.own
+            wasInherited: run.inheritedWatchdog != nil,
+            try makeFlight(found.header, wakers, engineSettings.own)
         )
         var threads = LoopThreads()
         try threads.startFence(
@@ -112,7 +120,7 @@ struct Assembly {
         try threads.startStorage(
             exchange: exchange,
             waker: wakers.storage,
-            port: port(device, found, engineSettings, parts.statefile),
+            port: DrilledStatefile(port(device, found, engineSettings, parts.statefile), shared.drill),
             codec: found.header.codec,
             ioDeadline: engineSettings.timing.ioDeadline,
             authenticator: HMACAuthenticator(current: keys.current, previous: keys.previous),
@@ -125,7 +133,7 @@ struct Assembly {
             start: run.engine,
             codec: HeartbeatCodec(generation: found.header.generation, hostCount: engineSettings.hostCount),
             authenticator: HMACAuthenticator(current: keys.current, previous: keys.previous),
-            transport: transport,
+            transport: DrilledTransport(transport, shared.drill),
             links: try CarrierWatch(networks: shared.settings.heartbeat.networks.map(\.interfaces)),
             exchange: exchange,
             fence: parts.fence,
@@ -145,13 +153,13 @@ struct Assembly {
         tellStatefile(found)
     }
 
-    private func makeParts(
+    func makeParts(
         _ header: StatefileHeader,
         _ wakers: Wakers,
         _ counters: [NetworkCounters],
         _ paths: [PathFigures],
-        _ run: RunStart,
-        _ own: HostIndex
+        wasInherited: Bool,
+        _ flight: FlightParts?
     ) throws(SystemError) -> RunningParts {
         let link = EngineLink(engine: wakers.engine, bridge: bridgeWaker, persister: wakers.persister)
         return RunningParts(
@@ -167,8 +175,8 @@ struct Assembly {
             statefile: StatefileMedium.StatefileReport(bridge: bridgeWaker, paths: paths),
             watchdog: WatchdogReport(bridge: bridgeWaker),
             counters: counters,
-            wasWatchdogInherited: run.inheritedWatchdog != nil,
-            flight: try makeFlight(header, wakers, own)
+            wasWatchdogInherited: wasInherited,
+            flight: flight
         )
     }
 
@@ -231,7 +239,7 @@ struct Assembly {
         run.engine.inheritedWatchdog.map { settings.timing.withWatchdog(readBack: $0) } ?? settings.timing
     }
 
-    private func port(
+    func port(
         _ device: consuming sending TransportDevice,
         _ found: HeaderFound,
         _ engineSettings: EngineSettings,
@@ -252,7 +260,7 @@ struct Assembly {
 
     // MARK: networks
 
-    private func pingTargets() -> [(network: Int, pingTarget: SocketAddress, source: SocketAddress)] {
+    func pingTargets() -> [(network: Int, pingTarget: SocketAddress, source: SocketAddress)] {
         shared.settings.heartbeat.networks.enumerated().compactMap { index, network in
             guard let pingTarget = network.pingTarget, let source = SocketAddress(network.bind) else {
                 return nil
@@ -275,7 +283,7 @@ struct Assembly {
         return trigger
     }
 
-    private func tellGrants(_ threads: LoopThreads) {
+    func tellGrants(_ threads: LoopThreads) {
         for (thread, grant) in threads.grants {
             if let warning = SafetyWarnings.notRealtime(thread, grant) { warn(warning) }
         }
@@ -296,7 +304,7 @@ struct Assembly {
         }
     }
 
-    private func tellStatefile(_ found: HeaderFound) {
+    func tellStatefile(_ found: HeaderFound) {
         let header = found.header
         log.note(
             .statefileTrouble,

@@ -62,6 +62,7 @@ struct MoveWatch: Sendable {
         var authenticator = HMACAuthenticator(current: keys.current, previous: keys.previous)
         do throws(StatefileError) {
             var device = try shared.settings.statefile.source.device(for: StatefileUse(.read, .tool))
+            var rehearsals = RehearsalWatch(shared, parts)
             while isDisarmed(parts) {
                 _ = try device.open(until: ToolPatience.deadline)
                 let header = try device.readHeader(
@@ -82,6 +83,10 @@ struct MoveWatch: Sendable {
                         return restart("moves to \(look.note?.address ?? "another place")", clock)
                     }
                 }
+                if let reason = try rehearsals.look(&device, &authenticator) {
+                    log.note(.rehearsal, .notice, "\(reason): the daemon restarts to take part")
+                    return restart(clock)
+                }
                 clock.sleep(until: clock.now() + MoveWatch.interval)
             }
         } catch {
@@ -96,6 +101,10 @@ struct MoveWatch: Sendable {
             .notice,
             "the pool's statefile \(change): the daemon restarts to follow it"
         )
+        restart(clock)
+    }
+
+    private func restart(_ clock: BootClock) {
         // The unit, or the lab, starts the next run at once.
         kill(getpid(), SIGTERM)
         clock.sleep(until: clock.now() + .seconds(10))

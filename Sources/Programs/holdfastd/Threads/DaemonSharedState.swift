@@ -57,11 +57,14 @@ final class DaemonSharedState: Sendable {
     var settings: DaemonSettings { state.withLock { $0.settings } }
     /// When the daemon started.
     let startedAt: MonotonicInstant
+    let rehearsal: RehearsalDesk
+    let drill = DrillSwitch()
     private let state: Mutex<State>
     private let hasRecordedFence = Atomic<Bool>(false)
 
     init(settings: DaemonSettings, startedAt: MonotonicInstant, guests: GuestLedger) {
         self.startedAt = startedAt
+        rehearsal = RehearsalDesk(stateDirectory: settings.paths.stateDirectory)
         let count = settings.heartbeat.networks.count
         state = Mutex(
             State(
@@ -143,7 +146,7 @@ final class DaemonSharedState: Sendable {
         state.withLock { body(&$0.guests) }
     }
 
-    /// A snapshot of the whole daemon.
+    /// A snapshot of the whole daemon; in a rehearsal, with that engine (see `RehearsalDesk.masked`).
     func facts(now: MonotonicInstant = BootClock().now()) -> DaemonFacts {
         let copy = state.withLock { $0 }
         var facts = DaemonFacts(settings: copy.settings, now: now, startedAt: startedAt)
@@ -156,7 +159,7 @@ final class DaemonSharedState: Sendable {
             network.pingTargetAnswers = copy.pingTargetAnswers[index]
             return network
         }
-        guard let parts = copy.parts else { return facts }
+        guard let parts = copy.parts ?? rehearsal.parts else { return facts }
         facts.take(parts)
         return facts
     }

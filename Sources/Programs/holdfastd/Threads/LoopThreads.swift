@@ -107,10 +107,10 @@ struct LoopThreads {
     }
 
     /// Starts the storage loop's thread.
-    mutating func startStorage(
+    mutating func startStorage<Port: StatefilePort & SendableMetatype & ~Copyable>(
         exchange: RoundExchange,
         waker: Waker,
-        port: consuming sending DeviceStatefile<TransportDevice>,
+        port: consuming sending Port,
         codec: StatefileCodec,
         ioDeadline: TimeSpan,
         authenticator: consuming sending HMACAuthenticator,
@@ -145,7 +145,7 @@ struct EngineParts: ~Copyable {
     let start: EngineStart
     let codec: HeartbeatCodec
     let authenticator: HMACAuthenticator
-    let transport: UDPTransport
+    let transport: DrilledTransport
     let links: CarrierWatch
     let exchange: RoundExchange
     let fence: FenceLink
@@ -157,7 +157,8 @@ struct EngineParts: ~Copyable {
     /// Builds the loop with a new engine.
     consuming func makeLoop()
         -> EngineLoop<
-            BootClock, UDPTransport, CarrierWatch, EngineSideOfRounds, ThreadedOrderSink, HMACAuthenticator
+            BootClock, DrilledTransport, CarrierWatch, EngineSideOfRounds, ThreadedOrderSink,
+            HMACAuthenticator
         >
     {
         var recorder: FlightRecorder?

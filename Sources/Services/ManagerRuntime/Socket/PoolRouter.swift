@@ -24,6 +24,16 @@ extension ManagerRouter {
             shared.ask(command.trial, until: BootClock().now() + .seconds(60))
             return Accepted(message: "every host tries \(command.trial.address)")
         }
+        router.on(DrillSendCommand.self) { command, _ throws(AdminFailure) in
+            if command.order != nil, let other = shared.facts?.drill {
+                throw AdminFailure(
+                    .wrongPhase,
+                    "no drill is held: one on \(other.host) was just ordered; wait"
+                )
+            }
+            shared.send(command.order, until: BootClock().now() + .seconds(30))
+            return Accepted(message: command.order == nil ? "the order is withdrawn" : "the order is sent")
+        }
         router.on(HostEvacuationCommand.self) { command, _ throws(AdminFailure) in
             let view = shared.view
             guard let report = ReportBuilder(view).evacuation(of: try row(command.host, view)) else {

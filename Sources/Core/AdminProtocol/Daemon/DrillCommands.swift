@@ -1,0 +1,103 @@
+/// The fault that a drill causes on one host.
+package enum DrillFault: String, Codable, Sendable, CaseIterable {
+    /// The host is reset at once, without last words.
+    case power
+    /// Its daemon cannot use the statefile for a while.
+    case storage
+    /// Its daemon neither sends nor receives heartbeats for a while.
+    case network
+    /// Its daemon is killed.
+    case daemon
+}
+
+/// `drill-outlook`: whether a drill may be held now, and what follows from it.
+package struct DrillOutlookCommand: AdminQuestion {
+    /// The prediction.
+    package typealias Reply = DrillOutlook
+    /// The command name on the wire.
+    package static let name = "drill-outlook"
+    package var host: String
+    package var fault: DrillFault
+
+    package init(host: String, fault: DrillFault) { (self.host, self.fault) = (host, fault) }
+}
+
+/// What a drill is predicted to do.
+package struct DrillOutlook: Codable, Sendable, Equatable {
+    /// Something that another host can see.
+    package enum Sight: String, Codable, Sendable {
+        case unheard
+        case slotStill = "slot-still"
+        case removed
+        case certified
+        /// It is a member although its own lease would have ended.
+        case outlived
+        case slotBack = "slot-back"
+        case heardAgain = "heard-again"
+    }
+
+    /// A step and its bounds, counted from the fault.
+    package struct Step: Codable, Sendable, Equatable {
+        package var sight: Sight
+        package var earliestMilliseconds: Int
+        package var latestMilliseconds: Int
+
+        package init(_ sight: Sight, earliestMilliseconds: Int, latestMilliseconds: Int) {
+            self.sight = sight
+            (self.earliestMilliseconds, self.latestMilliseconds) = (earliestMilliseconds, latestMilliseconds)
+        }
+    }
+
+    /// The host is reset, and its VMs restart elsewhere.
+    package var resetsHost = false
+    /// The fault ends by itself after this time, or with the daemon's run.
+    package var faultMilliseconds = 0
+    package var steps: [Step] = []
+
+    package init() {}
+}
+
+/// The order for one drill, which only one run of one daemon in one view carries out, and only once.
+///
+/// It is also the command `drill` of that daemon.
+package struct DrillOrder: AdminCommand, Hashable {
+    /// The acknowledgement.
+    package typealias Reply = Accepted
+    /// The command name on the wire.
+    package static let name = "drill"
+    /// Random; not called `id`, which names the request on the wire.
+    package var token = ""
+    package var host = ""
+    /// A `DrillFault`, as text so that an older manager can read a report with a newer fault.
+    package var fault = ""
+    /// The nonce of the daemon's run.
+    package var nonce = ""
+    package var epoch: UInt64 = 0
+    /// The order is void after this time on that host's clock, in seconds since 1970.
+    package var untilWallSeconds: Int64 = 0
+    /// The operator has agreed to a reset of the host.
+    package var mayReset = false
+    /// The operator, for the log.
+    package var by: String?
+
+    package init() {}
+}
+
+/// `drill-send`: has the manager carry an order to its host through the pool record; nil withdraws it.
+package struct DrillSendCommand: AdminCommand {
+    /// The acknowledgement.
+    package typealias Reply = Accepted
+    /// The command name on the wire.
+    package static let name = "drill-send"
+    package var order: DrillOrder?
+
+    package init(_ order: DrillOrder?) { self.order = order }
+}
+
+/// Why a host has refused the order for a drill.
+package struct DrillRefusal: Codable, Hashable, Sendable {
+    package var token: String
+    package var reason: String
+
+    package init(token: String, reason: String) { (self.token, self.reason) = (token, reason) }
+}

@@ -1,0 +1,43 @@
+public import ByteFormat
+public import PoolModel
+
+// A slot may carry more bytes between its rows and its message code. Every decoder skips them. A rehearsal
+// keeps its records there (docs/decisions/0130-rehearsal-rides-in-the-slots.md).
+extension StatefileCodec {
+    /// The most bytes that fit behind a slot's own fields.
+    public var appendixRoom: Int { geometry.slotBytes - SlotFormat.byteCount(hostCount: geometry.hostCount) }
+
+    /// Writes `slot` like `encode(_:into:authenticator:)`, followed by `appendix`, which must fit.
+    public func encode<Authenticator: MessageAuthenticator & ~Copyable>(
+        _ slot: Slot,
+        appendix: Span<UInt8>,
+        into record: inout MutableSpan<UInt8>,
+        authenticator: inout Authenticator
+    ) {
+        geometry.check(slot.owner)
+        precondition(record.count == geometry.slotBytes, "a slot is written whole")
+        let length = SlotFormat.byteCount(hostCount: geometry.hostCount) + appendix.count
+        var writer = RecordEnvelope.begin(
+            RecordPlace(.slot, owner: slot.owner),
+            generation: generation,
+            recordBytes: length,
+            in: &record
+        )
+        SlotFormat.encodeBody(slot, hostCount: geometry.hostCount, writer: &writer, to: &record)
+        writer.write(contentsOf: appendix, to: &record)
+        RecordEnvelope.end(writer, recordBytes: length, in: &record, authenticator: &authenticator)
+    }
+
+    /// Where the appendix lies in a record that `decodeSlot` has accepted; empty if it has none.
+    public func appendix(of record: Span<UInt8>) -> Range<Int> {
+        let start = SlotFormat.byteCount(hostCount: geometry.hostCount) - RecordEnvelope.trailerBytes
+        return start..<max(start, StatefileCodec.length(of: record) - RecordEnvelope.trailerBytes)
+    }
+
+    /// The length that a record states, without its padding; at most the bytes at hand.
+    public static func length(of record: Span<UInt8>) -> Int {
+        var reader = ByteReader(0..<record.count)
+        reader.skip(24)
+        return min(Int(reader.readUInt32(from: record)), record.count)
+    }
+}
