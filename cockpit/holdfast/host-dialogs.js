@@ -31,6 +31,7 @@ export function whatIf(name) {
             `${restarts.length === 1 ? "runs" : "run"} again after about ${dead + restarts.at(-1).afterSeconds} s.`);
         return [
             warnings.map(warning => alertBox("warning", message(sentence(warning)))),
+            warnings.length > 0 && h("h3", null, "In a working, armed pool"),
             lost > 0
                 ? alertBox("bad", `${count(lost, "protected VM")} would stay down`, timing)
                 : alertBox("good", restarts.length + losses.length ? "No protected VM would stay down" : "No VM runs there", timing),

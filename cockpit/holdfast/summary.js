@@ -2,18 +2,20 @@
 import { request } from "./commands.js";
 import { open } from "./dialog.js";
 import { h } from "./dom.js";
-import { adminButton, badge, bar, card, icon, input, message, unseen } from "./parts.js";
+import { adminButton, badge, bar, button, card, icon, input, message, unseen } from "./parts.js";
+import { showRehearsal } from "./rehearsal.js";
 import { changed, state } from "./state.js";
-import { isDown } from "./verdicts.js";
+import { isDown, riskOf } from "./verdicts.js";
 import { count, list, memory, sentence, span } from "./words.js";
 
-export function verdictBanner({ tone, title, text, findings }) {
+export function verdictBanner({ tone, title, text, findings, isRehearsal }) {
     const items = texts => h("ul", null, texts.map(finding => h("li", null, message(finding))));
     return h("section", { class: `verdict ${tone}`, id: "verdict", "aria-label": "State of the pool" }, icon(tone),
         h("div", null,
             // The findings can hold figures that keep changing, so only the title is announced.
             h("h2", null, h("span", { role: "status" }, title)),
             text && h("p", null, message(text)),
+            isRehearsal && button("Show the verdict so far", null, showRehearsal),
             findings.length > 0 && items(findings.slice(0, 5)),
             findings.length > 5 && h("details", null, h("summary", null, `${findings.length - 5} more`), items(findings.slice(5)))));
 }
@@ -50,7 +52,8 @@ function promiseCard(report) {
     const remedies = answer.breach?.remedies ?? [];
     const setting = `${count(configured ?? 0, "failure")} configured${now < configured ? `, ${now} during maintenance` : ""}`;
     return card("promise", "Room for failures", adminButton("Change", "failures to tolerate", changePromise),
-        h("p", { class: "figure" }, most ? `Can lose ${count(most, "more host")}` : "Cannot lose another host"),
+        h("p", { class: "figure" }, report.poolState !== "active" ? `Once armed, can lose ${count(most, "host")}`
+            : most ? `Can lose ${count(most, "more host")}` : "Cannot lose another host"),
         h("p", null, limit(answer, report.members.length)),
         h("p", null, configured === undefined
             ? badge("off", "No room is reserved")
@@ -65,12 +68,14 @@ function vmCard(unsure) {
     const number = test => vms.filter(test).length;
     const running = number(vm => ["running", "leaving"].includes(vm.state) && !unsure.has(vm.host));
     const odd = number(vm => isDown(vm) || unsure.has(vm.host));
+    const atRisk = number(vm => vm.haRestartPriority === "restart" && riskOf(vm, state.promise));
     const priority = word => number(vm => vm.haRestartPriority === word).toLocaleString("en");
     return card("vm-summary", "VMs", h("a", { href: "#/vms" }, "Show all", unseen(" VMs")),
         h("p", { class: "figure" }, `${running.toLocaleString("en")} of ${vms.length.toLocaleString("en")} running`),
         h("p", null, `${priority("restart")} protected, ${priority("best-effort")} best effort, ${priority("")} not protected.`),
         h("p", null, odd
             ? badge("warning", `${count(odd, "VM")} down or unknown`)
+            : atRisk ? badge("warning", `${count(atRisk, "protected VM")} at risk`)
             : badge("good", "Every VM that should run is running")));
 }
 

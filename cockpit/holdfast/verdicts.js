@@ -6,7 +6,11 @@ function isLate(host, timing) {
     return !host.isOwn && (host.heartbeatAgeMilliseconds ?? Infinity) > 2 * timing.heartbeatIntervalMilliseconds;
 }
 
-function standing(host) {
+export function isRehearsing(report) {
+    return report.warnings.some(warning => warning.code === "rehearsal");
+}
+
+function standing(host, report) {
     const { summary, phase } = host;
     const isMember = host.standing === "member";
     if (summary?.isInMaintenance && !(isMember && host.isLate) && !(host.standing === "removed" && host.isInLiveset)) {
@@ -16,9 +20,10 @@ function standing(host) {
         if (phase === "left") return ["Left", "off"];
         if (phase === "fenced") return ["Fenced", "bad"];
         if (host.isLate) return [host.isSilent ? "Silent" : "Not heard", "bad"];
-        if (phase !== "member") return [capital(phase), phase === "unguarded" ? "bad" : "warning"];
+        if (phase !== "member" && phase !== "disabled") return [capital(phase), phase === "unguarded" ? "bad" : "warning"];
         if (!host.isStorageLive) return ["Storage lost", "warning"];
         if (!host.netOK) return ["Link down", "warning"];
+        if (phase === "disabled") return isRehearsing(report) ? ["Rehearsing", "info"] : ["Not armed", "warning"];
         return summary?.state === "silent" ? ["Manager silent", "warning"] : ["Member", "good"];
     }
     if (phase === "left") return ["Left", "off"];
@@ -54,7 +59,7 @@ export function judgeHosts({ status: { report }, hosts }) {
         host.isSilent = host.isLate && (host.slotAge ?? Infinity) > 1.5 * report.timing.roundIntervalMilliseconds;
         host.heard = new Set(host.hears);
         host.lease = lease(host, report);
-        [host.word, host.tone] = standing(host);
+        [host.word, host.tone] = standing(host, report);
         host.isAway = !host.isInLiveset && host.tone !== "bad" && (host.isLate || host.phase === "left");
         return host;
     });
@@ -72,9 +77,15 @@ export function isDown(vm) {
     return vm.isWantedOn && vm.state !== "running" && vm.state !== "leaving";
 }
 
+/** Why the VM would stay down if its host failed; undefined if no reason is known. */
+export function riskOf(vm, promise) {
+    const reasons = promise?.answer.reasons ?? {};
+    return vm.doubt ?? (Object.hasOwn(reasons, vm.name) ? reasons[vm.name] : undefined);
+}
+
 /** `unsure` holds the hosts whose reports are out of date. */
 export function judgeVM(vm, promise, unsure) {
-    const risk = vm.doubt ?? promise?.answer.reasons[vm.name];
+    const risk = riskOf(vm, promise);
     const isPlain = vm.note === `runs on ${vm.host}` || vm.note === "is off";
     let note = isPlain ? "" : vm.note;
     if (risk && !note.includes(risk) && !isDown(vm)) note = [note, risk].filter(Boolean).join("; ");
@@ -102,11 +113,19 @@ export function judgePool(state, hosts) {
     }
     if (report.phase === "member" && !report.isUnderXAPI) findings.push(...state.manager?.faults ?? []);
     if (state.promise?.isOvercommitted) findings.push("the pool cannot tolerate the configured host failures");
+    else if (state.promise?.answer.breach && state.promise.answer.max_failures === 0) {
+        findings.push("the pool has no room to lose another host");
+    }
     const down = state.vms?.vms.filter(vm => vm.haRestartPriority === "restart" && isDown(vm)) ?? [];
     if (down.length) {
         findings.push(`${count(down.length, "protected VM")} not known to run: ${list(down.map(vm => vm.name))}`);
     }
     const verdict = (tone, title, text) => ({ tone, title, text, findings: findings.map(sentence) });
+    if (isRehearsing(report)) {
+        const text = "Your VMs are not protected. No host is reset and no VM is restarted. " +
+            "The hosts only log what an armed pool would do.";
+        return { tone: "warning", title: "Rehearsal: nothing is armed", text, findings: [], isRehearsal: true };
+    }
     if (report.poolState === "disabled") return verdict("bad", "High availability is off");
     if (away.some(host => host.isOwn) && report.phase === "left") {
         const text = "It has left the pool, so its picture is out of date. Use this page on another host.";

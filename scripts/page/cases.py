@@ -230,7 +230,37 @@ def hung_manager(page):
     wait(3, "the lease is still updated", lambda: page.text("#own dd") != before)
 
 
-CASES = [access, looks, keyboard, priority, vm_actions, refusal, maintenance, host_loss, cables, hung_manager]
+def rehearsal(page):
+    """A disabled pool and a rehearsal both say that nothing is protected."""
+    page.holdfast("pool", "ha-disable", "--yes")
+    page.sees("#verdict", "High availability is off")
+    page.sees(host_row("lab2"), "Not armed")
+    page.look("disabled")
+    page.holdfast("pool", "ha-enable", "--rehearse")
+    page.sees("#verdict", "Rehearsal: nothing is armed")
+    page.sees(host_row("lab2"), "Rehearsing")
+    page.sees("#own", "Not armed")
+    page.look("rehearsal")
+    page.click("Show the verdict")
+    page.sees("dialog", "0 false fences")
+    page.look("rehearsal-verdict")
+    page.click("Close")
+    page.holdfast("pool", "ha-enable")
+    page.sees("#verdict", "nothing is missing", 120)
+
+
+def dead_daemon(page):
+    """Without an answer from the daemon, the page shows no picture as if it were current."""
+    page.fault("power-off", "lab1")
+    page.sees("#verdict", "Holdfast does not answer on this host")
+    expect(not page.text("#hosts"), "the hosts are still shown")
+    page.look("no-daemon")
+    page.fault("power-on", "lab1")
+    page.sees(host_row("lab1"), "Member", 120)
+
+
+CASES = [access, looks, keyboard, priority, vm_actions, refusal, maintenance, host_loss, cables, hung_manager, rehearsal,
+         dead_daemon]
 
 
 def play(page, cases):

@@ -171,8 +171,15 @@ package final class AdminClient {
                     reason: "id \(head.id) instead of \(lastID)"
                 )
             }
-            return try FormerKeys.decoder().decode(AdminFraming.ResultReply<Command.Reply>.self, from: line)
-                .result
+            let reply = AdminFraming.ResultReply<Command.Reply>.self
+            // Translating keys is slow for thousands of VMs. An older manager's list has no key `vms`, so it
+            // fails here and is translated.
+            if Command.Reply.self == VMListReport.self,
+                let list = try? JSONDecoder().decode(reply, from: line)
+            {
+                return list.result
+            }
+            return try FormerKeys.decoder().decode(reply, from: line).result
         } catch let error as AdminClientError {
             throw error
         } catch {

@@ -44,6 +44,13 @@ struct WatchTests {
         #expect(lines(report).contains("lab3  member       1 s        ok         -    all members"))
     }
 
+    @Test("a rehearsal says that nothing is armed")
+    func rehearsal() {
+        var report = SampleReports.healthy()
+        report.warnings = [WarningReport(code: RehearsalReport.warningCode, message: "it rehearses")]
+        #expect(lines(report).first == "Rehearsal: nothing is armed, and no VM is protected")
+    }
+
     @Test("only rows that differ are drawn again, and a new size draws all")
     func redraw() {
         var frame = ScreenFrame()

@@ -34,6 +34,10 @@ struct WatchText {
     }
 
     private var verdict: [String] {
+        if report.warnings.contains(where: { $0.code == RehearsalReport.warningCode }) {
+            return [ink.warning("Rehearsal: nothing is armed, and no VM is protected")]
+                + item("!", "'holdfast pool rehearsal' shows the verdict so far")
+        }
         var report = report
         if report.phase == .member, report.isUnderXAPI != true { report.managerFaults = pool.managerFaults }
         var missing = Protection(of: report).shortcomings
@@ -76,6 +80,7 @@ struct WatchText {
         guard let promise = pool.promise else { return [] }
         let most = promise.answer.maxFailures
         var text = most == 0 ? "can lose no more hosts" : "can lose \(most) more host\(most == 1 ? "" : "s")"
+        if report.poolState != .active { text = "once armed, " + text }
         if let promised = promise.failuresToTolerate { text += " (\(promised) configured)" }
         if let breach = promise.answer.breach, !breach.vms.isEmpty {
             let more = breach.vms.count > 3 ? " and \(breach.vms.count - 3) more" : ""
