@@ -52,7 +52,7 @@ simulator plays faults in simulated time, and explains flight recordings.
 Summary:        Cockpit page of Holdfast
 Group:          System/Management
 BuildArch:      noarch
-Requires:       %{name} = %{version}-%{release}
+Requires:       %{name} = %{version}
 Requires:       cockpit-system
 
 %description cockpit
@@ -75,7 +75,7 @@ gzip -9n %{buildroot}%{_mandir}/man?/*
 packaging/licences.sh %{binaries} >third-party-notices
 sed 's|^|/|' debian/holdfast-lab.install >lab.files
 sed 's|^|/|' debian/holdfast-cockpit.install >cockpit.files
-packaging/unclaimed.sh %{buildroot} debian/holdfast-{lab,cockpit}.install >unclaimed
+packaging/unclaimed.sh %{buildroot} debian/holdfast-lab.install debian/holdfast-cockpit.install >unclaimed
 sed 's|^|/|; s|^/etc/|%%config(noreplace) &|; s|/man/man.*|&*|' unclaimed >main.files
 # The package also owns the folders that have its name.
 (cd %{buildroot} && find . -type d -path '*holdfast*' ! -path '*/cockpit/*' -printf '%%%%dir /%%P\n') >>main.files
@@ -112,6 +112,7 @@ fi
 %files lab -f lab.files
 
 %files cockpit -f cockpit.files
+%doc docs/PAGE.md
 
 %changelog
 * Fri Dec 25 2026 Holdfast maintainers <maintainers@holdfast.example.org> - 0.1.0-1
