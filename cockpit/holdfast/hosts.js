@@ -11,8 +11,9 @@ function hearing(host, hosts) {
     return missing.length ? h("span", { class: "trouble" }, `not ${list(missing, 3)}`) : "all";
 }
 
-function remark(host, { timing, statefile }) {
+function remark(host, { timing, statefile, poolState }) {
     if (host.word === "Entering maintenance") return `${count(host.summary.vmCount, "VM")} left`;
+    if (poolState !== "active") return "";
     if (!host.isInLiveset || !host.isSilent || host.isStorageLive || !statefile.isLive) return "";
     const left = timing.certainlyDeadMilliseconds - Math.min(host.slotAge ?? 0, host.heartbeatAgeMilliseconds ?? Infinity);
     return left > 0 ? `certainly dead in about ${Math.ceil(left / 1000)} s` : "not yet certified dead";
