@@ -27,7 +27,7 @@ release_build := $(swift_build) -c release --static-swift-stdlib
 binaries = $(SCRATCH)/release
 packaged = $(or $(BINARIES),$(binaries))
 
-.PHONY: help deps build debug demo demo-xapi test-xapi xcp-bundle test test-all test-libvirt mutants exhaust lint format storm bench matrix swarm test-vm install uninstall clean
+.PHONY: help deps build debug demo demo-xapi test-xapi xcp-bundle test test-all test-monitoring test-libvirt mutants exhaust lint format storm bench matrix swarm test-vm install uninstall clean
 .PHONY: deb rpm apt-repo test-packages
 .PHONY: test-recovery
 .PHONY: test-page
@@ -113,6 +113,9 @@ format:  ## Format the sources in place
 
 storm: build  ## Play FAULTS random faults from SEED against a pool of three hosts (root)
 	@scripts/storm.sh $(binaries) $(FAULTS) $(SEED)
+
+test-monitoring: build  ## Test metrics and alerts against Prometheus, Alertmanager and a mail server (root)
+	scripts/monitoring/cases.py $(binaries)
 
 bench: build  ## Measure the simulator, the idle cost of the daemon and the heartbeat flood
 	@Benchmarks/run.sh $(binaries)

@@ -16,11 +16,13 @@ let strict: [SwiftSetting] =
         .enableUpcomingFeature("InferIsolatedConformances"), .enableUpcomingFeature("ImmutableWeakCaptures"),
     ]
 
-/// Targets that scripts/quick.sh optimises as well. Simulations and searches are too slow otherwise.
+/// Targets that scripts/quick.sh optimises as well.
+///
+/// Simulations and searches are too slow otherwise.
 let alwaysOptimised: Set = [
     "PoolModel", "ByteFormat", "HeartbeatWire", "StatefileLayout", "LivesetEngine", "FlightFormat",
     "NodeRuntime",
-    "FailoverPlanner", "RuntimeFakes", "Simulator", "Explorer", "ClusterStack", "TidyTests",
+    "FailoverPlanner", "RuntimeFakes", "Simulator", "Explorer", "ClusterStack", "TidyTests", "Metrics",
 ]
 
 func name(_ path: String) -> String { String(path.split(separator: "/").last ?? "") }
@@ -85,8 +87,10 @@ let package = Package(
         library("Core/FlightFormat", ["ByteFormat", "LivesetEngine", "PoolModel"]),
         library("Core/HeartbeatWire", ["ByteFormat", "PoolModel"]),
         library("Core/HypervisorAPI", ["PoolModel"]),
+        library("Core/Incidents", ["AdminProtocol", "PoolModel"]),
         library("Core/LivesetEngine", ["PoolModel"]),
         library("Core/ManagerCore", ["AdminProtocol", "FailoverPlanner", "HypervisorAPI", "PoolModel"]),
+        library("Core/Metrics", ["AdminProtocol"]),
         library(
             "Core/NodeRuntime",
             ["ByteFormat", "FlightFormat", "HeartbeatWire", "LivesetEngine", "PoolModel", "StatefileLayout"]
@@ -102,6 +106,8 @@ let package = Package(
             ["ByteFormat", "CLinux", "HypervisorAPI", "LivesetEngine", "NodeRuntime", "PoolModel"]
         ),
         library("Platform/MessageAuthentication", ["ByteFormat", "CCrypto"]),
+        system("Platform/CMicroHTTP", pkgConfig: "libmicrohttpd", apt: "libmicrohttpd-dev"),
+        library("Platform/SmallHTTP", ["CMicroHTTP", "LinuxPlatform"]),
         library("Platform/SmallXML", ["CExpat"]),
         library("Platform/TerminalScreen", []),
 
@@ -144,8 +150,15 @@ let package = Package(
 
         library("Services/AdminSocket", ["AdminProtocol", "LinuxPlatform", "PoolModel"]),
         library(
+            "Services/AlertDelivery",
+            ["AdminProtocol", "DaemonConfig", "Incidents", "LinuxPlatform", "PoolModel", logging]
+        ),
+        library(
             "Services/DaemonConfig",
-            ["Dom0", "LinuxPlatform", "LivesetEngine", "PoolModel", "SmallXML", "StatefileMedium", toml]
+            [
+                "AdminProtocol", "Dom0", "Incidents", "LinuxPlatform", "LivesetEngine", "PoolModel",
+                "SmallXML", "StatefileMedium", toml,
+            ]
         ),
         library("Services/Dom0", ["ClusterStack", "LinuxPlatform", "PoolModel"]),
         library("Services/JournalLog", ["LinuxPlatform", "LivesetEngine", "PoolModel", logging]),
@@ -155,6 +168,7 @@ let package = Package(
                 "AdminProtocol", "AdminSocket", "ByteFormat", "FailoverPlanner", "HypervisorAPI",
                 "LinuxPlatform", "ManagerCore", "MessageAuthentication", "PoolModel", "StatefileLayout",
                 "StatefileMedium", "StatefileTransports", logging,
+                "Incidents", "Metrics",
             ]
         ),
 
@@ -165,6 +179,7 @@ let package = Package(
                 "FailoverPlanner", "HypervisorAPI", "LinuxPlatform", "MessageAuthentication", "NodeRuntime",
                 "PoolModel", "StatefileLayout", "StatefileMedium", "StatefileTransports", argumentParser,
                 "TerminalScreen",
+                "Metrics",
             ]
         ),
         program("Programs/holdfast-cluster-stack", ["ClusterStack", "Dom0", "LinuxPlatform", "PoolModel"]),
@@ -175,6 +190,7 @@ let package = Package(
                 "HypervisorAPI",
                 "HypervisorLibvirt", "HypervisorProcess", "JournalLog", "LinuxPlatform", "ManagerCore",
                 "ManagerRuntime", "PoolModel", "StatefileBlock", "StatefileMedium", argumentParser, logging,
+                "AlertDelivery", "Incidents", "Metrics", "SmallHTTP",
             ]
         ),
         program(
@@ -330,6 +346,13 @@ let package = Package(
                 "HypervisorContract", "HypervisorProcess", "LinuxPlatform", "ManagerCore", "ManagerRuntime",
                 "MessageAuthentication", "PoolModel", "StatefileBlock", "StatefileLayout", "StatefileMedium",
                 logging,
+            ]
+        ),
+        tests(
+            "Services/MonitoringTests",
+            [
+                "AdminProtocol", "AlertDelivery", "DaemonConfig", "Incidents", "LinuxPlatform", "ManagerCore",
+                "ManagerRuntime", "Metrics", "PoolModel",
             ]
         ),
         tests(

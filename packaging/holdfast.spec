@@ -24,11 +24,13 @@ BuildRequires:  pkgconfig(expat)
 BuildRequires:  pkgconfig(fuse3)
 BuildRequires:  pkgconfig(libcrypto)
 BuildRequires:  pkgconfig(libiscsi)
+BuildRequires:  pkgconfig(libmicrohttpd)
 BuildRequires:  pkgconfig(libnfs)
 BuildRequires:  pkgconfig(libvirt)
 BuildRequires:  pkgconfig(libxml-2.0)
 Requires:       systemd
 Requires(post): systemd
+Recommends:     curl
 
 %description
 Holdfast restarts virtual machines on another host when their host fails. It
@@ -95,7 +97,7 @@ journalctl --update-catalog || :
 %preun
 if [ "$1" -eq 0 ]; then
     %{step} before-remove || exit 1
-    systemctl --no-reload disable holdfastd holdfast-manager holdfast-leave || :
+    systemctl --no-reload disable holdfastd holdfast-manager holdfast-leave holdfast-metrics.timer || :
 fi
 
 %postun

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # Installs the Debian packages that building, testing and the lab need, and only those that are missing.
 #
-# usage: scripts/install-deps.sh [--servers | --xapi | --page | --recovery | --packages | --package-tests] [--check]
+# usage: scripts/install-deps.sh [--servers | --xapi | --page | --recovery | --packages | --package-tests | --monitoring] [--check]
+#   --monitoring     also Prometheus, Alertmanager, node_exporter and an SMTP server, for scripts/monitoring
 #   --xapi    also the tools for the XAPI lab and the XCP-ng bundle
 #   --page    also Cockpit, Chromium, sos and tgt, for the tests of the page and the support bundle
 #   --servers also the iSCSI and NFS servers, libvirtd and QEMU, for the long tests
@@ -15,7 +16,7 @@ set -euo pipefail
 
 # The libraries of the build, then the tools of the lab.
 packages=(
-    pkg-config libssl-dev libfuse3-dev libiscsi-dev libnfs-dev libvirt-dev libxml2-dev libexpat1-dev
+    pkg-config libssl-dev libfuse3-dev libiscsi-dev libnfs-dev libvirt-dev libxml2-dev libexpat1-dev libmicrohttpd-dev
     fuse3 nftables iproute2 procps util-linux make git python3
 )
 if [ "${1:-}" = --servers ]; then
@@ -36,6 +37,9 @@ elif [ "${1:-}" = --packages ]; then
     shift
 elif [ "${1:-}" = --package-tests ]; then
     packages+=(lintian rpmlint debootstrap systemd-container tgt bc)
+    shift
+elif [ "${1:-}" = --monitoring ]; then
+    packages+=(curl openssl prometheus prometheus-alertmanager prometheus-node-exporter python3-aiosmtpd python3-prometheus-client)
     shift
 fi
 swift_needed="6.2"

@@ -64,7 +64,7 @@ install_completions() {
 install_files() {
     local file
     install -d "$units_folder"
-    for file in systemd/*.service; do
+    for file in systemd/*.service systemd/*.timer; do
         [ -f "$file" ] || continue
         sed "s|/usr/local/sbin/|$prefix/sbin/|g; s|/usr/sbin/|$prefix/sbin/|g; s|=/usr/bin/holdfast|=$prefix/bin/holdfast|g" "$file" \
             >"$units_folder/$(basename "$file")"
@@ -78,6 +78,8 @@ install_files() {
     install -D -m 644 sos/holdfast.py "$root/share/holdfast/sos/holdfast.py"
     install -D -m 755 packaging/package-step "$root/libexec/holdfast/package-step"
     install -D -m 644 systemd/sysusers.d/holdfast.conf "$root/lib/sysusers.d/holdfast.conf"
+    # Every alert links to its section of OPERATING.md, wherever a distribution puts the other documents.
+    install -D -m 644 -t "$root/share/holdfast" monitoring/holdfast.{rules.yml,dashboard.json} docs/OPERATING.md
     install -D -m 644 systemd/holdfast.catalog "$root/lib/systemd/catalog/holdfast.catalog"
     for file in docs/man/*.[1-8]; do
         [ -f "$file" ] || continue
@@ -112,7 +114,7 @@ remove_files() {
     done
     rm -f "$root/lib/holdfast/libholdfast-lab-clock.so"
     rmdir "$root/lib/holdfast" 2>/dev/null || true
-    for file in systemd/*.service; do rm -f "$units_folder/$(basename "$file")"; done
+    for file in systemd/*.service systemd/*.timer; do rm -f "$units_folder/$(basename "$file")"; done
     for file in systemd/tmpfiles.d/*.conf; do rm -f "$root/lib/tmpfiles.d/$(basename "$file")"; done
     rm -rf "$root/share/cockpit/holdfast" "$root/share/holdfast/sos"
     rmdir "$root/share/holdfast" 2>/dev/null || true
@@ -120,6 +122,8 @@ remove_files() {
     rmdir "$root/libexec/holdfast" 2>/dev/null || true
     rm -f "$root/lib/sysusers.d/holdfast.conf" "$root/lib/systemd/catalog/holdfast.catalog"
     for file in docs/man/*.[1-8]; do rm -f "$root/share/man/man${file##*.}/$(basename "$file")"; done
+    rm -f "$root"/share/holdfast/{holdfast.rules.yml,holdfast.dashboard.json,OPERATING.md}
+    rmdir "$root/share/holdfast" 2>/dev/null || true
     rm -f "$sample"
 }
 

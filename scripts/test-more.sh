@@ -42,6 +42,7 @@ lab_step 8 "lab: limits" scripts/lab-limits.sh "$programs"
 lab_step 10 "lab: mistakes in the configuration" scripts/lab-typos.sh "$programs"
 lab_step 12 "lab: former lives and clones" scripts/lab-lives.sh "$programs"
 lab_step 10 "lab: operators' tasks" scripts/lab-pool.sh "$programs"
+lab_step 6 "lab: metrics and alerts" scripts/monitoring/cases.py "$programs" --short
 # The profile `default` has deadlines that a busy machine can keep.
 for server in iscsi nfs; do
     lab_step 6 "lab: outage of the server ($server)" \
@@ -71,6 +72,7 @@ skip "libvirt driver under faults, and the other guest cases" "they do not fit i
 skip "fence agents on emulated management boards" "they do not fit into CI's time; run 'make test-recovery'"
 skip "the Cockpit page in a browser, and the support bundle" "they do not fit into CI's time; run 'make test-page'"
 skip "a rehearsal under 20 faults, and the drills" "they do not fit into CI's time; run 'make test-rehearsal'"
+skip "alerts across a change of the master, and without the statefile" "they do not fit into CI's time; run 'make test-monitoring'"
 skip "the other XAPI cases, and their storm" "they do not fit into CI's time; run 'make test-xapi'"
 skip "the packages on three container hosts" "they do not fit into CI's time; run 'make test-packages'"
 skip "all trials on real kernels, and the systemd units" "they do not fit into CI's time; run 'make test-vm'"

@@ -7,6 +7,7 @@ enum Layers {
         "FlightFormat": 1,
         "HypervisorAPI": 1, "AdminProtocol": 1, "DaemonRules": 1, "ClusterStack": 1,
         "NodeRuntime": 2, "ManagerCore": 2, "FastRecovery": 2,
+        "Metrics": 2, "Incidents": 2, "SmallHTTP": 3, "AlertDelivery": 4,
         "LinuxPlatform": 3, "MessageAuthentication": 3, "StatefileMedium": 3, "StatefileBlock": 3,
         "LibvirtClient": 3, "DomainXML": 3, "StatefileISCSI": 3, "StatefileNFS": 3, "StatefileTransports": 3,
         "Simulator": 3, "SimulatorScenarios": 3, "SimulatorProof": 3, "Explorer": 3, "RuntimeFakes": 3,
@@ -23,7 +24,7 @@ enum Layers {
     /// Folders below `Sources` that hold C or module maps.
     static let cModules: Set<String> = [
         "CLinux", "CLab", "CAllocationCount", "CCrypto", "CSystemd", "CFuse", "CISCSI",
-        "CNFS", "CLibvirt", "CXML", "CExpat",
+        "CNFS", "CLibvirt", "CXML", "CExpat", "CMicroHTTP",
     ]
 
     /// The one Swift target that may import each C library.
@@ -31,7 +32,7 @@ enum Layers {
         "CCrypto": "MessageAuthentication", "CSystemd": "JournalLog", "CFuse": "LabPlatform",
         "CLab": "LabPlatform", "CAllocationCount": "holdfast-alloc-check",
         "CISCSI": "StatefileISCSI", "CNFS": "StatefileNFS", "CLibvirt": "LibvirtClient", "CXML": "DomainXML",
-        "CExpat": "SmallXML",
+        "CExpat": "SmallXML", "CMicroHTTP": "SmallHTTP",
     ]
 
     /// Who may import the thin C layer over the kernel, which is ours and no library.

@@ -253,6 +253,7 @@ final class ManagerService {
     ) throws(SystemError) {
         var router = ManagerRouter.make(shared)
         monitor.agents.addCommands(to: &router)
+        monitor.monitoring.addCommands(to: &router)
         router.on(EventsCommand.self) { command, _ throws(AdminFailure) in
             monitor.history.report(since: command.since, limit: command.limit)
         }

@@ -3,6 +3,7 @@ import AdminSocket
 import DaemonConfig
 import FailoverPlanner
 import FastRecovery
+import Incidents
 import JournalLog
 import LinuxPlatform
 import ManagerCore
@@ -20,6 +21,7 @@ final class PoolMonitor: Sendable {
     private let settings: DaemonSettings
     private let rearming: Rearming
     let agents: FenceAgentRunner
+    let monitoring: MonitoringService
     /// What `events` shows.
     let history = EventHistory()
     /// Does this host's part of `pool check`.
@@ -41,6 +43,7 @@ final class PoolMonitor: Sendable {
         (self.settings, self.shared, self.log, self.hooks) = (settings, shared, log, hooks)
         (host, self.rearming) = (settings.host.name, rearming)
         auditor = HostAuditor(settings)
+        monitoring = MonitoringService(settings: settings, shared: shared, log: log.logger)
     }
 
     /// Starts its threads, which live as long as the process.
@@ -63,6 +66,7 @@ final class PoolMonitor: Sendable {
             self.tell(notice)
             monitor.wake()
         }
+        try monitoring.startEndpoint()
     }
 
     private func run(_ waker: Waker) {
@@ -72,6 +76,7 @@ final class PoolMonitor: Sendable {
         var alerts = PoolAlerts()
         var owed = OwedEvents()
         var drills = DrillCourier()
+        var desk = IncidentDesk(settings: settings, courier: monitoring.courier)
         var next: UInt64?
         var busyAt = clock.now()
         while true {
@@ -79,15 +84,21 @@ final class PoolMonitor: Sendable {
             facts.agentTrust = agents.trust
             let view = shared.view
             facts.audit = auditor.note(view, survey.status, now: clock.now())
+            facts.incident = desk.mark
             shared.note(facts)
-            let found = alerts.look(view, shared.outlook, survey.status, now: clock.now()).map(makeEvent)
+            let news = alerts.look(view, shared.outlook, survey.status, now: clock.now())
+            let found = news.map(makeEvent)
             for event in found { history.append(event) }
             owed.add(found, now: clock.now())
-            if speaks(view.liveset, survey.status) { owed.takeAll().forEach(tell) }
+            let speaks = speaks(view.liveset, survey.status)
+            if speaks { owed.takeAll().forEach(tell) }
+            let problems = survey.status == nil ? nil : alerts.standing?.compactMap(makeProblem)
+            monitoring.note(problems)
+            desk.look(view, problems: problems, events: news, speaks: speaks, now: clock.now())
             if let refusal = drills.deliver(view, to: daemon) { shared.note(refusal) }
             next = follow(daemon, from: next)
             if let status = survey.status { rearm(daemon, status, clock.now()) }
-            if !view.isIdle { busyAt = clock.now() }
+            if !view.isIdle || facts.incident != desk.mark { busyAt = clock.now() }
             // Alerts wait a few seconds for their condition to last.
             let isCalm = clock.now() - busyAt > PoolMonitor.idleInterval
             _ = waker.wait(until: clock.now() + (isCalm ? PoolMonitor.idleInterval : PoolMonitor.interval))
@@ -109,6 +120,10 @@ final class PoolMonitor: Sendable {
         let failures = record.failuresToTolerateNow
         if let known = shared.outlook, known.pool == pool, known.failuresToTolerate == failures { return }
         if let outlook = PoolOutlook(pool, failuresToTolerate: failures) { shared.note(outlook) }
+    }
+
+    private func makeProblem(_ alert: PoolAlert) -> Problem? {
+        AlertLevel(rawValue: makeEvent(alert).level).flatMap { Problem(alert, level: $0) }
     }
 
     private func makeEvent(_ alert: PoolAlert) -> EventReport {

@@ -18,6 +18,7 @@ struct Holdfast: ParsableCommand {
             VM.self, Host.self, Fence.self, Watchdog.self, Pool.self, XAPI.self,
             Feed.self, SupportBundle.self,
             Drill.self,
+            PrintMetrics.self, Alerts.self,
         ]
     )
 

@@ -29,6 +29,10 @@ package struct DaemonSettings: Sendable, Equatable {
     package var flight = FlightSettings()
     /// `[manager]`.
     package var manager = ManagerSettings()
+    /// `[alerts]`.
+    package var alerts = AlertSettings()
+    /// `[metrics]`.
+    package var metrics = MetricsSettings()
     /// Set when the file is XAPI's `xhad.conf`.
     package var xapi: XAPISettings?
 

@@ -33,6 +33,8 @@ extension DaemonSettings {
         flight = FlightSettings(reading: root.table("flight-recorder"))
         statefile.source.stateDirectory = paths.stateDirectory
         manager = ManagerSettings(reading: root.table("manager"))
+        alerts = AlertSettings(reading: root.table("alerts"))
+        metrics = MetricsSettings(reading: root.table("metrics"))
         root.close()
         guard mistakes.list.isEmpty else { throw ConfigError(file: file, mistakes: mistakes.list) }
     }

@@ -21,13 +21,18 @@ enum TextFile {
 
     /// Only the owner may read the file, because definitions can hold passwords.
     static func write(_ text: String, to file: String) throws(CommandFailure) {
-        guard file != "-" else { return print(text) }
+        try write(whole: text + "\n", to: file, permissions: 0o600)
+    }
+
+    static func write(whole text: String, to file: String, permissions: UInt32) throws(CommandFailure) {
+        guard file != "-" else { return print(text, terminator: "") }
         let url = URL(filePath: file)
         do throws(SystemError) {
             try WholeFile.write(
-                [Array((text + "\n").utf8)],
+                [Array(text.utf8)],
                 as: url.lastPathComponent,
-                in: url.deletingLastPathComponent().path
+                in: url.deletingLastPathComponent().path,
+                permissions: permissions
             )
         } catch { throw CommandFailure(.notWritten, "\(file) cannot be written: \(error)") }
     }

@@ -1,0 +1,37 @@
+package import Incidents
+package import ManagerCore
+
+extension Problem {
+    /// The problem that `alert` reports; nil if it reports an end or a single event.
+    package init?(_ alert: PoolAlert, level: AlertLevel) {
+        guard let (name, words) = alert.kind.problemWords else { return nil }
+        self.init(
+            kind: alert.kind.rawValue,
+            alertName: name,
+            subject: alert.subject,
+            level: level,
+            title: alert.subject.isEmpty ? words : "\(alert.subject) \(words)",
+            sentence: alert.sentence
+        )
+    }
+}
+
+extension PoolAlert.Kind {
+    /// The problem's name in the runbook and in the shipped rules, and its title after the subject.
+    package var problemWords: (alertName: String, title: String)? {
+        switch self {
+        case .hostLost: ("HoldfastHostLost", "is lost")
+        case .hostFenced: ("HoldfastHostFenced", "has fenced itself")
+        case .hostStorageLost: ("HoldfastHostStorageLost", "has lost the statefile")
+        case .statefileLost: ("HoldfastStatefileLost", "No host reaches the statefile")
+        case .vmDown: ("HoldfastVMDown", "is down")
+        case .vmTwice: ("HoldfastVMRunsTwice", "runs on two hosts")
+        case .vmAtRisk: ("HoldfastVMAtRisk", "would not be restarted")
+        case .managerSilent: ("HoldfastManagerSilent", "has a silent manager")
+        case .overcommitted: ("HoldfastOvercommitted", "The pool is over-committed")
+        case .hostStorageBack, .statefileBack, .masterChanged, .vmBack, .managerBack, .planHolds,
+            .planDropped:
+            nil
+        }
+    }
+}
