@@ -13,6 +13,7 @@ static const struct clab_clock_page *shared;
 static int (*real_gettime)(clockid_t, struct timespec *);
 
 __attribute__((constructor)) static void prepare(void) {
+    if (real_gettime) return;
     real_gettime = (int (*)(clockid_t, struct timespec *))dlsym(RTLD_NEXT, "clock_gettime");
     const char *path = getenv("HOLDFAST_LAB_CLOCK");
     if (!path) return;
@@ -38,6 +39,7 @@ static struct clab_clock_page look(void) {
 }
 
 int clock_gettime(clockid_t clock, struct timespec *time) {
+    prepare(); // another library's constructor may ask before ours has run, as that of GnuTLS does
     int result = real_gettime(clock, time);
     if (result == 0 && clock == CLOCK_MONOTONIC_RAW && shared) {
         struct clab_clock_page page = look();

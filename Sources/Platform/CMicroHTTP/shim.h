@@ -1,4 +1,4 @@
-// libmicrohttpd, and the calls that Swift cannot make: those with variable arguments, and those that set errno.
+// libmicrohttpd, and the calls that have variable arguments or set errno.
 #include <errno.h>
 #include <microhttpd.h>
 #include <netdb.h>
@@ -8,7 +8,8 @@
 
 // Returns a socket that listens at a numeric address, or -errno.
 static inline int hf_http_listen(const char *host, const char *port) {
-    struct addrinfo wanted = {.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV, .ai_socktype = SOCK_STREAM}, *found;
+    struct addrinfo wanted = {.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV, .ai_socktype = SOCK_STREAM};
+    struct addrinfo *found;
     if (getaddrinfo(host, port, &wanted, &found) != 0) return -EADDRNOTAVAIL;
     int on = 1, fd = socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     bool listens = fd >= 0 && setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) == 0 &&
@@ -19,7 +20,7 @@ static inline int hf_http_listen(const char *host, const char *port) {
     return result;
 }
 
-// Serves the socket on one new thread: at most 16 connections, 8 from one address, each idle for at most 10 s.
+// Serves the socket on a new thread: at most 16 connections, 8 from one address, idle for at most 10 s.
 static inline bool hf_http_serve(int fd, MHD_AccessHandlerCallback handler, void *context) {
     return MHD_start_daemon(MHD_USE_AUTO_INTERNAL_THREAD, 0, NULL, NULL, handler, context,
                             MHD_OPTION_LISTEN_SOCKET, fd, MHD_OPTION_CONNECTION_LIMIT, 16u,
