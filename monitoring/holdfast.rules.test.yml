@@ -27,6 +27,7 @@ tests:
       - {series: 'holdfast_problem{kind="machine-down",subject="d"}', values: "1"}
       - {series: 'holdfast_problem{kind="machine-twice",subject="e"}', values: "1"}
       - {series: 'holdfast_problem{kind="machine-at-risk",subject="f"}', values: "1"}
+      - {series: 'holdfast_problem{kind="fence-agent-lied",subject="g"}', values: "1"}
       - {series: 'holdfast_problem{kind="statefile-lost"}', values: "1"}
       - {series: 'holdfast_problem{kind="over-committed"}', values: "1"}
     promql_expr_test:
@@ -39,6 +40,7 @@ tests:
           - {labels: '{alertname="HoldfastVMDown",subject="d"}', value: 1}
           - {labels: '{alertname="HoldfastVMRunsTwice",subject="e"}', value: 1}
           - {labels: '{alertname="HoldfastVMAtRisk",subject="f"}', value: 1}
+          - {labels: '{alertname="HoldfastFenceAgentLied",subject="g"}', value: 1}
           - {labels: '{alertname="HoldfastStatefileLost"}', value: 1}
           - {labels: '{alertname="HoldfastOvercommitted"}', value: 1}
 
@@ -55,6 +57,7 @@ tests:
       - {series: 'holdfast_network_hold{instance="held"}', values: 1x20}
       - {series: 'holdfast_network_hold{instance="good"}', values: 0+0x20}
       - {series: 'holdfast_statefile_path_failed{instance="bad",path="x"}', values: 1x20}
+      - {series: 'holdfast_fence_agent_failing{instance="bad",host="x"}', values: 1x20}
       - {series: 'holdfast_receiver_failing{instance="bad",receiver="r"}', values: 1x20}
       - {series: 'holdfast_receiver_failing{instance="good",receiver="r"}', values: 0+0x17 1x2}
     promql_expr_test:
@@ -67,6 +70,7 @@ tests:
           - {labels: '{alertname="HoldfastNetworkDown",instance="bad"}', value: 1}
           - {labels: '{alertname="HoldfastNetworkDown",instance="held"}', value: 1}
           - {labels: '{alertname="HoldfastStatefilePathFailed",instance="bad"}', value: 1}
+          - {labels: '{alertname="HoldfastFenceAgentFailing",instance="bad"}', value: 1}
           - {labels: '{alertname="HoldfastReceiverFailing",instance="bad"}', value: 1}
 
   - name: the same latencies are too much for the profile fast, and fine for a slower one

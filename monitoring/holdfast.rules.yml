@@ -69,6 +69,13 @@ groups:
           summary: "The pool is over-committed"
           description: "It cannot tolerate the configured host failures. Run 'holdfast pool status'."
           runbook_url: file:///usr/share/holdfast/OPERATING.md#holdfastovercommitted
+      - alert: HoldfastFenceAgentLied
+        expr: max by (job, pool, subject) (holdfast_problem{kind="fence-agent-lied"}) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "A fence agent of {{ $labels.subject }} has lied"
+          description: "It said off while the host ran. Run 'holdfast fence list'."
+          runbook_url: file:///usr/share/holdfast/OPERATING.md#holdfastfenceagentlied
       - alert: HoldfastVMsRestarted
         expr: max by (job, pool) (increase(holdfast_vm_starts_total{cause="host-lost"}[15m])) > 0
         labels: {severity: warning}
@@ -164,6 +171,14 @@ groups:
           summary: "A path to the statefile has failed on {{ $labels.instance }}"
           description: "The path is {{ $labels.path }}."
           runbook_url: file:///usr/share/holdfast/OPERATING.md#holdfaststatefilepathfailed
+      - alert: HoldfastFenceAgentFailing
+        expr: holdfast_fence_agent_failing == 1
+        for: 10m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} cannot use a fence agent of {{ $labels.host }}"
+          description: "A recovery would take longer. Run 'holdfast fence list' there."
+          runbook_url: file:///usr/share/holdfast/OPERATING.md#holdfastfenceagentfailing
       - alert: HoldfastReceiverFailing
         expr: holdfast_receiver_failing == 1
         for: 5m

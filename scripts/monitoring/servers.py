@@ -6,6 +6,7 @@ They run in the network namespace of the lab's switch.
 import email
 import email.policy
 import json
+import logging
 import ssl
 import subprocess
 import threading
@@ -19,6 +20,8 @@ from aiosmtpd.smtp import AuthResult
 
 ADDRESS = "10.77.0.254"
 SECRET = 'se"s\\a me'
+# The SMTP server would print a trace for each handshake that a test makes fail.
+logging.getLogger("mail.log").disabled = True
 
 
 def fetch(url, **headers):

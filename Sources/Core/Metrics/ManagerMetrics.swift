@@ -115,6 +115,13 @@ extension MetricsText {
         )
     }
 
+    package mutating func addFenceAgents(_ agents: FenceListReport) {
+        gauge("fence_agent_failing", "Whether this host's last check of a level of fence agents failed.")
+        for level in agents.levels {
+            add(["host": level.host, "level": "\(level.level)"], level.state == .failing)
+        }
+    }
+
     package mutating func addReceivers(_ receivers: [ReceiverReport]) {
         gauge("receiver_failing", "Whether this host's last attempt to reach a receiver of alerts failed.")
         for receiver in receivers { add(["receiver": receiver.name], receiver.trouble != nil) }

@@ -78,7 +78,7 @@ final class FenceAgentRunner: Sendable {
         router.on(FenceTestCommand.self) { command, _ throws(AdminFailure) in try self.test(command) }
     }
 
-    private var report: FenceListReport { state.withLock { $0.decider.report(now: BootClock().now()) } }
+    var report: FenceListReport { state.withLock { $0.decider.report(now: BootClock().now()) } }
 
     private func test(_ command: FenceTestCommand) throws(AdminFailure) -> FenceListReport {
         guard settings.fencing.agents.contains(where: { $0.host == command.host }) else {

@@ -19,12 +19,13 @@ final class MonitoringService: Sendable {
     let courier: AlertCourier
     private let settings: DaemonSettings
     private let shared: ManagerSharedState
+    private let agents: FenceAgentRunner
     private let log: Logger
     /// The pool's problems; nil while this host cannot judge it.
     private let problems = Mutex<[Problem]?>(nil)
 
-    init(settings: DaemonSettings, shared: ManagerSharedState, log: Logger) {
-        (self.settings, self.shared, self.log) = (settings, shared, log)
+    init(settings: DaemonSettings, shared: ManagerSharedState, agents: FenceAgentRunner, log: Logger) {
+        (self.settings, self.shared, self.agents, self.log) = (settings, shared, agents, log)
         courier = AlertCourier(host: settings.host.name, directory: settings.paths.runDirectory, log: log)
         courier.use(settings.alerts)
     }
@@ -79,6 +80,7 @@ final class MonitoringService: Sendable {
     private func addOwnMetrics(to text: inout MetricsText) {
         let (view, now) = (shared.view, BootClock().now())
         text.addManager(ReportBuilder(view).status(now: now))
+        text.addFenceAgents(agents.report)
         text.addReceivers(courier.receivers)
         if let problems = problems.withLock({ $0 }) {
             text.addProblems(problems.map { ($0.kind, $0.subject) })

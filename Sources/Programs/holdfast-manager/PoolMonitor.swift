@@ -43,7 +43,7 @@ final class PoolMonitor: Sendable {
         (self.settings, self.shared, self.log, self.hooks) = (settings, shared, log, hooks)
         (host, self.rearming) = (settings.host.name, rearming)
         auditor = HostAuditor(settings)
-        monitoring = MonitoringService(settings: settings, shared: shared, log: log.logger)
+        monitoring = MonitoringService(settings: settings, shared: shared, agents: agents, log: log.logger)
     }
 
     /// Starts its threads, which live as long as the process.
@@ -92,7 +92,8 @@ final class PoolMonitor: Sendable {
             owed.add(found, now: clock.now())
             let speaks = speaks(view.liveset, survey.status)
             if speaks { owed.takeAll().forEach(tell) }
-            let problems = survey.status == nil ? nil : alerts.standing?.compactMap(makeProblem)
+            let standing = survey.status == nil ? nil : alerts.standing
+            let problems = standing.map { $0.compactMap(makeProblem) + Problem.liars(in: agents.report) }
             monitoring.note(problems)
             desk.look(view, problems: problems, events: news, speaks: speaks, now: clock.now())
             if let refusal = drills.deliver(view, to: daemon) { shared.note(refusal) }

@@ -1,5 +1,6 @@
 import AdminProtocol
 import FoundationEssentials
+import Incidents
 import ManagerCore
 import ManagerRuntime
 import Metrics
@@ -48,6 +49,7 @@ private func largestPool() -> String {
     text.addSources(isDaemonUp: true, isManagerUp: true, wallSeconds: 1)
     text.addDaemon(status, figures)
     text.addManager(manager)
+    text.addFenceAgents(FenceListReport(levels: [FenceListReport.Level(host: name(1), level: 1, agents: [])]))
     text.addReceivers([ReceiverReport()])
     text.addProblems(pool.vms.map { ("machine-down", $0.name) })
     text.addPool(pool, withEachVM: true)
@@ -131,6 +133,17 @@ struct MetricsTests {
         ] {
             #expect(try names(in: path).subtracting(families) == [], "\(path)")
         }
+    }
+
+    @Test("only distrusted fence agents are a problem, once for each host")
+    func liars() {
+        let levels = [("a", FenceListReport.Level.State.distrusted), ("a", .distrusted), ("b", .failing)].map
+        {
+            var level = FenceListReport.Level(host: $0, level: 1, agents: [])
+            level.state = $1
+            return level
+        }
+        #expect(Problem.liars(in: FenceListReport(levels: levels)).map(\.subject) == ["a"])
     }
 
     @Test("every problem has a rule, and every rule has its section of the runbook")

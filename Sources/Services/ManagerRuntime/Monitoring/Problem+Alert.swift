@@ -1,3 +1,4 @@
+package import AdminProtocol
 package import Incidents
 package import ManagerCore
 
@@ -13,6 +14,20 @@ extension Problem {
             title: alert.subject.isEmpty ? words : "\(alert.subject) \(words)",
             sentence: alert.sentence
         )
+    }
+
+    /// One problem for each host whose fence agents said *off* while it ran.
+    package static func liars(in agents: FenceListReport) -> [Problem] {
+        Set(agents.levels.filter { $0.state == .distrusted }.map(\.host)).sorted().map { host in
+            Problem(
+                kind: "fence-agent-lied",
+                alertName: "HoldfastFenceAgentLied",
+                subject: host,
+                level: .critical,
+                title: "A fence agent of \(host) has lied",
+                sentence: "a fence agent said that \(host) was off while it ran; see 'holdfast fence list'"
+            )
+        }
     }
 }
 
