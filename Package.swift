@@ -256,7 +256,7 @@ let package = Package(
             "Lab/holdfast-large-pool",
             [
                 "AdminProtocol", "AdminSocket", "FailoverPlanner", "HypervisorAPI", "LinuxPlatform",
-                "ManagerCore", "ManagerRuntime", "PoolModel",
+                "ManagerCore", "ManagerRuntime", "Metrics", "PoolModel",
             ]
         ),
         program("Lab/holdfast-silence-check", ["LinuxPlatform", "NodeRuntime", "PoolModel"]),

@@ -8,6 +8,8 @@ cd "$(dirname "$0")/.."
 binaries=${1:?usage: Benchmarks/run.sh BINARIES}
 Benchmarks/simulator.sh "$binaries"
 echo
+Benchmarks/metrics.py "$binaries"
+echo
 if reason=$(lab_obstacle); then
     echo "bench: skipped: $reason" >&2
     exit 2

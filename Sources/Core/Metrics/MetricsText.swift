@@ -24,7 +24,7 @@ package struct MetricsText {
             : "text/plain; version=0.0.4; charset=utf-8"
     }
 
-    /// Whether an HTTP Accept header ranks OpenMetrics at least as high as every other type that can be written.
+    /// Whether an HTTP Accept header ranks OpenMetrics at least as high as plain text.
     package static func prefersOpenMetrics(accept: String) -> Bool {
         var (open, plain) = (0.0, 0.0)
         for range in accept.lowercased().filter({ $0 != " " }).split(separator: ",") {

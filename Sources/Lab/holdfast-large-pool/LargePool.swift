@@ -6,6 +6,7 @@ import HypervisorAPI
 import LinuxPlatform
 import ManagerCore
 import ManagerRuntime
+import Metrics
 import PoolModel
 
 /// Serves the sockets of one host of a simulated pool with 64 hosts and 2,000 VMs, for benchmarks.
@@ -48,7 +49,13 @@ enum LargePool {
             host.hears = names.filter { $0 != name && (row != 20 || $0 != names[40]) }
             return host
         }
+        var (network, figures) = (NetworkReport(), FiguresReport())
+        (network.name, network.isOpen) = ("mgmt", true)
+        for name in names.dropFirst() { network.heartbeatAgesMilliseconds[name] = 300 }
+        figures.rounds = HistogramReport(boundsMicroseconds: (0..<15).map { 1000 << $0 })
+        (report.networks, figures.heartbeatDelays) = ([network], [figures.rounds])
         var router = AdminRouter()
+        router.on(FiguresCommand.self) { [figures] _, _ in figures }
         router.on(StatusCommand.self) { [report] _, _ in report }
         router.on(EventsCommand.self) { _, _ in EventsReport(events: [], oldestKept: 1, next: 1) }
         return router
@@ -80,7 +87,16 @@ enum LargePool {
         shared.publish(view)
         let pool = SavedPool(record, liveset: liveset, reports: byRow(reports))
         if let outlook = PoolOutlook(pool, failuresToTolerate: 2) { shared.note(outlook) }
-        return ManagerRouter.make(shared)
+        var router = ManagerRouter.make(shared)
+        router.on(MetricsCommand.self) { command, _ in
+            var text = MetricsText(isOpenMetrics: command.isOpenMetrics)
+            text.addManager(ReportBuilder(shared.view).status(now: later))
+            if let pool = PoolFigures(shared.view, shared.outlook, now: later) {
+                text.addPool(pool, withEachVM: true)
+            }
+            return MetricsCommand.Reply(text: text.families)
+        }
+        return router
     }
 
     private static func byRow(_ reports: [AgentReport]) -> [Int: AgentReport] {
