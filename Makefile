@@ -28,6 +28,7 @@ binaries = $(SCRATCH)/release
 packaged = $(or $(BINARIES),$(binaries))
 
 .PHONY: help deps build debug demo demo-xapi test-xapi xcp-bundle test test-all test-monitoring test-libvirt mutants exhaust lint format storm bench matrix swarm test-vm install uninstall clean
+.PHONY: test-changes
 .PHONY: deb rpm apt-repo test-packages
 .PHONY: test-recovery
 .PHONY: test-page
@@ -94,6 +95,10 @@ test-page:  ## Drive the Cockpit page in Chromium against the lab, and test the 
 	scripts/quick.sh build
 	scripts/page/cases.py $(SCRATCH)-quick/release
 	scripts/page/support.py $(SCRATCH)-quick/release
+
+test-changes: deps  ## Make pools from bare hosts in the lab, and change them under random faults (root)
+	@scripts/quick.sh build
+	scripts/changes/cases.py $(SCRATCH)-quick/release
 
 test-vm: build  ## Prove fencing on real kernels in virtual machines, and the units under systemd (root)
 	@scripts/install-deps.sh --servers

@@ -95,6 +95,7 @@ let package = Package(
             "Core/NodeRuntime",
             ["ByteFormat", "FlightFormat", "HeartbeatWire", "LivesetEngine", "PoolModel", "StatefileLayout"]
         ),
+        library("Core/PoolChange", ["LivesetEngine", "PoolModel"]),
         library("Core/PoolModel", []),
         library("Core/StatefileLayout", ["ByteFormat", "PoolModel"]),
 
@@ -105,7 +106,7 @@ let package = Package(
             "Platform/LinuxPlatform",
             ["ByteFormat", "CLinux", "HypervisorAPI", "LivesetEngine", "NodeRuntime", "PoolModel"]
         ),
-        library("Platform/MessageAuthentication", ["ByteFormat", "CCrypto"]),
+        library("Platform/MessageAuthentication", ["ByteFormat", "CCrypto", "LinuxPlatform"]),
         system("Platform/CMicroHTTP", pkgConfig: "libmicrohttpd", apt: "libmicrohttpd-dev"),
         library("Platform/SmallHTTP", ["CMicroHTTP", "LinuxPlatform"]),
         library("Platform/SmallXML", ["CExpat"]),
@@ -156,8 +157,9 @@ let package = Package(
         library(
             "Services/DaemonConfig",
             [
-                "AdminProtocol", "Dom0", "Incidents", "LinuxPlatform", "LivesetEngine", "PoolModel",
-                "SmallXML", "StatefileMedium", toml,
+                "AdminProtocol", "ByteFormat", "Dom0", "Incidents", "LinuxPlatform", "LivesetEngine",
+                "MessageAuthentication", "PoolChange", "PoolModel", "SmallXML", "StatefileLayout",
+                "StatefileMedium", toml,
             ]
         ),
         library("Services/Dom0", ["ClusterStack", "LinuxPlatform", "PoolModel"]),
@@ -171,10 +173,19 @@ let package = Package(
                 "Incidents", "Metrics",
             ]
         ),
+        library(
+            "Services/PoolStore",
+            [
+                "AdminProtocol", "ByteFormat", "DaemonConfig", "LinuxPlatform", "MessageAuthentication",
+                "NodeRuntime", "PoolChange", "PoolModel", "StatefileLayout", "StatefileMedium",
+                "StatefileTransports",
+            ]
+        ),
 
         program(
             "Programs/holdfast",
             [
+                "PoolChange", "PoolStore",
                 "AdminProtocol", "AdminSocket", "ByteFormat", "ClusterStack", "DaemonConfig", "Dom0",
                 "FailoverPlanner", "HypervisorAPI", "LinuxPlatform", "MessageAuthentication", "NodeRuntime",
                 "PoolModel", "StatefileLayout", "StatefileMedium", "StatefileTransports", argumentParser,
@@ -188,6 +199,7 @@ let package = Package(
             [
                 "AdminProtocol", "AdminSocket", "DaemonConfig", "FailoverPlanner", "FastRecovery",
                 "HypervisorAPI",
+                "MessageAuthentication", "PoolChange",
                 "HypervisorLibvirt", "HypervisorProcess", "JournalLog", "LinuxPlatform", "ManagerCore",
                 "ManagerRuntime", "PoolModel", "StatefileBlock", "StatefileMedium", argumentParser, logging,
                 "AlertDelivery", "Incidents", "Metrics", "SmallHTTP",
@@ -196,6 +208,7 @@ let package = Package(
         program(
             "Programs/holdfastd",
             [
+                "PoolChange", "PoolStore",
                 "AdminProtocol", "AdminSocket", "ByteFormat", "ClusterStack", "DaemonConfig", "DaemonRules",
                 "Dom0", "FlightFormat", "HeartbeatWire", "JournalLog", "LinuxPlatform", "LivesetEngine",
                 "MessageAuthentication", "NodeRuntime", "PoolModel", "StatefileLayout", "StatefileMedium",
@@ -224,7 +237,10 @@ let package = Package(
                 "SimulatorScenarios",
             ]
         ),
-        library("Proof/SimulatorScenarios", ["ClusterStack", "LivesetEngine", "PoolModel", "Simulator"]),
+        library(
+            "Proof/SimulatorScenarios",
+            ["ClusterStack", "LivesetEngine", "PoolChange", "PoolModel", "Simulator"]
+        ),
         program(
             "Proof/holdfast-alloc-check",
             [
@@ -284,6 +300,10 @@ let package = Package(
                 "StatefileLayout",
             ]
         ),
+        tests(
+            "Core/PoolChangeTests",
+            ["LivesetEngine", "PoolChange", "PoolModel", "Simulator", "SimulatorScenarios"]
+        ),
         tests("Core/PoolModelTests", ["PoolModel"]),
         tests(
             "Core/StatefileLayoutTests",
@@ -338,6 +358,14 @@ let package = Package(
             "Services/DaemonConfigTests",
             ["DaemonConfig", "Dom0", "LinuxPlatform", "LivesetEngine", "PoolModel", "StatefileMedium"]
         ),
+        tests(
+            "Services/PoolStoreTests",
+            [
+                "DaemonConfig", "LinuxPlatform", "MessageAuthentication", "NodeRuntime", "PoolChange",
+                "PoolModel",
+                "PoolStore", "StatefileLayout", "StatefileMedium", "StatefileTransports",
+            ]
+        ),
         tests("Services/JournalLogTests", ["JournalLog", "LivesetEngine", "PoolModel", logging]),
         tests(
             "Services/ManagerTests",
@@ -359,7 +387,7 @@ let package = Package(
             "Programs/HoldfastTests",
             [
                 "AdminProtocol", "AdminSocket", "MessageAuthentication", "PoolModel", "StatefileBlock",
-                "StatefileLayout", "StatefileMedium", "holdfast", argumentParser,
+                "PoolChange", "PoolStore", "StatefileLayout", "StatefileMedium", "holdfast", argumentParser,
             ]
         ),
         tests(

@@ -35,6 +35,7 @@ step 4 "swarm of managers' faults" "${swarm[@]}" --managers --seeds 1..100 --hos
 fresh=$(($(date +%s) * 1000))
 step 3 "swarm, 200 fresh seeds" "${swarm[@]}" --seeds "$fresh..$((fresh + 199))"
 step 5 "storms under a model of XAPI" "$programs/holdfast-sim" xapi --count 20
+step 4 "changes of running pools" "$programs/holdfast-sim" changes --count 40
 step 4 "every clause of the protocol is reached" "${swarm[@]}" --managers --seeds 1..60 --coverage
 step 7 "complete search within small bounds" "$programs/holdfast-sim" exhaust --quick --minutes 5
 
@@ -43,6 +44,7 @@ lab_step 10 "lab: mistakes in the configuration" scripts/lab-typos.sh "$programs
 lab_step 12 "lab: former lives and clones" scripts/lab-lives.sh "$programs"
 lab_step 10 "lab: operators' tasks" scripts/lab-pool.sh "$programs"
 lab_step 6 "lab: metrics and alerts" scripts/monitoring/cases.py "$programs" --short
+lab_step 8 "lab: making and changing a pool" scripts/changes/cases.py "$programs" joining changing
 # The profile `default` has deadlines that a busy machine can keep.
 for server in iscsi nfs; do
     lab_step 6 "lab: outage of the server ($server)" \
@@ -73,6 +75,7 @@ skip "fence agents on emulated management boards" "they do not fit into CI's tim
 skip "the Cockpit page in a browser, and the support bundle" "they do not fit into CI's time; run 'make test-page'"
 skip "a rehearsal under 20 faults, and the drills" "they do not fit into CI's time; run 'make test-rehearsal'"
 skip "alerts across a change of the master, and without the statefile" "they do not fit into CI's time; run 'make test-monitoring'"
+skip "the other changes of a pool, and their storm" "they do not fit into CI's time; run 'make test-changes'"
 skip "the other XAPI cases, and their storm" "they do not fit into CI's time; run 'make test-xapi'"
 skip "the packages on three container hosts" "they do not fit into CI's time; run 'make test-packages'"
 skip "all trials on real kernels, and the systemd units" "they do not fit into CI's time; run 'make test-vm'"

@@ -4,6 +4,7 @@ import PoolModel
 /// The format of a view in a heartbeat: one entry per host, with variable-length numbers.
 enum CompactViewFormat {
     private static let removalFollows: UInt8 = 0x80
+    private static let vacant: UInt8 = 0x40
 
     static func encode(
         _ view: View,
@@ -12,7 +13,7 @@ enum CompactViewFormat {
         to bytes: inout MutableSpan<UInt8>
     ) {
         writer.writeVariable(view.epoch.rawValue, to: &bytes)
-        writer.writeVariable(UInt64(view.configurationEpoch), to: &bytes)
+        writer.writeVariable(UInt64(view.configuration), to: &bytes)
         writer.writeVariable(UInt64(view.featureLevel), to: &bytes)
         writer.write(view.state.rawValue, to: &bytes)
         writer.write(view.master?.rawValue ?? .max, to: &bytes)
@@ -20,10 +21,8 @@ enum CompactViewFormat {
             let entry = view.entries[HostIndex(row)]
             let hasRemoval = entry.removedIn != .zero
             let reason = entry.reason?.rawValue ?? 0
-            writer.write(
-                entry.standing.rawValue | reason << 2 | (hasRemoval ? removalFollows : 0),
-                to: &bytes
-            )
+            let flags = (hasRemoval ? removalFollows : 0) | (entry.isVacant ? vacant : 0)
+            writer.write(entry.standing.rawValue | reason << 2 | flags, to: &bytes)
             writer.writeVariable(UInt64(entry.number.rawValue), to: &bytes)
             if hasRemoval { writer.writeVariable(entry.removedIn.rawValue, to: &bytes) }
         }
@@ -32,12 +31,12 @@ enum CompactViewFormat {
     /// Decodes a view; nil if a value is invalid.
     static func decode(hostCount: Int, reader: inout ByteReader, from bytes: Span<UInt8>) -> View? {
         let epoch = Epoch(reader.readVariable(from: bytes))
-        guard let configurationEpoch = UInt32(exactly: reader.readVariable(from: bytes)),
+        guard let configuration = UInt32(exactly: reader.readVariable(from: bytes)),
             let featureLevel = UInt16(exactly: reader.readVariable(from: bytes)),
             let state = PoolState(rawValue: reader.readUInt8(from: bytes))
         else { return nil }
         var view = View(epoch: epoch, state: state)
-        view.configurationEpoch = configurationEpoch
+        view.configuration = configuration
         view.featureLevel = featureLevel
         let master = reader.readUInt8(from: bytes)
         guard master == .max || Int(master) < hostCount else { return nil }
@@ -52,16 +51,21 @@ enum CompactViewFormat {
     private static func entry(reader: inout ByteReader, from bytes: Span<UInt8>) -> ViewEntry? {
         let bits = reader.readUInt8(from: bytes)
         let rawReason = bits >> 2 & 0xF
-        guard bits & 0x40 == 0, let standing = HostStanding(rawValue: bits & 3) else { return nil }
+        guard let standing = HostStanding(rawValue: bits & 3), bits & vacant == 0 || standing == .absent
+        else {
+            return nil
+        }
         let reason = RemovalReason(rawValue: rawReason)
         guard reason != nil || rawReason == 0 else { return nil }
         guard let number = UInt32(exactly: reader.readVariable(from: bytes)) else { return nil }
         let removedIn = bits & removalFollows == 0 ? 0 : reader.readVariable(from: bytes)
-        return ViewEntry(
+        var entry = ViewEntry(
             number: IncarnationNumber(number),
             standing: standing,
             reason: reason,
             removedIn: Epoch(removedIn)
         )
+        entry.isVacant = bits & vacant != 0
+        return entry
     }
 }

@@ -44,6 +44,8 @@ extension Engine {
         coder.code(&isFormerLifeCleared)
         coder.code(&formsByForceAfter, blank: .zero)
         coder.code(&requests)
+        coder.code(&configuration)
+        coder.code(&change, blank: .blank)
         coder.code(&health)
         coder.code(&watchdog)
         coder.code(&nextArmingAt)

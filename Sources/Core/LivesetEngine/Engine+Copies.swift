@@ -23,7 +23,7 @@ extension Engine {
     mutating func judgeCopies(now: MonotonicInstant) {
         let view = life == .member ? adopted : known
         let isMember = view.includes(own, incarnation.number)
-        let all = view.members.isEmpty ? HostSet(first: settings.hostCount) : view.members
+        let all = view.members.isEmpty ? configuredHosts : view.members
         var side = all.contains(own) ? 1 : 0
         var isAnyElsewhere = false
         var isAnyDoubtful = false

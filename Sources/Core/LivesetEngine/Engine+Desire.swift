@@ -34,7 +34,9 @@ extension Engine {
         var proposers = HostSet()
         for host in desire.staying where isStorageLive(host, at: now) { proposers.insert(host) }
         guard proposers.contains(own) else { return }
-        let turn = since + timing.proposerStagger * proposers.rank(of: own)
+        // Only this host knows of its change of the configuration, so there is nobody to wait for.
+        let rank = desire.view.configuration == adopted.configuration ? proposers.rank(of: own) : 0
+        let turn = since + timing.proposerStagger * rank
         if now >= turn { propose(desire, now: now, into: &orders) }
     }
 
@@ -75,11 +77,12 @@ extension Engine {
         }
         let staying = members.subtracting(change.out)
         apply(change, to: &view)
-        let joined = admit(into: &view, staying: staying, now: now)
+        let isReconfigured = changeConfiguration(&view)
+        let joined = isReconfigured ? HostSet() : admit(into: &view, staying: staying, now: now)
         let stateChanged = chooseState(&view, now: now)
         let masterMoved = settings.hasMasterLock ? passLock(&view) : chooseMaster(&view, now: now)
         let levelRaised = raiseLevel(&view, now: now)
-        let isAnother = stateChanged || masterMoved || levelRaised || publishesDeath(view)
+        let isAnother = isReconfigured || stateChanged || masterMoved || levelRaised || publishesDeath(view)
         guard !change.out.isEmpty || !joined.isEmpty || isAnother else { return nil }
         let about = change.out.first ?? joined.first
         return Desire(
@@ -210,6 +213,7 @@ extension Engine {
         return record.verdict == .valid && record.slot.quarantineOver
             && record.slot.incarnation.number == record.newest.number && isStorageLive(host, at: now)
             && record.slot.certainlyDead <= settings.largestD
+            && isConfigured(host, with: record.slot.configuration)
     }
 
     /// Whether `host` hears, and is heard by, every storage-live member that stays.

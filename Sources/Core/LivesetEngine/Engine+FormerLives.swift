@@ -36,6 +36,8 @@ extension Engine {
         if mutation.neverAdoptedBySlot, former.incarnation.boot == start.boot, isMember {
             return resume(former.incarnation.number, into: &orders)
         }
+        // The waits below depend on the pool's times.
+        guard isConfigured else { return }
         watch.observe(reading, at: now)
         let newest = newestNumber(result, former)
         let standing = judge(former, reading.verdict, newest)

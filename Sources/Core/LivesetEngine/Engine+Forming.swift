@@ -59,16 +59,19 @@ extension Engine {
         formableSince = since
         // Hosts that boot together start moments apart. Give all of them time to be in the first view.
         let isWhole = known.members.isSubset(of: desire.view.members) && !known.members.isEmpty
-        let patience = isWhole || desire.view.state == .enabling ? TimeSpan.zero : timing.formingWait
+        let patience = isWhole || desire.view.state != .active ? TimeSpan.zero : timing.formingWait
         let turn = since + patience + timing.proposerStagger * desire.staying.rank(of: own)
         if now >= turn { propose(desire, now: now, into: &orders) }
     }
 
     /// The view that a joining host may propose; nil while it may not.
     func formingView(now: MonotonicInstant) -> Desire? {
-        guard formObstacle(now: now) == nil else { return nil }
+        if isConfigured, let view = reconfiguredDisabledView {
+            return Desire(view: view, host: nil, reason: nil, staying: HostSet(own))
+        }
+        guard isConfigured, formObstacle(now: now) == nil else { return nil }
         let isEnabling = needsEveryHost(now: now)
-        let candidates = isEnabling ? HostSet(first: settings.hostCount) : joiningClique(now: now)
+        let candidates = isEnabling ? configuredHosts : joiningClique(now: now)
         var view = known
         view.epoch = known.epoch.next
         view.featureLevel = commonLevel
@@ -118,6 +121,7 @@ extension Engine {
         if needsEveryHost(now: now) {
             if known.state == .disabled && !someoneAsksEnable(now: now) { return (.poolDisabled, HostSet()) }
             var missing = HostSet()
+            let others = configuredHosts.without(own)
             for host in others where !isReadyToForm(host, now: now) || !isMutual(own, host, now: now) {
                 missing.insert(host)
             }

@@ -10,7 +10,7 @@ extension Engine {
     /// Hosts that are off count too, because they return with the same version.
     var commonLevel: UInt16 {
         var level = settings.featureLevel
-        for host in others { level = min(level, peers[host.row].featureLevel ?? level) }
+        for host in configuredHosts.without(own) { level = min(level, peers[host.row].featureLevel ?? level) }
         return level
     }
 

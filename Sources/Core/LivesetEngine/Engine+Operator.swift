@@ -77,6 +77,11 @@ extension Engine {
             return .accepted
         case .claimMaster, .releaseMaster:
             return takeLockRequest(claims: request == .claimMaster)
+        case .configure(let change):
+            return takeChange(change)
+        case .configured(let id):
+            configuration = id
+            return .accepted
         case .giveUp, .fenceForToolstack:
             guard life == .member || life == .resuming else { return .wrongPhase }
             beginFence(request == .giveUp ? .crashLoop : .toolstackFailed, now: now, into: &orders)

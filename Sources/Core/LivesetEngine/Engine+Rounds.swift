@@ -80,6 +80,7 @@ extension Engine {
         slot.recentRemovals = start.recentRemovals
         slot.selfFences = start.selfFences
         slot.featureLevel = settings.featureLevel
+        (slot.release, slot.configuration) = (settings.release, configuration)
         slot.lastFence = lastFence
         slot.lastWords = lastWords
         slot.requests = requests

@@ -146,6 +146,10 @@ extension Engine {
             incarnation: incarnation,
             phase: phase,
             view: adopted,
+            newestConfiguration: known.configuration,
+            newestEpoch: known.epoch,
+            newestState: known.state,
+            unproved: unproved,
             liveset: members.union(uncertified),
             leaseUntil: lease.until,
             leaseGround: lease.until > now ? lease.ground : .none,
@@ -183,6 +187,8 @@ extension Engine {
         row.lastFence = lastFence
         row.lastWords = lastWords
         row.origin = settings.origin
+        (row.featureLevel, row.release) = (settings.featureLevel, settings.release)
+        (row.configuration, row.hasSettled) = (configuration, life == .member && hasSettled(own))
         return row
     }
 
@@ -210,6 +216,8 @@ extension Engine {
         row.lastFence = record.slot.lastFence
         row.lastWords = record.slot.lastWords
         row.origin = record.slot.origin
+        (row.featureLevel, row.release) = (record.featureLevel, record.slot.release)
+        (row.configuration, row.hasSettled) = (record.slot.configuration, hasSettled(host))
         return row
     }
 }

@@ -166,6 +166,7 @@ extension Engine {
     }
 
     private mutating func clearRequests() {
+        change = nil
         requests.asksOut = requests.asksOut.intersection(members)
         if settings.hasMasterLock {
             clearLockRequest()

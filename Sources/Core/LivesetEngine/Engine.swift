@@ -44,6 +44,10 @@ public struct Engine: ~Copyable {
     /// The epoch of a view whose members the operator declared dead; the next view may be formed ([JOIN-4]).
     var formsByForceAfter: Epoch?
     var requests = PoolRequests()
+    /// The id of the pool configuration that is fully in force in this run ([CONF-2]).
+    var configuration: UInt32
+    /// The configuration that this host wants in the next view ([CONF-1]).
+    var change: ConfigurationChange?
     var health: NetworkHealth
     var watchdog = WatchdogState.closed
     var nextArmingAt = MonotonicInstant.distantPast
@@ -92,6 +96,7 @@ public struct Engine: ~Copyable {
         self.start = start
         startedAt = now
         timing = settings.timing
+        configuration = settings.configuration
         incarnation = Incarnation(number: .none, boot: start.boot, nonce: start.nonce)
         isHeldOut = start.holdOut != nil
         health = NetworkHealth(now: now)
@@ -100,6 +105,7 @@ public struct Engine: ~Copyable {
         book = BallotBook(owner: settings.own)
         jitter = start.nonce.rawValue | 1
         round.slotSequence = Engine.firstSequence(at: now)
+        for host in settings.vacantAtFirst { known.entries[host].isVacant = true }
         file = start.persisted
         isFileOwn = start.isPersistedHere
         if let inherited = start.inheritedWatchdog { inherit(inherited) }

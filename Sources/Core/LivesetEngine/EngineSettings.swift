@@ -46,6 +46,12 @@ public struct EngineSettings: BitwiseCopyable, Sendable {
     public var origin = SlotOrigin.unknown
     /// The newest protocol feature level that this program supports ([VIEW-7]).
     public var featureLevel: UInt16 = 1
+    /// The version of this program.
+    public var release = Release.unknown
+    /// The id of the pool configuration that this run starts with ([CONF-2]); 0 if it has its own file.
+    public var configuration: UInt32 = 0
+    /// The rows that are vacant in view 0.
+    public var vacantAtFirst = HostSet()
     /// The deliberate bug to activate; always empty outside a mutant build.
     public var mutation = Mutation()
 
@@ -152,6 +158,10 @@ public enum OperatorRequest: BitwiseCopyable, Sendable, Equatable {
     case releaseMaster
     /// Self-fence and record the reason, because XAPI has failed on this host.
     case fenceForToolstack
+    /// [CONF-1]: have the next view name another pool configuration.
+    case configure(ConfigurationChange)
+    /// [CONF-2]: the pool configuration with this id is fully in force in this run.
+    case configured(UInt32)
 }
 
 /// Whether a request was accepted.

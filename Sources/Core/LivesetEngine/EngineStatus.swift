@@ -52,6 +52,14 @@ public struct PeerStatus: BitwiseCopyable, Sendable {
     public var lastWords = LastWords()
     /// The machine that wrote its slot.
     public var origin = SlotOrigin.unknown
+    /// The newest feature level that it supports; nil if it never wrote its slot.
+    public var featureLevel: UInt16?
+    /// Its version of Holdfast.
+    public var release = Release.unknown
+    /// The id of the pool configuration that is fully in force there.
+    public var configuration: UInt32 = 0
+    /// It is a member with the adopted view's configuration in force and its watchdog open ([CONF-3]).
+    public var hasSettled = false
 
     /// Creates the status of an unknown host.
     public init() {}
@@ -67,6 +75,14 @@ public struct EngineStatus: BitwiseCopyable, Sendable {
     public var phase: HostPhase
     /// The adopted view; view 0 before the first.
     public var view: View
+    /// The id of the pool configuration in the newest view that this host has seen, adopted or not.
+    public var newestConfiguration: UInt32
+    /// The epoch of that view.
+    public var newestEpoch: Epoch
+    /// The state of the pool in that view.
+    public var newestState: PoolState
+    /// The hosts whose life in that view is not certified dead.
+    public var unproved: HostSet
     /// Members plus removed hosts not certified dead: who may be alive ([SAFE-1]).
     public var liveset: HostSet
     /// Until when this host may run; `distantPast` without a lease.

@@ -20,6 +20,11 @@ extension EngineSettings: StateCodable {
         (pathMayRepeatWrites, hasMasterLock) = (flags & 1 != 0, flags & 2 != 0)
         coder.code(&enableTimeout)
         coder.code(&origin)
+        coder.code(&vacantAtFirst)
+        var word = UInt64(release.rawValue) << 32 | UInt64(configuration)
+        coder.code(&word)
+        release = Release(UInt16(truncatingIfNeeded: word >> 32))
+        configuration = UInt32(truncatingIfNeeded: word)
     }
 }
 
@@ -58,13 +63,17 @@ extension WatchdogOutcome: StateCodable {
 }
 
 extension OperatorRequest: StateCodable {
-    /// Codes the request's number, then its host, or row 0 if it has none.
+    /// Codes the request's number, its host and its configuration; what it does not have is 0.
     ///
     /// An epoch shares the first word with the number, so that all requests keep the same width.
     public mutating func code(in coder: inout StateCoder) {
         var (code, host) = parts
         coder.code(&code)
         coder.code(&host)
+        var change = ConfigurationChange.blank
+        if case .configure(let wanted) = self { change = wanted }
+        if case .configured(let id) = self { change.id = id }
+        coder.code(&change)
         switch code {
         case 0: self = .fence(host)
         case 1: self = .confirmOff(host)
@@ -82,6 +91,8 @@ extension OperatorRequest: StateCodable {
         case 13: self = .releaseMaster
         case 14: self = .fenceForToolstack
         case _ where code & 0xFF == 32: self = .confirmRemovedOff(host, removedIn: Epoch(code >> 8))
+        case 30: self = .configure(change)
+        case 31: self = .configured(change.id)
         default: coder.refuse()
         }
     }
@@ -104,6 +115,8 @@ extension OperatorRequest: StateCodable {
         case .claimMaster: (12, HostIndex(0))
         case .releaseMaster: (13, HostIndex(0))
         case .fenceForToolstack: (14, HostIndex(0))
+        case .configure: (30, HostIndex(0))
+        case .configured: (31, HostIndex(0))
         }
     }
 }

@@ -210,6 +210,9 @@ public struct EngineLoop<
         return mayHaveMore ? end : min(nextTick, nextPublication)
     }
 
+    /// Replaces the keys, for a simulator; a daemon's authenticator follows a rotation by itself.
+    public mutating func use(_ authenticator: consuming Authenticator) { self.authenticator = authenticator }
+
     /// The transport, for the shell that watches its sockets.
     public borrowing func withTransport<Result>(_ body: (borrowing Transport) -> Result) -> Result {
         body(transport)

@@ -94,6 +94,9 @@ public struct StatefileRound<
         ballotArea = AlignedBuffer(minimumByteCount: geometry.ballotArea.count)
     }
 
+    /// Replaces the keys, for a simulator; a daemon's authenticator follows a rotation by itself.
+    public mutating func use(_ authenticator: consuming Authenticator) { self.authenticator = authenticator }
+
     // MARK: steps
 
     /// Starts a round and returns its first step.

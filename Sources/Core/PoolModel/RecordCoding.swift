@@ -52,7 +52,11 @@ extension Slot: StateCodable {
         coder.code(&recentRemovals)
         coder.code(&selfFences)
         coder.code(&lastFence)
-        coder.code(&featureLevel)
+        var word = UInt64(featureLevel) | UInt64(release.rawValue) << 16 | UInt64(configuration) << 32
+        coder.code(&word)
+        featureLevel = UInt16(truncatingIfNeeded: word)
+        release = Release(UInt16(truncatingIfNeeded: word >> 16))
+        configuration = UInt32(word >> 32)
         coder.code(&requests)
         coder.code(&hears)
         coder.code(&vouches)
@@ -74,7 +78,10 @@ extension ViewEntry: StateCodable {
     /// Codes every field.
     public mutating func code(in coder: inout StateCoder) {
         coder.code(&number)
-        coder.code(&standing)
+        var bits = standing.rawValue | (isVacant ? 8 : 0)
+        coder.code(&bits)
+        isVacant = bits & 8 != 0
+        if let found = HostStanding(rawValue: bits & ~8) { standing = found } else { coder.refuse() }
         coder.code(&reason)
         coder.code(&removedIn)
     }
@@ -85,7 +92,7 @@ extension View: StateCodable {
     public mutating func code(in coder: inout StateCoder) {
         coder.code(&epoch)
         coder.code(&state)
-        coder.code(&configurationEpoch)
+        coder.code(&configuration)
         coder.code(&featureLevel)
         coder.code(&master, blank: HostIndex(0))
         coder.code(&entries)

@@ -183,6 +183,10 @@ public struct Slot: BitwiseCopyable, Equatable, Sendable {
     public var lastFence: SelfFenceReason?
     /// The newest protocol feature level that this run supports ([VIEW-7]); 0 means 1.
     public var featureLevel: UInt16
+    /// The version of Holdfast that wrote it.
+    public var release = Release.unknown
+    /// The id of the pool configuration that is fully in force in this run ([CONF-2]); 0 for none.
+    public var configuration: UInt32 = 0
     /// What operators asked through this host.
     public var requests: PoolRequests
     /// Per host: the incarnation number heard within Tn; `.none` for unheard.

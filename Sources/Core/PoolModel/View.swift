@@ -67,6 +67,8 @@ public struct ViewEntry: BitwiseCopyable, Hashable, Sendable {
     public var reason: RemovalReason?
     /// The epoch of the view that left it out; meaningful with `reason`.
     public var removedIn: Epoch
+    /// No host of the pool has this row ([CONF-1]).
+    public var isVacant = false
 
     /// Creates the row from its fields.
     public init(number: IncarnationNumber, standing: HostStanding, reason: RemovalReason?, removedIn: Epoch) {
@@ -89,8 +91,8 @@ public struct View: BitwiseCopyable, Equatable, Sendable {
     public var epoch: Epoch
     /// What the pool does.
     public var state: PoolState
-    /// Counts changes of the pool configuration while armed.
-    public var configurationEpoch: UInt32
+    /// The id of the pool configuration in force ([CONF-1]); 0 if each host has its own file.
+    public var configuration: UInt32
     /// The protocol feature level that every member supports.
     public var featureLevel: UInt16
     /// Who restarts VMs; nil in view 0.
@@ -102,7 +104,7 @@ public struct View: BitwiseCopyable, Equatable, Sendable {
     public init(epoch: Epoch, state: PoolState) {
         self.epoch = epoch
         self.state = state
-        configurationEpoch = 0
+        configuration = 0
         featureLevel = 1
         master = nil
         entries = PerHost(repeating: .none)
@@ -115,6 +117,17 @@ public struct View: BitwiseCopyable, Equatable, Sendable {
     public var members: HostSet { entries.hosts { $0.standing == .member } }
     /// The hosts left out and not certified dead by the proposer.
     public var removed: HostSet { entries.hosts { $0.standing == .removed } }
+
+    /// The rows that no host of the pool has.
+    public var vacant: HostSet { entries.hosts { $0.isVacant } }
+
+    /// The first view of a pool whose configuration is on the statefile: disabled, and without members.
+    public static func first(configuration: UInt32, vacant: HostSet) -> View {
+        var view = View(epoch: Epoch.zero.next, state: .disabled)
+        view.configuration = configuration
+        for host in vacant { view.entries[host].isVacant = true }
+        return view
+    }
 
     /// Whether this incarnation number of `host` is a member.
     @inline(__always)

@@ -41,6 +41,17 @@ public struct CarriedState: Equatable, Sendable {
         for row in ballots.indices { self.ballots[row].run = 0 }
     }
 
+    /// The state of a new statefile whose hosts all know `view` as decided.
+    public init(startingAt view: View, hostCount: Int) {
+        let rows = (0..<hostCount).map { HostIndex($0) }
+        let ballots = rows.map { row in
+            var record = BallotRecord(formattedFor: row)
+            record.decided = view
+            return record
+        }
+        self.init(slots: rows.map { Slot(emptyFor: $0) }, ballots: ballots, records: [])
+    }
+
     /// This state adapted to `geometry`, which may or may not have room for pool records.
     public func arranged(for geometry: StatefileGeometry) -> CarriedState {
         var state = self

@@ -20,7 +20,9 @@ import PoolModel
 ///     80      4     ballot size
 ///     84      4     pool copy size      0 for no pool records
 ///     88      1     pool copies         per host; 4
-///     89      7     reserved            0
+///     89      1     configuration       1 if the pool configuration is on the statefile; then the format
+///                                       version is 2, and the host table is empty
+///     90      6     reserved            0
 ///     96      64 n  host table          for each row: 1 byte length, 63 bytes UTF-8 padded with zeros
 enum HeaderFormat {
     /// The progress of formatting.
@@ -53,6 +55,7 @@ enum HeaderFormat {
             .header,
             generation: header.generation,
             recordBytes: length,
+            version: geometry.hasConfiguration ? RecordEnvelope.configuredVersion : RecordEnvelope.version,
             in: &record
         )
         writer.write(state.rawValue, to: &record)
@@ -69,7 +72,8 @@ enum HeaderFormat {
         writer.write(UInt32(geometry.ballotBytes), to: &record)
         writer.write(UInt32(geometry.poolCopyBytes), to: &record)
         writer.write(UInt8(StatefileGeometry.poolCopies), to: &record)
-        writer.writeZeros(7, to: &record)
+        writer.write(UInt8(geometry.hasConfiguration ? 1 : 0), to: &record)
+        writer.writeZeros(6, to: &record)
         for name in header.hostNames {
             writer.write(UInt8(name.utf8.count), to: &record)
             for byte in name.utf8 { writer.write(byte, to: &record) }
@@ -97,14 +101,16 @@ enum HeaderFormat {
             ballot: Int(reader.readUInt32(from: record)), poolCopy: Int(reader.readUInt32(from: record))
         )
         let poolCopies = reader.readUInt8(from: record)
-        reader.skip(7)
+        let hasConfiguration = reader.readUInt8(from: record) == 1
+        reader.skip(6)
         guard deviceBytes <= 1 << 60, largestD > .zero, stall >= .zero,
             Int(subBlocks) == StatefileShape.ballotSubBlocks, Int(poolCopies) == StatefileGeometry.poolCopies,
             let timing = timing(code: timingCode, stall: stall),
             let geometry = try? StatefileGeometry(
                 deviceBytes: Int(deviceBytes),
                 hostCount: hostCount,
-                blockBytes: blockBytes
+                blockBytes: blockBytes,
+                hasConfiguration: hasConfiguration
             ),
             geometry.headerBytes == sizes.header, geometry.slotBytes == sizes.slot,
             geometry.ballotBytes == sizes.ballot, geometry.poolCopyBytes == sizes.poolCopy,

@@ -26,6 +26,7 @@ public enum MoveStanding: Equatable, Sendable {
         for (row, slot) in slots.enumerated() where slot?.incarnation.nonce != note.id {
             missing.insert(HostIndex(row))
         }
+        missing = missing.subtracting(newest.vacant)
         self = missing.isEmpty && note.step == .moved ? .follow : .stop(missing: missing)
     }
 }

@@ -13,6 +13,8 @@ enum RecordKind: UInt32, BitwiseCopyable, Sendable {
     case poolRecord = 0x7270_4648
     /// "HFmv".
     case moveNote = 0x766D_4648
+    /// "HFcf".
+    case parcel = 0x6663_4648
 }
 
 /// Where a record belongs; the message code covers this, so a record cannot be moved.
@@ -38,7 +40,7 @@ struct RecordPlace: BitwiseCopyable, Equatable, Sendable {
 /// The fields at the start and end of every statefile record.
 ///
 ///     offset  size  field                   meaning
-///     0       4     magic                   HFhd, HFsl, HFbl, HFpr or HFmv
+///     0       4     magic                   HFhd, HFsl, HFbl, HFpr, HFmv or HFcf
 ///     4       2     format version          of the writer; 1
 ///     6       2     minimum reader version  readers below it must not read; 1
 ///     8       16    generation              UUID of the pool configuration, big-endian
@@ -54,6 +56,8 @@ struct RecordPlace: BitwiseCopyable, Equatable, Sendable {
 /// A newer version may add fields between the last known one and the message code; readers skip them.
 enum RecordEnvelope {
     static let version: UInt16 = 1
+    /// The version of the header of a statefile with a pool configuration; the newest that is read.
+    static let configuredVersion: UInt16 = 2
     static let bodyOffset = 32
     static let trailerBytes = MessageCode.byteCount + 4
     /// What the envelope adds to a body.
@@ -64,6 +68,7 @@ enum RecordEnvelope {
         _ place: RecordPlace,
         generation: PoolGeneration,
         recordBytes: Int,
+        version: UInt16 = version,
         in record: inout MutableSpan<UInt8>
     ) -> ByteWriter {
         precondition(recordBytes <= record.count, "a record fits the blocks that its geometry gives it")
@@ -125,7 +130,8 @@ enum RecordEnvelope {
         }
         let end = min(record.count, (length + blockBytes - 1) / blockBytes * blockBytes)
         guard areZeros(record, in: length..<end) else { return .rejected(.wrongPadding) }
-        guard version >= 1, minimumReader <= RecordEnvelope.version else { return .rejected(.newerFormat) }
+        let newest = kind == .header ? configuredVersion : RecordEnvelope.version
+        guard version >= 1, minimumReader <= newest else { return .rejected(.newerFormat) }
         return .whole(body: bodyOffset..<length - trailerBytes)
     }
 

@@ -5,7 +5,12 @@ public import PoolModel
 // keeps its records there (docs/decisions/0130-rehearsal-rides-in-the-slots.md).
 extension StatefileCodec {
     /// The most bytes that fit behind a slot's own fields.
-    public var appendixRoom: Int { geometry.slotBytes - SlotFormat.byteCount(hostCount: geometry.hostCount) }
+    public var appendixRoom: Int {
+        max(
+            0,
+            geometry.slotBytes - SlotFormat.byteCount(hostCount: geometry.hostCount) - SlotFormat.tailBytes
+        )
+    }
 
     /// Writes `slot` like `encode(_:into:authenticator:)`, followed by `appendix`, which must fit.
     public func encode<Authenticator: MessageAuthenticator & ~Copyable>(
@@ -16,7 +21,11 @@ extension StatefileCodec {
     ) {
         geometry.check(slot.owner)
         precondition(record.count == geometry.slotBytes, "a slot is written whole")
-        let length = SlotFormat.byteCount(hostCount: geometry.hostCount) + appendix.count
+        var length = SlotFormat.byteCount(hostCount: geometry.hostCount) + appendix.count
+        let hasTail =
+            (slot.configuration != 0 || slot.release != .unknown)
+            && length + SlotFormat.tailBytes <= record.count
+        if hasTail { length += SlotFormat.tailBytes }
         var writer = RecordEnvelope.begin(
             RecordPlace(.slot, owner: slot.owner),
             generation: generation,
@@ -24,14 +33,24 @@ extension StatefileCodec {
             in: &record
         )
         SlotFormat.encodeBody(slot, hostCount: geometry.hostCount, writer: &writer, to: &record)
+        if hasTail {
+            writer.write(SlotFormat.tailMark, to: &record)
+            writer.write(slot.configuration, to: &record)
+            writer.write(slot.release.rawValue, to: &record)
+        }
         writer.write(contentsOf: appendix, to: &record)
         RecordEnvelope.end(writer, recordBytes: length, in: &record, authenticator: &authenticator)
     }
 
     /// Where the appendix lies in a record that `decodeSlot` has accepted; empty if it has none.
     public func appendix(of record: Span<UInt8>) -> Range<Int> {
-        let start = SlotFormat.byteCount(hostCount: geometry.hostCount) - RecordEnvelope.trailerBytes
-        return start..<max(start, StatefileCodec.length(of: record) - RecordEnvelope.trailerBytes)
+        var start = SlotFormat.byteCount(hostCount: geometry.hostCount) - RecordEnvelope.trailerBytes
+        let end = max(start, StatefileCodec.length(of: record) - RecordEnvelope.trailerBytes)
+        var reader = ByteReader(start..<end)
+        if reader.remaining >= SlotFormat.tailBytes, reader.readUInt32(from: record) == SlotFormat.tailMark {
+            start += SlotFormat.tailBytes
+        }
+        return start..<end
     }
 
     /// The length that a record states, without its padding; at most the bytes at hand.

@@ -36,7 +36,16 @@ public import PoolModel
 ///       0     4       hears            incarnation number heard; 0 for unheard
 ///       4     4       vouches          incarnation number vouched for; 0 for none
 ///       8     4       grant age        ms; 2^32 - 1 for none
+///     then, unless both are 0 or the slot's blocks have no room:
+///       0     4     mark               HFcv
+///       4     4     configuration      id of the pool configuration in force in this run
+///       8     2     release            version of Holdfast
 enum SlotFormat {
+    /// The size of the optional fields after the rows.
+    static let tailBytes = 10
+    /// Their first bytes, which tell them from an appendix.
+    static let tailMark: UInt32 = 0x7663_4648
+
     /// The maximum byte count of last words that any version wrote.
     private static let longestWords = 240
 
@@ -163,6 +172,10 @@ enum SlotFormat {
             slot.vouches[host] = IncarnationNumber(reader.readUInt32(from: bytes))
             slot.grantAges[host] = GrantAge(milliseconds: reader.readUInt32(from: bytes))
         }
+        let hasTail =
+            !reader.isOverrun && reader.remaining >= tailBytes && reader.readUInt32(from: bytes) == tailMark
+        slot.configuration = hasTail ? reader.readUInt32(from: bytes) : 0
+        slot.release = hasTail ? Release(reader.readUInt16(from: bytes)) : .unknown
         return !reader.isOverrun
     }
 }
@@ -174,17 +187,7 @@ extension StatefileCodec {
         into record: inout MutableSpan<UInt8>,
         authenticator: inout Authenticator
     ) {
-        geometry.check(slot.owner)
-        precondition(record.count == geometry.slotBytes, "a slot is written whole")
-        let length = SlotFormat.byteCount(hostCount: geometry.hostCount)
-        var writer = RecordEnvelope.begin(
-            RecordPlace(.slot, owner: slot.owner),
-            generation: generation,
-            recordBytes: length,
-            in: &record
-        )
-        SlotFormat.encodeBody(slot, hostCount: geometry.hostCount, writer: &writer, to: &record)
-        RecordEnvelope.end(writer, recordBytes: length, in: &record, authenticator: &authenticator)
+        encode(slot, appendix: Span(), into: &record, authenticator: &authenticator)
     }
 
     /// Decodes `host`'s slot from `record` into `slot`.

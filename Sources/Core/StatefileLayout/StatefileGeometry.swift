@@ -7,6 +7,7 @@ public import PoolModel
 /// | header | 1 | `headerBytes` |
 /// | slots | one per host, contiguous: one read for all | `slotBytes` |
 /// | ballots | `StatefileShape.ballotSubBlocks` per host, contiguous: one read for all | `ballotBytes` |
+/// | parcels | a note and two configurations per host, if `hasConfiguration` | see `parcel(of:_:)` |
 /// | pool records | `poolCopies` per host, if there is room | `poolCopyBytes` |
 ///
 /// Every record starts and ends on a block boundary, so no two records share a block. Blocks have 4096 bytes.
@@ -27,6 +28,9 @@ public struct StatefileGeometry: BitwiseCopyable, Hashable, Sendable {
     public let ballotBytes: Int
     /// The size of one copy of a host's pool record; 0 when there is no room for pool records.
     public let poolCopyBytes: Int
+
+    /// The size of one copy of the pool configuration; 0 if the statefile holds none.
+    public let configurationBytes: Int
 
     /// The block sizes to try, best first.
     public static let blockSizes = [4096, 512]
@@ -56,9 +60,15 @@ public struct StatefileGeometry: BitwiseCopyable, Hashable, Sendable {
     }
 
     /// The geometry with blocks of exactly `blockBytes`.
-    public init(deviceBytes: Int, hostCount: Int, blockBytes: Int) throws(StatefileGeometryError) {
+    public init(
+        deviceBytes: Int,
+        hostCount: Int,
+        blockBytes: Int,
+        hasConfiguration: Bool = false
+    ) throws(StatefileGeometryError) {
         guard (1...HostIndex.limit).contains(hostCount) else { throw .unusableHostCount(hostCount) }
         guard StatefileGeometry.blockSizes.contains(blockBytes) else { throw .unusableBlockSize(blockBytes) }
+        guard !hasConfiguration || blockBytes == 4096 else { throw .unusableBlockSize(blockBytes) }
         self.hostCount = hostCount
         self.blockBytes = blockBytes
         self.deviceBytes = deviceBytes
@@ -66,7 +76,10 @@ public struct StatefileGeometry: BitwiseCopyable, Hashable, Sendable {
         headerBytes = inBlocks(HeaderFormat.byteCount(hostCount: hostCount))
         slotBytes = inBlocks(SlotFormat.byteCount(hostCount: hostCount))
         ballotBytes = inBlocks(BallotFormat.byteCount(hostCount: hostCount))
-        let needed = headerBytes + hostCount * (slotBytes + StatefileShape.ballotSubBlocks * ballotBytes)
+        configurationBytes = hasConfiguration ? inBlocks((32 << 10) + hostCount * 1536) : 0
+        let parcelBytes = hasConfiguration ? blockBytes + 2 * configurationBytes : 0
+        let rowBytes = slotBytes + StatefileShape.ballotSubBlocks * ballotBytes + parcelBytes
+        let needed = headerBytes + hostCount * rowBytes
         guard deviceBytes >= needed else {
             throw .tooSmall(
                 deviceBytes: deviceBytes,
@@ -82,9 +95,53 @@ public struct StatefileGeometry: BitwiseCopyable, Hashable, Sendable {
     }
 
     /// The recommended size of a new statefile, which gives every host full-size pool record copies.
-    public static func recommendedBytes(hostCount: Int) throws(StatefileGeometryError) -> Int {
-        let bare = try StatefileGeometry(deviceBytes: .max / 2, hostCount: hostCount, blockBytes: 4096)
-        return bare.usedBytes
+    public static func recommendedBytes(
+        hostCount: Int,
+        hasConfiguration: Bool = false
+    ) throws(StatefileGeometryError) -> Int {
+        try StatefileGeometry(
+            deviceBytes: .max / 2,
+            hostCount: hostCount,
+            blockBytes: 4096,
+            hasConfiguration: hasConfiguration
+        ).usedBytes
+    }
+
+    /// The most hosts for which a device has room, with a pool configuration and useful pool records.
+    public static func room(deviceBytes: Int) -> Int? {
+        [64, 32, 16, 8, 4].first { rows in
+            let geometry = try? StatefileGeometry(
+                deviceBytes: deviceBytes,
+                hostCount: rows,
+                blockBytes: 4096,
+                hasConfiguration: true
+            )
+            return geometry?.poolCopyBytes ?? 0 >= 128 << 10
+        }
+    }
+
+    /// Whether the pool configuration is on the statefile, so that hosts can be added and removed.
+    public var hasConfiguration: Bool { configurationBytes > 0 }
+
+    /// The bytes of all notes; empty without a pool configuration.
+    public var noteArea: Range<Int> {
+        let start = ballotArea.upperBound
+        return start..<start + (hasConfiguration ? hostCount * blockBytes : 0)
+    }
+
+    /// The bytes of all copies of the pool configuration.
+    private var configurationArea: Range<Int> {
+        noteArea.upperBound..<noteArea.upperBound + hostCount * 2 * configurationBytes
+    }
+
+    /// The bytes of one of `host`'s parcels; the statefile must have a pool configuration.
+    public func parcel(of host: HostIndex, _ place: ParcelPlace) -> Range<Int> {
+        check(host)
+        switch place {
+        case .note: return part(host.row, of: noteArea, size: blockBytes)
+        case .decided: return part(host.row * 2, of: configurationArea, size: configurationBytes)
+        case .proposed: return part(host.row * 2 + 1, of: configurationArea, size: configurationBytes)
+        }
     }
 
     /// The bytes of the header.
@@ -101,7 +158,7 @@ public struct StatefileGeometry: BitwiseCopyable, Hashable, Sendable {
 
     /// The bytes of all pool records; empty when there is no room for them.
     public var poolArea: Range<Int> {
-        let start = ballotArea.upperBound
+        let start = configurationArea.upperBound
         return start..<start + hostCount * StatefileGeometry.poolCopies * poolCopyBytes
     }
 

@@ -5,11 +5,13 @@ public struct StatefileHeader: Equatable, Sendable {
     /// Identity of the pool configuration.
     public let generation: PoolGeneration
     /// The host table: a host's row is its `HostIndex`.
-    public let hostNames: [String]
+    ///
+    /// If the pool configuration is on the statefile, all names are empty until `naming` fills them in.
+    public private(set) var hostNames: [String]
     /// The largest D of the pool; a host with a larger one does not join ([JOIN-1]).
-    public let largestD: TimeSpan
+    public private(set) var largestD: TimeSpan
     /// The timing that the pool's hosts should choose.
-    public let timing: TimingChoice
+    public private(set) var timing: TimingChoice
     /// When it was formatted, in seconds since 1970 by the formatting host's clock; for display only.
     public let createdAtUnixSeconds: Int64
     /// The layout of the statefile.
@@ -27,7 +29,7 @@ public struct StatefileHeader: Equatable, Sendable {
         createdAtUnixSeconds: Int64,
         geometry: StatefileGeometry
     ) throws(HostTableError) {
-        try StatefileHeader.check(hostNames)
+        if !geometry.hasConfiguration { try StatefileHeader.check(hostNames) }
         precondition(hostNames.count == geometry.hostCount, "a geometry is made for the hosts of its header")
         self.generation = generation
         self.hostNames = hostNames
@@ -37,9 +39,26 @@ public struct StatefileHeader: Equatable, Sendable {
         self.geometry = geometry
     }
 
+    /// This header with the hosts and times of the pool configuration; a vacant row has an empty name.
+    public func naming(_ names: [String], largestD: TimeSpan, timing: TimingChoice) -> StatefileHeader {
+        var header = self
+        header.hostNames = hostNames.indices.map { $0 < names.count ? names[$0] : "" }
+        (header.largestD, header.timing) = (largestD, timing)
+        return header
+    }
+
+    /// The name of a row's host, for messages; the row's number if it is vacant or its host is unknown.
+    public func name(ofRow row: Int) -> String { hostNames[row].isEmpty ? "row-\(row)" : hostNames[row] }
+
+    /// The names of the hosts, for messages.
+    public var hostList: String {
+        let names = hostNames.filter { !$0.isEmpty }
+        return names.isEmpty ? "up to \(hostNames.count) hosts" : names.joined(separator: ", ")
+    }
+
     /// The row of the host with this name.
     public func host(named name: String) -> HostIndex? {
-        hostNames.firstIndex(of: name).map { HostIndex($0) }
+        name.isEmpty ? nil : hostNames.firstIndex(of: name).map { HostIndex($0) }
     }
 
     /// The codec of this statefile's records.

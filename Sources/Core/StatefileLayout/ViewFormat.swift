@@ -5,15 +5,17 @@ import PoolModel
 ///
 ///     offset  size  field                meaning
 ///     0       8     epoch
-///     8       4     configuration epoch
+///     8       4     configuration id
 ///     12      2     feature level
 ///     14      1     state                `PoolState`
 ///     15      1     master               row; 255 for none
 ///     16      13 n  entries              for each row, in order:
 ///       0     4       number             highest incarnation number admitted
 ///       4     8       removed in         epoch of the view that left the host out
-///       12    1       standing, reason   low 4 bits `HostStanding`, high 4 bits `RemovalReason`, 0 for none
+///       12    1       standing, reason   bits 0-2 `HostStanding`, 3 vacant, 4-7 `RemovalReason` or 0
 enum ViewFormat {
+    private static let vacant: UInt8 = 8
+
     static func byteCount(hostCount: Int) -> Int { 16 + 13 * hostCount }
 
     static func encode(
@@ -23,7 +25,7 @@ enum ViewFormat {
         to bytes: inout MutableSpan<UInt8>
     ) {
         writer.write(view.epoch.rawValue, to: &bytes)
-        writer.write(view.configurationEpoch, to: &bytes)
+        writer.write(view.configuration, to: &bytes)
         writer.write(view.featureLevel, to: &bytes)
         writer.write(view.state.rawValue, to: &bytes)
         writer.write(view.master?.rawValue ?? .max, to: &bytes)
@@ -31,7 +33,8 @@ enum ViewFormat {
             let entry = view.entries[HostIndex(row)]
             writer.write(entry.number.rawValue, to: &bytes)
             writer.write(entry.removedIn.rawValue, to: &bytes)
-            writer.write(entry.standing.rawValue | (entry.reason?.rawValue ?? 0) << 4, to: &bytes)
+            let standing = entry.standing.rawValue | (entry.isVacant ? vacant : 0)
+            writer.write(standing | (entry.reason?.rawValue ?? 0) << 4, to: &bytes)
         }
     }
 
@@ -43,7 +46,7 @@ enum ViewFormat {
         from bytes: Span<UInt8>
     ) -> Bool {
         view.epoch = Epoch(reader.readUInt64(from: bytes))
-        view.configurationEpoch = reader.readUInt32(from: bytes)
+        view.configuration = reader.readUInt32(from: bytes)
         view.featureLevel = reader.readUInt16(from: bytes)
         guard let state = PoolState(rawValue: reader.readUInt8(from: bytes)) else { return false }
         view.state = state
@@ -65,9 +68,14 @@ enum ViewFormat {
         let number = IncarnationNumber(reader.readUInt32(from: bytes))
         let removedIn = Epoch(reader.readUInt64(from: bytes))
         let both = reader.readUInt8(from: bytes)
-        guard let standing = HostStanding(rawValue: both & 0xF) else { return nil }
+        guard let standing = HostStanding(rawValue: both & 7), both & vacant == 0 || standing == .absent
+        else {
+            return nil
+        }
         let reason = RemovalReason(rawValue: both >> 4)
         guard reason != nil || both >> 4 == 0 else { return nil }
-        return ViewEntry(number: number, standing: standing, reason: reason, removedIn: removedIn)
+        var entry = ViewEntry(number: number, standing: standing, reason: reason, removedIn: removedIn)
+        entry.isVacant = both & vacant != 0
+        return entry
     }
 }

@@ -4,11 +4,14 @@ package struct HostService: Codable, Sendable, Equatable {
     package var name: String
     package var path: String
     package var arguments: [String]
+    /// A file without which it is not started, as with systemd's ConditionPathExists.
+    package var condition: String?
 
-    package init(name: String, path: String, arguments: [String]) {
+    package init(name: String, path: String, arguments: [String], condition: String? = nil) {
         self.name = name
         self.path = path
         self.arguments = arguments
+        self.condition = condition
     }
 }
 

@@ -73,6 +73,10 @@ package struct HostInit {
         let ready = due.filter { $0.at <= now }
         due.removeAll { $0.at <= now }
         for (_, service) in ready {
+            guard service.condition.map(FileTree.exists) != false else {
+                restart(service)
+                continue
+            }
             do {
                 running[try start(service)] = service
                 note("started \(service.name)")

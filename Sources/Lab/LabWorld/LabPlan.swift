@@ -87,6 +87,8 @@ package struct LabPlan: Codable, Equatable, Sendable {
     package var statefile = LabStatefile.file
     /// The program that plays dom0 and XAPI on each host, in place of daemon and manager.
     package var xapiStandIn: String?
+    /// The hosts have no configuration and the statefile is empty, for `holdfast pool create`.
+    package var isBare = false
 
     package init(id: String, binaries: String, directory: String? = nil) {
         self.id = id

@@ -63,7 +63,8 @@ extension Supervisor {
             HostService(
                 name: name,
                 path: plan.binaries + "/" + name,
-                arguments: ["--config", host.paths.configuration]
+                arguments: ["--config", host.paths.configuration],
+                condition: plan.isBare ? host.paths.configuration : nil
             )
         }
         guard plan.driver == .libvirt else { return product }

@@ -10,6 +10,7 @@ extension Supervisor {
         if plan.statefile == .block {
             for host in hosts { try LoopDevices.attach(host.paths.statefile, as: host.paths.statefileDevice) }
         }
+        guard !plan.isBare else { return }
         try StatefileFormatting(plan: plan, topology: topology).run { note("", "lab", $0) }
     }
 

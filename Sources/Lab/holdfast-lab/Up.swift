@@ -19,8 +19,24 @@ struct Up: ParsableCommand {
     )
     var xapi = false
 
+    @Flag(
+        help: "Leave the hosts without a configuration, for 'holdfast pool create' and 'holdfast pool join'."
+    )
+    var bare = false
+
+    @Option(help: "With --bare: make disks for this many VMs.")
+    var vms: Int?
+
     private func plan() throws(LabError) -> LabPlan {
-        guard xapi else { return try options.plan() }
+        guard xapi else {
+            var plan = try options.plan()
+            plan.isBare = bare
+            guard vms == nil || bare && (1...200).contains(vms ?? 1) else {
+                throw LabError("--vms takes 1 to 200, with --bare")
+            }
+            if let vms { plan.guests = StormMoves.guests(vms) }
+            return plan
+        }
         let standIn = (FileTree.link("/proc/self/cwd") ?? "") + "/scripts/xapi/dom0.py"
         guard FileTree.exists(standIn) else {
             throw LabError("--xapi: \(standIn) does not exist; run this at the top of the source tree")
@@ -36,7 +52,7 @@ struct Up: ParsableCommand {
         try LabRun.guarded { interrupt throws(LabError) in
             let session = try LabSession.up(plan(), isLeashed: false)
             let plan = session.plan
-            if guests, !xapi {
+            if guests, !xapi, !bare {
                 let drill = Drill(session, interrupt: interrupt, style: .quiet)
                 try drill.form(home: ["vm-db": "lab1", "vm-web": "lab2", "vm-batch": "lab\(plan.hostCount)"])
                 let list = drill.watch.running.sorted { $0.key < $1.key }.map { "\($0.key) on \($0.value)" }

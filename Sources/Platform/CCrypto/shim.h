@@ -3,5 +3,6 @@
    per message code, measured with 3.0.19). See HMACAuthenticator.swift. */
 #define OPENSSL_SUPPRESS_DEPRECATED
 #include <openssl/crypto.h>
+#include <openssl/evp.h>
 #include <openssl/rand.h>
 #include <openssl/sha.h>

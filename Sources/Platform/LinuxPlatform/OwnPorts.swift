@@ -4,7 +4,8 @@ import CLinux
 package struct OwnPorts: Sendable {
     /// The names of all ports, in the kernel's order.
     package private(set) var names: [String] = []
-    private var addresses: [(port: String, family: Int32, bytes: [UInt8])] = []
+    /// Every address, with the port that has it.
+    package private(set) var addresses: [(port: String, family: Int32, bytes: [UInt8])] = []
 
     /// Takes the snapshot.
     ///

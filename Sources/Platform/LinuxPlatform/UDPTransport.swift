@@ -91,6 +91,10 @@ package struct UDPTransport: HeartbeatTransport, ~Copyable {
     private let sendRoom: Int32
     private var networks: [Network]
     private var nextToRead = 0
+    /// Where the last datagram came from.
+    private var lastSender = hf_address()
+    /// How many networks are configured.
+    package private(set) var networkCount: Int
     /// One per network, in the order of the configuration.
     package let counters: [NetworkCounters]
 
@@ -100,16 +104,22 @@ package struct UDPTransport: HeartbeatTransport, ~Copyable {
     /// Opens one socket per network.
     ///
     /// A failure is recorded in `counters[n].openError` and retried. Tests and measurements may pass a
-    /// smaller `sendRoom`.
-    package init(_ endpoints: [NetworkEndpoint], sendRoom: Int = SendRoom.ofSocket) throws(SystemError) {
+    /// smaller `sendRoom`. `room` is the number of networks that `follow` may bring.
+    package init(
+        _ endpoints: [NetworkEndpoint],
+        sendRoom: Int = SendRoom.ofSocket,
+        room: Int = 0
+    ) throws(SystemError) {
         precondition(!endpoints.isEmpty, "there is at least one heartbeat network")
         precondition(endpoints.count <= 4, "there are at most four heartbeat networks")
         let number = hf_epoll_create()
         guard number >= 0 else { throw SystemError("epoll_create1", "heartbeat sockets", result: number) }
         epoll = Descriptor(owning: number)
         self.sendRoom = Int32(clamping: sendRoom)
-        counters = endpoints.map { _ in NetworkCounters() }
-        networks = endpoints.map { endpoint in
+        networkCount = endpoints.count
+        let all = endpoints + Array(repeating: endpoints[0], count: max(0, room - endpoints.count))
+        counters = all.map { _ in NetworkCounters() }
+        networks = all.map { endpoint in
             var peers = [hf_address](repeating: hf_address(), count: HostIndex.limit)
             for (host, address) in endpoint.peers { peers[host.row] = address.native }
             return Network(
@@ -120,7 +130,7 @@ package struct UDPTransport: HeartbeatTransport, ~Copyable {
                 lastTry: .distantPast
             )
         }
-        for network in networks.indices { open(network, now: BootClock().now()) }
+        for network in 0..<networkCount { open(network, now: BootClock().now()) }
     }
 
     deinit {
@@ -130,8 +140,37 @@ package struct UDPTransport: HeartbeatTransport, ~Copyable {
     /// Readable when a datagram waits on any network; for the engine thread's poller.
     package var descriptor: Int32 { epoll.number }
 
-    /// How many networks are configured.
-    package var networkCount: Int { networks.count }
+    /// Switches to other networks and addresses, none of them link-local; an unchanged socket stays open.
+    package mutating func follow(_ endpoints: [NetworkEndpoint]) {
+        precondition(endpoints.count <= networks.count, "a transport has room for its networks")
+        // Close first, because a network may move to another position.
+        for network in networks.indices where networks[network].number >= 0 {
+            if network < endpoints.count, Self.isSame(networks[network].bind, endpoints[network].bind.native)
+            {
+                continue
+            }
+            _ = hf_close(networks[network].number)
+            networks[network].number = -1
+        }
+        networkCount = endpoints.count
+        for network in 0..<networkCount {
+            networks[network].bind = endpoints[network].bind.native
+            for row in 0..<HostIndex.limit {
+                networks[network].peers[row] =
+                    endpoints[network].peers[HostIndex(row)]?.native ?? hf_address()
+            }
+            if networks[network].number < 0 { open(network, now: BootClock().now()) }
+        }
+    }
+
+    /// Sends one datagram back to the sender of the last one, which came over `network`.
+    package mutating func reply(_ bytes: Span<UInt8>, over network: Int) {
+        let number = networks[network].number
+        // The span's bytes are read, not kept; the address is copied by the kernel.
+        _ = unsafe bytes.withUnsafeBufferPointer { buffer in
+            unsafe hf_udp_send(number, buffer.baseAddress, buffer.count, &lastSender)
+        }
+    }
 
     /// The port that a network's socket is bound to; nil while it is not open.
     ///
@@ -143,7 +182,7 @@ package struct UDPTransport: HeartbeatTransport, ~Copyable {
 
     /// Sets a peer's address after the start.
     ///
-    /// For tests, and for addresses that change while armed.
+    /// For tests.
     package mutating func setAddress(of peer: HostIndex, on network: Int, to address: SocketAddress) {
         networks[network].peers[peer.row] = address.native
     }
@@ -213,6 +252,7 @@ package struct UDPTransport: HeartbeatTransport, ~Copyable {
             }
             if result >= 0 {
                 counters[network].received.add(1, ordering: .relaxed)
+                lastSender = from
                 return ReceivedDatagram(
                     byteCount: result,
                     network: network,
@@ -226,19 +266,21 @@ package struct UDPTransport: HeartbeatTransport, ~Copyable {
 
     /// The host that is configured with this address and port on the network.
     private func owner(of from: hf_address, on network: Int) -> HostIndex? {
-        for row in 0..<HostIndex.limit {
-            let peer = networks[network].peers[row]
-            guard peer.family == from.family, peer.port == from.port else { continue }
-            let isSame = unsafe withUnsafeBytes(of: peer.bytes) { left in
-                unsafe withUnsafeBytes(of: from.bytes) { right in
-                    // Both tuples have 16 initialised bytes.
-                    for index in 0..<16 where unsafe left[index] != right[index] { return false }
-                    return true
-                }
-            }
-            if isSame { return HostIndex(row) }
+        for row in 0..<HostIndex.limit where Self.isSame(networks[network].peers[row], from) {
+            return HostIndex(row)
         }
         return nil
+    }
+
+    private static func isSame(_ one: hf_address, _ other: hf_address) -> Bool {
+        guard one.family == other.family, one.port == other.port else { return false }
+        return unsafe withUnsafeBytes(of: one.bytes) { left in
+            unsafe withUnsafeBytes(of: other.bytes) { right in
+                // Both tuples have 16 initialised bytes.
+                for index in 0..<16 where unsafe left[index] != right[index] { return false }
+                return true
+            }
+        }
     }
 
     private mutating func open(_ network: Int, now: MonotonicInstant) {

@@ -1,5 +1,6 @@
 package import ByteFormat
 import CCrypto
+package import LinuxPlatform
 
 /// HMAC-SHA256 (RFC 2104, FIPS 198-1) with libcrypto's SHA-256, under one key or two.
 ///
@@ -14,6 +15,9 @@ import CCrypto
 package struct HMACAuthenticator: MessageAuthenticator, ~Copyable {
     private var current: KeyStates
     private var previous: KeyStates?
+    private var kept: Set<UInt128> = []
+    private var source: LiveValue<KeySet>?
+    private var seen = 0
 
     /// Signs with `current`; checks with `current`, then with `previous` where there is one.
     package init(current: PoolKey, previous: PoolKey? = nil) {
@@ -21,14 +25,42 @@ package struct HMACAuthenticator: MessageAuthenticator, ~Copyable {
         self.previous = previous.map { KeyStates($0) }
     }
 
+    /// Uses the keys of `source`, and follows each change of them.
+    package init(following source: LiveValue<KeySet>) {
+        let keys = source.value
+        self.init(current: keys.current, previous: keys.previous)
+        (kept, self.source) = (keys.kept, source)
+    }
+
+    private mutating func follow() {
+        guard let keys = source?.news(since: &seen) else { return }
+        (current, previous, kept) = (KeyStates(keys.current), keys.previous.map { KeyStates($0) }, keys.kept)
+    }
+
     /// The code of `message` under the current key.
-    package mutating func code(of message: Span<UInt8>) -> MessageCode { current.code(of: message) }
+    package mutating func code(of message: Span<UInt8>) -> MessageCode {
+        follow()
+        return current.code(of: message)
+    }
+
+    /// The first 128 bits of the SHA-256 of `message`, as `KeySet.kept` lists them.
+    package static func digest(of message: Span<UInt8>) -> UInt128 {
+        let bytes = KeyStates.hash(message)
+        return (0..<16).reduce(0) { $0 << 8 | UInt128(bytes[$1]) }
+    }
+
+    /// The SHA-256 of `bytes`.
+    static func hash(_ bytes: [UInt8]) -> [UInt8] {
+        let digest = KeyStates.hash(bytes.span)
+        return digest.indices.map { digest[$0] }
+    }
 
     /// Which key makes `code` from `message`; nil when none does.
     package mutating func key(making code: MessageCode, of message: Span<UInt8>) -> AuthenticationKey? {
+        follow()
         if current.code(of: message).isEqualInConstantTime(to: code) { return .current }
-        guard let previous else { return nil }
-        return previous.code(of: message).isEqualInConstantTime(to: code) ? .previous : nil
+        if let previous, previous.code(of: message).isEqualInConstantTime(to: code) { return .previous }
+        return !kept.isEmpty && kept.contains(Self.digest(of: message)) ? .previous : nil
     }
 }
 
@@ -61,6 +93,13 @@ private struct KeyStates {
         var code = MessageCode()
         for index in 0..<MessageCode.byteCount { code[index] = bytes[index] }
         return code
+    }
+
+    static func hash(_ message: Span<UInt8>) -> InlineArray<32, UInt8> {
+        var state = SHA256_CTX()
+        start(&state)
+        add(message, to: &state)
+        return finish(&state)
     }
 
     /// The corresponding C function is `SHA256_Init`.

@@ -48,7 +48,8 @@ final class HostAuditor: Sendable {
     /// Does not block.
     func note(_ view: ManagerView, _ status: StatusReport?, now: MonotonicInstant) -> AuditNote {
         var others: [String: AuditNote] = [:]
-        for (row, payload) in view.core?.payloads ?? [:] where row < view.hosts.count {
+        for (row, payload) in view.core?.payloads ?? [:]
+        where row < view.hosts.count && !view.hosts[row].isEmpty {
             if view.hosts[row] != view.host { others[view.hosts[row]] = payload.report.facts?.audit }
         }
         var note = AuditNote()

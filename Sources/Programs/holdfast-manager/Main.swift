@@ -30,22 +30,19 @@ struct HoldfastManager: ParsableCommand {
 
     func run() throws {
         let settings: DaemonSettings
-        let keys: PoolKeys
+        let watch: ConfigurationWatch
         do throws(ConfigError) {
             settings = try DaemonSettings(contentsOf: config)
-            keys = try PoolKeys(contentsOf: settings.keyFile)
+            watch = try ConfigurationWatch(settings)
         } catch {
             try end(.configuration, error.description)
-        }
-        guard let recordKeys = RecordKeys(current: keys.current, previous: keys.previous) else {
-            try end(.failed, "the pool's keys are not 32 bytes long; this is a bug")
         }
         if checkConfig {
             print(ManagerService.summary(settings))
             return
         }
         do throws(ManagerFailure) {
-            let service = try ManagerService(settings: settings, keys: recordKeys)
+            let service = try ManagerService(settings: settings, watch: watch)
             try service.run()
         } catch {
             try end(error.status, error.description)

@@ -18,7 +18,8 @@ import Synchronization
 /// The loop runs on the main thread. Storage, the control socket and the log each have their own thread.
 final class ManagerService {
     private let settings: DaemonSettings
-    private let keys: RecordKeys
+    private let watch: ConfigurationWatch
+    private var keys: RecordKeys { watch.keys }
     private let signals: StopSignals
     private let log: ManagerLog
     private let boot: String
@@ -30,9 +31,9 @@ final class ManagerService {
         let text = Mutex<String?>(nil)
     }
 
-    init(settings: DaemonSettings, keys: RecordKeys) throws(ManagerFailure) {
+    init(settings: DaemonSettings, watch: ConfigurationWatch) throws(ManagerFailure) {
         self.settings = settings
-        self.keys = keys
+        self.watch = watch
         Heap.shareBetweenThreads()
         do {
             signals = try StopSignals()
@@ -69,23 +70,12 @@ final class ManagerService {
     static func summary(_ settings: DaemonSettings) -> String {
         """
         \(settings.file): correct
-        driver \(settings.manager.driver.rawValue), \(memoryMiB(settings)) MiB for guests, their runtime files in \
-        \(settings.manager.guestDirectory)
+        driver \(settings.manager.driver.rawValue), \(settings.manager.memoryMiB) MiB for guests, \
+        their runtime files in \(settings.manager.guestDirectory)
         guest-cgroup \(settings.fencing.guestCgroup ?? "none: a fence cannot prove that guests are stopped")
         statefile \(settings.statefile.path), daemon \(settings.paths.daemonSocket), own socket \
         \(settings.paths.managerSocket)
         """
-    }
-
-    /// As configured, else three quarters of what the host has.
-    private static func memoryMiB(_ settings: DaemonSettings) -> Int {
-        if let bytes = settings.manager.memoryBytes { return bytes >> 20 }
-        let lines = (try? SmallFile.read("/proc/meminfo")).map { String(decoding: $0, as: UTF8.self) } ?? ""
-        for line in lines.split(separator: "\n") where line.hasPrefix("MemTotal:") {
-            let kibibytes = line.split(separator: " ").dropFirst().first.flatMap { Int($0) } ?? 0
-            return kibibytes / 1024 / 4 * 3
-        }
-        return 0
     }
 
     /// Runs until it is asked to stop; the guests keep running.
@@ -105,7 +95,7 @@ final class ManagerService {
                 }
             }
             if let text = trouble.text.withLock({ $0 }) { throw ManagerFailure(.system, text) }
-            if let signal = signals.next() {
+            if let signal = signals.next() ?? (watch.needsRestart ? "the pool's settings changed" : nil) {
                 let count = loop.guestCount
                 log.logger.notice(
                     "the manager stops (\(signal)); \(count) guests keep running here, and its next start finds them"
@@ -179,7 +169,7 @@ final class ManagerService {
             boot: boot,
             directory: manager.guestDirectory,
             guestCgroup: settings.fencing.guestCgroup,
-            totalMiB: ManagerService.memoryMiB(settings)
+            totalMiB: settings.manager.memoryMiB
         )
         switch manager.driver {
         case .process: return ProcessDriver(host: settings.host.name, common)

@@ -7,6 +7,7 @@ import FoundationEssentials
 import JournalLog
 import LinuxPlatform
 import LivesetEngine
+import MessageAuthentication
 import NodeRuntime
 import PoolModel
 import StatefileLayout
@@ -18,7 +19,7 @@ import StatefileLayout
 /// read. Then the bridge runs on this thread.
 struct Daemon {
     let settings: DaemonSettings
-    let keys: PoolKeyPair
+    let keys: LiveKeys
     let signals: StopSignals
     let log: DaemonLog
     private let logWaker: Waker
@@ -27,7 +28,7 @@ struct Daemon {
     let notice: @Sendable (String, Int32?) -> Void
 
     /// Prepares what everything else needs: signals, log.
-    init(settings: DaemonSettings, keys: PoolKeyPair) throws(StartFailure) {
+    init(settings: DaemonSettings, keys: LiveKeys) throws(StartFailure) {
         self.settings = settings
         self.keys = keys
         do {
@@ -180,6 +181,9 @@ struct Daemon {
             shared.warn(SafetyWarnings.notLocked(error))
         }
         for warning in shared.warnings { log.weakened(warning) }
+        if let advice = PoolCatchUp.advice(settings) {
+            log.note(.configuration, .warning, advice, ["REASON": "fixed-hosts"])
+        }
     }
 
     // MARK: socket
@@ -253,6 +257,13 @@ struct Daemon {
         while true {
             switch reading.current {
             case .found(let found): return found
+            case .reconfigured:
+                log.note(
+                    .daemonStopping,
+                    .notice,
+                    "the pool configuration has changed: the daemon restarts to use it"
+                )
+                return nil
             case .moving(let words):
                 shared.note(statefileTrouble: words)
                 guard told != words else { break }
@@ -323,7 +334,7 @@ struct Daemon {
                 return true
             }
             carriers.show(on: shared, log, now: BootClock().now())
-            MachineTwins.show(parts.engine.status.read(), parts.header.hostNames, on: shared, log)
+            MachineTwins.show(parts.engine.status.read(), bridge.hostNames, on: shared, log)
             if let signal = signals.next() {
                 if signal == StopSignals.handOver {
                     bridge.askForGracefulRestart()

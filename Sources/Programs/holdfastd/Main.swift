@@ -3,6 +3,7 @@ import ClusterStack
 import DaemonConfig
 import Dom0
 import LinuxPlatform
+import MessageAuthentication
 
 /// `holdfastd`: heartbeats, statefile rounds, liveset, fencing, master election.
 @main
@@ -31,22 +32,22 @@ struct Holdfastd: ParsableCommand {
             throw ExitCode(Int32(reply.code.rawValue))
         }
         let settings: DaemonSettings
-        let keys: PoolKeys
+        let keys: LiveKeys
         do throws(ConfigError) {
-            settings = try DaemonSettings(contentsOf: options.config)
-            keys = try PoolKeys(contentsOf: settings.keyFile)
+            let found = try DaemonSettings(contentsOf: options.config, mayLackPool: !options.checkConfig)
+            settings = try PoolCatchUp.completing(found)
+            keys = LiveKeys(try settings.keys())
         } catch {
             try end(.configuration, error.description)
         }
-        guard let pair = PoolKeyPair(keys) else { try end(.failed, "the pool's keys are not 32 bytes long") }
         if options.checkConfig {
-            let status = ConfigCheck.run(settings, keys: keys, pair)
+            let status = ConfigCheck.run(settings, keys: keys)
             guard status == .stopped else { throw ExitCode(status.rawValue) }
             return
         }
         let status: ExitStatus
         do throws(StartFailure) {
-            status = try Daemon(settings: settings, keys: pair).run()
+            status = try Daemon(settings: settings, keys: keys).run()
         } catch {
             try end(error.status, error.description)
         }

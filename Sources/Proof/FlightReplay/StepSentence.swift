@@ -106,6 +106,8 @@ struct StepSentence {
         case .claimMaster: "claim the master lock"
         case .releaseMaster: "release the master lock"
         case .fenceForToolstack: "fence this host: XAPI has failed"
+        case .configure(let change): "put the pool configuration \(change.id) in force"
+        case .configured(let id): "note that the pool configuration \(id) is in force here"
         }
     }
 

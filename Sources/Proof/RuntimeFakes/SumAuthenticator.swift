@@ -4,8 +4,13 @@ public import ByteFormat
 public struct SumAuthenticator: MessageAuthenticator {
     private let key: UInt64
     private let previous: UInt64?
+    private let kept: Set<UInt64>
+
     /// Creates an authenticator that signs with `key` and also accepts `previous`.
-    public init(key: UInt64, previous: UInt64? = nil) {
+    ///
+    /// It accepts the messages whose fingerprints are in `kept` under any key.
+    public init(key: UInt64, previous: UInt64? = nil, kept: Set<UInt64> = []) {
+        self.kept = kept
         self.key = key
         self.previous = previous
     }
@@ -18,6 +23,7 @@ public struct SumAuthenticator: MessageAuthenticator {
     /// Returns the key that produced `code`, if any.
     public mutating func key(making code: MessageCode, of message: Span<UInt8>) -> AuthenticationKey? {
         if SumAuthenticator.code(of: message, key: key).isEqualInConstantTime(to: code) { return .current }
+        if !kept.isEmpty, kept.contains(Fingerprint.of(message)) { return .previous }
         guard let previous else { return nil }
         let other = SumAuthenticator.code(of: message, key: previous)
         return other.isEqualInConstantTime(to: code) ? .previous : nil

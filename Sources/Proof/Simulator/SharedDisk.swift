@@ -9,7 +9,7 @@ final class SharedDisk {
     /// The record areas, by row.
     var areas: [AreaContent] = []
     let codec: StatefileCodec
-    private var medium: AlignedBuffer
+    private(set) var medium: AlignedBuffer
     private var reader: KeyRing
     /// The decoded ballot sub-blocks; nil means torn, blank or foreign.
     private var subBlocks: [BallotRecord?] = []

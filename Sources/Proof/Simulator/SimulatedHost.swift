@@ -83,6 +83,10 @@ final class SimulatedHost {
     /// The signing key of the next daemon run, and a second key that it accepts.
     var key = World.keyAtStart
     var previousKey: UInt64?
+    /// The digests of records that it accepts under a retired key ([CONF-4]).
+    var keptRecords: Set<UInt64> = []
+    /// The hosts whose present address it does not have.
+    var unknownAddresses = HostSet()
     var provesGuestStop = true
     /// The descriptor of the watchdog waits for the next run.
     var descriptorKept = false

@@ -11,7 +11,7 @@ extension World {
         var view = View.zero
         view.epoch = epoch
         view.state = .active
-        view.configurationEpoch = 1
+        view.configuration = 1
         for host in hosts {
             let number = IncarnationNumber(UInt32(1000 + random.below(1_000_000)))
             view.entries[host.index] = ViewEntry(

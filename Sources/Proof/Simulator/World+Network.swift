@@ -15,6 +15,7 @@ extension World {
     ) -> SendOutcome {
         // The loop sends a heartbeat to the lowest row first, over network 0 first.
         if network == 0, peer == all.without(host.index).first { noteSend(host, bytes) }
+        guard !host.unknownAddresses.contains(peer) else { return .noAddress }
         let room = settings.network.sendRoom
         guard !fabric.buffers.isFull(network, of: host.index, room: room, at: time) else { return .full }
         if !hosts[peer.row].isUp || fabric.isCut(network, from: host.index, to: peer) {

@@ -118,7 +118,7 @@ package final class World {
 
     /// The authenticator with the host's keys.
     func authenticator(of host: SimulatedHost) -> SumAuthenticator {
-        SumAuthenticator(key: host.key, previous: host.previousKey)
+        SumAuthenticator(key: host.key, previous: host.previousKey, kept: host.keptRecords)
     }
 
     /// Nanoseconds since the start of the world.

@@ -23,7 +23,7 @@ struct HoldfastSim: ParsableCommand {
         version: Version.text,
         subcommands: [
             RunScenarios.self, SwarmSeeds.self, Replay.self, Shrink.self, Matrix.self, PlayTemplates.self,
-            Mutants.self, Exhaust.self, Language.self, XAPIStorms.self,
+            Mutants.self, Exhaust.self, Language.self, XAPIStorms.self, ChangeStorms.self,
         ]
     )
 

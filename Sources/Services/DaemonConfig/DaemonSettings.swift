@@ -1,4 +1,5 @@
 package import LivesetEngine
+package import PoolChange
 package import PoolModel
 package import StatefileMedium
 
@@ -13,6 +14,12 @@ package struct DaemonSettings: Sendable, Equatable {
     package var host = HostSettings()
     /// `[pool]`: where the pool's keys are.
     package var keyFile = ""
+    /// `[pool]`: where this host's own key is; nil if the file holds the whole configuration.
+    package var hostKeyFile: String?
+    /// The pool configuration that these settings include; nil without one, or before it was fetched.
+    package var pool: PoolConfiguration?
+    /// The text of the file, to combine it with another pool configuration.
+    var ownText = ""
     /// `[timing]`.
     package var timing = TimingSettings()
     /// `[heartbeat]`.

@@ -1,4 +1,5 @@
 package import LivesetEngine
+import PoolChange
 package import PoolModel
 
 /// What the statefile's header says that the configuration must agree with.
@@ -17,9 +18,15 @@ package struct HeaderFacts: Sendable, Equatable {
 extension DaemonSettings {
     /// This host's row of the header's table.
     package func ownIndex(in header: HeaderFacts) throws(ConfigError) -> HostIndex {
+        guard header.hosts.contains(where: { !$0.isEmpty }) else {
+            let problem =
+                "statefile \(statefile.path) was made by 'holdfast pool create', and this file is not from that"
+                + " pool; move it away and run 'holdfast pool join'"
+            throw ConfigError(file, problem)
+        }
         guard let row = header.hosts.firstIndex(of: host.name) else {
             var problem = "is not in the host table of statefile \(statefile.path), which has: "
-            problem += header.hosts.joined(separator: ", ")
+            problem += header.hosts.filter { !$0.isEmpty }.joined(separator: ", ")
             if let near = NearestWord.of(host.name, among: header.hosts) {
                 problem += "; did you mean '\(near)'?"
             }
@@ -50,6 +57,7 @@ extension DaemonSettings {
             largestD: header.largestD
         )
         settings.weight = host.weight
+        settings.configuration = pool?.id ?? 0
         settings.onStorageLoss = policy.onStorageLoss
         settings.onEvenPartition = policy.onEvenPartition
         settings.storageLossLimit = policy.storageLossLimit
@@ -63,7 +71,7 @@ extension DaemonSettings {
     /// Finds peers that are not in the host table, and hosts that are not configured as peers.
     private func peerMistakes(_ header: HeaderFacts) -> [ConfigMistake] {
         var mistakes: [ConfigMistake] = []
-        let others = header.hosts.filter { $0 != host.name }
+        let others = header.hosts.filter { $0 != host.name && !$0.isEmpty }
         for (index, network) in heartbeat.networks.enumerated() {
             let key = "heartbeat.network[\(index + 1)].peers"
             for (name, endpoint) in network.peers.sorted(by: { $0.key < $1.key }) where !others.contains(name)

@@ -1,3 +1,5 @@
+import MessageAuthentication
+
 /// The pool's keys from the key file: the secret that authenticates heartbeats and records.
 ///
 /// They are never logged; `description` hides them.
@@ -17,7 +19,7 @@ package struct PoolKeys: Sendable, Equatable, CustomStringConvertible {
         for (index, line) in lines.enumerated() {
             let digits = PoolKeys.trimmed(line)
             if digits.isEmpty { continue }
-            guard let key = PoolKeys.bytes(digits) else {
+            guard let key = HexDigits.bytes(digits), key.count == 32 else {
                 let seen = "\(digits.utf8.count) characters"
                 throw ConfigMistake(
                     key: "line \(index + 1)",
@@ -56,25 +58,5 @@ package struct PoolKeys: Sendable, Equatable, CustomStringConvertible {
         var line = line.drop { $0 == " " || $0 == "\t" }
         while let last = line.last, last == " " || last == "\t" { line.removeLast() }
         return line
-    }
-
-    private static func bytes(_ digits: Substring) -> [UInt8]? {
-        let digits = Array(digits.utf8)
-        guard digits.count == 64 else { return nil }
-        var bytes: [UInt8] = []
-        for index in stride(from: 0, to: 64, by: 2) {
-            guard let high = nibble(digits[index]), let low = nibble(digits[index + 1]) else { return nil }
-            bytes.append(high << 4 | low)
-        }
-        return bytes
-    }
-
-    private static func nibble(_ digit: UInt8) -> UInt8? {
-        switch digit {
-        case UInt8(ascii: "0")...UInt8(ascii: "9"): digit - UInt8(ascii: "0")
-        case UInt8(ascii: "a")...UInt8(ascii: "f"): digit - UInt8(ascii: "a") + 10
-        case UInt8(ascii: "A")...UInt8(ascii: "F"): digit - UInt8(ascii: "A") + 10
-        default: nil
-        }
     }
 }

@@ -8,11 +8,16 @@ extension DaemonSettings {
 
     /// Reads the configuration file at `path`; one named `xhad.conf` is XAPI's.
     ///
-    /// Blocks on the disk; ordinary threads only.
-    package init(contentsOf path: String) throws(ConfigError) {
+    /// It includes this host's copy of the pool configuration, if the pool has one. Only the daemon can fetch
+    /// a missing copy, so only it passes `mayLackPool`. Blocks on the disk; ordinary threads only.
+    package init(contentsOf path: String, mayLackPool: Bool = false) throws(ConfigError) {
         let text = try DaemonSettings.text(of: path)
         guard path.split(separator: "/").last == "xhad.conf" else {
             try self.init(toml: text, file: path)
+            guard hostKeyFile != nil else { return }
+            do throws(ConfigError) { self = try with(try configurations.current()) } catch {
+                if !mayLackPool { throw error }
+            }
             return
         }
         let extras = path.dropLast("xhad.conf".count) + Dom0.extrasName
@@ -22,7 +27,7 @@ extension DaemonSettings {
         adaptToDom0()
     }
 
-    private static func text(of path: String) throws(ConfigError) -> String {
+    static func text(of path: String) throws(ConfigError) -> String {
         let data: Data
         do {
             data = try Data(contentsOf: URL(filePath: path))

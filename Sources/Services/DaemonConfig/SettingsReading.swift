@@ -1,4 +1,5 @@
 import LivesetEngine
+package import PoolChange
 import PoolModel
 import StatefileMedium
 
@@ -6,22 +7,31 @@ extension DaemonSettings {
     /// Reads the text of a configuration file.
     ///
     /// `file` is its name for messages. Throws every mistake that was found, not only the first.
-    package init(toml: String, file: String) throws(ConfigError) {
+    ///
+    /// A file that names a host key holds only what belongs to this host; `shared` gives the rest.
+    package init(toml: String, file: String, shared: PoolConfiguration? = nil) throws(ConfigError) {
         self.init()
         self.file = file
         let mistakes = ConfigMistakes()
-        let root: ConfigReader
-        do throws(ConfigMistake) {
-            root = ConfigReader(try ConfigValue.parse(toml: toml), at: "", mistakes: mistakes)
-        } catch {
-            throw ConfigError(file: file, mistakes: [error])
+        var tree = try ConfigTree(toml: toml, file: file)
+        let isShared = tree["pool.host-key-file"] != nil
+        if isShared {
+            tree.refusePoolSettings(mistakes)
+            tree = try ConfigTree(toml: shared?.settings.toml ?? "", file: "the pool configuration").under(
+                tree
+            )
         }
+        let root = ConfigReader(tree.values, at: "", mistakes: mistakes)
         host = HostSettings(reading: root.table("host", isRequired: true))
         let pool = root.table("pool")
         keyFile = pool.path("key-file", default: "/etc/holdfast/pool.key")
+        hostKeyFile = pool.optionalPath("host-key-file")
         pool.close()
         timing = TimingSettings(reading: root.table("timing"))
-        heartbeat = HeartbeatSettings(reading: root.table("heartbeat", isRequired: true), own: host.name)
+        heartbeat =
+            isShared
+            ? HeartbeatSettings(shared?.settings, own: host.name, reading: root.table("heartbeat"))
+            : HeartbeatSettings(reading: root.table("heartbeat", isRequired: true), own: host.name)
         statefile = StatefileSettings(reading: root.table("statefile", isRequired: true))
         statefile.source.hostName = host.name
         fencing = FencingSettings(
@@ -36,6 +46,7 @@ extension DaemonSettings {
         alerts = AlertSettings(reading: root.table("alerts"))
         metrics = MetricsSettings(reading: root.table("metrics"))
         root.close()
+        if isShared { take(shared, ownText: toml, mistakes) }
         guard mistakes.list.isEmpty else { throw ConfigError(file: file, mistakes: mistakes.list) }
     }
 }

@@ -64,7 +64,7 @@ extension CarriedState {
         for row in header.hostNames.indices {
             let own = entries.compactMap(\.record).filter { $0.owner.row == row }
             guard let newest = own.max(by: { $1.isNewer(than: $0) }) else {
-                throw .notCarried(.ballot(host: header.hostNames[row]), path: device.place)
+                throw .notCarried(.ballot(host: header.name(ofRow: row)), path: device.place)
             }
             ballots.append(newest)
         }
@@ -108,7 +108,7 @@ extension CarriedState {
                 newest = record
             }
             guard let newest else {
-                throw .notCarried(.poolRecord(host: header.hostNames[row]), path: device.place)
+                throw .notCarried(.poolRecord(host: header.name(ofRow: row)), path: device.place)
             }
             records.append(newest)
         }

@@ -147,7 +147,7 @@ package enum StatefileCheck {
         for entry in dump.slots {
             if let rejection = entry.rejection { found.append(.slot(host: entry.name, rejection)) }
         }
-        for name in dump.header.hostNames {
+        for name in dump.header.hostNames.indices.map(dump.header.name) {
             let own = dump.ballots.filter { $0.name == name }
             if own.allSatisfy({ $0.record == nil }) { found.append(.noBallot(host: name)) }
         }

@@ -49,10 +49,13 @@ package struct StatefileDump: Sendable {
         Authenticator: MessageAuthenticator & ~Copyable
     >(
         _ device: inout Device,
-        authenticator: inout Authenticator
+        authenticator: inout Authenticator,
+        naming: (StatefileHeader) -> StatefileHeader = { $0 }
     ) throws(StatefileError) -> StatefileDump {
         _ = try device.open(until: ToolPatience.deadline)
-        let header = try device.readHeader(authenticator: &authenticator, until: ToolPatience.deadline)
+        let header = naming(
+            try device.readHeader(authenticator: &authenticator, until: ToolPatience.deadline)
+        )
         return StatefileDump(
             header: header,
             isDirect: device.facts.isDirect,
@@ -89,7 +92,7 @@ package struct StatefileDump: Sendable {
             }
             entries.append(
                 SlotEntry(
-                    name: header.hostNames[row],
+                    name: header.name(ofRow: row),
                     slot: rejection == nil ? slot : nil,
                     rejection: rejection
                 )
@@ -126,7 +129,7 @@ package struct StatefileDump: Sendable {
                 }
                 entries.append(
                     BallotEntry(
-                        name: header.hostNames[row],
+                        name: header.name(ofRow: row),
                         subBlock: subBlock,
                         record: rejection == nil ? record : nil,
                         rejection: rejection
@@ -157,7 +160,7 @@ package struct StatefileDump: Sendable {
                 let reading = buffer.withBytes(in: 0..<length) { bytes in
                     header.codec.decodePoolRecord(bytes, of: host, copy: copy, authenticator: &authenticator)
                 }
-                entries.append(entry(reading, name: header.hostNames[row], copy: copy))
+                entries.append(entry(reading, name: header.name(ofRow: row), copy: copy))
             }
         }
         return entries

@@ -94,7 +94,7 @@ package enum StatefileError: Error, Equatable, Sendable, CustomStringConvertible
     private static func words(_ content: StatefileContent) -> String {
         switch content {
         case .empty: "is empty"
-        case .ready(let header): "is the statefile of a pool of \(header.hostNames.joined(separator: ", "))"
+        case .ready(let header): "is the statefile of a pool of \(header.hostList)"
         case .unfinishedFormat: "is a statefile whose format was interrupted"
         case .damaged(let cause): "is a damaged statefile (\(cause))"
         case .newerFormat: "is the statefile of a newer Holdfast"

@@ -15,6 +15,10 @@ package struct StatefilePlan: Sendable {
     package var generation: PoolGeneration?
     /// Whether content other than zeros may be destroyed.
     package var mayDestroyContent = false
+    /// Whether it gets room for the pool configuration; the host names are then empty.
+    package var hasConfiguration = false
+    /// The view that the pool starts from, instead of view 0.
+    package var firstView: View?
 
     package init(hostNames: [String], timing: TimingChoice) {
         self.hostNames = hostNames
@@ -39,7 +43,9 @@ package enum StatefileFormatter {
         on device: inout Device,
         authenticator: inout Authenticator
     ) throws(StatefileError) -> StatefileHeader {
-        do throws(HostTableError) { try StatefileHeader.check(plan.hostNames) } catch {
+        do throws(HostTableError) {
+            if !plan.hasConfiguration { try StatefileHeader.check(plan.hostNames) }
+        } catch {
             throw .hostTable(error)
         }
         do throws(StatefileError) {
@@ -64,7 +70,10 @@ package enum StatefileFormatter {
             guard content == .empty else { throw .holdsData(path: device.place, content: content) }
         }
         let header = try header(of: plan, place: device.place, facts: device.facts)
-        try write(header, on: &device, authenticator: &authenticator)
+        let state = plan.firstView.map { view in
+            CarriedState(startingAt: view, hostCount: plan.hostNames.count).arranged(for: header.geometry)
+        }
+        try write(header, carrying: state, on: &device, authenticator: &authenticator)
         return try device.readHeader(authenticator: &authenticator, until: ToolPatience.deadline)
     }
 
@@ -138,7 +147,10 @@ package enum StatefileFormatter {
     /// The size that a new file for the plan should have.
     package static func recommendedBytes(for plan: StatefilePlan) throws(StatefileError) -> Int {
         do throws(StatefileGeometryError) {
-            return try StatefileGeometry.recommendedBytes(hostCount: plan.hostNames.count)
+            return try StatefileGeometry.recommendedBytes(
+                hostCount: plan.hostNames.count,
+                hasConfiguration: plan.hasConfiguration
+            )
         } catch {
             throw .geometry(error, path: "to be made")
         }
@@ -151,11 +163,16 @@ package enum StatefileFormatter {
     ) throws(StatefileError) -> StatefileHeader {
         let geometry: StatefileGeometry
         do throws(StatefileGeometryError) {
-            geometry = try StatefileGeometry(
-                deviceBytes: facts.byteCount,
-                hostCount: plan.hostNames.count,
-                smallestBlockBytes: facts.logicalBlockBytes
-            )
+            let (bytes, rows, block) = (facts.byteCount, plan.hostNames.count, facts.logicalBlockBytes)
+            geometry =
+                plan.hasConfiguration
+                ? try .init(
+                    deviceBytes: bytes,
+                    hostCount: rows,
+                    blockBytes: max(block, 4096),
+                    hasConfiguration: true
+                )
+                : try .init(deviceBytes: bytes, hostCount: rows, smallestBlockBytes: block)
         } catch {
             throw .geometry(error, path: place)
         }

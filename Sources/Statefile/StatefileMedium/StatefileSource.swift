@@ -11,6 +11,8 @@ package struct StatefileSource: Sendable, Equatable, CustomStringConvertible {
     package var initiatorName: String?
     /// This host's name in the host table, where it is known.
     package var hostName: String?
+    /// This host's row, where the pool configuration gives it instead of the header.
+    package var hostRow: Int?
     /// NFS: where this host keeps the number of its last run, which names the files that a run writes.
     package var stateDirectory: String?
     /// iSCSI: the file that holds the CHAP secrets, readable for its owner only.

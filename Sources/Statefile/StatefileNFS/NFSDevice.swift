@@ -56,8 +56,14 @@ package struct NFSDevice: StatefileDevice, ~Copyable {
     /// The statefile at `address`; with `createByteCount`, `open` creates it if it is missing.
     ///
     /// The process that writes the host's ballots (`.rounds`) or pool records (`.records`) passes `hostName`
-    /// and `stateDirectory`.
-    package init(_ address: NFSAddress, _ use: StatefileUse, hostName: String?, stateDirectory: String?) {
+    /// and `stateDirectory`, and `row` if the header has no host table.
+    package init(
+        _ address: NFSAddress,
+        _ use: StatefileUse,
+        hostName: String?,
+        row: Int? = nil,
+        stateDirectory: String?
+    ) {
         self.address = address
         access = use.access
         createByteCount = use.createByteCount
@@ -69,6 +75,7 @@ package struct NFSDevice: StatefileDevice, ~Copyable {
         case .records:
             writer = RunWriter(hostName: hostName, part: .poolRecords, stateDirectory: stateDirectory)
         }
+        writer?.hostRow = row
     }
 
     /// The URL.

@@ -9,6 +9,8 @@ import StatefileLayout
 struct RunWriter: Sendable {
     /// The host's name in the host table.
     let hostName: String
+    /// Its row, if the pool configuration gives it.
+    var hostRow: Int?
     let part: RunPart
     private let numbers: RunNumberFile
     /// The file that is written to; nil while there is none.
@@ -124,7 +126,7 @@ struct RunWriter: Sendable {
     }
 
     private mutating func begin(_ header: StatefileHeader) -> Progress? {
-        guard let row = header.host(named: hostName)?.row else {
+        guard let row = header.host(named: hostName)?.row ?? hostRow, row < header.geometry.hostCount else {
             obstacle = "the host table does not name \(hostName)"
             return nil
         }

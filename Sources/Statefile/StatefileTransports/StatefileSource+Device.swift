@@ -26,7 +26,7 @@ extension StatefileSource {
             )
         case .nfs(let address):
             return TransportDevice(
-                NFSDevice(address, use, hostName: hostName, stateDirectory: stateDirectory)
+                NFSDevice(address, use, hostName: hostName, row: hostRow, stateDirectory: stateDirectory)
             )
         }
     }

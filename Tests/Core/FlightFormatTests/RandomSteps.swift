@@ -29,7 +29,7 @@ struct RandomSteps {
 
     mutating func view() -> View {
         var view = View(epoch: Epoch(number()), state: .active)
-        view.configurationEpoch = UInt32(truncatingIfNeeded: number())
+        view.configuration = UInt32(truncatingIfNeeded: number())
         view.master = Bool.random(using: &random) ? host() : nil
         for row in 0..<hostCount {
             view.entries[HostIndex(row)] = ViewEntry(

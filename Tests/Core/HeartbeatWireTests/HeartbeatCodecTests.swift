@@ -111,7 +111,7 @@ struct HeartbeatCodecTests {
             )
         }
         view.epoch = Epoch(.max)
-        (view.configurationEpoch, view.featureLevel) = (.max, .max)
+        (view.configuration, view.featureLevel) = (.max, .max)
         worst.view = view
         #expect(bench.datagram(worst).count == HeartbeatCodec.largestDatagramBytes)
     }

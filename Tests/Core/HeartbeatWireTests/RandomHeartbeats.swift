@@ -22,7 +22,7 @@ struct RandomHeartbeats {
             epoch: Epoch(number()),
             state: [.enabling, .active, .disabled].randomElement(using: &random) ?? .active
         )
-        view.configurationEpoch = UInt32(truncatingIfNeeded: number())
+        view.configuration = UInt32(truncatingIfNeeded: number())
         view.featureLevel = UInt16(truncatingIfNeeded: number())
         view.master = Bool.random(using: &random) ? HostIndex(Int(random.next() % UInt64(hostCount))) : nil
         for row in 0..<hostCount {

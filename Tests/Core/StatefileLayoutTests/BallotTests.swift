@@ -33,7 +33,7 @@ struct BallotTests {
         (ballot.mbal, ballot.bal) = (BallotNumber(65), BallotNumber(1))
         ballot.proposal = View(epoch: Epoch(4), state: .active)
         ballot.proposal.master = HostIndex(1)
-        ballot.proposal.configurationEpoch = 5
+        ballot.proposal.configuration = 5
         ballot.proposal.entries[HostIndex(0)] = ViewEntry(
             number: IncarnationNumber(6),
             standing: .removed,

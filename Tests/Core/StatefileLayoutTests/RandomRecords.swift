@@ -59,7 +59,7 @@ struct RandomRecords {
             epoch: epoch(),
             state: [.enabling, .active, .disabled].randomElement(using: &random) ?? .active
         )
-        view.configurationEpoch = random.next()
+        view.configuration = random.next()
         view.featureLevel = random.next()
         view.master = Bool.random(using: &random) ? host() : nil
         for row in 0..<hostCount {

@@ -19,17 +19,21 @@ final class FollowedMoveTests {
     private let folder = "/tmp/holdfast-followed-\(KernelRandom.bits64())"
     private var former: String { folder + "/former" }
     private var next: String { folder + "/next" }
-    private let keys: PoolKeyPair
+    private let keys: LiveKeys
     private static let key = "6b1f0d53c2a97e48f5e01b7c3d8a26940f7be2c15d3869a4e7f01c2b5a9d8e36"
 
     init() throws {
         try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
-        keys = try #require(PoolKeyPair(PoolKeys(text: FollowedMoveTests.key)))
+        keys = LiveKeys(
+            try #require(KeySet(current: PoolKeys(text: FollowedMoveTests.key).current, previous: nil))
+        )
     }
 
     deinit { try? FileManager.default.removeItem(atPath: folder) }
 
-    private var authenticator: HMACAuthenticator { HMACAuthenticator(current: keys.current, previous: nil) }
+    private var authenticator: HMACAuthenticator {
+        HMACAuthenticator(current: keys.value.current, previous: nil)
+    }
 
     private func format(_ path: String) throws -> StatefileHeader {
         var device = BlockDevice(path: path, access: .exclusive, createByteCount: 1 << 20)

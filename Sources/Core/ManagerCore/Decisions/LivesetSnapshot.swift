@@ -5,7 +5,7 @@ package import AdminProtocol
 /// It is safe to use when stale. A death certificate stays true forever, and the daemon of the starting host
 /// checks the epoch of a start order again ([ACT-1]).
 package struct LivesetSnapshot: Hashable, Sendable {
-    /// The names of the hosts, by row.
+    /// The names of the hosts, by row; a vacant row has an empty name.
     package var hosts: [String]
     /// The row of this host.
     package var own: Int
@@ -59,7 +59,13 @@ package struct LivesetSnapshot: Hashable, Sendable {
     }
 
     /// The name of a host; its row where the table has no such row.
-    package func name(_ row: Int) -> String { hosts.indices.contains(row) ? hosts[row] : "host #\(row)" }
+    package func name(_ row: Int) -> String { hasHost(row) ? hosts[row] : "host #\(row)" }
+
+    /// Whether a host of the pool has this row.
+    package func hasHost(_ row: Int) -> Bool { hosts.indices.contains(row) && !hosts[row].isEmpty }
+
+    /// The rows that hosts of the pool have.
+    package var rows: [Int] { hosts.indices.filter(hasHost) }
 
     /// Whether a host is a member that has the statefile.
     ///

@@ -149,7 +149,7 @@ extension RecordTransaction {
                 barred[HostIndex(host)] = reason
             }
         }
-        let affinity = vm.affinity.flatMap { input.liveset.hosts.indices.contains($0) ? $0 : nil }
+        let affinity = vm.affinity.flatMap { input.liveset.hasHost($0) ? $0 : nil }
         return PlannerVM(
             name: vm.name,
             memoryMiB: vm.memoryMiB,

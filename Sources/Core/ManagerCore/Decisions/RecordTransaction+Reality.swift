@@ -86,7 +86,7 @@ extension RecordTransaction {
         }
         guard let search = vm.search, let since = vm.checkedFrom else { return nil }
         var awaited: [String] = []
-        for host in input.liveset.hosts.indices where mayBeOn(host) {
+        for host in input.liveset.rows where mayBeOn(host) {
             let report = input.reports[host]
             let answers = report != nil && !input.silent.contains(host) && report?.hypervisor?.isDown != true
             guard answers || search == .everyHost && vm.overrides?.trustsRecord != true else { continue }
@@ -103,6 +103,7 @@ extension RecordTransaction {
     /// A host that has left the liveset can still run guests that somebody starts by hand.
     func mayBeOn(_ host: Int) -> Bool {
         if input.liveset.liveset.contains(host) { return true }
+        guard input.liveset.hasHost(host) else { return false }
         if let entry = record.maintenance(of: host), entry.endingBoot == nil, entry.isConfirmedOff != true {
             return true
         }

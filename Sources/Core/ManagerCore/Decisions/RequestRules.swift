@@ -105,13 +105,13 @@ package enum RequestRules {
     }
 
     static func wrongHost(_ host: Int?, _ liveset: LivesetSnapshot) -> String? {
-        guard let host, !liveset.hosts.indices.contains(host) else { return nil }
-        return "there is no host in row \(host); the pool has \(liveset.hosts.count)"
+        guard let host, !liveset.hasHost(host) else { return nil }
+        return "there is no host in row \(host); the pool has \(liveset.rows.count)"
     }
 
     private static func refusalOf(_ wish: PoolSettingsChange, _ liveset: LivesetSnapshot) -> String? {
-        if let failures = wish.failuresToTolerate, failures >= liveset.hosts.count {
-            return "the pool has \(liveset.hosts.count) hosts: it cannot tolerate \(failures) host failures"
+        if let failures = wish.failuresToTolerate, failures >= liveset.rows.count {
+            return "the pool has \(liveset.rows.count) hosts: it cannot tolerate \(failures) host failures"
         }
         if let moves = wish.parallelMoves, !(1...32).contains(moves) {
             return "parallel-moves = \(moves) is not in 1 ... 32"

@@ -38,7 +38,7 @@ extension RestartDecider {
     /// How many of the configured failures have not happened yet.
     private func failuresToCome(_ transaction: RecordTransaction) -> Int? {
         let liveset = transaction.input.liveset
-        let lost = liveset.hosts.indices.count {
+        let lost = liveset.rows.count {
             liveset.members[$0] == nil && transaction.record.maintenance(of: $0) == nil
         }
         return transaction.record.failuresToTolerateNow.map { $0 - lost }

@@ -108,6 +108,8 @@ extension RestartDecider {
 
     private func comeBack(_ transaction: inout RecordTransaction) {
         for entry in transaction.record.maintenance ?? [] {
+            // A host that was removed for good no longer counts as a failure.
+            if !transaction.input.liveset.hasHost(entry.host) { transaction.add(.returned(host: entry.host)) }
             guard let report = transaction.evidence.hasShownEpoch(entry.host) else { continue }
             let hasBooted = (entry.endingBoot ?? report.boot) != report.boot
             if entry.isOver || hasBooted && entry.outlastsBoot != true {

@@ -30,7 +30,7 @@ extension SavedPool {
         var vms: [VM] = []
         for entry in record.vms {
             var vm = VM(entry, liveset, evidence)
-            for row in hosts.indices {
+            for row in liveset.rows {
                 guard
                     let reason = fitness.firmwareObjection(entry, on: row) ?? fitness.warning(entry, on: row)
                 else { continue }
@@ -48,7 +48,7 @@ extension SavedPool {
                 hosts[row].memoryOverheadBytes += guest.memoryMiB << 20
             }
         }
-        self.init(hosts: hosts, vms: vms)
+        self.init(hosts: liveset.rows.map { hosts[$0] }, vms: vms)
     }
 }
 

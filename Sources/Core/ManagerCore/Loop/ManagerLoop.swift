@@ -263,12 +263,14 @@ package final class ManagerLoop {
             view.daemonAnsweredAt = now
             settle("daemon", nil)
             checkName(liveset)
-            if liveset.epoch != view.liveset?.epoch || liveset.isActingMaster != view.liveset?.isActingMaster
+            if liveset.epoch != view.liveset?.epoch || liveset.hosts != view.liveset?.hosts
+                || liveset.isActingMaster != view.liveset?.isActingMaster
             {
                 readingAt = .distantPast
             }
             view.liveset = liveset
             guard isOfOpenAreas(liveset) else { return follow(liveset) }
+            if core != nil { view.hosts = liveset.hosts }
             core?.learn(liveset)
         } catch {
             settle("daemon", error.description)

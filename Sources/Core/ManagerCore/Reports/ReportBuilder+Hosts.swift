@@ -8,6 +8,7 @@ extension ReportBuilder {
         var report = HostListReport()
         report.hosts = liveset.hosts.indices.map { summary(of: $0, now, wallSeconds) }
         if let record { addLoads(to: &report.hosts, record) }
+        report.hosts = liveset.rows.map { report.hosts[$0] }
         report.warnings = warnings()
         return report
     }

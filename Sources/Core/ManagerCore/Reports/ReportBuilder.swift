@@ -21,7 +21,7 @@ package struct ReportBuilder {
         evidence = Evidence(liveset: liveset, reports: reports)
     }
 
-    func name(_ row: Int) -> String { view.hosts.indices.contains(row) ? view.hosts[row] : "host #\(row)" }
+    func name(_ row: Int) -> String { liveset.name(row) }
 
     // MARK: VMs
 
@@ -67,7 +67,7 @@ package struct ReportBuilder {
         report.vm = vm(entry)
         report.sentences = sentences(entry, time) + warnings()
         report.proofs = entry.startOrders.first?.proofs ?? entry.release?.proofs ?? []
-        for row in view.hosts.indices { report.hosts[self.name(row)] = place(entry, row, record) }
+        for row in liveset.rows { report.hosts[self.name(row)] = place(entry, row, record) }
         report.ledger = record.ledger.entries.filter { $0.vm == name }
         return report
     }

@@ -77,7 +77,7 @@ struct HostMaintenance: VMRequest {
         if state == .on, untilLeft > 0, !noWait, waiting.wait > 0 { try waitUntilLeft(name) }
     }
 
-    private func waitUntilLeft(_ name: String) throws {
+    func waitUntilLeft(_ name: String) throws {
         var waited = 0.0
         var most = 0
         var progress = ProgressBar(output)

@@ -4,7 +4,7 @@ import ArgumentParser
 struct PoolKey: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "key",
-        abstract: "Create the secret that authenticates heartbeats and the statefile's records.",
-        subcommands: [PoolKeyNew.self]
+        abstract: "Rotate or create the secret that authenticates heartbeats and the statefile's records.",
+        subcommands: [PoolKeyRotate.self, PoolKeyNew.self]
     )
 }

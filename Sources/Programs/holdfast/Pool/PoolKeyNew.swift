@@ -1,6 +1,7 @@
 import ArgumentParser
 import FoundationEssentials
 import Glibc
+import MessageAuthentication
 
 /// `holdfast pool key new`.
 struct PoolKeyNew: ParsableCommand {
@@ -8,6 +9,7 @@ struct PoolKeyNew: ParsableCommand {
         commandName: "new",
         abstract: "Write a new key to a file that only its owner can read.",
         discussion: """
+            Only a pool that is set up by hand needs this; 'pool create' makes its own key. \
             This command never overwrites a file. Before you format the statefile, copy the key to the same \
             path on every host of the pool. Use a secure channel.
 
@@ -34,16 +36,11 @@ struct PoolKeyNew: ParsableCommand {
                     + "Name another file, or move this one away"
             )
         }
-        var generator = SystemRandomNumberGenerator()
-        let key = (0..<32).map { _ in UInt8.random(in: .min ... .max, using: &generator) }
-        let digits = key.map { byte in
-            let text = String(byte, radix: 16)
-            return text.count == 1 ? "0" + text : text
-        }
+        let key = HexDigits.randomKey()
         // Set before the file exists, so that there is no moment in which another user could open it.
         umask(0o077)
         do {
-            try Data((digits.joined() + "\n").utf8).write(
+            try Data((HexDigits.text(key) + "\n").utf8).write(
                 to: URL(filePath: file),
                 options: .withoutOverwriting
             )

@@ -1,4 +1,5 @@
 import ArgumentParser
+import DaemonConfig
 
 /// `holdfast statefile dump`.
 struct DumpStatefile: ParsableCommand {
@@ -19,7 +20,12 @@ struct DumpStatefile: ParsableCommand {
     func run() throws {
         let source = try access.place()
         var authenticator = try access.key.authenticator()
-        let dump = try StatefileReading.dump(source, authenticator: &authenticator)
+        let settings = access.path == nil ? try access.key.settings() : nil
+        let dump = try StatefileReading.dump(
+            source,
+            naming: { settings?.naming($0) ?? $0 },
+            authenticator: &authenticator
+        )
         try output.show(StatefileContents(path: "\(source)", dump: dump)) {
             StatefileText(contents: StatefileContents(path: "\(source)", dump: dump), ink: $0).all
         }

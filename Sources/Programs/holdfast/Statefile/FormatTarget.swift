@@ -72,7 +72,7 @@ struct FormatTarget {
                 return true
             }
             let name =
-                "the statefile of pool \(header.generation.uuid) of \(header.hostNames.joined(separator: ", "))"
+                "the statefile of pool \(header.generation.uuid) of \(header.hostList)"
             let isBusy = isForced ? false : try isInUse(&device, header.geometry)
             guard !isBusy else {
                 throw CommandFailure(

@@ -43,22 +43,13 @@ struct KeyAccess: ParsableArguments {
 
     /// An authenticator with the pool's key or keys.
     func authenticator() throws(CommandFailure) -> HMACAuthenticator {
-        let file: String
-        if let keyFile { file = keyFile } else { file = try settings().keyFile }
-        let keys: PoolKeys
-        do {
-            keys = try PoolKeys(contentsOf: file)
+        let settings = keyFile == nil ? try settings() : nil
+        do throws(ConfigError) {
+            let keys = if let settings { try settings.keys() } else { try KeySet(contentsOf: keyFile ?? "") }
+            return HMACAuthenticator(following: LiveValue(keys))
         } catch {
             throw CommandFailure(.badData, "\(error)")
         }
-        guard let current = MessageAuthentication.PoolKey(keys.current) else {
-            throw CommandFailure(
-                .badData,
-                "\(file): the key is all zeros; make one with 'holdfast pool key new'"
-            )
-        }
-        let previous = keys.previous.flatMap { MessageAuthentication.PoolKey($0) }
-        return HMACAuthenticator(current: current, previous: previous)
     }
 }
 

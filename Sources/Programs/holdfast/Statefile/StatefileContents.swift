@@ -28,13 +28,16 @@ struct StatefileContents: Encodable {
         blockBytes = header.geometry.blockBytes
         isDirect = dump.isDirect
         generation = header.generation.uuid
-        hosts = header.hostNames
+        hosts = header.hostNames.filter { !$0.isEmpty }
+        let names = header.hostNames.indices.map(header.name)
+        // A row that no host has ever had says nothing.
+        let unused = Set(dump.slots.filter { $0.slot?.phase == .empty }.map(\.name)).subtracting(hosts)
         timing = StatefileContents.words(header.timing)
         largestDSeconds = header.largestD.inSeconds
         createdAtUnixSeconds = header.createdAtUnixSeconds
-        slots = dump.slots.map { SlotContent($0, names: header.hostNames) }
-        ballots = dump.ballots.map { BallotContent($0, names: header.hostNames) }
-        poolRecords = dump.poolRecords.map { PoolRecordContent($0) }
+        slots = dump.slots.filter { !unused.contains($0.name) }.map { SlotContent($0, names: names) }
+        ballots = dump.ballots.filter { !unused.contains($0.name) }.map { BallotContent($0, names: names) }
+        poolRecords = dump.poolRecords.filter { !unused.contains($0.name) }.map { PoolRecordContent($0) }
         view = ballots.compactMap(\.decided).max { $0.epoch < $1.epoch }
     }
 

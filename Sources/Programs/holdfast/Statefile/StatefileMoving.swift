@@ -70,7 +70,7 @@ struct StatefileMoving: ~Copyable {
         }
         let formatting = FormatTarget(path: place, isForced: false, confirmation: confirmation)
         var plan = StatefilePlan(hostNames: present.hostNames, timing: present.timing)
-        plan.largestD = present.largestD
+        (plan.largestD, plan.hasConfiguration) = (present.largestD, present.geometry.hasConfiguration)
         do {
             plan.mayDestroyContent = try formatting.mayDestroyContent(
                 target,
@@ -185,8 +185,8 @@ struct StatefileMoving: ~Copyable {
             }
             if missing.isEmpty { return }
             guard clock.now() < deadline else {
-                let names = try openFormer().hostNames
-                let late = missing.map { names[$0.row] }.joined(separator: ", ")
+                let header = try openFormer()
+                let late = missing.map { header.name(ofRow: $0.row) }.joined(separator: ", ")
                 throw CommandFailure(
                     .timedOut,
                     "\(late) did not stop using \(former) in time: is the host up, does holdfastd run there?"

@@ -1,4 +1,5 @@
 import ByteFormat
+import PoolModel
 import StatefileLayout
 import StatefileMedium
 import StatefileTransports
@@ -7,11 +8,12 @@ import StatefileTransports
 enum StatefileReading {
     static func dump(
         _ source: StatefileSource,
+        naming: (StatefileHeader) -> StatefileHeader = { $0 },
         authenticator: inout some MessageAuthenticator & ~Copyable
     ) throws(CommandFailure) -> StatefileDump {
         do throws(StatefileError) {
             var device = try source.device(for: StatefileUse(.read, .tool))
-            return try StatefileDump.read(&device, authenticator: &authenticator)
+            return try StatefileDump.read(&device, authenticator: &authenticator, naming: naming)
         } catch {
             throw CommandFailure(error)
         }
@@ -41,7 +43,7 @@ enum StatefileReading {
             return try StatefileCheck.run(
                 &device,
                 roundCount: roundCount,
-                own: hostName.flatMap { header.host(named: $0) },
+                own: hostName.flatMap { header.host(named: $0) ?? source.hostRow.map { HostIndex($0) } },
                 authenticator: &authenticator
             )
         } catch {

@@ -22,6 +22,17 @@ struct Confirmation: ParsableArguments {
             throw CommandFailure(.usage, "nothing was done")
         }
     }
+
+    /// Asks for the value of an option that was left out; throws if there is no terminal.
+    func answer(_ question: String, _ option: String) throws(CommandFailure) -> String {
+        guard isatty(STDIN_FILENO) == 1 else {
+            throw CommandFailure(.usage, "\(option) is missing. \(question)")
+        }
+        print(question + " ", terminator: "")
+        fflush(nil)
+        guard let line = readLine(), !line.isEmpty else { throw CommandFailure(.usage, "nothing was done") }
+        return line
+    }
 }
 
 /// Who asks, for the record.

@@ -16,6 +16,11 @@ enum TimeText {
 
     static func span(nanoseconds: Int64) -> String { span(Int(nanoseconds / 1_000_000)) }
 
+    /// The date and the minute, in UTC, of a time in seconds since 1970.
+    static func minute(_ seconds: Int64) -> String {
+        String(instant(wallMilliseconds: seconds * 1000).prefix(16))
+    }
+
     /// A point in time in UTC: `2026-03-01 12:00:01.250Z`.
     static func instant(wallMilliseconds: Int64) -> String {
         let date = Date(timeIntervalSince1970: Double(wallMilliseconds) / 1000)

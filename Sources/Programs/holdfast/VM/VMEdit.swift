@@ -1,8 +1,6 @@
 import AdminProtocol
 import ArgumentParser
 import FoundationEssentials
-import Glibc
-import LinuxPlatform
 import PoolModel
 
 /// `holdfast vm definition`.
@@ -80,7 +78,7 @@ struct VMEdit: VMRequest {
         try TextFile.write(former.text, to: file)
         do throws(CommandFailure) {
             let before = try TextFile.read(file)
-            try edit(file)
+            try TextFile.edit(file)
             let text = try TextFile.read(file)
             if text == before {
                 print("nothing was changed")
@@ -90,21 +88,6 @@ struct VMEdit: VMRequest {
         } catch { throw CommandFailure(error.status, "\(error.message); your text is in \(file)") }
         try? FileManager.default.removeItem(atPath: file)
         try showObstacles(of: name)
-    }
-
-    private func edit(_ file: String) throws(CommandFailure) {
-        let script = #"exec ${VISUAL:-${EDITOR:-editor}} "$0""#
-        let ending = try? ChildProcess.start(
-            "/bin/sh",
-            ["-c", script, file],
-            input: dup(0),
-            output: dup(1),
-            errors: dup(2),
-            inNewSession: false
-        ).ending(deadline: .distantFuture)
-        guard ending == .exited(status: 0) else {
-            throw CommandFailure(.usage, "the editor failed, so nothing was changed")
-        }
     }
 }
 

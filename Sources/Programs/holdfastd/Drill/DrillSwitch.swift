@@ -2,6 +2,7 @@ import ByteFormat
 import LinuxPlatform
 import NodeRuntime
 import PoolModel
+import PoolStore
 import Synchronization
 
 /// The faults of a drill that are in force.
@@ -33,10 +34,10 @@ final class DrillSwitch: Sendable {
 
 /// The heartbeat networks, which lose every datagram during a drill.
 struct DrilledTransport: HeartbeatTransport, ~Copyable {
-    private var transport: UDPTransport
+    private var transport: LiveTransport
     private let cut: DrillSwitch.Cut
 
-    init(_ transport: consuming UDPTransport, _ drill: DrillSwitch) {
+    init(_ transport: consuming LiveTransport, _ drill: DrillSwitch) {
         self.transport = transport
         cut = drill.network
     }

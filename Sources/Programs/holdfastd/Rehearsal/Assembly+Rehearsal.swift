@@ -4,7 +4,9 @@ import LinuxPlatform
 import LivesetEngine
 import MessageAuthentication
 import NodeRuntime
+import PoolChange
 import PoolModel
+import PoolStore
 import StatefileLayout
 import StatefileMedium
 import StatefileTransports
@@ -21,7 +23,9 @@ struct RehearsalStage: Sendable {
 // The three real loops around the real engine. Nothing here opens the watchdog or sysrq, or stops a guest.
 extension Assembly {
     func rehearse(_ found: HeaderFound, on stage: RehearsalStage) throws(StartFailure) -> RunningParts {
-        let settings = try engineSettings(found)
+        var settings = try engineSettings(found)
+        // The rehearsal's views begin at view 0, and its configuration never changes.
+        (settings.configuration, settings.vacantAtFirst) = (0, shared.settings.pool?.vacant ?? HostSet())
         let device = try device(settings)
         do throws(SystemError) {
             return try rehearse(found, device, settings, stage)
@@ -43,7 +47,8 @@ extension Assembly {
             storage: wakers.storage,
             engine: wakers.engine
         )
-        let transport = try UDPTransport(shared.settings.endpoints(header))
+        let transport = try LiveTransport(LiveValue(shared.settings.endpoints(header.hostNames)), keys: keys)
+        {}
         let parts = try makeParts(header, wakers, transport.counters, device.paths, wasInherited: false, nil)
         try startFence(parts.fence, wakers.fence, settings.timing, stage)
         var threads = LoopThreads()
@@ -56,11 +61,11 @@ extension Assembly {
                 own: settings.own,
                 terms: stage.terms,
                 board: stage.board,
-                authenticator: HMACAuthenticator(current: keys.current, previous: keys.previous)
+                authenticator: HMACAuthenticator(following: keys)
             ),
             codec: StatefileCodec(geometry: header.geometry, generation: generation),
             ioDeadline: settings.timing.ioDeadline,
-            authenticator: HMACAuthenticator(current: keys.current, previous: keys.previous),
+            authenticator: HMACAuthenticator(following: keys),
             statistics: parts.storage
         )
         _ = try ServiceThreads.startPersister(
@@ -80,7 +85,7 @@ extension Assembly {
             settings: settings,
             start: stage.start,
             codec: HeartbeatCodec(generation: generation, hostCount: settings.hostCount),
-            authenticator: HMACAuthenticator(current: keys.current, previous: keys.previous),
+            authenticator: HMACAuthenticator(following: keys),
             transport: DrilledTransport(transport, shared.drill),
             links: try CarrierWatch(networks: shared.settings.heartbeat.networks.map(\.interfaces)),
             exchange: exchange,

@@ -5,6 +5,7 @@ import JournalLog
 import LinuxPlatform
 import LivesetEngine
 import NodeRuntime
+import PoolChange
 import PoolModel
 import StatefileLayout
 import Synchronization
@@ -53,7 +54,9 @@ extension Daemon {
     ) throws(StartFailure) {
         let header = found.header
         guard let record = shared.rehearsal.record, record.isOn else { return }
-        guard record.generation == header.generation.uuid, record.liveset.hosts == header.hostNames else {
+        guard record.generation == header.generation.uuid,
+            record.liveset.hosts == settings.pool?.names ?? header.hostNames
+        else {
             return endRehearsal(shared, "the statefile was formatted again, or its hosts have changed")
         }
         shared.use(found.statefile)

@@ -16,6 +16,9 @@ struct GracefulRestart {
     /// Why the new daemon would fail; nil if no obstacle has been found.
     private(set) var obstacle: String?
 
+    /// Whether only a change of the pool configuration asks for it, which may put it off.
+    var isOptional = true
+
     init(settings: DaemonSettings) { self.settings = settings }
 
     enum Verdict {

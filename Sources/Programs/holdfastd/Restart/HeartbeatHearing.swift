@@ -26,13 +26,13 @@ struct HeartbeatHearing {
         _ networks: [HeartbeatNetwork],
         _ header: StatefileHeader,
         own: HostIndex,
-        keys: PoolKeyPair,
+        keys: LiveKeys,
         patience: TimeSpan
     ) throws(SystemError) {
         sources = networks.map { _ in [:] }
         let codec = HeartbeatCodec(generation: header.generation, hostCount: header.hostNames.count)
         var gate = HeartbeatGate(codec: codec, own: own, nonce: RunNonce(KernelRandom.bits64()))
-        var authenticator = HMACAuthenticator(current: keys.current, previous: keys.previous)
+        var authenticator = HMACAuthenticator(following: keys)
         var heartbeat = Heartbeat(sender: own, incarnation: .none)
         var buffer = [UInt8](repeating: 0, count: codec.largestBytes + 1)
         var ears: [(network: Int, ear: Ear)] = []

@@ -18,10 +18,10 @@ struct StatefileProof {
     private static let moveLimit = 8
 
     /// Reads the header and the slots, following any statefile moves.
-    init(_ settings: DaemonSettings, keys: PoolKeyPair) throws(StatefileError) {
+    init(_ settings: DaemonSettings, keys: LiveKeys) throws(StatefileError) {
         // Ignore an unreadable move record, as the daemon does.
         var statefile = (try? settings.followingMoves())?.statefile ?? settings.statefile
-        var authenticator = HMACAuthenticator(current: keys.current, previous: keys.previous)
+        var authenticator = HMACAuthenticator(following: keys)
         for _ in 0..<StatefileProof.moveLimit {
             var device = try statefile.source.device(for: StatefileUse(.read, .tool))
             _ = try device.open(until: ToolPatience.deadline)
@@ -30,7 +30,7 @@ struct StatefileProof {
             guard look.standing == .follow, let note = look.note,
                 let address = try? StatefileAddress(note.address)
             else {
-                (self.header, self.statefile, slots) = (header, statefile, look.slots)
+                (self.header, self.statefile, slots) = (settings.naming(header), statefile, look.slots)
                 return
             }
             statefile.follow(to: address)

@@ -27,6 +27,7 @@ enum DaemonRouter {
         addPoolRequests(&router, requests)
         addRehearsal(&router, requests)
         addDrills(&router, requests)
+        ConfigurationRouter.add(to: &router, requests)
         if requests.shared.settings.xapi != nil {
             router.refuse(
                 [
@@ -79,7 +80,10 @@ enum DaemonRouter {
             let parts = try requests.parts()
             let isFencing = parts.fence.isGuestStopOrdered || parts.fence.fenceReason != nil
             guard let report = LivesetReport(shared.facts(), isFencing: isFencing) else {
-                throw AdminFailure(.notReady, "the engine has not published its first status yet; ask again")
+                throw AdminFailure(
+                    .notReady,
+                    "the daemon does not know the liveset and its hosts yet; ask again"
+                )
             }
             return report
         }

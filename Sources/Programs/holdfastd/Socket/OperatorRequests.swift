@@ -21,7 +21,7 @@ struct OperatorRequests: Sendable {
     /// The row of a host by its name.
     func host(_ name: String, _ parts: RunningParts) throws(AdminFailure) -> HostIndex {
         if let host = parts.header.host(named: name) { return host }
-        let known = parts.header.hostNames.joined(separator: ", ")
+        let known = parts.header.hostList
         throw AdminFailure(
             .unknownHost,
             "there is no host '\(name)' in the pool's host table, which has: \(known)"

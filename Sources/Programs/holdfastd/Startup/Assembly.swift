@@ -8,6 +8,7 @@ import LivesetEngine
 import MessageAuthentication
 import NodeRuntime
 import PoolModel
+import PoolStore
 import StatefileLayout
 import StatefileMedium
 import StatefileTransports
@@ -27,15 +28,24 @@ struct RunStart: Sendable {
 struct Assembly {
     let shared: DaemonSharedState
     let log: DaemonLog
-    let keys: PoolKeyPair
+    let keys: LiveKeys
     let bridgeWaker: Waker
 
     /// Builds everything and starts the threads.
     func start(_ found: HeaderFound, run: RunStart) throws(StartFailure) {
         let engineSettings = try engineSettings(found)
         let device = try device(engineSettings)
+        var hostKey: SealingKey?
+        do throws(ConfigError) {
+            if shared.settings.pool != nil { hostKey = try shared.settings.hostKey() }
+        } catch {
+            throw StartFailure(.configuration, error.description)
+        }
         do throws(SystemError) {
             try start(found, device, engineSettings, run)
+            if let hostKey, let parts = shared.parts {
+                try DaemonChangePort.start(shared, parts, log: log, hostKey: hostKey, own: engineSettings.own)
+            }
         } catch {
             throw StartFailure(.system, "the daemon cannot start: \(error)")
         }
@@ -51,6 +61,7 @@ struct Assembly {
         } catch {
             throw StartFailure(.configuration, error.description)
         }
+        engineSettings.release = Release(HoldfastVersion.text)
         engineSettings.origin = MachineIdentity.origin(settings)
         engineSettings.pathMayRepeatWrites = settings.statefile.pathMayRepeatWrites(found.facts)
         return engineSettings
@@ -96,8 +107,10 @@ struct Assembly {
             storage: wakers.storage,
             engine: wakers.engine
         )
-        let transport = try UDPTransport(shared.settings.endpoints(found.header))
-        let parts = try makeParts(
+        let endpoints = LiveValue(shared.settings.endpoints(found.header.hostNames))
+        let keeper = try ConfigurationKeeper(shared, keys: keys, endpoints: endpoints)
+        let transport = try LiveTransport(endpoints, keys: keys) { keeper?.knock() }
+        var parts = try makeParts(
             found.header,
             wakers,
             transport.counters,
@@ -105,6 +118,7 @@ struct Assembly {
             wasInherited: run.inheritedWatchdog != nil,
             try makeFlight(found.header, wakers, engineSettings.own)
         )
+        parts.configuration = keeper
         var threads = LoopThreads()
         try threads.startFence(
             link: parts.fence,
@@ -123,7 +137,7 @@ struct Assembly {
             port: DrilledStatefile(port(device, found, engineSettings, parts.statefile), shared.drill),
             codec: found.header.codec,
             ioDeadline: engineSettings.timing.ioDeadline,
-            authenticator: HMACAuthenticator(current: keys.current, previous: keys.previous),
+            authenticator: HMACAuthenticator(following: keys),
             statistics: parts.storage
         )
         let pingTargets = pingTargets()
@@ -132,7 +146,7 @@ struct Assembly {
             settings: engineSettings,
             start: run.engine,
             codec: HeartbeatCodec(generation: found.header.generation, hostCount: engineSettings.hostCount),
-            authenticator: HMACAuthenticator(current: keys.current, previous: keys.previous),
+            authenticator: HMACAuthenticator(following: keys),
             transport: DrilledTransport(transport, shared.drill),
             links: try CarrierWatch(networks: shared.settings.heartbeat.networks.map(\.interfaces)),
             exchange: exchange,
@@ -195,7 +209,7 @@ struct Assembly {
             ring: ring,
             folder: folder,
             own: own,
-            hostNames: header.hostNames,
+            hostNames: header.hostNames.indices.map(header.name),
             log: log,
             waker: wakers.flight
         )
@@ -310,7 +324,7 @@ struct Assembly {
             .statefileTrouble,
             .info,
             "statefile \(shared.settings.statefile.path) read: hosts"
-                + " \(header.hostNames.joined(separator: ", ")),"
+                + " \(header.hostList),"
                 + " largest D = \(header.largestD)"
         )
         if let warning = SafetyWarnings.otherTimes(shared.settings.timing, pool: header.timing) {
@@ -333,29 +347,4 @@ struct Assembly {
     }
 
     private func warn(_ warning: WarningReport) { if shared.warn(warning) { log.weakened(warning) } }
-}
-
-extension SocketAddress {
-    /// The address of a configured endpoint.
-    init?(_ endpoint: DaemonConfig.NetworkEndpoint) {
-        self.init(bytes: endpoint.address.bytes, port: endpoint.port, zone: endpoint.address.zone)
-    }
-}
-
-extension DaemonSettings {
-    /// The heartbeat networks, with the peers by row.
-    func endpoints(_ header: StatefileHeader) -> [LinuxPlatform.NetworkEndpoint] {
-        heartbeat.networks.compactMap { network in
-            guard let bind = SocketAddress(network.bind) else { return nil }
-            var peers: [HostIndex: SocketAddress] = [:]
-            for (name, endpoint) in network.peers {
-                guard let host = header.host(named: name), let address = SocketAddress(endpoint) else {
-                    continue
-                }
-                peers[host] = address
-            }
-            return LinuxPlatform.NetworkEndpoint(name: network.name, bind: bind, peers: peers)
-        }
-    }
-
 }

@@ -1,4 +1,3 @@
-import ByteFormat
 import DaemonConfig
 import JournalLog
 import LinuxPlatform
@@ -83,17 +82,9 @@ enum MachineIdentity {
     /// Placeholder UUIDs in the firmware of many boards.
     private static let commonToManyBoards: Set<String> = ["03000200040005000006000700080009"]
 
-    /// A hash of the machine-id; 0 where there is none.
-    static func machine(_ file: String) -> UInt64 {
-        guard let line = SmallFile.firstLine(of: file), !line.isEmpty else { return 0 }
-        // The id itself stays on the host. Bit 32 keeps the hash from being 0.
-        let id = Array(line.utf8)
-        return 1 << 32 | UInt64(CRC32C.checksum(of: id.span))
-    }
-
     /// The address and machine-id hash that this host writes to its slot.
     static func origin(_ settings: DaemonSettings) -> SlotOrigin {
         let address = settings.heartbeat.networks.first.flatMap { SocketAddress($0.bind) }
-        return SlotOrigin(address: address?.mapped ?? 0, machine: machine(settings.host.machineIDFile))
+        return SlotOrigin(address: address?.mapped ?? 0, machine: settings.host.machine)
     }
 }

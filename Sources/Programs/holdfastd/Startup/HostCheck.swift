@@ -5,6 +5,7 @@ import DaemonRules
 import FoundationEssentials
 import LinuxPlatform
 import LivesetEngine
+import MessageAuthentication
 import PoolModel
 import StatefileLayout
 import StatefileMedium
@@ -15,7 +16,7 @@ import StatefileMedium
 /// `GracefulRestart` runs it too, because the watchdog is not fed during a restart.
 struct HostCheck {
     private let settings: DaemonSettings
-    private let keys: PoolKeyPair
+    private let keys: LiveKeys
     private let socket: String
     private var running: StatusReport?
 
@@ -31,7 +32,7 @@ struct HostCheck {
     /// Runs all checks, which takes a few seconds if peers are silent or the storage is slow.
     ///
     /// `runDirectory` locates the running daemon; it defaults to the directory in the settings.
-    init(_ settings: DaemonSettings, keys: PoolKeyPair, runDirectory: String?) {
+    init(_ settings: DaemonSettings, keys: LiveKeys, runDirectory: String?) {
         self.settings = settings
         self.keys = keys
         socket = (runDirectory ?? settings.paths.runDirectory) + "/holdfastd.sock"
@@ -128,7 +129,7 @@ struct HostCheck {
             return
         }
         seen.append(
-            "statefile \(proof.statefile.path) of the hosts \(header.hostNames.joined(separator: ", "))"
+            "statefile \(proof.statefile.path) of the hosts \(header.hostList)"
         )
         lookAtPeers(proof.header, own)
         if isArmed, let running, !isWritten(proof, own, by: running) {

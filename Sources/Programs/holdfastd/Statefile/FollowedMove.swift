@@ -19,7 +19,7 @@ final class FollowedMove: Sendable {
     private let answer = Mutex<Bool?>(nil)
 
     /// Whether the pool is at `configured`; false on timeout.
-    static func isPool(at configured: StatefileSource, _ keys: PoolKeyPair) -> Bool {
+    static func isPool(at configured: StatefileSource, _ keys: LiveKeys) -> Bool {
         let question = FollowedMove()
         do throws(SystemError) {
             // Use a separate thread, because a system call on a dead path may never return.
@@ -36,8 +36,8 @@ final class FollowedMove: Sendable {
         return false
     }
 
-    private func look(at configured: StatefileSource, _ keys: PoolKeyPair) {
-        var authenticator = HMACAuthenticator(current: keys.current, previous: keys.previous)
+    private func look(at configured: StatefileSource, _ keys: LiveKeys) {
+        var authenticator = HMACAuthenticator(following: keys)
         let deadline = BootClock().now() + FollowedMove.patience
         var isHere = false
         do throws(StatefileError) {

@@ -28,8 +28,10 @@ final class HeaderReading: Sendable {
     enum Outcome: Sendable {
         /// The header is not read yet, for this reason.
         case waiting(String)
-        /// This host waits for a statefile move; the text describes the progress.
+        /// This host waits for a statefile move, or is no longer in the pool; the text says so.
         case moving(String)
+        /// A newer pool configuration was fetched.
+        case reconfigured
         case found(HeaderFound)
     }
 
@@ -50,18 +52,19 @@ final class HeaderReading: Sendable {
     static let movePause = TimeSpan.milliseconds(200)
 
     /// Starts the thread; it ends once the header was read.
-    func start(_ search: StatefileSearch, keys: PoolKeyPair) throws(SystemError) {
+    func start(_ search: StatefileSearch, keys: LiveKeys) throws(SystemError) {
         _ = try PlatformThread.start(name: "hf-header") {
             var search = search
-            var authenticator = HMACAuthenticator(current: keys.current, previous: keys.previous)
+            var authenticator = HMACAuthenticator(following: keys)
             while true {
                 var pause = HeaderReading.pause
                 do throws(StatefileError) {
                     switch try search.look(&authenticator) {
                     case .found(let found): return self.tell(.found(found))
+                    case .reconfigured: return self.tell(.reconfigured)
                     case .followed: continue
                     case .stopped(let words):
-                        pause = HeaderReading.movePause
+                        if search.isMoving { pause = HeaderReading.movePause }
                         self.tell(.moving(words))
                     }
                 } catch {
@@ -78,15 +81,5 @@ final class HeaderReading: Sendable {
     }
 }
 
-/// The pool's keys as the authenticator takes them.
-struct PoolKeyPair: Sendable {
-    let current: PoolKey
-    let previous: PoolKey?
-
-    /// Returns nil if a key is not 32 bytes long, which the key file's reader has already ruled out.
-    init?(_ keys: PoolKeys) {
-        guard let current = PoolKey(keys.current) else { return nil }
-        self.current = current
-        previous = keys.previous.flatMap { PoolKey($0) }
-    }
-}
+/// The pool's keys, which a rotation replaces while the daemon runs.
+typealias LiveKeys = LiveValue<KeySet>

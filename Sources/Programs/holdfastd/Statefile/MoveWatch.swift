@@ -17,7 +17,7 @@ import StatefileTransports
 struct MoveWatch: Sendable {
     let shared: DaemonSharedState
     let log: DaemonLog
-    let keys: PoolKeyPair
+    let keys: LiveKeys
 
     /// How soon an announced move is seen.
     private static let interval = TimeSpan.milliseconds(250)
@@ -59,7 +59,7 @@ struct MoveWatch: Sendable {
 
     /// Keeps one path to the statefile open as long as this host is disarmed.
     private func watch(_ parts: RunningParts, _ clock: BootClock) {
-        var authenticator = HMACAuthenticator(current: keys.current, previous: keys.previous)
+        var authenticator = HMACAuthenticator(following: keys)
         do throws(StatefileError) {
             var device = try shared.settings.statefile.source.device(for: StatefileUse(.read, .tool))
             var rehearsals = RehearsalWatch(shared, parts)

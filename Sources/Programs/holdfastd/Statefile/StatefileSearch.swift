@@ -3,6 +3,7 @@ import DaemonConfig
 import JournalLog
 import LinuxPlatform
 import MessageAuthentication
+import PoolChange
 import PoolModel
 import StatefileLayout
 import StatefileMedium
@@ -21,18 +22,22 @@ struct StatefileSearch {
         case stopped(String)
         /// The pool has moved; try the new location at once.
         case followed
+        /// This host's copy of the pool configuration was out of date; the daemon must start again.
+        case reconfigured
     }
 
     /// The location that is being tried.
     private(set) var statefile: StatefileSettings
-    private let hostName: String
-    private let paths: PathSettings
+    private let settings: DaemonSettings
+    private var paths: PathSettings { settings.paths }
     private let log: DaemonLog
-    private let keys: PoolKeyPair
+    private let keys: LiveKeys
     /// The configured statefile, until this host's record of a move has been verified.
     private var configured: StatefileSettings?
     /// The announced move for which this host waits, and since when.
     private var stopped: (id: RunNonce, since: MonotonicInstant)?
+    /// Why the pool configuration could not be fetched, as it was last logged.
+    private var told: String?
     /// Whether the last move's note asks to enable high availability again.
     private var switchesOn = false
 
@@ -40,8 +45,8 @@ struct StatefileSearch {
     ///
     /// If that record is unreadable, the search starts at the configured location. The old statefile points
     /// to the new one as long as it exists.
-    init(_ settings: DaemonSettings, log: DaemonLog, keys: PoolKeyPair) {
-        (hostName, paths, self.log, self.keys) = (settings.host.name, settings.paths, log, keys)
+    init(_ settings: DaemonSettings, log: DaemonLog, keys: LiveKeys) {
+        (self.settings, self.log, self.keys) = (settings, log, keys)
         do throws(OwnFileError) {
             statefile = try settings.followingMoves().statefile
             // A member's restarted daemon skips the verification: its record is current and time is short.
@@ -54,6 +59,9 @@ struct StatefileSearch {
         }
     }
 
+    /// Whether this host has stopped for a move.
+    var isMoving: Bool { stopped != nil }
+
     /// Makes one attempt; call it again until the statefile is found.
     mutating func look(_ authenticator: inout HMACAuthenticator) throws(StatefileError) -> Finding {
         if let configured = configured.take(), FollowedMove.isPool(at: configured.source, keys) {
@@ -61,7 +69,21 @@ struct StatefileSearch {
         }
         var device = try statefile.source.device(for: StatefileUse(.read, .tool))
         _ = try device.open(until: ToolPatience.deadline)
-        let header = try device.readHeader(authenticator: &authenticator, until: ToolPatience.deadline)
+        let header = settings.naming(
+            try device.readHeader(authenticator: &authenticator, until: ToolPatience.deadline)
+        )
+        // A member's restarted daemon is at most one step behind, and catches up while it runs.
+        if settings.pool != nil, !settings.holdsNumber {
+            do throws(ChangeRefusal) {
+                if try PoolCatchUp.fetch(settings, from: statefile.source) != nil { return .reconfigured }
+            } catch {
+                if error.text != told {
+                    log.note(.waitingToJoin, .error, error.text, ["REASON": "pool-configuration"])
+                }
+                told = error.text
+                return .stopped(error.text)
+            }
+        }
         let reading = try device.readMoveNote(
             of: header,
             authenticator: &authenticator,
@@ -114,7 +136,7 @@ struct StatefileSearch {
                     + " and its VMs keep running"
             )
         }
-        if let own = header.host(named: hostName), missing.contains(own) {
+        if let own = header.host(named: settings.host.name), missing.contains(own) {
             try sayStopped(for: note, as: own, look.slots[own.row], header, &authenticator)
         }
         if note.step == .announced, let since = stopped?.since, now - since > MovePatience.takingBack {

@@ -4,6 +4,7 @@ import HeartbeatWire
 import LinuxPlatform
 import LivesetEngine
 import NodeRuntime
+import PoolChange
 import PoolModel
 import StatefileLayout
 import StatefileMedium
@@ -66,7 +67,9 @@ struct DaemonFacts: Sendable {
     var version = HoldfastVersion.text
 
     /// The host table; this host alone before the header was read.
-    var hosts: [String] { header?.hostNames ?? [settings.host.name] }
+    ///
+    /// A vacant row has an empty name.
+    var hosts: [String] { settings.pool?.names ?? header?.hostNames ?? [settings.host.name] }
 
     /// The names of a set of hosts.
     func names(_ set: HostSet) -> [String] { set.map { name($0) } }

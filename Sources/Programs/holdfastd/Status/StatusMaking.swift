@@ -63,7 +63,9 @@ extension StatusReport {
             let names = facts.names(engine.elsewhere).joined(separator: ", ")
             warnings.append(WarningReport(code: "statefile-divided", message: DoubtSentence.divided(names)))
         }
-        hosts = (0..<facts.hosts.count).map { HostReport(HostIndex($0), engine, facts) }
+        hosts = facts.hosts.enumerated().filter { !$0.element.isEmpty }.map(\.offset).map {
+            HostReport(HostIndex($0), engine, facts)
+        }
         guard let obstacle = engine.joinObstacle else { return }
         let about = facts.names(engine.joinObstacleHosts)
         joinObstacle = JoinObstacleReport(
@@ -98,7 +100,7 @@ extension NetworkReport {
     private static func ages(_ network: Int, _ facts: DaemonFacts) -> [String: Int] {
         var ages: [String: Int] = [:]
         guard let loop = facts.loop, let engine = facts.engine, network < 4 else { return ages }
-        for row in 0..<facts.hosts.count where row != engine.own.row {
+        for row in 0..<facts.hosts.count where row != engine.own.row && !facts.hosts[row].isEmpty {
             ages[facts.hosts[row]] = facts.age(loop.lastHeard[HostIndex(row)][network])
         }
         return ages
@@ -215,6 +217,12 @@ extension LivesetReport {
     /// The report for the manager; nil while there is no engine.
     init?(_ facts: DaemonFacts, isFencing: Bool) {
         guard let engine = facts.engine else { return nil }
+        // A master must read the record area of every host that was ever a member ([REC-1]).
+        guard
+            engine.view.entries.hosts(where: { $0.number != .none }).isSubset(
+                of: HostSet(first: facts.hosts.count)
+            )
+        else { return nil }
         self.init(engine, hosts: facts.hosts, isFencing: isFencing)
         (statefilePath, generation) = (facts.settings.statefile.path, facts.generation)
         losses = LossReport.all(facts)

@@ -6,6 +6,7 @@ import JournalLog
 import LinuxPlatform
 import LivesetEngine
 import NodeRuntime
+import PoolChange
 import PoolModel
 import StatefileLayout
 import StatefileMedium
@@ -87,8 +88,12 @@ struct Bridge {
         )
     }
 
+    /// The names of the hosts by row, which change while the daemon runs.
+    var hostNames: [String] { context.hosts }
+
     mutating func turn(now: MonotonicInstant) -> Next {
         parts.engineClient.deliver()
+        followConfiguration()
         tellAnnouncements()
         watchWatchdog()
         watchStatefile()
@@ -111,8 +116,22 @@ struct Bridge {
 
     /// Handles SIGHUP.
     mutating func askForGracefulRestart() {
-        guard gracefulRestart == nil else { return }
-        gracefulRestart = GracefulRestart(settings: shared.settings)
+        if gracefulRestart == nil { gracefulRestart = GracefulRestart(settings: shared.settings) }
+        gracefulRestart?.isOptional = false
+    }
+
+    /// Applies a new pool configuration, and begins or cancels the restart that it needs.
+    private mutating func followConfiguration() {
+        guard let keeper = parts.configuration, let status = parts.engine.status.read() else { return }
+        keeper.follow(status)
+        context.hosts = shared.parts?.header.hostNames ?? context.hosts
+        if status.isMember, !status.isCalm { keeper.postponeRestart() }
+        if keeper.wantsRestart, gracefulRestart == nil, !stop.isWanted {
+            gracefulRestart = GracefulRestart(settings: shared.settings)
+        } else if !keeper.wantsRestart, gracefulRestart?.isOptional == true {
+            gracefulRestart = nil
+            _ = shared.replacePassing([], of: .restart)
+        }
     }
 
     private mutating func mayRestartGracefully(now: MonotonicInstant) -> Bool {
@@ -218,55 +237,6 @@ struct Bridge {
         fencePhase = phase
     }
 
-    private func tellFencePhase(from: FencePhase, to: FencePhase, _ facts: WatchdogFacts?) {
-        let path = shared.settings.fencing.watchdog
-        switch to {
-        case .waiting, .feeding:
-            guard from.isDisarmed else { return }
-            let device =
-                facts.map { "\($0.path) (\($0.identity)), W = \($0.timeoutSeconds) s read back" } ?? path
-            log.note(
-                .watchdogArmed,
-                .notice,
-                "fencing is armed: watchdog \(device); it resets this host unless it is fed"
-            )
-            if let facts { warn(about: facts) }
-            if let facts, facts.causedLastReset {
-                log.note(.watchdogArmed, .warning, "the watchdog \(facts.path) caused this host's last reset")
-            }
-        case .disarmed:
-            log.note(.watchdogDisarmed, .notice, "fencing is disarmed: watchdog \(path) is closed")
-        case .fencing:
-            log.note(
-                .selfFence,
-                .critical,
-                "the watchdog is not fed any more: this host is about to be reset"
-            )
-        case .fired:
-            log.note(.selfFence, .critical, "this host resets itself now")
-        case .unstoppable:
-            log.note(
-                .watchdogDisarmed,
-                .warning,
-                "fencing is disarmed, but the watchdog \(path) cannot be stopped (nowayout): it is fed without a"
-                    + " lease, by this daemon, and by a process that it leaves behind when it is stopped"
-            )
-        }
-    }
-
-    private func warn(about facts: WatchdogFacts) {
-        var warnings: [WarningReport?] = []
-        if facts.isSoftdog { warnings.append(SafetyWarnings.softdog(facts)) }
-        let panic = SmallFile.firstLine(of: "/proc/sys/kernel/panic")
-        warnings.append(SafetyWarnings.panicStandsStill(facts, kernelPanic: panic))
-        warnings.append(SafetyWarnings.noWayOut(facts))
-        warnings.append(SafetyWarnings.resetsNothing(facts, facts.findLimit()))
-        if shared.settings.fencing.watchdogPretimeout > .zero, facts.pretimeoutSeconds ?? 0 == 0 {
-            warnings.append(SafetyWarnings.noPretimeout(facts))
-        }
-        for warning in warnings.compactMap({ $0 }) where shared.warn(warning) { log.weakened(warning) }
-    }
-
     /// Keeps the watchdog descriptor in systemd's store while this host is a member of an armed pool.
     ///
     /// An unstoppable device is stored under another name. In all other cases the copy is removed, because it
@@ -355,7 +325,7 @@ struct Bridge {
     private mutating func tellService(_ status: EngineStatus?, now: MonotonicInstant) {
         var text = ServiceText.status(
             status,
-            hosts: parts.header.hostNames,
+            hosts: hostNames,
             stop: stop.lastTold,
             leastLease: leastLease.note(status, now: now)
         )

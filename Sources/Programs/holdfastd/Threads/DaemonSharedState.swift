@@ -5,6 +5,7 @@ import JournalLog
 import LinuxPlatform
 import LivesetEngine
 import NodeRuntime
+import PoolChange
 import PoolModel
 import StatefileLayout
 import StatefileMedium
@@ -12,7 +13,8 @@ import Synchronization
 
 /// The parts of the daemon that exist once the statefile's header was read.
 struct RunningParts: Sendable {
-    let header: StatefileHeader
+    /// The statefile's header, with the present hosts.
+    var header: StatefileHeader
     let engine: EngineLink
     let fence: FenceLink
     let engineClient: EngineClient
@@ -22,6 +24,8 @@ struct RunningParts: Sendable {
     let counters: [NetworkCounters]
     let wasWatchdogInherited: Bool
     let flight: FlightParts?
+    /// Nil if this host's file holds the whole configuration.
+    var configuration: ConfigurationKeeper?
 }
 
 /// The sources of warnings that disappear with their cause.
@@ -34,6 +38,8 @@ enum PassingWarnings: CaseIterable {
     case clones
     /// XAPI on this host.
     case toolstack
+    /// A pool configuration that this host cannot follow.
+    case configuration
 }
 
 /// The state that the daemon's ordinary threads share, behind one briefly held lock.
@@ -65,7 +71,8 @@ final class DaemonSharedState: Sendable {
     init(settings: DaemonSettings, startedAt: MonotonicInstant, guests: GuestLedger) {
         self.startedAt = startedAt
         rehearsal = RehearsalDesk(stateDirectory: settings.paths.stateDirectory)
-        let count = settings.heartbeat.networks.count
+        // Networks may be added while the daemon runs.
+        let count = 4
         state = Mutex(
             State(
                 settings: settings,
@@ -90,6 +97,19 @@ final class DaemonSharedState: Sendable {
 
     /// Sets the statefile's location, which changes after a move.
     func use(_ statefile: StatefileSettings) { state.withLock { $0.settings.statefile = statefile } }
+
+    /// Takes the hosts and networks of a new pool configuration; the rest waits for a restart.
+    func use(pool next: DaemonSettings) {
+        state.withLock { state in
+            (state.settings.pool, state.settings.heartbeat) = (next.pool, next.heartbeat)
+            guard let header = state.parts?.header else { return }
+            state.parts?.header = header.naming(
+                next.pool?.names ?? [],
+                largestD: header.largestD,
+                timing: header.timing
+            )
+        }
+    }
 
     /// The engine runs from now on.
     func begin(_ parts: RunningParts) {

@@ -54,7 +54,7 @@ extension StackTool {
             .left, false, PoolRequests(), .zero
         )
         slot.sequence += 1
-        var authenticator = HMACAuthenticator(current: keys.current)
+        var authenticator = HMACAuthenticator(following: keys)
         var device = try settings.statefile.source.device(for: StatefileUse(.readWrite, .rounds))
         _ = try device.open(until: ToolPatience.deadline)
         try device.write(slot, to: header, authenticator: &authenticator)
@@ -74,7 +74,7 @@ extension StackTool {
         let count = buffer.withMutableBytes {
             codec.encode(heartbeat, into: &$0, authenticator: &authenticator)
         }
-        var transport = try UDPTransport(settings.endpoints(header))
+        var transport = try UDPTransport(settings.endpoints(header.hostNames))
         for peer in HostSet(first: codec.hostCount).without(slot.owner) {
             for network in 0..<transport.networkCount {
                 buffer.withBytes(in: 0..<count) { _ = transport.send($0, to: peer, over: network) }

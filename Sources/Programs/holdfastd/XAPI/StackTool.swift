@@ -13,7 +13,7 @@ import StatefileTransports
 struct StackTool {
     let settings: DaemonSettings
     let xapi: XAPISettings
-    let keys: PoolKeyPair
+    let keys: LiveKeys
     let boot: BootID
 
     static func run(_ task: StackTask) -> StackReply {
@@ -64,9 +64,8 @@ struct StackTool {
         if xapi.derivesKey {
             try StackTool.deriveKey(for: xapi.generation, in: settings.paths.stateDirectory)
         }
-        guard let keys = PoolKeyPair(try PoolKeys(contentsOf: settings.keyFile)),
-            let boot = BootID(readingFrom: settings.host.bootIDFile)
-        else {
+        let keys = LiveKeys(try settings.keys())
+        guard let boot = BootID(readingFrom: settings.host.bootIDFile) else {
             throw StackReply(.systemError, "\(settings.host.bootIDFile) holds no boot id; is /proc mounted?")
         }
         (self.xapi, self.keys, self.boot) = (xapi, keys, boot)
@@ -85,8 +84,7 @@ struct StackTool {
         var authenticator = HMACAuthenticator(current: salt)
         let message = Array(secret.utf8)
         let code = authenticator.code(of: message.span)
-        let digits = (0..<MessageCode.byteCount).map { String(256 + Int(code[$0]), radix: 16).dropFirst() }
-            .joined()
+        let digits = HexDigits.text((0..<MessageCode.byteCount).map { code[$0] })
         guard SmallFile.firstLine(of: directory + "/pool.key") != digits else { return }
         try WholeFile.write([Array((digits + "\n").utf8)], as: "pool.key", in: directory)
     }
@@ -103,7 +101,7 @@ struct StackTool {
         var plan = StatefilePlan(hostNames: xapi.hosts, timing: settings.timing.choice)
         (plan.generation, plan.mayDestroyContent) = (xapi.generation, true)
         var device = try settings.statefile.source.device(for: StatefileUse(.readWrite, .tool))
-        var authenticator = HMACAuthenticator(current: keys.current)
+        var authenticator = HMACAuthenticator(following: keys)
         _ = try StatefileFormatter.format(plan, on: &device, authenticator: &authenticator)
     }
 
@@ -119,7 +117,7 @@ struct StackTool {
                     + " this host does not join; disable and enable HA"
             )
         }
-        var authenticator = HMACAuthenticator(current: keys.current, previous: keys.previous)
+        var authenticator = HMACAuthenticator(following: keys)
         let header = try device.readHeader(authenticator: &authenticator, until: ToolPatience.deadline)
         return (header, try MoveLook.read(&device, header, authenticator: &authenticator))
     }

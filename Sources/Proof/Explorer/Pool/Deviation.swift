@@ -53,6 +53,8 @@ enum Deviation: Hashable, Sendable {
     case watchdogFails(HostIndex)
     /// The host's own file cannot be written.
     case fileFails(HostIndex)
+    /// The host puts a decided configuration in force a step later.
+    case configurationLate(HostIndex)
 
     // Operators
     /// An operator asks the host `by` to have the first host fenced.
@@ -84,6 +86,7 @@ enum Deviation: Hashable, Sendable {
         case .resetFails(let host): "\(host) can neither stop its VMs nor reset itself"
         case .watchdogFails(let host): "the watchdog of \(host) cannot be opened"
         case .fileFails(let host): "the own file of \(host) cannot be written"
+        case .configurationLate(let host): "\(host) is late with the new configuration"
         case .askedOut(let host, let by): "the operator asks \(by) to have \(host) fenced"
         }
     }

@@ -55,6 +55,7 @@ extension Pool {
         // Views arrive in any order. An epoch not seen yet holds the initial view of *format*.
         while state.views.count <= epoch { state.views.append(.zero) }
         if state.views[epoch].epoch != view.epoch {
+            checkConfiguration(view)
             state.views[epoch] = view
         } else if state.views[epoch] != view {
             broken("SAFE-3", "\(HostIndex(row)) disagrees with other hosts on view \(epoch)")

@@ -14,6 +14,7 @@ extension Pool {
         for row in state.hosts.indices { goOn(row) }
         strikePool()
         for row in state.hosts.indices { strikeHost(row) }
+        for row in state.hosts.indices { followConfiguration(row) }
         pass(to: Moment.post)
         deliver()
         pass(to: Moment.turn)

@@ -51,6 +51,9 @@ final class Pool {
     /// How much later than promised every watchdog resets.
     var watchdogLateness = TimeSpan.zero
 
+    /// The vacant rows of the configuration that the first host asks for; nil if it asks for none.
+    var wantedVacant: HostSet?
+
     // Buffers
     var orders: [Orders]
     let results: [RoundResult]
@@ -139,7 +142,9 @@ final class Pool {
             nonce: RunNonce(UInt64(row + 1) << 32 | host.run),
             persisted: host.file
         )
-        runs[row] = Run(Birth(settings[row], start, at: now))
+        var settings = settings[row]
+        settings.configuration = host.configuration
+        runs[row] = Run(Birth(settings, start, at: now))
         step(row) { engine, now, orders in engine.begin(now: now, into: &orders) }
         if host.cableIsOut { tellLinks(row) }
         // VMs outlive a daemon that crashes.

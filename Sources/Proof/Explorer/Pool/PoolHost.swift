@@ -16,6 +16,8 @@ struct PoolHost: Sendable {
     var resetFails = false
     /// When the watchdog resets it; nil while that is not armed.
     var resetsAt: MonotonicInstant?
+    /// The id of the pool configuration on its disk; 0 for none.
+    var configuration: UInt32 = 0
 
     // The current run of its daemon
     /// Counts the runs; stands for the run's nonce.
@@ -77,6 +79,7 @@ extension PoolHost: StateCodable {
         coder.code(&hasPower)
         coder.code(&boot)
         coder.code(&file, blank: PersistedIncarnation(boot: .none, number: .none, mark: .taken))
+        coder.code(&configuration)
         coder.code(&pathIsLost)
         coder.code(&cableIsOut)
         coder.code(&resetFails)

@@ -15,18 +15,23 @@ package enum PoolStart: String, Hashable, Sendable, CaseIterable {
     case joining
     /// The statefile is freshly formatted, and every host boots.
     case forming
+    /// The last row is vacant, and the first host asks for the configuration that adds a host there.
+    case growing
+    /// The last host loses its power, and the first asks for the configuration that removes it for good.
+    case shrinking
 
     /// Enough steps to exceed every age that a rule compares, so earlier events no longer matter.
     private static let calm = 20
 
     /// Whether a pool of this size can reach the state; a pool of two has no vouching.
-    package func exists(hosts: Int) -> Bool { self != .vouched || hosts > 2 }
+    package func exists(hosts: Int) -> Bool { ![.vouched, .growing, .shrinking].contains(self) || hosts > 2 }
 
     /// Brings a new pool to this state; returns false if that fails, which is a bug.
     func prepare(_ pool: Pool) -> Bool {
         let last = pool.state.hosts.count - 1
         pool.state.hosts[last].isIdle = self == .leaving
-        for row in pool.state.hosts.indices { pool.boot(row) }
+        if self == .growing || self == .shrinking { pool.configure(vacant: self == .growing ? last : nil) }
+        for row in pool.state.hosts.indices where self != .growing || row != last { pool.boot(row) }
         guard self != .forming else { return true }
         guard pool.run(until: { $0.isWhole }) else { return false }
         pool.pass(steps: PoolStart.calm)
@@ -38,6 +43,13 @@ package enum PoolStart: String, Hashable, Sendable, CaseIterable {
     private func lead(_ pool: Pool, _ last: HostIndex) -> Bool {
         switch self {
         case .forming, .whole:
+            return true
+        case .growing:
+            pool.wantedVacant = HostSet()
+            return true
+        case .shrinking:
+            pool.switchOff(last.row)
+            pool.wantedVacant = HostSet(last)
             return true
         case .joining:
             pool.switchOff(last.row)
@@ -89,9 +101,12 @@ extension Pool {
 extension PoolState {
     /// Every host is a member of the newest view, the pool is active, and one host acts as master.
     var isWhole: Bool {
-        guard let view = views.last, view.state == .active, view.members.count == hosts.count else {
+        guard let view = views.last, view.state == .active,
+            view.members.count + view.vacant.count == hosts.count
+        else {
             return false
         }
-        return hosts.allSatisfy { $0.adopted == view.epoch } && hosts.count(where: \.isActing) == 1
+        return view.members.allSatisfy { hosts[$0.row].adopted == view.epoch }
+            && hosts.count(where: \.isActing) == 1
     }
 }

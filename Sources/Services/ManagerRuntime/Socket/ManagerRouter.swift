@@ -183,8 +183,8 @@ package enum ManagerRouter {
     }
 
     static func row(_ name: String, _ view: ManagerView) throws(AdminFailure) -> Int {
-        if let row = view.hosts.firstIndex(of: name) { return row }
-        let table = view.hosts.joined(separator: ", ")
+        if let row = view.hosts.firstIndex(of: name), !name.isEmpty { return row }
+        let table = view.hosts.filter { !$0.isEmpty }.joined(separator: ", ")
         throw AdminFailure(.unknownHost, "there is no host '\(name)' in the pool's host table (\(table))")
     }
 

@@ -2,38 +2,18 @@ import AdminProtocol
 import ByteFormat
 import LinuxPlatform
 package import ManagerCore
-package import MessageAuthentication
+import MessageAuthentication
 package import PoolModel
 import StatefileLayout
 package import StatefileMedium
 import StatefileTransports
-
-/// The pool's keys as this process holds them.
-package struct RecordKeys: Sendable {
-    /// The key to write with.
-    package let current: PoolKey
-    /// The key that is accepted as well while one is rotated.
-    package let previous: PoolKey?
-
-    /// Creates the keys; nil if one is not 32 bytes long.
-    package init?(current: [UInt8], previous: [UInt8]?) {
-        guard let current = PoolKey(current) else { return nil }
-        self.current = current
-        guard let previous else {
-            self.previous = nil
-            return
-        }
-        guard let previous = PoolKey(previous) else { return nil }
-        self.previous = previous
-    }
-}
 
 /// The record areas of a statefile, as one thread reads and writes them over a session of its own ([REC-1]).
 ///
 /// Every call may block for `patience`; where the kernel does the I/O, as long as the kernel does.
 package final class RecordMedium {
     /// The host table.
-    package let hostNames: [String]
+    package private(set) var hostNames: [String]
     /// The row of the host that this medium writes for.
     package let own: HostIndex
     /// The pool generation.
@@ -46,8 +26,10 @@ package final class RecordMedium {
 
     private let path: String
     private let codec: StatefileCodec
+    private let keys: RecordKeys
     private var authenticator: HMACAuthenticator
     private var device: TransportDevice
+    private var seenKeys = 0
     private var isOpen = true
     /// Own copies with a write that may still land ([VIEW-3]).
     private var latePlaces = LatePlaces(count: StatefileGeometry.poolCopies)
@@ -92,7 +74,7 @@ package final class RecordMedium {
     /// Opens the statefile and finds `hostName` in its host table.
     package init(source: StatefileSource, hostName: String, keys: RecordKeys) throws(RecordMediumError) {
         path = "\(source)"
-        var authenticator = HMACAuthenticator(current: keys.current, previous: keys.previous)
+        var authenticator = HMACAuthenticator(following: keys.live)
         let header: StatefileHeader
         device = try RecordMedium.device(source)
         let deadline = BootClock().now() + RecordMedium.patience
@@ -102,13 +84,16 @@ package final class RecordMedium {
         } catch {
             throw .statefile(error)
         }
-        guard let own = header.host(named: hostName) else {
-            throw .unknownHost(name: hostName, path: path, table: header.hostNames)
+        hostNames = keys.refresh() ?? header.hostNames
+        guard let own = hostNames.firstIndex(of: hostName).map({ HostIndex($0) }),
+            hostNames.count <= header.hostNames.count
+        else {
+            throw .unknownHost(name: hostName, path: path, table: hostNames)
         }
         guard header.geometry.hasPoolRecords else { throw .noRoom(path: path) }
         self.authenticator = authenticator
         self.own = own
-        hostNames = header.hostNames
+        self.keys = keys
         generation = header.generation
         codec = header.codec
         buffer = AlignedBuffer(minimumByteCount: header.geometry.poolCopyBytes)
@@ -125,6 +110,7 @@ package final class RecordMedium {
 
     /// Reads every area.
     package func readAreas() throws(RecordMediumError) -> [AreaContent] {
+        hostNames = keys.refresh() ?? hostNames
         try reopenIfNeeded()
         var areas: [AreaContent] = []
         for row in hostNames.indices { areas.append(try readArea(row)) }
@@ -222,7 +208,7 @@ package final class RecordMedium {
             let payload = try RecordPayload(
                 decoding: bytes,
                 of: row,
-                hostCount: hostNames.count,
+                hostCount: codec.geometry.hostCount,
                 known: newestRecord
             )
             if payload.report.hypervisor == nil {
@@ -257,6 +243,18 @@ package final class RecordMedium {
     /// failure the sequence is used up and the next copy is taken; a copy with a write that may still land is
     /// not written again until the device says that it cannot ([VIEW-3]).
     package func write(_ payload: RecordPayload) throws(RecordMediumError) {
+        _ = keys.refresh()
+        // The full payload is written again under new keys, so that the old key can be retired.
+        if keys.live.news(since: &seenKeys) != nil { base = nil }
+        try writeUnderPresentKey(payload)
+        _ = keys.refresh()
+        guard keys.live.news(since: &seenKeys) != nil else { return }
+        // The write may have been too late for its key ([CONF-4]).
+        base = nil
+        try write(payload)
+    }
+
+    private func writeUnderPresentKey(_ payload: RecordPayload) throws(RecordMediumError) {
         try reopenIfNeeded()
         let (report, epoch) = (payload.report, Epoch(payload.master?.version.epoch ?? 0))
         if let former = base.take(), report.hypervisor != nil, formerReaders.isEmpty,

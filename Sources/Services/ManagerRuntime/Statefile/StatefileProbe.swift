@@ -61,7 +61,8 @@ package final class StatefileProbe: Sendable {
             var device = try source.device(for: StatefileUse(.readWrite, .tool))
             guard let wanted = trial.generation else { return try reach(&device) }
             _ = try device.open(until: ToolPatience.deadline)
-            var authenticator = HMACAuthenticator(current: keys.current, previous: keys.previous)
+            _ = keys.refresh()
+            var authenticator = HMACAuthenticator(following: keys.live)
             let header = try device.readHeader(authenticator: &authenticator, until: ToolPatience.deadline)
             guard header.generation.uuid == wanted else {
                 return "\(source) leads this host to another place: the statefile there is not the new one"

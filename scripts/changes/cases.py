@@ -1,0 +1,168 @@
+#!/usr/bin/env python3
+"""Makes pools from bare hosts and changes them while VMs run (docs/POOL.md). Each case gets a new lab.
+
+usage: scripts/changes/cases.py PROGRAMS [CASE...]      (root; without cases: all)
+  HOLDFAST_LAB_STATEFILE            file (default), block, iscsi or nfs
+  HOLDFAST_LAB_PROFILE              default (default) or fast
+  HOLDFAST_CHANGES, HOLDFAST_SEED   of the storm (30, 1)
+Exit status: 0 passed; 1 a VM ran twice; 2 any other failure, which a busy machine can cause.
+"""
+
+import json
+import os
+import sys
+import time
+from pathlib import Path
+
+sys.dont_write_bytecode = True
+sys.path.append(str(Path(__file__).resolve().parents[1] / "guests"))
+from lab import Failed, expect, play_cases, run, within
+from pool import Pool
+from storm import bury, storm
+
+
+def refused_join(pool, phrase, host, token, *words):
+    result = run(*pool.join_command(host, token, *words), check=False)
+    expect(result.returncode and phrase in result.stdout, f"the join is refused with '{phrase}': {result.stdout}")
+    left = [name for name in ("holdfast.toml", "host.key", "state/pool") if (pool.root / host / name).exists()]
+    expect(not left, f"a refused join writes nothing: {left}")
+
+
+def firewall(pool, host, rule=None):
+    rules = f"table inet test {{ chain in {{ type filter hook input priority 0; {rule} drop; }}; }}" if rule else "delete table inet test"
+    run(*pool.on_network(host), "nft", "-f", "-", input=rules + "\n")
+
+
+def joining(pool):
+    """Every wrong join is refused before anything is written; the fourth host joins and nothing restarts."""
+    token = pool.form(3)
+    refused_join(pool, "the token is wrong", "lab4", token[::-1])
+    old, revoked = pool.token("--expires", "1s"), pool.token()
+    pool.holdfast("pool", "tokens", "revoke", revoked["id"])
+    time.sleep(2)
+    refused_join(pool, "has expired", "lab4", old["token"])
+    refused_join(pool, "was revoked", "lab4", revoked["token"])
+    refused_join(pool, "is taken", "lab4", token, "--name", "lab2")
+    refused_join(pool, "still runs", "lab4", token, "--name", "lab2", "--replace")
+    refused_join(pool, "machine-id of lab2", "lab4", token, "--set", f"host.machine-id-file={pool.root}/lab2/hardware_id")
+    refused_join(pool, "boot id of lab3", "lab4", token, "--set", f"host.boot-id-file={pool.root}/lab3/boot_id")
+    refused_join(pool, "no watchdog", "lab4", token, "--set", "fencing.watchdog=/dev/none")
+    firewall(pool, "lab4", "ip saddr 10.77.0.2 udp dport 7694")
+    refused_join(pool, "no answer comes from lab2", "lab4", token)
+    firewall(pool, "lab4")
+    once = pool.token("--uses", "1")["token"]
+    before, services, begun = pool.guests(), pool.services(), time.monotonic()
+    pool.join("lab4", once, "--json")
+    print(f"  the fourth host was armed after {time.monotonic() - begun:.1f} s")
+    refused_join(pool, "used up", "lab5", once)
+    pool.wait_until_whole()
+    pool.expect_untouched(before)
+    expect(services <= pool.services(), "no daemon and no manager restarts")
+    pool.holdfast("vm", "migrate", next(iter(before)), "--host", "lab4")
+    bury(pool, "lab4")
+    within(60, "the VM of the new host runs elsewhere", lambda: len(pool.guests()) == len(before))
+
+
+def changing(pool):
+    """Addresses, networks, policies, times and the key change, and hosts go, while the VMs keep running."""
+    pool.form(3)
+    before = pool.guests()
+    pool.refuses("no such key", "pool", "config", "set", "timing.profil=fast", "--yes")
+    pool.refuses("not an address of this host", "pool", "address", "lab2", "10.77.0.102", "--yes")
+    pool.add_address("lab2", "10.77.0.102")
+    firewall(pool, "lab2", "ip daddr 10.77.0.102 udp dport 7694")
+    pool.refuses("no answer comes", "pool", "address", "lab2", "10.77.0.102", "--yes")
+    firewall(pool, "lab2")
+    services = pool.services()
+    pool.holdfast("pool", "address", "lab2", "10.77.0.102", "--yes")
+    firewall(pool, "lab2", "ip daddr 10.77.0.2")
+    pool.holdfast("pool", "key", "rotate", "--yes", on="lab3")
+    expect(services == pool.services(), "a new address and a new key restart nothing")
+    pool.holdfast("pool", "network", "add", "second", *(f"lab{n}=10.77.1.{n}" for n in (1, 2, 3)), "--yes")
+    pool.holdfast("pool", "network", "drop", "net1", "--yes", on="lab2")
+    pool.holdfast("pool", "config", "set", "timing.storage-stall-tolerance=7s", "policy.removal-limit=9", "--yes")
+    pool.wait_until_whole()
+    for host in pool.hosts:
+        status = pool.ask("status", on=host)
+        expect("7 s" in status["timing"]["choice"] and [one["name"] for one in status["networks"]] == ["second"], f"{host} follows")
+    pool.expect_untouched(before)
+    expect(not pool.resets(), "no host is reset")
+    pool.holdfast("pool", "remove", "lab1", "--yes", on="lab2")
+    pool.hosts.remove("lab1")
+    pool.wait_until_whole()
+    pool.expect_untouched(before, besides=["lab1"])
+
+
+def returning(pool):
+    """A host that missed rotations or lost its state comes back, a removed one does not, and all survive a blackout."""
+    pool.form(4)
+    stolen = (pool.root / "lab4/state/pool/configuration.json").read_text()
+    bury(pool, "lab3")
+    bury(pool, "lab4")
+    pool.holdfast("pool", "remove", "lab4", "--yes")
+    pool.hosts.remove("lab4")
+    for _ in range(2):
+        pool.holdfast("pool", "key", "rotate", "--yes")
+    (pool.root / "old.key").touch(mode=0o600)
+    (pool.root / "old.key").write_text(json.loads(stolen)["keys"]["current"])
+    dump = run(*pool.command("lab1", "statefile", "dump", "--config", pool.root / "lab1/holdfast.toml", "--key-file", pool.root / "old.key"))
+    expect("code" in dump.stdout, f"the old key no longer fits the members' records: {dump.stdout}")
+    pool.control("fault", "heal")
+    pool.away.clear()
+    pool.wait_until_whole()
+    within(30, "lab4 says that it was removed", lambda: "was removed from the pool" in (pool.root / "lab4/log/holdfastd.log").read_text())
+    pool.control("fault", "power-off", "all")
+    (pool.root / "lab2/state/pool/configuration.json").unlink()
+    pool.control("fault", "heal")
+    pool.wait_until_whole()
+    pool.join("lab4", pool.token()["token"], "--force")
+    pool.wait_until_whole()
+
+
+def taking_back(pool):
+    """New times are taken back by themselves when one daemon cannot restart."""
+    pool.form(3)
+    before, file = pool.guests(), pool.root / "lab3/holdfast.toml"
+    text = file.read_text()
+    file.write_text(text + "typo\n")
+    pool.refuses("taken back", "pool", "config", "set", "timing.storage-stall-tolerance=7s", "--yes")
+    file.write_text(text)
+    pool.wait_until_whole()
+    expect('profile = "' in pool.ask("pool", "config", "show")["toml"], "the former times are in force")
+    pool.expect_untouched(before)
+
+
+def rotations(pool):
+    """The key is rotated 20 times in a row while VMs write, start and stop, and nobody is fenced."""
+    pool.form(3)
+    busy, *_ = before = pool.guests()
+    services, begun = pool.services(), time.monotonic()
+    for number in range(20):
+        pool.holdfast("vm", "start" if number % 2 else "stop", busy, "--no-wait")
+        pool.holdfast("pool", "key", "rotate", "--yes", on=pool.hosts[number % 3])
+    print(f"  {(time.monotonic() - begun) / 20:.1f} s a rotation")
+    pool.wait_until_whole()
+    del before[busy]
+    pool.expect_untouched(before)
+    expect(not pool.resets() and services == pool.services(), "no host is reset, and nothing restarts")
+
+
+# The machines and the VMs of each case.
+SIZES = {joining: (5, 3), changing: (3, 6), returning: (4, 3), taking_back: (3, 3), rotations: (3, 30), storm: (5, 30)}
+
+
+def play(case, programs):
+    statefile, profile = os.environ.get("HOLDFAST_LAB_STATEFILE", "file"), os.environ.get("HOLDFAST_LAB_PROFILE", "default")
+    with Pool(programs, os.environ.get("HOLDFAST_LAB_ID", "changes"), statefile, profile, *SIZES[case]) as pool:
+        try:
+            case(pool)
+        except Failed:
+            # A VM that ran twice matters more than whatever else went wrong.
+            if pool.guests():
+                pool.check()
+            raise
+        pool.check()
+
+
+if __name__ == "__main__":
+    sys.exit(play_cases(SIZES, play, __doc__))
