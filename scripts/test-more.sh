@@ -71,7 +71,7 @@ step 18 "every mutant is caught" scripts/mutants.sh "$scratch"
 step 17 "fencing on real kernels" scripts/test-vm.sh "$programs" --short
 
 skip "libvirt driver under faults, and the other guest cases" "they do not fit into CI's time; run 'make test-libvirt'"
-skip "fence agents on emulated management boards" "they do not fit into CI's time; run 'make test-recovery'"
+skip "fence agents on emulated boards, and NFS locks of dead hosts" "they do not fit into CI's time; run 'make test-recovery'"
 skip "the Cockpit page in a browser, and the support bundle" "they do not fit into CI's time; run 'make test-page'"
 skip "a rehearsal under 20 faults, and the drills" "they do not fit into CI's time; run 'make test-rehearsal'"
 skip "alerts across a change of the master, and without the statefile" "they do not fit into CI's time; run 'make test-monitoring'"

@@ -127,6 +127,27 @@ def spared(pool):
     expect(not asked and all(pool.power(host) != "off" for host in HOSTS), f"no agent was asked to switch: {asked}")
 
 
+def rehearsal(pool):
+    """A rehearsal starts no agent: not for a check, not for a test, and not when it would remove a host."""
+    calls, program = pool.work / "calls", pool.work / "agent"
+    program.write_text(f"#!/bin/sh\ncat >>{calls}\n")
+    program.chmod(0o700)
+    pool.configure((f'[[fencing.agent]]\nhost = "{host}"\nprogram = "{program}"\n' for host in HOSTS), 'agent-check-interval = "5s"')
+    within(60, "the armed pool checks the agents", calls.exists)
+
+    def report():
+        return json.loads(pool.holdfast("pool", "rehearsal", "--json", check=False).stdout).get("rehearsal", {})
+
+    pool.holdfast("pool", "ha-disable", "--yes")
+    within(60, "the rehearsal begins", lambda: pool.holdfast("pool", "ha-enable", "--rehearse"))
+    within(120, "all hosts rehearse", lambda: report().get("members") == HOSTS)
+    calls.unlink()
+    pool.refuses("no agent runs", "fence", "test", "lab2")
+    pool.power_off("lab3")
+    within(90, "it would restart VMs", lambda: any(decision["kind"] == "restart" for decision in report()["decisions"]))
+    expect(not calls.exists(), "no agent has run")
+
+
 def liar(pool):
     """A board that says off for a running host is alerted, and no host asks it again until the operator trusts it."""
     boards = pool.boards(IPMI)
@@ -189,4 +210,4 @@ def storm(pool):
 
 
 CASES = [(checks, "fast"), (second_agent, "default"), (two_supplies, "fast"), (spared, "fast"), (liar, "fast"),
-         (storm, "fast"), (table, "default")]
+         (rehearsal, "default"), (storm, "default"), (table, "default")]

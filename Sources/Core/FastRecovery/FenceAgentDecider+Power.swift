@@ -87,6 +87,9 @@ extension FenceAgentDecider {
                 return
             }
             follow(sequence, of: level, &job, now: now)
+        case .switchingOn(let sequence) where lives.host(named: name)?.isMember == true:
+            book.cancel(sequence.calls)
+            job.stage = .over
         case .switchingOn(let sequence): followSwitchingOn(sequence, &job, of: name, now: now)
         case .over: break
         }

@@ -101,6 +101,19 @@ struct PowerOffTests {
         #expect(bench.open == (isWanted ? ["on ipmi"] : []))
     }
 
+    @Test("a host that is a member again is not reported as still off")
+    func backByItself() {
+        var bench = bench([AgentBench.agent("ipmi", on: true)])
+        bench.pass()
+        bench.confirmOff()
+        bench.lives.hosts[1].isCertified = true
+        bench.pass()
+        (bench.lives.hosts[1].number, bench.lives.hosts[1].isMember) = (5, true)
+        bench.pass()
+        bench.answer(.failed("no answer"))
+        #expect(bench.notices == [.powerSwitched])
+    }
+
     @Test("on never overtakes an off that still runs")
     func onAfterOff() {
         var bench = bench([AgentBench.agent("ipmi", on: true)])
