@@ -63,26 +63,26 @@ package enum AdminFraming {
 struct LineBuffer {
     /// The maximum number of bytes that one line may have.
     let limitBytes: Int
-    private var bytes = Data()
+    // An array, because Data is searched with one call for each byte.
+    private var bytes: [UInt8] = []
     private var searched = 0
 
     init(limitBytes: Int) { self.limitBytes = limitBytes }
 
     /// Adds what was read.
-    mutating func append(_ more: Data) { bytes.append(more) }
+    mutating func append(_ more: Data) { bytes.append(contentsOf: more) }
 
     /// Whether what is left is longer than a line may be.
     var isOverfull: Bool { bytes.count > limitBytes }
 
     /// Takes the next complete line, without its newline.
     mutating func nextLine() -> Data? {
-        let start = bytes.startIndex
-        guard let end = bytes[(start + searched)...].firstIndex(of: UInt8(ascii: "\n")) else {
+        guard let end = bytes[searched...].firstIndex(of: UInt8(ascii: "\n")) else {
             searched = bytes.count
             return nil
         }
-        let line = Data(bytes[start..<end])
-        bytes = Data(bytes[(end + 1)...])
+        let line = Data(bytes[..<end])
+        bytes = Array(bytes[(end + 1)...])
         searched = 0
         return line
     }
