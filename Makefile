@@ -68,6 +68,7 @@ test-xapi: xcp-bundle  ## Test that bundle below a stand-in for XAPI: all cases,
 test-rehearsal: deps  ## Give 20 faults to a rehearsing and an armed lab and compare them, then hold the drills (root)
 	@scripts/quick.sh build
 	scripts/lab-rehearsal.py $(SCRATCH)-quick/release faults
+	scripts/lab-rehearsal.py $(SCRATCH)-quick/release switches
 	scripts/lab-rehearsal.py $(SCRATCH)-quick/release drills
 
 test: deps  ## Run the unit tests, a short swarm and one storm in the lab

@@ -2,12 +2,18 @@
 """Tests rehearsals and drills in the lab (root).
 
 usage: scripts/lab-rehearsal.py BINARIES faults [NUMBER...] [--profile P] [--statefile KIND]
+       scripts/lab-rehearsal.py BINARIES switches [--profile P] [--statefile KIND]
        scripts/lab-rehearsal.py BINARIES drills [FAULT...] [--profile P] [--statefile KIND]
 
-faults  Two labs get the same 20 faults, one at a time and healed in between. One lab rehearses, and the other is
+faults
+        Two labs get the same 20 faults, one at a time and healed in between. One lab rehearses, and the other is
         armed. What the first says must be what the second does. No rehearsing host may be armed or reset, and no
         VM may stop there. At the end the rehearsing pool goes live with one command.
-drills  An armed lab holds the four drills. Each must go as predicted, reach the ledger and end by itself.
+switches
+        A lab with the limits of production begins and ends rehearsals. Neither crashes of a rehearsing daemon nor
+        the end itself may count against a host.
+drills
+        An armed lab holds the four drills. Each must go as predicted, reach the ledger and end by itself.
 
 Exit status: 0 passed; 1 a VM ran twice, or a rehearsal armed, reset or stopped something; 2 another failure or a
 timeout, which a busy machine can cause.
@@ -76,9 +82,11 @@ class Lab:
             status = 1 if words == "check" else 2
             raise Failure(f"holdfast-lab {words}: {done.stdout}{done.stderr}", status)
 
-    def up(self):
+    def up(self, more=""):
+        choices = f"--profile {self.options.profile} --statefile {self.options.statefile} {more}"
         # The weights decide a partition, whichever host is master.
-        self.lab(f"up --weights 300,200,100 --profile {self.options.profile} --statefile {self.options.statefile}")
+        self.lab(f"up --weights 300,200,100 {choices}")
+        within(120, "the pool is whole", self.is_whole)
 
     def on(self, host, words):
         command = [f"{self.options.binaries}/holdfast", *words.split(), "--run-directory", f"{self.folder}/{host}/run"]
@@ -192,11 +200,9 @@ def play_faults(options, labs):
     for lab in (armed, rehearsing):
         labs.append(lab)
         lab.up()
-        within(120, "the pool is whole", lab.is_whole)
     if "armed pool" not in rehearsing.do("lab1", "pool ha-enable --rehearse", [1]):
         raise Failure("an armed pool did not refuse the rehearsal")
     rehearsing.do("lab1", "pool ha-disable --yes")
-    within(30, "all are disarmed", lambda: all(not rehearsing.ask(h, "status")["fencing"]["isArmed"] for h in HOSTS))
     guests = rehearsing.guests()
     since = {host: len(open(f"{rehearsing.folder}/{host}/log/holdfastd.log").read()) for host in HOSTS}
     rehearsing.do("lab2", "pool ha-enable --rehearse")
@@ -218,11 +224,37 @@ def play_faults(options, labs):
         raise Failure("the rehearsal and the armed pool differ")
 
 
+def play_switches(options, labs):
+    lab = Lab(options, "s")
+    labs.append(lab)
+    lab.up("--keep-limits")
+    lab.do("lab1", "pool ha-disable --yes")
+    lab.do("lab1", "pool ha-enable --rehearse")
+    # After a boot, the real engine of this host needs many seconds until it writes its slot.
+    lab.suffer(["reset lab3"], 5)
+    within(120, "the whole pool rehearses", lab.rehearses)
+    before = lab.rehearsals()
+    lab.do("lab3", "pool rehearsal --end")
+    within(60, "it has ended", lambda: all(report.get("state") == "ended" for report in lab.rehearsals().values()))
+    if any(report["decisions"] != before[host]["decisions"] for host, report in lab.rehearsals().items()):
+        raise Failure("the end of the rehearsal was taken for a fault")
+    lab.do("lab2", "pool ha-enable --rehearse")
+    for _ in range(4):
+        lab.suffer(["kill-daemon lab1"], 2)
+        within(120, "the whole pool rehearses", lab.rehearses)
+    boots, guests = lab.boots(), lab.guests()
+    lab.do("lab2", "pool ha-enable")
+    time.sleep(5)
+    within(180, "the pool is whole after going live", lab.is_whole)
+    if lab.boots() != boots or guests - lab.guests():
+        raise Failure("going live reset a host or stopped a VM", 1)
+    print("two rehearsals began and ended, and the pool went live without a reset")
+
+
 def play_drills(options, labs):
     lab = Lab(options, "d")
     labs.append(lab)
     lab.up()
-    within(120, "the pool is whole", lab.is_whole)
     boots = lab.boots()
     lab.do("lab1", "drill lab1 --fault power --yes", [64])
     lab.do("lab1", "drill lab2 --fault power --force", [64])
@@ -244,9 +276,10 @@ def play_drills(options, labs):
 
 
 def main():
+    parts = {"faults": play_faults, "switches": play_switches, "drills": play_drills}
     parser = argparse.ArgumentParser(usage=__doc__)
     parser.add_argument("binaries", type=os.path.realpath)
-    parser.add_argument("part", choices=["faults", "drills"])
+    parser.add_argument("part", choices=parts)
     parser.add_argument("which", nargs="*")
     parser.add_argument("--profile", default="default")
     parser.add_argument("--statefile", default="file")
@@ -254,7 +287,7 @@ def main():
     options, labs, status = parser.parse_args(), [], 0
     try:
         try:
-            (play_faults if options.part == "faults" else play_drills)(options, labs)
+            parts[options.part](options, labs)
         except (Failure, KeyError) as failure:
             print(f"lab-rehearsal: {failure!r}", file=sys.stderr)
             status = getattr(failure, "status", 2)

@@ -134,7 +134,7 @@ struct Daemon {
         _ runs: RunKeeper
     ) throws(StartFailure) -> Bool {
         let resumes = former.resumes(in: boot)
-        prepareRehearsal(shared)
+        prepareRehearsal(shared, runs)
         if !resumes, try !hasPorts(shared) { return false }
         notice("READY=1\nSTATUS=reading the statefile's header", nil)
         let disarmed = DisarmedWatchdog(settings: settings, log: log)

@@ -17,7 +17,8 @@ struct RehearsalSwitch {
 
     /// Waits until the whole pool rehearses.
     func begin() throws(CommandFailure) -> RehearsalReport {
-        _ = try pool.ask(.daemon, RehearsalBeginCommand(by: by))
+        // 'ha-disable' returns before the hosts have disarmed.
+        try insist(on: RehearsalBeginCommand(by: by), for: Self.settling / 2)
         let start = clock.now()
         var report = RehearsalReport()
         while clock.now() - start < limit {
@@ -47,16 +48,21 @@ struct RehearsalSwitch {
     /// Ends the rehearsal, and asks the real engine to enable the pool as soon as it runs.
     func goLive() throws(CommandFailure) {
         _ = try pool.ask(.daemon, RehearsalEndCommand(by: by))
-        let deadline = clock.now() + limit
+        do throws(CommandFailure) { try insist(on: EnableCommand(by: by), for: limit) } catch {
+            let result = "the rehearsal has ended, and high availability is still off"
+            throw CommandFailure(error.status, "\(result): \(error.message)")
+        }
+    }
+
+    /// Repeats a command until the daemon accepts it; throws the last failure after `span`.
+    private func insist(on command: some AdminCommand, for span: TimeSpan) throws(CommandFailure) {
+        let deadline = clock.now() + span
         while true {
             do throws(CommandFailure) {
-                _ = try pool.ask(.daemon, EnableCommand(by: by))
+                _ = try pool.ask(.daemon, command)
                 return
             } catch {
-                guard clock.now() < deadline else {
-                    let result = "the rehearsal has ended, and high availability is still off"
-                    throw CommandFailure(error.status, "\(result): \(error.message)")
-                }
+                guard clock.now() < deadline, error.status != .forbidden else { throw error }
             }
             clock.sleep(until: clock.now() + Self.interval)
         }

@@ -16,13 +16,15 @@ extension Daemon {
     private static let leavingLimit = TimeSpan.seconds(5)
 
     /// Decides at the start whether this run rehearses.
-    func prepareRehearsal(_ shared: DaemonSharedState) {
+    func prepareRehearsal(_ shared: DaemonSharedState, _ runs: RunKeeper) {
         guard shared.rehearsal.record?.isOn == true else { return }
         guard stored("watchdog") == nil, settings.xapi == nil else {
             return endRehearsal(shared, "this host was found armed, so its state directory was out of date")
         }
         shared.rehearsal.state.withLock { $0.isRehearsing = true }
         shared.warn(RehearsalDesk.warning)
+        // Otherwise crashes of this run would fence the host once the pool goes live.
+        runs.note(isMember: false)
     }
 
     /// Lets the next run rehearse if that was planned.

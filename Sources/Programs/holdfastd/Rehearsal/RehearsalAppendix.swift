@@ -8,11 +8,12 @@ import StatefileLayout
 ///     0       4     magic      HFre
 ///     4       8     id         of the rehearsal; a later one has a higher id
 ///     12      8     epoch      the pool's newest view when it began
-///     20      1     sub-block  of the ballot record
+///     20      1     sub-block  of the ballot record; plus 128 if this host ends the rehearsal
 ///     21      ...   parts      slot, ballot record and tally; each has 2 bytes of length first
 struct RehearsalAppendix: Equatable, Sendable {
     var terms: RehearsalTerms
     var subBlock = 0
+    var isLast = false
     /// The rehearsal's slot and newest ballot record, packed; empty before they were first written.
     var slot: [UInt8] = []
     var ballot: [UInt8] = []
@@ -33,7 +34,8 @@ struct RehearsalAppendix: Equatable, Sendable {
             defer { rest = rest.dropFirst(count) }
             return rest.prefix(count).reversed().reduce(0) { $0 << 8 | UInt64($1) }
         }
-        let (id, epoch, subBlock) = (number(8), number(8), Int(number(1)))
+        let (id, epoch, flags) = (number(8), number(8), Int(number(1)))
+        let subBlock = flags & 127
         var parts: [[UInt8]] = []
         while parts.count < 3, rest.count >= 2 {
             let count = Int(number(2))
@@ -43,6 +45,7 @@ struct RehearsalAppendix: Equatable, Sendable {
         }
         guard parts.count == 3, subBlock < StatefileShape.ballotSubBlocks else { return nil }
         (terms, self.subBlock) = (RehearsalTerms(id: id, epoch: epoch), subBlock)
+        isLast = flags & 128 != 0
         (slot, ballot, tally) = (parts[0], parts[1], parts[2])
     }
 
@@ -53,7 +56,7 @@ struct RehearsalAppendix: Equatable, Sendable {
         }
         func part(_ bytes: [UInt8]) -> [UInt8] { number(UInt64(bytes.count), 2) + bytes }
         var head = Self.magic + number(terms.id, 8) + number(terms.epoch, 8)
-        head += [UInt8(subBlock)] + part(slot) + part(ballot)
+        head += [UInt8(subBlock + (isLast ? 128 : 0))] + part(slot) + part(ballot)
         return [head + part(tally), head + part([])].first { $0.count <= room }
     }
 

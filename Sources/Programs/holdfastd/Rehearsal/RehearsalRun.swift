@@ -29,6 +29,7 @@ struct RehearsalRun {
     /// Nothing is measured until then, because this whole process has stood still.
     private var blindUntil = MonotonicInstant.distantPast
     private var uncounted = TimeSpan.zero
+    private var endsAt = MonotonicInstant.distantFuture
     private var isResuming = false
     private var hasAnsweredStop = false
 
@@ -96,10 +97,21 @@ struct RehearsalRun {
         }
         turnedAt = now
         keepFeed()
-        if let reason = board.content.withLock({ $0.end }) { shared.rehearsal.end(reason) }
-        let end = shared.rehearsal.record?.endReason
+        let end = end(now: now)
         save(atOnce: end != nil)
         return end.map { "the rehearsal is over: \($0)" }
+    }
+
+    /// Why the rehearsal is over.
+    ///
+    /// A host that ends it first tells the others. They would take its silence for a fault.
+    private mutating func end(now: MonotonicInstant) -> String? {
+        let found = board.content.withLock { $0.end }
+        if let found { shared.rehearsal.end(found) }
+        guard let reason = shared.rehearsal.record?.endReason else { return nil }
+        board.content.withLock { $0.isEnding = true }
+        endsAt = min(endsAt, now + shared.settings.timing.derived.storageTimeout)
+        return found != nil || now >= endsAt ? reason : nil
     }
 
     // MARK: decisions
@@ -199,8 +211,11 @@ struct RehearsalRun {
             state.record = record
             state.record?.endReason = endReason
         }
-        let unsaved = (record.tallies[own]?.seconds ?? 0) - (saved.tallies[own]?.seconds ?? 0)
-        guard hasNews || unsaved >= 60 || record.participants != saved.participants else { return }
+        let (new, old) = (record.tallies[own] ?? RehearsalTally(), saved.tallies[own] ?? RehearsalTally())
+        let isWorse = [new.storage, new.network, new.daemon] != [old.storage, old.network, old.daemon]
+        guard
+            hasNews || isWorse || new.seconds - old.seconds >= 60 || record.participants != saved.participants
+        else { return }
         saved = record
         do { try shared.rehearsal.save() } catch {
             log.note(.rehearsal, .error, "the findings of the rehearsal cannot be saved: \(error)")

@@ -11,6 +11,8 @@ final class RehearsalBoard: Sendable {
         var participants = HostSet()
         /// Why the rehearsal is over; nothing is written from then on.
         var end: String?
+        /// This host ends the rehearsal, and its next write tells the others.
+        var isEnding = false
         /// Each row's tally as JSON.
         ///
         /// The main thread sets this host's.
@@ -124,9 +126,9 @@ struct RehearsalStatefile<Port: StatefilePort & ~Copyable, Authenticator: Messag
 
     private mutating func write(_ next: RehearsalAppendix) -> WriteOutcome {
         var next = next
-        let (isOver, tally) = board.content.withLock { [own] in ($0.end != nil, $0.tallies[own.row]) }
-        guard mayWrite, !isOver, let frozen else { return .failed }
-        next.tally = tally ?? []
+        let content = board.content.withLock { $0 }
+        guard mayWrite, content.end == nil, let frozen else { return .failed }
+        (next.tally, next.isLast) = (content.tallies[own.row] ?? [], content.isEnding)
         let (codec, size) = (header.codec, geometry.slotBytes)
         guard let bytes = next.bytes(room: codec.appendixRoom) else {
             end("the records of the rehearsal no longer fit into this host's slot")
@@ -193,7 +195,9 @@ struct RehearsalStatefile<Port: StatefilePort & ~Copyable, Authenticator: Messag
             if frozen == nil, let found, found.terms == appendix.terms { appendix = found }
             frozen = slot
         }
-        if let found, found.terms == appendix.terms { show(found, of: host) }
+        guard let found, found.terms == appendix.terms else { return }
+        show(found, of: host)
+        if found.isLast { end("\(row.name) has ended it") }
     }
 
     private mutating func show(_ found: RehearsalAppendix, of host: HostIndex) {

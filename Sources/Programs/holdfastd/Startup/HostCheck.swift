@@ -159,6 +159,9 @@ struct HostCheck {
     }
 
     private mutating func lookAtPeers(_ header: StatefileHeader, _ own: HostIndex) {
+        if running?.warnings.contains(RehearsalDesk.warning) == true {
+            return unseen.append("heartbeats of the other hosts: the pool rehearses; see 'holdfast status'")
+        }
         let networks = settings.heartbeat.networks
         let patience = settings.timing.derived.hearingWait
         let hearing: HeartbeatHearing
