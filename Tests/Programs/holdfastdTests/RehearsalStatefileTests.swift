@@ -213,6 +213,17 @@ struct RehearsalStatefileTests {
         #expect(disk.bytes[place].allSatisfy { $0 == 0 })
     }
 
+    @Test("a host that ends the rehearsal says so in its last write")
+    func lastWrite() throws {
+        let disk = try disk(hosts: 3)
+        let (first, second) = (Rehearser(0, on: disk), Rehearser(1, on: disk))
+        second.round()
+        second.board.content.withLock { $0.isEnding = true }
+        #expect(second.round() == .succeeded)
+        first.round()
+        #expect([first.end, second.end] == ["lab2 has ended it", "lab2 has ended it"])
+    }
+
     @Test("no rehearsal begins while a view is armed, a slot is a member's, or somebody asks to enable")
     func obstacles() throws {
         let geometry = try disk(hosts: 2).header.geometry

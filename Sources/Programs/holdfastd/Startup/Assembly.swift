@@ -102,11 +102,8 @@ struct Assembly {
         _ run: RunStart
     ) throws(SystemError) {
         let wakers = try Wakers()
-        let exchange = RoundExchange(
-            hostCount: engineSettings.hostCount,
-            storage: wakers.storage,
-            engine: wakers.engine
-        )
+        let rows = engineSettings.hostCount
+        let exchange = RoundExchange(hostCount: rows, storage: wakers.storage, engine: wakers.engine)
         let endpoints = LiveValue(shared.settings.endpoints(found.header.hostNames))
         let keeper = try ConfigurationKeeper(shared, keys: keys, endpoints: endpoints)
         let transport = try LiveTransport(endpoints, keys: keys) { keeper?.knock() }
