@@ -119,6 +119,25 @@ def returning(pool):
     pool.wait_until_whole()
 
 
+def disarmed(pool):
+    """A pool gets and loses hosts before it was ever armed, rehearses, and goes live."""
+    token = pool.create("--disarmed").split("--token ")[1].strip()
+    for host in ("lab2", "lab3"):
+        pool.join(host, token)
+    expect("findings" in pool.ask("pool", "check", check=False), "the audit needs no pool record")
+    pool.holdfast("pool", "key", "rotate", "--yes")
+    pool.power_off("lab3")
+    within(60, "lab3 is removed", lambda: pool.holdfast("pool", "remove", "lab3", "--yes"))
+    pool.hosts.remove("lab3")
+    for _ in range(2):
+        pool.holdfast("pool", "ha-enable", "--rehearse")
+        pool.holdfast("pool", "ha-enable")
+        pool.holdfast("pool", "ha-disable", "--yes")
+    within(30, "the pool is enabled", lambda: pool.holdfast("pool", "ha-enable"))
+    pool.start_vms()
+    expect(not pool.resets(), "no host is reset")
+
+
 def taking_back(pool):
     """New times are taken back by themselves when one daemon cannot restart."""
     pool.form(3)
@@ -138,7 +157,7 @@ def rotations(pool):
     busy, *_ = before = pool.guests()
     services, begun = pool.services(), time.monotonic()
     for number in range(20):
-        pool.holdfast("vm", "start" if number % 2 else "stop", busy, "--no-wait")
+        pool.holdfast("vm", "start" if number % 2 else "stop", busy, "--wait", "0")
         pool.holdfast("pool", "key", "rotate", "--yes", on=pool.hosts[number % 3])
     print(f"  {(time.monotonic() - begun) / 20:.1f} s a rotation")
     pool.wait_until_whole()
@@ -148,7 +167,8 @@ def rotations(pool):
 
 
 # The machines and the VMs of each case.
-SIZES = {joining: (5, 3), changing: (3, 6), returning: (4, 3), taking_back: (3, 3), rotations: (3, 30), storm: (5, 30)}
+SIZES = {joining: (5, 3), changing: (3, 6), returning: (4, 3), disarmed: (3, 3), taking_back: (3, 3),
+         rotations: (3, 30), storm: (5, 30)}
 
 
 def play(case, programs):

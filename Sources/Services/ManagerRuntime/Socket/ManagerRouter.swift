@@ -31,7 +31,9 @@ package enum ManagerRouter {
         }
         router.on(PoolCheckCommand.self) { command, _ throws(AdminFailure) in
             let view = shared.view
-            guard view.core?.newestRecord != nil else { throw notOpen(view) }
+            // A pool that was never enabled has no record yet.
+            guard let core = view.core, core.newestRecord != nil || view.liveset?.poolState == .disabled
+            else { throw notOpen(view) }
             return ReportBuilder(view).check(command.vm)
         }
         router.on(VMDefinitionCommand.self) { command, _ throws(AdminFailure) in
