@@ -10,6 +10,7 @@ Exit status: 0 passed; 1 a VM ran twice; 2 any other failure, which a busy machi
 
 import json
 import os
+import shutil
 import sys
 import time
 from pathlib import Path
@@ -125,17 +126,45 @@ def disarmed(pool):
     for host in ("lab2", "lab3"):
         pool.join(host, token)
     expect("findings" in pool.ask("pool", "check", check=False), "the audit needs no pool record")
-    pool.holdfast("pool", "key", "rotate", "--yes")
+    # The change waits for a host that dies in it, until that host is removed.
+    pool.begin(pool.command("lab1", "pool", "config", "set", "timing.profile=conservative", "--yes"))
+    within(30, "the change has begun", lambda: pool.ask("pool", "config", "show").get("changing"))
     pool.power_off("lab3")
-    within(60, "lab3 is removed", lambda: pool.holdfast("pool", "remove", "lab3", "--yes"))
+    within(120, "lab3 is removed", lambda: pool.holdfast("pool", "remove", "lab3", "--yes"))
     pool.hosts.remove("lab3")
+    pool.holdfast("pool", "config", "set", "timing.profile=default", "--yes")
     for _ in range(2):
         pool.holdfast("pool", "ha-enable", "--rehearse")
         pool.holdfast("pool", "ha-enable")
         pool.holdfast("pool", "ha-disable", "--yes")
+    pool.holdfast("pool", "key", "rotate", "--yes")
+    pool.holdfast("pool", "config", "set", "policy.removal-limit=9", "--yes", on="lab2")
     within(30, "the pool is enabled", lambda: pool.holdfast("pool", "ha-enable"))
     pool.start_vms()
     expect(not pool.resets(), "no host is reset")
+
+
+def inheriting(pool):
+    """A new machine inherits no fence agent and no host key, too large settings are refused, and the statefile moves."""
+    token = pool.form(3)
+    before, file = pool.guests(), pool.root / "pool.toml"
+    plain, agent = pool.ask("pool", "config", "show")["toml"], '[[fencing.agent]]\nhost = "lab4"\nprogram = "fence_ipmilan"\n'
+    file.write_text(plain + agent * 450)
+    pool.refuses("shorten them", "pool", "config", "apply", file, "--yes")
+    file.write_text(plain + agent)
+    pool.holdfast("pool", "config", "apply", file, "--yes")
+    shutil.copy(pool.root / "lab2/host.key", pool.root / "lab4")
+    expect("host key of lab2" in run(*pool.join_command("lab4", token), check=False).stdout, "a copied key is refused")
+    (pool.root / "lab4/host.key").unlink()
+    expect("fence agent names lab4" in run(*pool.join_command("lab4", token), check=False).stdout, "the agent stops the join")
+    pool.holdfast("pool", "config", "set", "fencing.agent=", "--yes")
+    pool.join("lab4", token)
+    pool.wait_until_whole()
+    pool.holdfast("statefile", "move", pool.root / "second-statefile", "--yes", "--config", pool.root / "lab1/holdfast.toml")
+    pool.wait_until_whole()
+    pool.holdfast("pool", "key", "rotate", "--yes")
+    pool.wait_until_whole()
+    pool.expect_untouched(before)
 
 
 def taking_back(pool):
@@ -168,7 +197,7 @@ def rotations(pool):
 
 # The machines and the VMs of each case.
 SIZES = {joining: (5, 3), changing: (3, 6), returning: (4, 3), disarmed: (3, 3), taking_back: (3, 3),
-         rotations: (3, 30), storm: (5, 30)}
+         inheriting: (4, 3), rotations: (3, 30), storm: (5, 30)}
 
 
 def play(case, programs):

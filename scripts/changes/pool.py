@@ -36,7 +36,9 @@ class Pool(Lab):
         return super().holdfast(*words, on=on or next(host for host in self.hosts if host not in self.away), **options)
 
     def ask(self, *words, **options):
-        return json.loads(self.holdfast(*words, "--json", **options).stdout)
+        text = self.holdfast(*words, "--json", **options).stdout
+        expect(text.startswith(("{", "[")), f"'{' '.join(words)}' answers: {text}")
+        return json.loads(text)
 
     def command(self, host, *words):
         """The words that run `holdfast` on a host."""

@@ -52,12 +52,7 @@ extension Engine {
             requests.asksMaster = host
             return .accepted
         case .disable:
-            // Cancel an enable request that has not started yet (docs/decisions/0071).
-            let wasAsked = requests.asksEnable
-            requests.asksEnable = false
-            guard life == .member else { return life == .disabled || wasAsked ? .accepted : .wrongPhase }
-            requests.asksDisable = true
-            return .accepted
+            return takeDisable()
         case .enable:
             guard life == .joining || life == .disabled else {
                 return life == .member ? .accepted : .wrongPhase
@@ -87,6 +82,15 @@ extension Engine {
             beginFence(request == .giveUp ? .crashLoop : .toolstackFailed, now: now, into: &orders)
             return .accepted
         }
+    }
+
+    private mutating func takeDisable() -> RequestAnswer {
+        // Cancel an enable request that has not started yet (docs/decisions/0071).
+        let wasAsked = requests.asksEnable
+        requests.asksEnable = false
+        guard life == .member else { return life == .disabled || wasAsked ? .accepted : .wrongPhase }
+        requests.asksDisable = true
+        return .accepted
     }
 
     private mutating func takeFence(

@@ -60,14 +60,15 @@ extension ChangeLoop {
             return
         }
         let waiting = Array(standing.waiting)
-        if current.work != nil {
-            if standing.leader == own, standing.missing.isEmpty, now >= nextStepAt {
-                continueWork(waitingFor: waiting, now: now)
-            }
+        if current.work != nil, standing.missing.isEmpty {
+            if standing.leader == own, now >= nextStepAt { continueWork(waitingFor: waiting, now: now) }
             return
         }
-        guard waiting.isEmpty, !queue.isEmpty else { return }
-        let (request, basis, _) = queue.removeFirst()
+        // The open change of a disabled pool waits for the missing hosts, so they may be removed meanwhile.
+        let missing = standing.missing.map { PoolWish.remove(host: current.names[$0.row]) }
+        let first = queue.firstIndex { current.work == nil || missing.contains($0.request.wish) }
+        guard waiting.isEmpty, let first else { return }
+        let (request, basis, _) = queue.remove(at: first)
         do throws(ChangeRefusal) {
             guard basis == nil || basis == current.id else {
                 throw ChangeRefusal(
@@ -217,7 +218,7 @@ extension ChangeLoop {
         guard let offer else { return }
         (self.offer, nextStepAt) = (nil, now + .seconds(5))
         guard let request = offer.request else {
-            return port.tell("the next step of a change of the pool configuration has to wait: \(reason)")
+            return report("the next step of a change of the pool configuration has to wait: \(reason)")
         }
         refuse(request, reason)
     }

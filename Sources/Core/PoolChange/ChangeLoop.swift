@@ -89,7 +89,7 @@ package final class ChangeLoop {
         port.tell("the pool configuration \(next.epoch) is decided: \(next.summary)")
     }
 
-    private func report(_ text: String) {
+    func report(_ text: String) {
         if text != trouble { port.tell(text) }
         trouble = text
     }
@@ -116,7 +116,10 @@ package final class ChangeLoop {
         guard !isInForce else { return _ = port.request(.configured(current.id)) }
         guard status.isMember else {
             // A host that has left stays out until its next start, which uses the new configuration.
-            if [.empty, .joining, .heldOut, .disabled].contains(status.phase) { port.restart() }
+            let isDisabled = status.phase == .left && status.newestState == .disabled
+            if isDisabled || [.empty, .joining, .heldOut, .disabled].contains(status.phase) {
+                port.restart()
+            }
             return
         }
         let earlier = status.view.members.filter { $0 < own }

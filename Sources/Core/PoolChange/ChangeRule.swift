@@ -75,7 +75,9 @@ package enum ChangeRule {
             next.formerSettings = former.settings
             next.approach(goal, former: former.settings)
         case .join(let join): try add(join, to: &next, signs, now)
-        case .remove(let name): try remove(name, from: &next, signs)
+        case .remove(let name):
+            next.work = former.work
+            try remove(name, from: &next, signs)
         case .rotateKey: (next.keys.other, next.work) = (newKey, .signWithNewKey)
         case .addToken(let token): try add(token, to: &next, now)
         case .revokeToken(let id):
@@ -142,7 +144,15 @@ package enum ChangeRule {
             )
         }
         next.hosts.removeAll { $0.name == name }
-        for index in next.settings.networks.indices { next.settings.networks[index].addresses[name] = nil }
+        func without(_ settings: PoolSettings) -> PoolSettings {
+            var settings = settings
+            for index in settings.networks.indices { settings.networks[index].addresses[name] = nil }
+            return settings
+        }
+        next.settings = without(next.settings)
+        if case .settings(let goal, let former) = next.work {
+            next.work = .settings(goal: without(goal), former: former.map(without))
+        }
     }
 
     private static func add(

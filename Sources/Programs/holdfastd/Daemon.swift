@@ -205,7 +205,7 @@ struct Daemon {
         }
         let log = self.log
         do throws(SystemError) {
-            let thread = try PlatformThread.start(name: "hf-admin") {
+            let thread = try PlatformThread.start(name: "hf-admin", stackByteCount: 2 << 20) {
                 do throws(AdminServerError) { try server.run() } catch {
                     log.note(.weakenedSafety, .error, "\(error): this host accepts no commands")
                 }

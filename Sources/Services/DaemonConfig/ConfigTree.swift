@@ -49,6 +49,8 @@ package struct ConfigTree {
     package mutating func set(_ key: String, to text: String) {
         if key == "timing.profile" || key == "timing.storage-stall-tolerance" { self["timing"] = nil }
         let parsed = try? ConfigValue.parse(toml: "value = \(text)")["value"]
+        // No setting takes a date.
+        if case .other = parsed { return set(key, toText: text) }
         self[key] = text.isEmpty ? nil : parsed ?? .text(text)
     }
 

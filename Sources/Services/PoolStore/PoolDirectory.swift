@@ -139,7 +139,26 @@ package final class PoolDirectory {
         else {
             throw ChangeRefusal("the key of a host or a token is not valid")
         }
+        if !isDecided { try checkRoom(forStepsOf: configuration) }
         try write(sealed.bytes, row: row, isDecided ? .decided : .proposed)
+    }
+
+    /// Refuses larger settings unless every later step fits too; a step holds them up to four times.
+    private func checkRoom(forStepsOf configuration: PoolConfiguration) throws(ChangeRefusal) {
+        guard case .settings(let goal, let former?) = configuration.work,
+            goal.other.utf8.count > former.other.utf8.count
+        else { return }
+        var largest = configuration
+        (largest.settings, largest.formerSettings) = (goal, goal)
+        largest.work = .settings(goal: goal, former: goal)
+        // The reserve is for tokens, the history and the records that a rotation keeps.
+        let needed = (SealedConfiguration(largest, now: nil)?.bytes.count ?? 0) + 8192
+        guard needed <= header.geometry.configurationBytes else {
+            throw ChangeRefusal(
+                "with these settings the pool configuration needs up to \(needed) bytes, and the statefile has"
+                    + " room for \(header.geometry.configurationBytes); shorten them"
+            )
+        }
     }
 
     /// Reads and opens the copy of `row`; a proposed one must be authentic.

@@ -31,7 +31,7 @@ package struct StatefileDump: Sendable {
         package let rejection: RecordRejection?
     }
 
-    package let header: StatefileHeader
+    package var header: StatefileHeader
     /// Whether the page cache was bypassed.
     package let isDirect: Bool
     /// One entry per host.

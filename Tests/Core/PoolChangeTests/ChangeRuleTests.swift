@@ -53,6 +53,18 @@ struct ChangeRuleTests {
         #expect(refusal(join(2) { ($0.host.name, $0.replaces) = ("lab1", true) }).contains("still runs"))
     }
 
+    @Test("a removal between the steps of a change keeps the change, without that host")
+    mutating func removalBetweenSteps() throws {
+        pool = try apply(join(2))
+        var goal = pool.settings
+        goal.profile = "conservative"
+        pool = try apply(.settings(goal))
+        pool = try apply(.remove(host: "lab2"))
+        while let next = pool.nextStep(kept: { [] }) { pool = next }
+        #expect(pool.settings.profile == "conservative")
+        #expect(pool.settings.networks[0].addresses.keys.sorted() == ["lab1"])
+    }
+
     @Test("a row is used again only when no fresh one is left, and a machine uses a token once")
     mutating func rows() throws {
         pool = try apply(join(2))

@@ -100,6 +100,6 @@ struct ChangeStormTests {
             pool.ask(.settings(settings), on: host)
         }
         try #require(pool.run(for: .seconds(60), until: \.isSettled))
-        #expect(pool.newest.epoch == before.epoch + 1)
+        #expect(pool.newest.history.count == before.history.count + 1)
     }
 }

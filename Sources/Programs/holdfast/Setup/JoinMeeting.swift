@@ -68,7 +68,7 @@ final class JoinMeeting {
         let look = try directory.look()
         isArmed = look.newest.state != .disabled
         var signs = HostSigns()
-        // In a disabled pool only its hosts know who is dead. Every host but one that is replaced must answer.
+        // In a disabled pool only its hosts know who is dead. All but a replaced one must answer.
         let all = HostSet(first: pool.room).subtracting(pool.vacant)
         (members, signs.liveset) = isArmed ? (look.newest.members, look.newest.members) : (all, HostSet())
         for member in members { signs.boots[member.row] = look.slots[member.row]?.incarnation.boot.uuid }

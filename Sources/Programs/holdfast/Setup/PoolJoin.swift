@@ -67,7 +67,12 @@ struct PoolJoin: ParsableCommand {
         let pool: PoolConfiguration
         do {
             let meeting = try JoinMeeting(setup.settings.statefile.source, token: token, hostKey: setup.key)
-            if meeting.isAdded {
+            if let added = meeting.pool.hosts.first(where: { $0.publicKey == setup.host.publicKey }) {
+                guard added.name == setup.host.name, added.machine == setup.host.machine else {
+                    throw ChangeRefusal(
+                        "it has the host key of \(added.name); remove its host.key and join again"
+                    )
+                }
                 _ = try setup.fit(into: meeting.pool)
             } else {
                 let request = try request(setup, meeting)

@@ -97,7 +97,9 @@ struct CheckStatefile: ParsableCommand {
             readOnlyBecause: permit.refusal,
             safeProfile: report.safeProfile.name
         )
-        let contents = StatefileContents(path: "\(source)", dump: report.dump)
+        var dump = report.dump
+        dump.header = (try? access.key.settings())?.naming(dump.header) ?? dump.header
+        let contents = StatefileContents(path: "\(source)", dump: dump)
         try output.show(result) { StatefileText(contents: contents, ink: $0).verdict(result) }
         guard result.isUsable else { throw ExitCode(ExitStatus.badData.rawValue) }
         guard result.findings.isEmpty else { throw ExitCode(ExitStatus.reduced.rawValue) }

@@ -20,7 +20,7 @@ struct DumpStatefile: ParsableCommand {
     func run() throws {
         let source = try access.place()
         var authenticator = try access.key.authenticator()
-        let settings = access.path == nil ? try access.key.settings() : nil
+        let settings = access.path == nil || access.key.config != nil ? try access.key.settings() : nil
         let dump = try StatefileReading.dump(
             source,
             naming: { settings?.naming($0) ?? $0 },

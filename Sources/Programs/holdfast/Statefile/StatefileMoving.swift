@@ -161,7 +161,8 @@ struct StatefileMoving: ~Copyable {
             let look = try look()
             let newest = look.newest
             // Hosts that wait for an interrupted move are also disarmed.
-            let areDisarmed = look.slots.allSatisfy { slot in
+            let areDisarmed = look.slots.enumerated().allSatisfy { row, slot in
+                guard !newest.vacant.contains(HostIndex(row)) else { return true }
                 guard let slot else { return false }
                 return slot.epoch == newest.epoch && slot.phase != .member && slot.phase != .leaving
             }

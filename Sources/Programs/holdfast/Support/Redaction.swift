@@ -7,7 +7,7 @@ struct Redaction {
     /// Any other section may hold a password or a token.
     private static let harmlessSections: Set<Substring> = [
         "host", "pool", "timing", "heartbeat", "statefile", "fencing", "policy", "paths", "flight-recorder",
-        "manager", "metrics", "heartbeat.network", "heartbeat.network.peers",
+        "manager", "metrics", "heartbeat.network", "heartbeat.network.peers", "heartbeat.network.addresses",
     ]
     private static let tellingWords = ["secret", "password", "token", "credential"]
 

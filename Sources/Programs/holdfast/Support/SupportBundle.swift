@@ -122,6 +122,10 @@ struct SupportBundle: ParsableCommand {
         var bundle = Gathering(folder: folder, redaction: redaction)
         let source = toml == nil ? "\(config) cannot be read" : "\(config), without comments and secrets"
         try bundle.keep("holdfast.toml", Array(Redaction.configuration(toml ?? "").utf8), from: source)
+        if let pool = settings?.pool {
+            let text = Redaction.configuration(pool.settings.toml)
+            try bundle.keep("pool.toml", Array(text.utf8), from: "the pool configuration, without secrets")
+        }
         try gatherReports(&bundle, hasValidConfiguration: settings != nil)
         try gatherSystem(&bundle)
         let state = settings?.paths.stateDirectory ?? path("state-directory") ?? "/var/lib/holdfast"

@@ -158,6 +158,16 @@ final class DaemonChangePort: ChangePort {
         if final.fencing.watchdog != present.fencing.watchdog {
             mistakes.append("an armed host cannot change its watchdog; set fencing.watchdog in its own file")
         }
+        // An agent of a former machine would say that the new one is off.
+        for host in configuration.hosts
+        where present.pool?.hosts.contains(host) == false
+            && final.fencing.agents.contains(where: { $0.host == host.name })
+        {
+            mistakes.append(
+                "a fence agent names \(host.name), and may belong to a former machine; remove that"
+                    + " [[fencing.agent]], join, and then add the agent of the new machine"
+            )
+        }
         guard mistakes.isEmpty else { throw ChangeRefusal(mistakes.joined(separator: "; ")) }
         let paths = newPaths(next.endpoints(configuration.names.map { members.contains($0) ? $0 : "" }))
         do throws(SystemError) {

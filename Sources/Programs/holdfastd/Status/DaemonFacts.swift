@@ -35,17 +35,34 @@ struct WatchdogState: Sendable {
     var wasInherited = false
 }
 
+/// Keeps a large value on the heap, so that a copy of its owner needs little of a thread's stack.
+@propertyWrapper
+enum Boxed<Value: Sendable>: Sendable {
+    indirect case box(Value)
+
+    init(wrappedValue: Value) { self = .box(wrappedValue) }
+
+    var wrappedValue: Value {
+        get {
+            switch self {
+            case .box(let value): value
+            }
+        }
+        set { self = .box(newValue) }
+    }
+}
+
 /// A snapshot of what the daemon's threads published, from which all reports are built.
 struct DaemonFacts: Sendable {
-    var settings: DaemonSettings
+    @Boxed var settings: DaemonSettings
     /// What the statefile's header says; nil before it was read.
-    var header: StatefileHeader?
+    @Boxed var header: StatefileHeader?
     /// The engine's status; nil before it runs.
-    var engine: EngineStatus?
+    @Boxed var engine: EngineStatus?
     /// What the engine loop counted.
-    var loop: EngineLoopStatistics?
+    @Boxed var loop: EngineLoopStatistics?
     /// What the storage loop counted.
-    var storage: StatefileStatistics?
+    @Boxed var storage: StatefileStatistics?
     /// What went wrong with the statefile last.
     var statefileTrouble: String?
     /// What is known of the statefile's device; nil before it was opened.
