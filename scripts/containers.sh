@@ -78,7 +78,7 @@ write_plan() {
  "profile": "default", "heartbeatNetworkCount": 1, "usesIPv6": false, "hasPingTarget": false,
  "bootDelayMilliseconds": 1000, "onStorageLoss": "stay", "onEvenPartition": "hold",
  "keepsLimits": true, "weights": [], "lateWriteMilliseconds": 0, "hostsHaveOwnClocks": false,
- "binaries": "$binaries", "directory": "$work", "cgroup": "$group", "guests": []}
+ "binaries": "$binaries", "directory": "$work", "cgroup": "$group", "isBare": false, "guests": []}
 JSON
 }
 

@@ -160,7 +160,7 @@ def inheriting(pool):
     pool.holdfast("pool", "config", "set", "fencing.agent=", "--yes")
     pool.join("lab4", token)
     pool.wait_until_whole()
-    pool.holdfast("statefile", "move", pool.root / "second-statefile", "--yes", "--config", pool.root / "lab1/holdfast.toml")
+    pool.holdfast("statefile", "move", pool.root / "disks/second-statefile", "--yes", "--config", pool.root / "lab1/holdfast.toml")
     pool.wait_until_whole()
     pool.holdfast("pool", "key", "rotate", "--yes")
     pool.wait_until_whole()

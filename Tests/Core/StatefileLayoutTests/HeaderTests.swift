@@ -173,7 +173,7 @@ struct HeaderTests {
         #expect(device.content == .damaged(.wrongChecksum))
         #expect(throws: StatefileHeaderError.unreadable(.wrongChecksum)) { try device.read() }
         device.bytes = withChecksum(good)
-        device.bytes[6] = 2
+        device.bytes[6] = 3
         device.bytes = withChecksum(device.bytes)
         #expect(device.content == .newerFormat)
         device.bytes[0] = 0

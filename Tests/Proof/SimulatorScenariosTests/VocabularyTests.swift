@@ -92,7 +92,9 @@ struct VocabularyTests {
         try #require(requests.count >= 12)
         let path = "Sources/Proof/SimulatorScenarios/Story/ActSentences.swift"
         let sentences = try ScenarioFolder.text(of: path)
-        for request in requests {
+        // Only the fence agents and the change loop send these; `holdfast-sim` runs that shipped code instead.
+        let sentByPrograms = ["confirmRemovedOff", "configure", "configured"]
+        for request in requests where !sentByPrograms.contains(request) {
             let isSaid = Words.request.pairs.contains { "\($0.value)" == request }
             #expect(isSaid || sentences.contains("OperatorRequest.\(request))"), "\(request) has no sentence")
         }

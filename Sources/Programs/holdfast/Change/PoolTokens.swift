@@ -18,7 +18,7 @@ struct PoolTokens: ParsableCommand {
     struct List: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "List the tokens; the pool does not keep the tokens themselves.",
-            discussion: "EXAMPLE: holdfast pool tokens"
+            discussion: "EXAMPLE: holdfast pool tokens list"
         )
 
         @OptionGroup var connection: Connection

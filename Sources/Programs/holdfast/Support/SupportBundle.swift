@@ -3,6 +3,7 @@ import DaemonConfig
 import FoundationEssentials
 import Glibc
 import LinuxPlatform
+import PoolChange
 import PoolModel
 import StatefileMedium
 
