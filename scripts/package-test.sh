@@ -138,26 +138,17 @@ unconfigured_life() {
     run lab3 apt-get remove -y holdfast && purge_is_clean lab3
 }
 
-#FORM
+# The further hosts get the line that the first one printed.
 form_pool() {
-    local host peer
-    for host in "${hosts[@]}"; do
-        operator "$host" apt-get install -y holdfast || return 1
-        [ "$host" != lab1 ] || run lab1 holdfast pool key new /srv/pool.key || return 1
-        install -m 600 "$work/shared/pool.key" "$work/$host/root/etc/holdfast/pool.key"
-        {
-            printf '[host]\nname = "%s"\n[pool]\nkey-file = "/etc/holdfast/pool.key"\n' "$host"
-            printf '[statefile]\nurl = "%s"\n[manager]\nmemory = "1 GiB"\n' "$statefile"
-            printf '[[heartbeat.network]]\nname = "mgmt"\nbind = "10.90.0.%s"\ninterfaces = ["eth0"]\n' "${host#lab}"
-            echo '[heartbeat.network.peers]'
-            for peer in "${hosts[@]}"; do [ "$peer" = "$host" ] || echo "$peer = \"10.90.0.${peer#lab}\""; done
-        } >"$work/$host/root/etc/holdfast/holdfast.toml"
+    local host join
+    operator lab1 apt-get install -y holdfast && operator lab1 holdfast pool create --statefile "$statefile" --yes || return 1
+    said lab1 "one-portal" && said lab1 "holdfast pool join .* --token" || return 1
+    join=$(grep -o "holdfast pool join .* --token.*" "$work/lab1/said")
+    for host in lab2 lab3; do
+        operator "$host" apt-get install -y holdfast && operator "$host" sh -c "$join --yes" || return 1
     done
-    run lab1 holdfast statefile format "$statefile" --host lab1 --host lab2 --host lab3 --profile default || return 1
-    for host in "${hosts[@]}"; do run "$host" systemctl enable --now holdfastd holdfast-manager || return 1; done
-    within 90 pool_is_whole
+    holds "the pool is whole" within 60 pool_is_whole
 }
-#END
 
 protect_vm() {
     operator lab1 holdfast vm register web --memory 64MiB --ha-restart-priority restart -- /bin/sh -c "$guest" &&

@@ -15,6 +15,15 @@ package enum PacketSizeProbe {
     private static let patience = TimeSpan.milliseconds(200)
     private static let (smallSequence, largeSequence): (UInt16, UInt16) = (1, 2)
 
+    /// The MTU of an interface; nil if it does not exist.
+    ///
+    /// It asks through a socket, because /sys/class/net may show another network namespace.
+    package static func mtu(of interface: String) -> Int? {
+        // Reads the name up to its 0.
+        let mtu = unsafe hf_link_mtu(interface)
+        return mtu > 0 ? Int(mtu) : nil
+    }
+
     /// Sends packets as large as a UDP datagram of `byteCount` bytes (even, 1492 at most).
     ///
     /// Blocks for up to 0.6 s.

@@ -48,8 +48,8 @@ final class HostProbes: Sendable {
         guard let bind = SocketAddress(report.bind, defaultPort: 0) else { return network }
         let interface = own?.port(having: bind.bytes)
         let configured = report.interfaces.keys.sorted()
-        network.ports = (interface.map { [$0] } ?? configured).flatMap(PortStack().ports)
-        network.mtu = interface.flatMap(PortStack().mtu)
+        network.ports = (interface.map { [$0] } ?? configured).flatMap { PhysicalPorts.below($0) }
+        network.mtu = interface.flatMap(PacketSizeProbe.mtu)
         network.neededMTU = HostAudit.heartbeatBytes + 8 + (bind.family == 4 ? 20 : 40)
         let deadline = BootClock().now() + HostProbes.networkPatience
         for peer in status.hosts.filter({ !$0.isOwn && status.members.contains($0.name) }).map(\.name) {
@@ -95,7 +95,7 @@ final class HostProbes: Sendable {
         case nil: break
         }
         let interfaces = servers.compactMap { $0.routeSource.flatMap { own?.port(having: $0.bytes) } }
-        storage.ports = Set(interfaces.flatMap(PortStack().ports)).sorted()
+        storage.ports = Set(interfaces.flatMap { PhysicalPorts.below($0) }).sorted()
         return storage
     }
 

@@ -48,6 +48,8 @@ struct hf_link_change {
 int hf_link_watch_next(int fd, void *buffer, size_t size, struct hf_link_change *changes, int capacity);
 /* Interface index of a name; -errno. */
 int hf_link_index(const char *name);
+/* MTU of an interface; -errno. */
+int hf_link_mtu(const char *name);
 
 /* An interface of this host (family 0), or one of its addresses (family 4 or 6). */
 struct hf_own_address {

@@ -3,7 +3,7 @@ import LinuxPlatform
 import Testing
 
 @Suite("The ports below a network interface")
-struct PortStackTests {
+struct PhysicalPortsTests {
     @Test("a bridge on a VLAN on a bond has the bond's ports, and not those of its guests")
     func stack() throws {
         let root = "/tmp/holdfast-ports-\(KernelRandom.bits64())"
@@ -14,12 +14,11 @@ struct PortStackTests {
             "bond0/lower_eno2", "bond0/lower_eno1", "eno1/device", "eno2/device", "br1/lower_veth1",
             "br1/lower_vnet0",
         ] {
-            let path = "\(root)/class/net/\(entry)"
+            let path = "\(root)/\(entry)"
             try FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
         }
-        let stack = PortStack(sysfs: root)
-        #expect(stack.ports(below: "br0") == ["eno1", "eno2"])
-        #expect(stack.ports(below: "eno1") == ["eno1"])
-        #expect(stack.ports(below: "br1") == ["veth1"])
+        #expect(PhysicalPorts.below("br0", root: root) == ["eno1", "eno2"])
+        #expect(PhysicalPorts.below("eno1", root: root) == ["eno1"])
+        #expect(PhysicalPorts.below("br1", root: root) == ["veth1"])
     }
 }
