@@ -44,12 +44,16 @@ struct PoolCheck: ParsableCommand {
 
     /// Asks the hosts, and prints nothing.
     func audit() throws(CommandFailure) -> AuditReport {
-        let request = vms ? nil : try connection.ask(.manager, PoolAuditCommand())
+        let hosts = vms ? nil : try auditHosts(connection.ask(.manager, PoolAuditCommand()))
+        // The master of a new pool needs a moment to write its first record.
+        for _ in 0..<25
+        where hosts != nil && (try? connection.ask(.manager, PoolCheckCommand(vm: nil))) == nil {
+            usleep(200_000)
+        }
         let check = try connection.check(nil)
         var report = AuditReport(checkedCount: check.checkedCount, unstartable: check.unstartable)
         report.findings = AuditFinding.of(check)
-        if let request {
-            let hosts = try auditHosts(request)
+        if let hosts {
             report.unanswered = hosts.unanswered
             report.findings += hosts.findings
             // A manager that has just started has no plan yet.
