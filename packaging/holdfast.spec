@@ -18,6 +18,7 @@ Group:          System/Daemons
 Source0:        holdfast-%{version}.tar.gz
 BuildRequires:  chrpath
 BuildRequires:  file
+BuildRequires:  gcc
 BuildRequires:  git
 BuildRequires:  make
 BuildRequires:  pkgconfig(expat)

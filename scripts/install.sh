@@ -41,7 +41,9 @@ install_programs() {
     # The lab looks for the programs of its hosts next to itself.
     install -d "$root/lib/holdfast"
     for program in "${lab_programs[@]}"; do "${install_program[@]}" "$binaries/$program" "$root/lib/holdfast/"; done
-    install -m 644 "$binaries/libholdfast-lab-clock.so" "$root/lib/holdfast/"
+    # SwiftPM links this C library against the toolchain's Swift runtime, which other hosts do not have.
+    "${CC:-cc}" -shared -Wl,--build-id -o "$root/lib/holdfast/libholdfast-lab-clock.so" "$binaries"/CLab{,Clock}.build/*.o
+    chmod 644 "$root/lib/holdfast/libholdfast-lab-clock.so"
     for program in "${system_programs[@]}"; do ln -sfn "../../sbin/$program" "$root/lib/holdfast/$program"; done
     ln -sfn ../../bin/holdfast "$root/lib/holdfast/holdfast"
     ln -sfn ../lib/holdfast/holdfast-lab "$root/bin/holdfast-lab"

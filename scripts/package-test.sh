@@ -133,6 +133,7 @@ unconfigured_life() {
     holds "nothing runs" nothing_runs lab3 || return 1
     holds "nothing is enabled" test -z "$(find "$work/lab3/root/etc/systemd" -type l -name 'holdfast*')" || return 1
     run lab3 getent group holdfast && run lab3 holdfast-lab --version && run lab3 holdfast-sim --version || return 1
+    run lab3 sh -c '! ldd -r /usr/lib/holdfast/*.so 2>&1 | grep -E "not found|undefined"' || return 1
     run lab3 apt-get remove -y holdfast-lab && run lab3 apt-get install -y /srv/upgrade.deb || return 1
     holds "nothing runs after an upgrade" nothing_runs lab3 || return 1
     run lab3 apt-get remove -y holdfast && purge_is_clean lab3
