@@ -29,7 +29,14 @@ grep -oE '/[A-Za-z]+\.build/' xcp/layout.ld >"$work/cold"
     echo "$work/main.o"
     objects holdfast holdfastd | grep -vFf "$work/cold"
     objects holdfast holdfastd | grep -Ff "$work/cold"
-} >"$work/daemon"
+} | while read -r object; do
+    [[ $object = *.swift.o ]] || { echo "$object"; continue; }
+    # No C++ exception passes through Swift code, so that code needs no tables for unwinding.
+    copy=$work/$(basename "$(dirname "$object")")/${object##*/}
+    mkdir -p "${copy%/*}"
+    objcopy --strip-debug --remove-section=.eh_frame "$object" "$copy"
+    echo "$copy"
+done >"$work/daemon"
 loader=$(readelf -l "$binaries/holdfastd" | sed -n 's/.*interpreter: \(.*\)]/\1/p')
 echo '{ local: *; };' >"$work/exports"
 # FoundationEssentials comes first. Otherwise lld takes one shared function from the full Foundation, and 40 MiB with it.

@@ -31,9 +31,8 @@ package enum ManagerRouter {
         }
         router.on(PoolCheckCommand.self) { command, _ throws(AdminFailure) in
             let view = shared.view
-            // A pool that was never enabled has no record yet.
-            guard let core = view.core, core.newestRecord != nil || view.liveset?.poolState == .disabled
-            else { throw notOpen(view) }
+            // The areas must have been read. A pool that was never enabled has no record in them.
+            guard view.core?.payloads.isEmpty == false else { throw notOpen(view) }
             return ReportBuilder(view).check(command.vm)
         }
         router.on(VMDefinitionCommand.self) { command, _ throws(AdminFailure) in
