@@ -64,6 +64,8 @@ package final class Checker {
 
     /// The verdict on everything that was written so far.
     package func report() -> CheckReport {
+        // Long logs take time to read, and only a VM's newest writes are kept for the comparison.
+        readOn()
         let takenAt = LabClock.now
         let disks = FileTree.names(in: paths.guestDisks).map {
             (vm: String($0.dropLast(5)), records: records(on: paths.guestDisks + "/" + $0))
