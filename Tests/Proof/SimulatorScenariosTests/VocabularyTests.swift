@@ -92,7 +92,7 @@ struct VocabularyTests {
         try #require(requests.count >= 12)
         let path = "Sources/Proof/SimulatorScenarios/Story/ActSentences.swift"
         let sentences = try ScenarioFolder.text(of: path)
-        // Only the fence agents and the change loop send these; `holdfast-sim` runs that shipped code instead.
+        // Only the fence agents and the change loop send these, and `holdfast-sim` runs their code.
         let sentByPrograms = ["confirmRemovedOff", "configure", "configured"]
         for request in requests where !sentByPrograms.contains(request) {
             let isSaid = Words.request.pairs.contains { "\($0.value)" == request }
