@@ -135,7 +135,7 @@ def disarmed(pool):
     pool.holdfast("pool", "config", "set", "timing.profile=default", "--yes")
     for _ in range(2):
         pool.holdfast("pool", "ha-enable", "--rehearse")
-        pool.holdfast("pool", "ha-enable")
+        within(30, "the pool goes live", lambda: pool.holdfast("pool", "ha-enable"))
         pool.holdfast("pool", "ha-disable", "--yes")
     pool.holdfast("pool", "key", "rotate", "--yes")
     pool.holdfast("pool", "config", "set", "policy.removal-limit=9", "--yes", on="lab2")
