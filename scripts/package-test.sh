@@ -189,6 +189,8 @@ audit() {
     # A switch port that drops large packets, which no host can see in its own settings.
     ip netns exec "${netns}0" nft -f - <<<'table bridge narrow {
         chain forward { type filter hook forward priority 0; oifname lab3 ip length > 1400 drop; }; }'
+    # Audits within two seconds share their measurements.
+    sleep 2
     finds small-mtu "lab1, lab2: packets of 1480 bytes do not reach lab3" || status=1
     ip netns exec "${netns}0" nft delete table bridge narrow
     return "$status"

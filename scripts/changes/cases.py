@@ -137,8 +137,11 @@ def disarmed(pool):
         pool.holdfast("pool", "ha-enable", "--rehearse")
         within(30, "the pool goes live", lambda: pool.holdfast("pool", "ha-enable"))
         pool.holdfast("pool", "ha-disable", "--yes")
-    pool.holdfast("pool", "key", "rotate", "--yes")
-    pool.holdfast("pool", "config", "set", "policy.removal-limit=9", "--yes", on="lab2")
+    time.sleep(2)
+    pool.refuses("restart holdfastd", "pool", "key", "rotate", "--yes")
+    for host in pool.hosts:
+        pool.control("fault", "kill-daemon", host)
+    within(60, "the key is rotated", lambda: pool.holdfast("pool", "key", "rotate", "--yes"))
     within(30, "the pool is enabled", lambda: pool.holdfast("pool", "ha-enable"))
     pool.start_vms()
     expect(not pool.resets(), "no host is reset")

@@ -56,6 +56,10 @@ extension ChangeLoop {
 
     /// Proposes the next step of the open change, or else the oldest request.
     func makeOffer(_ status: EngineStatus, now: MonotonicInstant) {
+        if status.phase == .left, !queue.isEmpty {
+            let reason = "this host has left the liveset; use another host, or restart holdfastd here"
+            return refuse(queue.removeFirst().request, reason)
+        }
         guard offer == nil, let standing = ChangeStanding(status, current), !standing.isOccupied else {
             return
         }
@@ -78,7 +82,7 @@ extension ChangeLoop {
             if !standing.missing.isEmpty, request.wish.needsEveryHost {
                 throw ChangeRefusal(
                     "high availability is off, so this needs every host, and \(current.list(standing.missing)) does not"
-                        + " run; start holdfastd there, or remove the host"
+                        + " take part; restart holdfastd there, or remove the host"
                 )
             }
             let next = try ChangeRule.apply(

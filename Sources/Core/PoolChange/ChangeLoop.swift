@@ -116,8 +116,7 @@ package final class ChangeLoop {
         guard !isInForce else { return _ = port.request(.configured(current.id)) }
         guard status.isMember else {
             // A host that has left stays out until its next start, which uses the new configuration.
-            let isDisabled = status.phase == .left && status.newestState == .disabled
-            if isDisabled || [.empty, .joining, .heldOut, .disabled].contains(status.phase) {
+            if [.empty, .joining, .heldOut, .disabled].contains(status.phase) {
                 port.restart()
             }
             return

@@ -29,8 +29,7 @@ package struct ChangeStanding: Sendable {
             return
         }
         func isDisarmed(_ peer: PeerStatus) -> Bool {
-            // A host without guests shows *left* once the pool is disabled.
-            peer.isStorageLive && [.joining, .disabled, .left].contains(peer.phase)
+            peer.isStorageLive && (peer.phase == .joining || peer.phase == .disabled)
         }
         guard status.newestState == .disabled, isDisarmed(status.peers[status.own]) else { return nil }
         let hosts = HostSet(first: configuration.room).subtracting(configuration.vacant)
