@@ -138,7 +138,7 @@ def disarmed(pool):
         within(30, "the pool goes live", lambda: pool.holdfast("pool", "ha-enable"))
         pool.holdfast("pool", "ha-disable", "--yes")
     time.sleep(2)
-    pool.refuses("restart holdfastd", "pool", "key", "rotate", "--yes")
+    pool.refuses("has left", "pool", "key", "rotate", "--yes")
     for host in pool.hosts:
         pool.control("fault", "kill-daemon", host)
     within(60, "the key is rotated", lambda: pool.holdfast("pool", "key", "rotate", "--yes"))

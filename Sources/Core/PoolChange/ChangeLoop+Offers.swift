@@ -56,10 +56,6 @@ extension ChangeLoop {
 
     /// Proposes the next step of the open change, or else the oldest request.
     func makeOffer(_ status: EngineStatus, now: MonotonicInstant) {
-        if status.phase == .left, !queue.isEmpty {
-            let reason = "this host has left the liveset; use another host, or restart holdfastd here"
-            return refuse(queue.removeFirst().request, reason)
-        }
         guard offer == nil, let standing = ChangeStanding(status, current), !standing.isOccupied else {
             return
         }
