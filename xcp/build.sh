@@ -13,7 +13,7 @@ rm -rf "$tree" "$work" "$output"/holdfast-xcp-*.rpm
 mkdir -p "$tree"/{bin,lib,doc} "$work"
 
 objects() { for name; do cat "$binaries/$name.product/Objects.LinkFileList"; echo; done | grep . | sort -u; }
-link() { swiftc -use-ld=lld -Xlinker --gc-sections -Xlinker --strip-all "$@"; }
+link() { swiftc -use-ld=lld -Xlinker --gc-sections -Xlinker --icf=all -Xlinker --strip-all "$@"; }
 
 # The scripts need no loader, so they work at every moment of an upgrade.
 objects holdfast-cluster-stack >"$work/scripts"
