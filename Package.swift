@@ -83,7 +83,7 @@ let package = Package(
         library("Core/ClusterStack", ["LivesetEngine", "PoolModel"]),
         library("Core/DaemonRules", ["AdminProtocol", "LivesetEngine", "PoolModel"]),
         library("Core/FailoverPlanner", ["AdminProtocol", "PoolModel"]),
-        library("Core/FastRecovery", ["AdminProtocol", "ManagerCore", "PoolModel"]),
+        library("Core/FastRecovery", ["AdminProtocol", "HypervisorAPI", "ManagerCore", "PoolModel"]),
         library("Core/FlightFormat", ["ByteFormat", "LivesetEngine", "PoolModel"]),
         library("Core/HeartbeatWire", ["ByteFormat", "PoolModel"]),
         library("Core/HypervisorAPI", ["PoolModel"]),
@@ -226,7 +226,8 @@ let package = Package(
         library(
             "Proof/Simulator",
             [
-                "AdminProtocol", "ByteFormat", "DaemonRules", "HeartbeatWire", "HypervisorAPI",
+                "AdminProtocol", "ByteFormat", "DaemonRules", "FastRecovery", "HeartbeatWire",
+                "HypervisorAPI",
                 "LivesetEngine", "ManagerCore", "NodeRuntime", "PoolModel", "RuntimeFakes", "StatefileLayout",
             ]
         ),
@@ -286,7 +287,10 @@ let package = Package(
             ]
         ),
         tests("Core/FailoverPlannerTests", ["FailoverPlanner", "PoolModel"]),
-        tests("Core/FastRecoveryTests", ["AdminProtocol", "FastRecovery", "ManagerCore", "PoolModel"]),
+        tests(
+            "Core/FastRecoveryTests",
+            ["AdminProtocol", "FastRecovery", "HypervisorAPI", "ManagerCore", "PoolModel"]
+        ),
         tests("Core/FlightFormatTests", ["ByteFormat", "FlightFormat", "LivesetEngine", "PoolModel"]),
         tests(
             "Core/HeartbeatWireTests",

@@ -190,11 +190,12 @@ class Lab:
         within(seconds, "every host takes VMs", lambda: "objection" not in self.holdfast("host", "list", "--json").stdout)
 
 
-def ganesha(lab, prefix, folder):
+def ganesha(lab, prefix, folder, grace_seconds=0):
     """Exports a folder as /disks over NFSv4; `prefix` enters the server's network namespace."""
+    grace = f"Grace_Period = {grace_seconds}" if grace_seconds else "Graceless = true"
     (lab.work / "ganesha.conf").write_text(f"""
         NFS_CORE_PARAM {{ Protocols = 4; Enable_NLM = false; Enable_RQUOTA = false; Enable_UDP = false; }}
-        NFSV4 {{ Graceless = true; RecoveryRoot = {lab.work}/recovery; }}
+        NFSV4 {{ {grace}; RecoveryRoot = {lab.work}/recovery; }}
         NFS_KRB5 {{ Active_krb5 = false; }}
         EXPORT {{ Export_Id = 1; Path = {folder}; Pseudo = /disks; Protocols = 4; Access_Type = RW; Squash = None;
                   SecType = sys; FSAL {{ Name = VFS; }} }}""")
@@ -296,11 +297,14 @@ class Guest:
             self.disk = path
         return path
 
-    def count(self):
-        """Reads the disk that the guest must use, and returns its highest counter."""
+    def content(self):
         copy = self.lab.work / "read.raw"
         run("qemu-img", "convert", "-U", "-O", "raw", self.disk, copy)
-        found = {int(number): life for number, life in re.findall(rb"counter=(\d{10}) run=(\w{16})", copy.read_bytes())}
+        return copy.read_bytes()
+
+    def count(self):
+        """Reads the disk that the guest must use, and returns its highest counter."""
+        found = {int(number): life for number, life in re.findall(rb"counter=(\d{10}) run=(\w{16})", self.content())}
         highest = max(found, default=0)
         if highest < max(self.records, default=0) or any(self.records.get(key, life) != life for key, life in found.items()):
             raise Broken(f"{self.name} counted backwards, or wrote a number twice")

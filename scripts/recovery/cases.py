@@ -16,16 +16,19 @@ from pathlib import Path
 sys.dont_write_bytecode = True
 sys.path.append(str(Path(__file__).resolve().parents[1] / "guests"))
 import agents
+import early
 import locks
 from lab import play_cases
+from nfs_pool import NFSPool
 from pool import Pool
 
-PROFILES = dict(locks.CASES + agents.CASES)
+PROFILES = dict(locks.CASES + agents.CASES + early.CASES)
 
 
 def play(case, programs):
     profile = os.environ.get("HOLDFAST_LAB_PROFILE", PROFILES[case])
-    with Pool(programs, os.environ.get("HOLDFAST_LAB_ID", "recovery"), profile) as pool:
+    kind = NFSPool if case in dict(early.CASES) else Pool
+    with kind(programs, os.environ.get("HOLDFAST_LAB_ID", "recovery"), profile) as pool:
         try:
             case(pool)
         finally:

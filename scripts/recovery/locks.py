@@ -24,13 +24,7 @@ class Export:
         self.pool.restart_managers()
         self.version, self.names = version, {host: host for host in HOSTS} | (names or {})
         for host in HOSTS:
-            pid = self.pool.pid(host, "holdfast-manager")
-            inner = next(line for line in Path(f"/proc/{pid}/status").read_text().splitlines() if "NSpid" in line).split()[-1]
-            table = f"90 22 0:51 / /srv/disks rw - nfs4 nas:/disks rw,vers={version},proto=tcp,sec=sys,addr={ADDRESS}\n"
-            for text, place in ((self.names[host] + "\n", "/proc/sys/kernel/hostname"), (table, f"/proc/{inner}/mountinfo")):
-                source = self.pool.work / f"{host}-{Path(place).name}"
-                source.write_text(text)
-                run("nsenter", "-m", "-p", "-t", pid, "mount", "--bind", source, place)
+            self.pool.show_mount(host, self.names[host], version, ADDRESS)
         within(60, "every host reports its mount",
                lambda: self.pool.holdfast("host", "list", "--json").stdout.count(f"Linux NFSv{version} ") == len(HOSTS))
 

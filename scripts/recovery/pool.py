@@ -2,12 +2,16 @@
 
 import json
 import time
+from datetime import datetime
+from pathlib import Path
 
 from boards import SECRET
 from lab import HOSTS, Broken, Failed, Lab, run, within
 
 
 class Pool(Lab):
+    options = ()
+
     def __init__(self, programs, name, profile):
         super().__init__(programs, name)
         self.profile, self.switch = profile, f"hfl-{name}-sw"
@@ -16,14 +20,32 @@ class Pool(Lab):
         self.work.mkdir(parents=True, mode=0o700)
         try:
             self.write_secret("secret", SECRET)
-            self.control("up", "--profile", self.profile)
+            self.before_boot()
+            self.control("up", "--profile", self.profile, *self.options)
             # A bridge borrows a port's MAC address, and changes it when that host loses power. The boards need a fixed one.
             run("ip", "-n", self.switch, "link", "set", "br-mgmt", "address", "02:77:00:00:00:fe")
+            self.after_boot()
         except BaseException:
             self.__exit__(None, None, None)
             raise
         self.plain = {host: (self.root / host / "holdfast.toml").read_text() for host in HOSTS}
         return self
+
+    def before_boot(self):
+        """Hosts see only the mounts that exist now."""
+
+    def after_boot(self):
+        pass
+
+    def show_mount(self, host, name, version, server, device="0:51"):
+        """Shows the host's present manager a host name and the mount table of an NFS client."""
+        pid = self.pid(host, "holdfast-manager")
+        inner = next(line for line in Path(f"/proc/{pid}/status").read_text().splitlines() if "NSpid" in line).split()[-1]
+        table = f"90 22 {device} / /srv/disks rw - nfs4 nas:/disks rw,vers={version},proto=tcp,sec=sys,addr={server}\n"
+        for text, place in ((name + "\n", "/proc/sys/kernel/hostname"), (table, f"/proc/{inner}/mountinfo")):
+            source = self.work / f"{host}-{Path(place).name}"
+            source.write_text(text)
+            run("nsenter", "-m", "-p", "-t", pid, "mount", "--bind", source, place)
 
     def write_secret(self, name, text):
         (self.work / name).touch(mode=0o600)
@@ -52,7 +74,7 @@ class Pool(Lab):
         for host in HOSTS:
             within(seconds, f"{host} is protected", lambda: self.holdfast("status", on=host))
         within(seconds, "every host takes VMs", lambda: "objection" not in self.holdfast("host", "list", "--json").stdout)
-        within(seconds, "every VM runs", lambda: all(vm["state"] == "running" for vm in self.vms()))
+        within(seconds, "every VM runs", lambda: all(vm["state"] == "running" for vm in self.vms() if vm["isWantedOn"]))
 
     def heal(self):
         self.control("fault", "heal")
@@ -65,11 +87,17 @@ class Pool(Lab):
     def place(self, host):
         """Makes sure that a VM runs on the host, and returns its name."""
         if not any(vm.get("host") == host for vm in self.vms()):
-            self.holdfast("vm", "stop", "vm-db", "--force")
-            within(60, "vm-db is off", lambda: self.vm("vm-db")["state"] == "off")
-            self.holdfast("vm", "start", "vm-db", "--host", host)
-            self.wait_until_whole()
+            self.move("vm-db", host)
         return next(vm["name"] for vm in self.vms() if vm.get("host") == host)
+
+    def move(self, name, host):
+        """Starts the VM anew on the host, unless it runs there."""
+        if self.vm(name).get("host") != host:
+            self.holdfast("vm", "stop", name, "--force")
+            within(60, f"{name} is off", lambda: self.vm(name)["state"] == "off")
+            time.sleep(1)  # The stand-in for the NFS client unlocks a moment later.
+            self.holdfast("vm", "start", name, "--host", host)
+        self.wait_until_whole()
 
     def vm(self, name):
         return next(vm for vm in self.vms() if vm["name"] == name)
@@ -93,6 +121,11 @@ class Pool(Lab):
         events = [json.loads(line) for line in lines if line.startswith("{")]
         found = [event for event in events if event["name"] == name and event["wallMilliseconds"] >= since * 1000]
         return sorted(found, key=lambda event: event["wallMilliseconds"])
+
+    def manager_log(self):
+        """The times and texts of the lines that all managers have logged."""
+        lines = [line for host in HOSTS for line in (self.root / host / "log/holdfast-manager.log").read_text().splitlines()]
+        return [(datetime.fromisoformat(line.split()[0]).timestamp(), line) for line in lines if line[:4].isdigit()]
 
     def told(self, name, phrase, since=0, seconds=60):
         within(seconds, f"the event {name} says '{phrase}'",

@@ -32,5 +32,14 @@ extension LivesetReport {
         hold = engine.hold
         self.isFencing = isFencing
         isVouched = engine.leaseGround == .vouched
+        guard liveset.count > members.count else { return }
+        failed = LivesReport(engine, hosts: hosts).hosts.filter { $0.hasFailed && !$0.isCertified }.map {
+            FailedLife(
+                row: $0.row,
+                number: $0.number,
+                removedIn: $0.removedIn,
+                isPartitioned: $0.reason == .partitioned
+            )
+        }
     }
 }

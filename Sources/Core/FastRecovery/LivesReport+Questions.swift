@@ -1,4 +1,4 @@
-import AdminProtocol
+package import AdminProtocol
 package import PoolModel
 
 extension LivesReport {
@@ -15,6 +15,12 @@ extension LivesReport {
         isActive && master == own && now - lastRound < storageTimeout
     }
 
+    /// Whether storage may be asked at this moment to shut `life` out ([ACT-4]).
+    package func mayShutOut(_ life: FailedLife, at now: MonotonicInstant) -> Bool {
+        leads(at: now)
+            && hosts.contains { $0.row == life.row && $0.removedIn == life.removedIn && $0.hasFailed }
+    }
+
     /// Whether a view may remove a host soon, or a removed host awaits its certificate.
     package func isUnsettled(at now: MonotonicInstant) -> Bool {
         isActive
@@ -27,15 +33,4 @@ extension LivesReport {
 
 extension LivesReport.Host {
     var lastSign: MonotonicInstant? { lastSignNanoseconds.map { .init(nanoseconds: $0) } }
-
-    /// Whether a decided view removed this life because it failed, and no later life was seen.
-    ///
-    /// It is false for a host that was leaving, had left, was disabled or ran unguarded.
-    var hasFailed: Bool {
-        guard !isMember, newestNumber == number, phase == .member else { return false }
-        switch reason {
-        case .silent, .partitioned, .storageLost: return true
-        case .askedOut, .left, .knownDead, .formedWithout, nil: return false
-        }
-    }
 }

@@ -41,6 +41,12 @@ package struct Guest: Hashable, Sendable {
     package var hadDiskErrors = false
     /// Its process has ended, but the kernel still tries to send its last writes to a network disk.
     package var hasUnsentWrites = false
+    /// It was started early, and its network links have not been raised yet.
+    package var hasLinksDown = false
+    /// Why the last try to raise them failed.
+    package var linkTrouble: String?
+    /// How it can be shut out of its disks; nil unless its VM starts early and the driver has looked.
+    package var diskFences: DiskFences?
 
     /// Why a guest is paused.
     package enum Pause: String, Codable, Sendable { case diskError, asleep, person }

@@ -52,6 +52,8 @@ package struct TrackedVM: Hashable, Sendable {
     package var isWantedOn: Bool
     /// No host runs it or is about to restart it.
     package var isAtRest = false
+    /// The driver reports `Guest.diskFences` for it.
+    package var startsEarly = false
     package var firmware: FirmwarePlan
 
     package init(uuid: String, definition: String, isWantedOn: Bool, firmware: FirmwarePlan) {

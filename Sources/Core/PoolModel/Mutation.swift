@@ -234,5 +234,15 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case failedWriteNotRepeated
         /// [REC-1] A manager writes its record area before its daemon has a number.
         case areaOfAnotherLife
+        /// [ACT-4] Storage is asked to shut out a host that no view has removed.
+        case shutOutBeforeView
+        /// [ACT-4] The answer of storage about an earlier life counts for a later one.
+        case shutOutOfWrongLife
+        /// [ACT-4] A VM starts early before storage has answered.
+        case shutOutUnawaited
+        /// [ACT-4] A VM that started early gets its links before the certificate.
+        case linksUpEarly
+        /// [ACT-5] A master that took over early makes ordinary starts before the certificates.
+        case awaitedLivesForgotten
     }
 #endif

@@ -31,6 +31,8 @@ struct DomainRecord: Hashable, Sendable {
     var sentAt: MonotonicInstant?
     /// Its emulator may have written to a disk through a socket of its own.
     var hasNetworkDisk = false
+    /// It was started early, and libvirt has not yet shown its links up.
+    var hasLinksDown = false
 
     /// The longest that a live migration may take.
     private static let longestMove = TimeSpan.seconds(3600)
@@ -53,7 +55,8 @@ extension DomainRecord {
             memoryMiB: order.memoryMiB,
             startedAt: now,
             phase: phase,
-            process: nil
+            process: nil,
+            hasLinksDown: order.hasLinksDown
         )
     }
 }
@@ -92,6 +95,7 @@ struct DomainFiles {
         }
         if let sentAt = record.sentAt { pairs.append(("sent-ns", "\(sentAt.nanoseconds)")) }
         if record.hasNetworkDisk { pairs.append(("network-disk", "yes")) }
+        if record.hasLinksDown { pairs.append(("links-down", "yes")) }
         do throws(OwnFileError) {
             try file(record.uuid).write(pairs)
         } catch {
@@ -125,7 +129,8 @@ struct DomainFiles {
             phase: phase,
             process: process,
             sentAt: pairs["sent-ns"].flatMap { Int64($0) }.map { MonotonicInstant(nanoseconds: $0) },
-            hasNetworkDisk: pairs["network-disk"] != nil
+            hasNetworkDisk: pairs["network-disk"] != nil,
+            hasLinksDown: pairs["links-down"] != nil
         )
     }
 

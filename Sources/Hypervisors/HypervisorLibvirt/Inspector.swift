@@ -48,6 +48,7 @@ final class Inspector: Sendable {
     var volumes: [String: VolumePlace] { shared.withLock { $0.volumes } }
     var hasInspectedAll: Bool { shared.withLock { $0.changed.isEmpty } }
     func plan(of uuid: String) -> FirmwarePlan? { shared.withLock { $0.vms[uuid]?.firmware } }
+    func startsEarly(_ uuid: String) -> Bool { shared.withLock { $0.vms[uuid]?.startsEarly == true } }
     func close() { shared.withLock { $0.isClosed = true } }
 
     func track(_ vms: [TrackedVM]) {

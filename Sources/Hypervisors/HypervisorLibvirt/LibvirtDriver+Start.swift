@@ -27,7 +27,15 @@ extension LibvirtDriver {
         switch run.step {
         case .creating:
             throw .preparing(name: order.name, reason: "libvirt is creating its domain")
-        case .parked: try release(run, permit)
+        case .parked:
+            // Its own hold on the disks keeps the failed host from opening them again.
+            if order.hasLinksDown, let obstacle = run.early.fences?.obstacle {
+                run.step = .failing(
+                    .failed(name: order.name, reason: "it cannot start early here: \(obstacle)")
+                )
+                throw .preparing(name: order.name, reason: obstacle)
+            }
+            try release(run, permit)
         case .released:
             throw .preparing(
                 name: order.name,
@@ -81,13 +89,11 @@ extension LibvirtDriver {
         runs[definition.uuid] = run
         let (answers, watch, gate, rawDisks) = (answers, watch, run.gate, inspector.rawDisks)
         let firmware = definition.firmwareFiles(order.firmware, ownStore: settings.directory)
+        let (emulator, findFence) = (emulator, findFence)
         desk.add {
+            let checks = StartChecks(domain: definition, connection: connection)
             let result = Result { () throws(HypervisorError) in
-                let xml = try StartChecks(domain: definition, connection: connection).prepare(
-                    order,
-                    firmware: firmware,
-                    rawDisks: rawDisks
-                )
+                let xml = try checks.prepare(order, firmware: firmware, rawDisks: rawDisks)
                 guard connection.isAlive, gate.pass() else {
                     let reason =
                         connection.isAlive
@@ -98,6 +104,12 @@ extension LibvirtDriver {
                 do throws(LibvirtError) { return try connection.createPaused(xml) } catch {
                     throw error.atStart(of: order.name)
                 }
+            }
+            if order.hasLinksDown, let name = try? result.get().name {
+                let answer = Answers.Early.surveyed(checks.fences(emulator.process(of: name)?.pid, findFence))
+                answers.put(
+                    Answers.Letter(uuid: record.uuid, orderID: record.orderID, answer: .early(answer))
+                )
             }
             answers.put(Answers.Letter(uuid: record.uuid, orderID: record.orderID, answer: .made(result)))
             watch.look()
@@ -167,13 +179,17 @@ extension LibvirtDriver {
                 agentAnswered(run, hasAnswered)
                 continue
             }
+            if case .early(let answer) = letter.answer {
+                take(answer, for: run)
+                continue
+            }
             (run.isAwaited, run.changedAt) = (false, clock.now())
             do throws(HypervisorError) {
                 switch letter.answer {
                 case .made(let result): try made(run, result)
                 case .released(let failure): try released(run, failure)
                 case .migratedOut(let failure): migratedOut(run, failure)
-                case .unpaused, .agent: break
+                case .unpaused, .agent, .early: break
                 }
             } catch {
                 run.step = .failing(error)

@@ -113,13 +113,14 @@ extension LibvirtDriver: GuestTracker {
             let orderID = run.record.orderID
             let live = lives[orderID] ?? LiveDomain(uuid: uuid, directory: settings.directory, now: now)
             (lives[orderID], live.askedAt) = (live, now)
-            if let texts = sight?.texts[uuid], live.take(texts) {
+            if let texts = sight?.texts[uuid], live.take(texts, hasLinksDown: run.record.hasLinksDown) {
                 run.migrationBlocker = live.state?.migrationBlocker
                 if live.state?.hasNetworkDisk == true, !run.record.hasNetworkDisk {
                     run.record.hasNetworkDisk = true
                     try? files.write(run.record)
                 }
             }
+            surveyDisks(of: run, live.state, now)
             guard let plan = inspector.plan(of: uuid) else { continue }
             for file in live.state?.firmwareFiles(plan, ownStore: settings.directory) ?? [] {
                 jobs[FirmwareCarrier.Job(file: file, orderID: orderID)] = plan.serials[file.path] ?? 0

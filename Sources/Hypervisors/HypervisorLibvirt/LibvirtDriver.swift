@@ -21,6 +21,9 @@ package final class LibvirtDriver: HypervisorDriver {
     let clock = BootClock()
     /// For calls that must neither wait for starts and migrations, nor hold them up.
     let sideDesk: CallDesk
+    /// For looks at disks, which hang with their server.
+    let diskDesk: CallDesk
+    let findFence: DiskFenceFinder
     let inspector: Inspector
     let carrier: FirmwareCarrier
     /// By start order.
@@ -55,16 +58,21 @@ package final class LibvirtDriver: HypervisorDriver {
     package init(
         _ address: LibvirtAddress,
         _ settings: DriverSettings,
-        changed: @escaping @Sendable () -> Void = {}
+        changed: @escaping @Sendable () -> Void = {},
+        findFence: @escaping DiskFenceFinder = { _, _ throws(EarlyStartObstacle) in
+            throw EarlyStartObstacle("this driver was given no way to examine disks")
+        }
     ) throws(HypervisorError) {
         self.address = address
         self.settings = settings
+        self.findFence = findFence
         files = DomainFiles(directory: settings.directory)
         emulator = Emulator(runDirectory: address.runDirectory, guestCgroup: settings.guestCgroup)
         do throws(SystemError) {
             watch = try LibvirtWatch(address, changed: changed)
             desk = try CallDesk(threadCount: 8)
             sideDesk = try CallDesk(threadCount: 4)
+            diskDesk = try CallDesk(threadCount: 1)
             inspector = try Inspector(watch: watch, ownStore: settings.directory)
             carrier = try FirmwareCarrier { [inspector] in inspector.checkAgain($0) }
         } catch {
@@ -76,6 +84,7 @@ package final class LibvirtDriver: HypervisorDriver {
         watch.close()
         desk.close()
         sideDesk.close()
+        diskDesk.close()
         inspector.close()
         carrier.close()
     }

@@ -16,6 +16,8 @@ final class LiveDomain {
     var askedAt: MonotonicInstant
     private(set) var state: DomainXML?
     private var texts: DomainTexts?
+    /// `texts` are from an early start, whose links are no part of the definition.
+    private var hasLinksDown = false
     /// libvirt's stored definition when the record last agreed; a difference from it is a `virsh edit`.
     private(set) var baseline: String?
     private var answer: (recorded: String, definition: LiveDefinition)?
@@ -31,8 +33,9 @@ final class LiveDomain {
     }
 
     /// Returns whether anything has changed.
-    func take(_ texts: DomainTexts) -> Bool {
+    func take(_ texts: DomainTexts, hasLinksDown: Bool) -> Bool {
         guard texts != self.texts else { return false }
+        self.hasLinksDown = hasLinksDown
         (self.texts, state, answer) = (texts, try? DomainXML(texts.state), nil)
         if baseline == nil || texts.stored == nil { keep(texts.stored ?? texts.live) }
         return true
@@ -40,9 +43,11 @@ final class LiveDomain {
 
     func definition(recorded: String) -> LiveDefinition? {
         if let answer, answer.recorded == recorded { return answer.definition }
-        guard let texts, let former = RecordedDomain(text: recorded),
-            var live = RecordedDomain(text: texts.live)
+        guard let texts, let wanted = try? XMLTree(parsing: recorded),
+            let running = try? XMLTree(parsing: texts.live)
         else { return nil }
+        let former = RecordedDomain(wanted)
+        var live = RecordedDomain(hasLinksDown ? running.withLinks(of: wanted) : running)
         if let state { live.addBackingImages(from: state) }
         let edit = RecordedDomain(text: texts.stored).flatMap { stored in
             RecordedDomain(text: baseline).map { (from: $0, to: stored) }

@@ -90,7 +90,7 @@ struct StartChecks {
                 element["backingStore"] = nil
             }
         }
-        return tree.document
+        return (order.hasLinksDown ? tree.withLinksDown : tree).document
     }
 
     /// libvirt names the file of UEFI variables after the domain, so a namesake can have the same one.
@@ -113,7 +113,7 @@ struct StartChecks {
             ? "\(order.name.prefix(50))-\(domain.uuid)" : order.name
     }
 
-    private func path(of disk: DomainDisk) throws(LibvirtError) -> String? {
+    func path(of disk: DomainDisk) throws(LibvirtError) -> String? {
         guard let volume = disk.volume else { return disk.path }
         let path = try connection.path(ofVolume: volume.name, in: volume.pool)
         return path.hasPrefix("/") ? path : nil

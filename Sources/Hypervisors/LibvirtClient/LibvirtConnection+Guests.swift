@@ -76,6 +76,15 @@ extension LibvirtConnection {
         try unsafe call(uuid, "wake") { unsafe virDomainPMWakeup($0, 0) }
     }
 
+    /// Changes a device of the running domain.
+    ///
+    /// The corresponding C function is `virDomainUpdateDeviceFlags`.
+    package func updateDevice(_ xml: String, of uuid: String) throws(LibvirtError) {
+        try unsafe call(uuid, "change a device of") {
+            unsafe virDomainUpdateDeviceFlags($0, xml, VIR_DOMAIN_AFFECT_LIVE.rawValue)
+        }
+    }
+
     /// The corresponding C function is `virDomainAbortJob`.
     package func abortJob(_ uuid: String) throws(LibvirtError) {
         try unsafe call(uuid, "abort") { unsafe virDomainAbortJob($0) }

@@ -118,7 +118,7 @@ struct TimelineEntry {
                 vm: entry.vm
             )
         case .failed, .lapsed, .leftOff, .ended, .stopped, .found, .hostLost, .request, .moving, .moved,
-            .moveFailed, .saved:
+            .moveFailed, .saved, .shutOut:
             self.init(
                 at: at,
                 host: host,

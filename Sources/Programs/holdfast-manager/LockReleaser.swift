@@ -29,19 +29,13 @@ struct LockReleaser {
     }
 
     /// This host's NFS mounts; nil if it has none.
-    ///
-    /// It reads only the kernel's tables, so a hung server cannot block it.
     static func ownMounts() -> [NFSMount]? {
-        let path = "/proc/self/mountinfo"
-        guard let table = (try? SmallFile.read(path)) ?? (try? SmallFile.read(path, limit: 1 << 22)),
-            let name = SmallFile.firstLine(of: "/proc/sys/kernel/hostname")
-        else { return nil }
-        let identifier = [
-            "/sys/fs/nfs/net/nfs_client/identifier", "/sys/module/nfs/parameters/nfs4_unique_id",
-        ]
-        .compactMap { SmallFile.firstLine(of: $0) }.first { !$0.isEmpty && $0 != "(null)" }
-        let text = String(decoding: table, as: UTF8.self)
-        let mounts = MountTable.nfsMounts(in: text, hostName: name, identifier: identifier)
+        guard let own = NFSClientFacts.read() else { return nil }
+        let mounts = MountTable.nfsMounts(
+            in: own.mountTable,
+            hostName: own.hostName,
+            identifier: own.identifier
+        )
         return mounts.isEmpty ? nil : mounts
     }
 
@@ -66,24 +60,33 @@ struct LockReleaser {
         }
     }
 
-    /// Returns what went wrong; nil if the server has dropped the client.
     private func takeOver(_ target: LockReleaseDecider.Target) -> String? {
-        var talk = NFSTakeOver(
-            client: target.client,
+        LockReleaser.takeOver(
+            target.client,
             minorVersion: target.minorVersion,
-            verifier: KernelRandom.bits64()
-        )
+            at: (target.server, target.port)
+        ) {
+            let lives = try daemon.call(LivesCommand())
+            return LockReleaseDecider.targets(lives, reports, now: clock.now()).contains(target)
+        }
+    }
+
+    /// Returns what went wrong; nil if the server has dropped the client.
+    static func takeOver(
+        _ client: String,
+        minorVersion: UInt32,
+        at server: (address: String, port: UInt16),
+        isDue: () throws -> Bool
+    ) -> String? {
+        var talk = NFSTakeOver(client: client, minorVersion: minorVersion, verifier: KernelRandom.bits64())
         do {
-            let stream = try TCPPort.connect(target.server, target.port, within: LockReleaser.patience)
+            let stream = try TCPPort.connect(server.address, server.port, within: LockReleaser.patience)
             while let step = talk.step {
                 // The server may have been slow, and this is the step that cannot be undone.
-                if step == .createSession {
-                    let lives = try daemon.call(LivesCommand())
-                    guard LockReleaseDecider.targets(lives, reports, now: clock.now()).contains(target) else {
-                        return "the host is back, or this host is no longer master"
-                    }
+                if step == .createSession, try !isDue() {
+                    return "the host is back, or this host is no longer master"
                 }
-                let deadline = clock.now() + LockReleaser.patience
+                let deadline = BootClock().now() + LockReleaser.patience
                 guard try stream.send(talk.request(step), until: deadline),
                     let reply = try stream.receive(until: deadline, isWhole: NFSTakeOver.isWhole)
                 else { throw NFSTakeOver.Failure("no reply to \(step) within \(LockReleaser.patience)") }

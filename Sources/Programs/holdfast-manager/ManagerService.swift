@@ -128,7 +128,7 @@ final class ManagerService {
             unstartedStore = store
             let shared = ManagerSharedState(host: settings.host.name, waker: waker)
             let probe = try StatefileProbe(source: settings.statefile.source, keys: keys)
-            let loop = makeLoop(store, StorageProbe(), probe, shared, try makeDriver(waker))
+            let loop = makeLoop(store, probe, shared, try makeDriver(waker), waker)
             try loop.begin()
             let monitor = try startMonitor(shared)
             try serve(shared, monitor.0, monitor.1, trouble, waker)
@@ -179,16 +179,21 @@ final class ManagerService {
                 runDirectory: manager.libvirtRunDirectory,
                 migrationURI: settings.migrationURI
             )
-            return try LibvirtDriver(address, common) { waker.wake() }
+            return try LibvirtDriver(
+                address,
+                common,
+                changed: { waker.wake() },
+                findFence: DiskFenceSurvey.fence
+            )
         }
     }
 
     private func makeLoop(
         _ store: RecordStore,
-        _ storages: StorageProbe,
         _ probe: StatefileProbe,
         _ shared: ManagerSharedState,
-        _ driver: any HypervisorDriver
+        _ driver: any HypervisorDriver,
+        _ waker: Waker
     ) -> ManagerLoop {
         let interval = settings.timing.derived.recordReadInterval
         return ManagerLoop(
@@ -196,8 +201,9 @@ final class ManagerService {
             daemon: DaemonClient(path: settings.paths.daemonSocket),
             driver: driver,
             store: store,
-            host: LinuxHost(storages: storages, statefiles: probe),
+            host: LinuxHost(storages: StorageProbe(), statefiles: probe),
             operators: shared,
+            shutOuts: ShutOutDesk(daemonSocket: settings.paths.daemonSocket, waker: waker),
             log: LoopLog(log.logger)
         )
     }

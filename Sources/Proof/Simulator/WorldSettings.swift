@@ -75,6 +75,8 @@ package struct HostManners: Sendable {
     package var wakeTime = TimeSpan.zero...TimeSpan.zero
     /// How many protected guests the pool has; 0 leaves the managers out.
     package var guests = 0
+    /// Two of every three guests have `early-start = links-down`, on storage that can shut a host out.
+    package var guestsStartEarly = false
     /// Every counter starts high, as if the pool had run for years.
     package var areCountersAged = false
     /// Self-fences in a row after which a host stays out ([FAULT-8]); 0 turns the limit off.

@@ -34,6 +34,9 @@ struct SwarmSeeds: ParsableCommand {
     @Flag(help: "Run the shipped manager on every host, with VMs, migrations and their faults.")
     var managers = false
 
+    @Flag(help: "As --managers, and most VMs have early-start = links-down.")
+    var earlyStart = false
+
     @Option(
         parsing: .upToNextOption,
         help: ArgumentHelp("Draw only these kinds of faults.", valueName: "kind")
@@ -104,7 +107,7 @@ struct SwarmSeeds: ParsableCommand {
         )
         shared.work(jobs: jobs) { seed in
             var plan = Swarm.Plan(seed: seed, hosts: sizes, timing: timing)
-            (plan.length, plan.hasManagers) = (length, managers)
+            (plan.length, plan.hasManagers, plan.startsEarly) = (length, managers || earlyStart, earlyStart)
             if !faults.isEmpty { plan.without = Set(SwarmFault.allCases).subtracting(faults) }
             return Swarm.scenario(of: plan)
         }

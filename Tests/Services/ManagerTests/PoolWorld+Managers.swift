@@ -143,7 +143,7 @@ extension PoolWorld {
             hosts[host].guests[vm]?.guest.state = .leaving
             hosts[host].transfers[vm] = (to, orderID)
         // Every guest of this world was started by an order.
-        case .adopt, .leave, .rejoin: break
+        case .adopt, .raiseLinks, .leave, .rejoin: break
         }
     }
 

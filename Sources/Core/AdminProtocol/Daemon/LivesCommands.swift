@@ -56,6 +56,19 @@ package struct LivesReport: Codable, Sendable, Equatable {
     package init() {}
 }
 
+extension LivesReport.Host {
+    /// Whether a decided view removed this life because it failed, and no later life was seen.
+    ///
+    /// It is false for a host that was leaving, had left, was disabled or ran unguarded.
+    package var hasFailed: Bool {
+        guard !isMember, newestNumber == number, phase == .member else { return false }
+        switch reason {
+        case .silent, .partitioned, .storageLost: return true
+        case .askedOut, .left, .knownDead, .formedWithout, nil: return false
+        }
+    }
+}
+
 /// `confirm-removed-off` ([DEAD-4]): fence agents confirmed that the life which a view removed is off.
 package struct ConfirmRemovedOffCommand: AdminCommand, Equatable {
     /// The acknowledgement.

@@ -48,7 +48,23 @@ package struct LivesetReport: Codable, Sendable, Equatable {
     package var isVouched: Bool?
     /// The newest loss of each host that this run of the daemon saw; nil for none.
     package var losses: [LossReport]?
+    /// The lives that a view removed as failed, and that are not certified dead yet; nil for none.
+    package var failed: [FailedLife]?
 
     /// Creates an empty value.
     package init() {}
+}
+
+/// A life that a decided view has removed because it failed.
+package struct FailedLife: Codable, Hashable, Sendable {
+    package var row: Int
+    package var number: UInt32
+    /// The view that removed it.
+    package var removedIn: UInt64
+    /// It was removed for a partition, so it may still write to the statefile.
+    package var isPartitioned: Bool
+
+    package init(row: Int, number: UInt32, removedIn: UInt64, isPartitioned: Bool = false) {
+        (self.row, self.number, self.removedIn, self.isPartitioned) = (row, number, removedIn, isPartitioned)
+    }
 }

@@ -6,6 +6,8 @@ package enum LedgerKind: String, Codable, Sendable {
     case running
     /// The host that ran it, or was to start it, is certified dead.
     case hostLost = "host-lost"
+    /// Storage has confirmed that the copy on a failed host can no longer write.
+    case shutOut = "shut-out"
     /// It ended by itself.
     case ended
     /// Its start failed.

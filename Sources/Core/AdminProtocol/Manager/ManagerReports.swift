@@ -28,6 +28,8 @@ package struct VMReport: Codable, Sendable, Equatable {
     package var note = ""
     package var uuid: String?
     package var policy: VMPolicy?
+    /// Why it would not start early, although its policy says so.
+    package var earlyStartObstacle: String?
     /// Why it is not started without `vm start --force`.
     package var doubt: String?
     /// It runs, and its readiness check has not passed yet.

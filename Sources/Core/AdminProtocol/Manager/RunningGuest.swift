@@ -22,6 +22,10 @@ package struct RunningGuest: Codable, Hashable, Sendable {
     package var trouble: String?
     /// Its readiness check has not passed yet, so later restart groups wait.
     package var awaitsReadiness: Bool?
+    /// It was started early, and its network links have not been raised yet.
+    package var hasLinksDown: Bool?
+    /// How it can be shut out of its disks; nil unless its VM starts early.
+    package var diskFences: DiskFences?
 
     /// What identifies it in calls to the driver.
     package var id: String { uuid ?? name }

@@ -10,6 +10,13 @@ package struct VMPolicy: Codable, Hashable, Sendable {
         case wait
     }
 
+    /// Whether a VM boots elsewhere before its failed host is certified dead ([ACT-4]).
+    package enum EarlyStart: String, Codable, Sendable {
+        case off
+        /// It boots once the old copy is shut out of its disks, and gets its links with the certificate.
+        case linksDown = "links-down"
+    }
+
     /// The text of a `ReadinessCheck`; empty for none.
     package var ready: String?
     /// How long later restart groups wait for readiness at most; default 300.
@@ -22,6 +29,8 @@ package struct VMPolicy: Codable, Hashable, Sendable {
     package var onHostShutdown: HostShutdown?
     /// Overrides the pool's `on-guest-storage-loss`; 0 means wait.
     package var storageLossSeconds: Int?
+    /// The default is `off`.
+    package var earlyStart: EarlyStart?
 
     package init() {}
 
@@ -32,6 +41,7 @@ package struct VMPolicy: Codable, Hashable, Sendable {
         restartBudget = change.restartBudget ?? restartBudget
         onHostShutdown = change.onHostShutdown ?? onHostShutdown
         storageLossSeconds = change.storageLossSeconds ?? storageLossSeconds
+        earlyStart = change.earlyStart ?? earlyStart
     }
 
     /// What is wrong with these values; nil if nothing is.

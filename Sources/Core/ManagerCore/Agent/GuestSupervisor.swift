@@ -119,6 +119,7 @@ extension GuestSupervisor.Observation {
         case .person: return "is paused by somebody else, and left alone"
         case nil: break
         }
+        if let why = guest.linkTrouble { return "has no network, because its links cannot be raised: \(why)" }
         if let lostDisk { return "cannot use its disk \(lostDisk)" }
         return guest.hadDiskErrors
             ? "has had disk errors, so its file systems may refuse writes; restart it" : nil

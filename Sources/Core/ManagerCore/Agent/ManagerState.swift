@@ -172,6 +172,7 @@ package struct ManagerState: Sendable {
         }
         agent.learn(payloads.mapValues(\.report))
         if case .surveying(let epoch, let needed) = role, reading.number >= needed { takeOver(epoch, now) }
+        takeOverEarly(now)
     }
 
     /// The newest record in any area, as far as it was read.
@@ -331,10 +332,31 @@ package struct ManagerState: Sendable {
         role = .acting(epoch: epoch)
     }
 
+    /// Records what storage has answered.
+    mutating func take(_ answer: ShutOutAnswer, to shutOut: ShutOut, now: MonotonicInstant) {
+        decider.shutOuts.take(answer, to: shutOut, now: now)
+    }
+
+    /// Removes and returns the requests to make to storage.
+    mutating func takeShutOuts() -> [ShutOut] {
+        defer { decider.shutOuts.due = [] }
+        return decider.shutOuts.due
+    }
+
     /// Removes and returns the decisions to log.
     package mutating func takeJournal() -> [RecordChange] {
         defer { journal = [] }
         return journal
+    }
+
+    /// Takes the record over before this host acts, so that VMs can start early ([ACT-5]).
+    private mutating func takeOverEarly(_ now: MonotonicInstant) {
+        guard role == .none, let liveset, !liveset.failed.isEmpty, damaged.isEmpty, !distrustsOwnArea,
+            let record = newestRecord,
+            Evidence(liveset: liveset, reports: payloads.mapValues(\.report)).mayTakeOverEarly(record)
+        else { return }
+        takeOver(liveset.epoch, now)
+        part?.awaitedLives = liveset.failed
     }
 
     private mutating func takeOver(_ epoch: UInt64, _ now: MonotonicInstant) {

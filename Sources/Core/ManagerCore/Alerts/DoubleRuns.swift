@@ -14,7 +14,8 @@ struct DoubleRuns: Sendable {
     {
         record.vms.compactMap { vm in
             let name = vm.name
-            let hosts = Set(vm.startOrders.filter(\.isRunning).map(\.host)).sorted().map(liveset.name)
+            let writers = vm.startOrders.filter { $0.isRunning && $0.isShutOut != true }
+            let hosts = Set(writers.map(\.host)).sorted().map(liveset.name)
             guard hosts.count > 1 else {
                 doubles.end(name)
                 return nil

@@ -90,6 +90,9 @@ enum DefinitionRules {
         if vm.uuid == nil, change.policy?.ready == "agent" || (change.policy?.heartbeatSeconds ?? 0) > 0 {
             return "'\(vm.name)' has no guest agent: its driver offers none"
         }
+        if vm.uuid == nil, change.policy?.earlyStart == .linksDown {
+            return "'\(vm.name)' cannot start early: only the libvirt driver can keep its network links down"
+        }
         if change.cancelsMove == true, vm.moveTo == nil,
             vm.startOrders.allSatisfy({ $0.arrival?.stage != .preparing })
         {

@@ -45,6 +45,8 @@ package struct LivesetSnapshot: Hashable, Sendable {
     package var isVouched = false
     /// When the daemon saw each step of the newest loss of each host; only the ledger uses it.
     package var losses: [LossReport] = []
+    /// The lives that a view removed as failed, and that are not certified dead yet.
+    package var failed: [FailedLife] = []
 
     /// The snapshot of a host that knows of nobody yet.
     package init(hosts: [String], own: Int, boot: String) {
@@ -98,5 +100,6 @@ extension LivesetSnapshot {
         isVouched = report.isVouched == true
         (generation, statefile) = (report.generation, report.statefilePath)
         (certificates, losses) = (report.certificates, report.losses ?? [])
+        failed = report.failed ?? []
     }
 }

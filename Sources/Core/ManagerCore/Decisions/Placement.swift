@@ -139,7 +139,7 @@ extension RecordTransaction {
         for (host, reason) in own { barred[HostIndex(host)] = reason }
         // A driver's check can be wrong. If it rules out every target, the start is tried anyway.
         let heedsWarnings =
-            !vm.needsStart
+            !vm.needsStart && !vm.needsEarlyStart
             || input.liveset.hosts.indices.contains {
                 targetObjection($0) == nil && fitness.obstacle(vm, on: $0) == nil
             }

@@ -81,7 +81,9 @@ extension RecordTransaction {
         }
         // A disk can be attached by hand after the registration.
         if vm.uuid != nil, vm.overrides?.trustsRecord != true {
-            let others = record.vms.filter { !$0.startOrders.isEmpty || $0.isWantedOn && $0.name < vm.name }
+            let others = record.vms.filter {
+                $0.name != vm.name && (!$0.startOrders.isEmpty || $0.isWantedOn && $0.name < vm.name)
+            }
             if let clash = DefinitionRules.clash(vm.needs, with: others) { return "is not started: \(clash)" }
         }
         guard let search = vm.search, let since = vm.checkedFrom else { return nil }

@@ -17,7 +17,7 @@ extension RestartDecider {
 
     mutating func orders(_ transaction: inout RecordTransaction) -> Ordering {
         var ordering = Ordering()
-        var waiting = transaction.record.vms.filter(\.needsStart)
+        var (waiting, later) = candidates(transaction, &ordering)
         guard transaction.isActive, !waiting.isEmpty else { return ordering }
         let doubt = transaction.doubtAboutRecord()
         for vm in waiting {
@@ -38,8 +38,10 @@ extension RestartDecider {
         let kept = keepRoom(ready, transaction)
         ready.removeAll { kept[$0.name] != nil }
         ordering.reasons.merge(kept) { _, reason in reason }
-        let plan = Placement(transaction).plan(ready.map { need(of: $0, transaction) })
-        for missing in plan.unplaced { ordering.reasons[missing.name] = missing.sentence }
+        let plan = Placement(transaction).plan((ready + later).map { need(of: $0, transaction) })
+        for missing in plan.unplaced where !later.contains(where: { $0.name == missing.name }) {
+            ordering.reasons[missing.name] = missing.sentence
+        }
         give(plan, to: ready, &transaction, &ordering)
         return ordering
     }
@@ -105,13 +107,14 @@ extension RestartDecider {
     private mutating func order(_ vm: VMEntry, to host: Int, _ transaction: inout RecordTransaction) {
         guard let number = transaction.input.liveset.members[host] else { return }
         let release = vm.release
-        let startOrder = transaction.startOrder(
+        var startOrder = transaction.startOrder(
             host: host,
             number: number,
             orderID: transaction.record.takeOrderID(),
             cause: release?.cause ?? .requested,
             proofs: transaction.input.mutation.certificateUnrecorded ? [] : release?.proofs ?? []
         )
+        if !vm.startOrders.isEmpty { startOrder.isEarly = true }
         transaction.add(.order(vm: vm.name, startOrder))
         pacing.ordered(startOrder.orderID, now: transaction.input.now)
     }

@@ -35,12 +35,18 @@ extension RestartDecider {
         switch standing {
         case .hostDead(let proof):
             // Outside *active* nothing is restarted, so nothing needs to be known dead ([JOIN-3], [LEAVE-2]).
-            if transaction.isActive { hostLost(vm, startOrder, proof, &transaction) }
+            // After an early takeover another failed host may run it, so no links may come up ([ACT-5]).
+            guard transaction.isActive, transaction.record.awaitedLives == nil else { return }
+            hostLost(vm, startOrder, proof, &transaction)
         case .running(let guest):
             guard !startOrder.isRunning, guest.isExecuting, guest.state != .stopping else { return }
-            transaction.add(.running(vm: vm.name, startOrder.orderID, detail: guest.detail))
-            let times = recovery(of: vm, by: startOrder, transaction.input)
-            transaction.record.ledger.countStart(startOrder.cause, recovery: times)
+            let awaitsLinks = startOrder.isEarly == true && vm.startOrders.count > 1
+            let detail = guest.detail + (awaitsLinks ? ", links down" : "")
+            transaction.add(.running(vm: vm.name, startOrder.orderID, detail: detail))
+            if !awaitsLinks {
+                let times = recovery(of: vm, by: startOrder, transaction.input)
+                transaction.record.ledger.countStart(startOrder.cause, recovery: times)
+            }
             let delay = TimeSpan.milliseconds(vm.startDelaySeconds * 1000)
             pacing.running(vm.name, delay: delay, now: transaction.input.now)
         case .done(let result): done(vm, startOrder, result, &transaction)
@@ -53,7 +59,7 @@ extension RestartDecider {
         }
     }
 
-    private func hostLost(
+    private mutating func hostLost(
         _ vm: VMEntry,
         _ startOrder: StartOrder,
         _ proof: CertificateReport,
@@ -61,6 +67,7 @@ extension RestartDecider {
     ) {
         let release = Release(cause: .hostLost, host: startOrder.host, proofs: [proof], text: proof.sentence)
         transaction.add(.release(vm: vm.name, startOrder.orderID, release, .hostLost, failures: 0))
+        if startOrder.isShutOut == true { completeEarlyStart(vm.name, proof, &transaction) }
         guard vm.priority == .unprotected || transaction.input.mutation.protectedLeftOff,
             startOrder.isRunning || startOrder.arrival != nil
         else { return }

@@ -44,7 +44,7 @@ extension RecordTransaction {
         record.isInMaintenance(host) && record.maintenance(of: host)?.endingBoot != nil
     }
 
-    fileprivate var hasHeardAllMembers: Bool {
+    var hasHeardAllMembers: Bool {
         input.liveset.members.keys.allSatisfy {
             evidence.hasShownEpoch($0) != nil || input.silent.contains($0)
         }

@@ -42,11 +42,12 @@ package struct DecisionInput: Sendable {
 /// The master's restart engine, which derives changes to the pool record from the current state.
 ///
 /// It is level-triggered and keeps only its pacing, so any master can call it at any time and continue
-/// another's work. A VM gets a start order only if it has none; `StartOrderStatus` says when one ends. A
-/// decision takes effect when its write is acknowledged.
+/// another's work. A VM gets a start order only if it has none, or if storage has shut their guests out;
+/// `StartOrderStatus` says when one ends. A decision takes effect when its write is acknowledged.
 package struct RestartDecider: Sendable {
     var pacing = StartPacing()
     var room = KeptRoom()
+    var shutOuts = ShutOutBook()
     /// When this master first saw the shutdown of each host.
     var shutdownSince: [Int: MonotonicInstant] = [:]
 
@@ -54,27 +55,34 @@ package struct RestartDecider: Sendable {
 
     /// Returns the changes to make, and a copy of the record with them applied.
     ///
-    /// Nothing is decided unless this host acts as master in the epoch of the record.
+    /// Nothing is decided unless this host is master in the epoch of the record. Before it acts, it only
+    /// follows reports and makes early starts ([ACT-5]).
     package mutating func decide(_ input: DecisionInput) -> (changes: [RecordChange], record: PoolRecord) {
         let liveset = input.liveset
-        guard liveset.isActingMaster, input.record.version.epoch == liveset.epoch else {
+        let isEarlyMaster = input.record.awaitedLives != nil && liveset.master == liveset.own
+        guard liveset.isActingMaster || isEarlyMaster, input.record.version.epoch == liveset.epoch else {
             return ([], input.record)
         }
         var transaction = RecordTransaction(input)
         // A guest can have an order from before a format. Its number must not be given again.
         let highest = input.reports.values.lazy.flatMap(\.running).compactMap(\.orderID?.number).max() ?? 0
         transaction.record.nextOrderID = max(transaction.record.nextOrderID, highest + 1)
-        answerRequests(&transaction)
+        if liveset.isActingMaster { answerRequests(&transaction) }
         transaction.followDefinitions()
         transaction.followFirmware()
+        transaction.endEarlyTakeover()
         settleStartOrders(&transaction)
         followFacts(&transaction)
         if transaction.record.restoredIn != nil, transaction.doubtAboutRecord() == nil {
             transaction.add(.restored)
         }
+        let unproved = shutOutFailedHosts(&transaction)
         var ordering = orders(&transaction)
-        moves(&transaction, &ordering)
-        shutdowns(&transaction, ordering)
+        ordering.reasons.merge(unproved) { own, _ in own }
+        if liveset.isActingMaster {
+            moves(&transaction, &ordering)
+            shutdowns(&transaction, ordering)
+        }
         takeNotes(&transaction, ordering)
         let orderIDs = transaction.record.vms.flatMap(\.startOrders).map(\.orderID)
         pacing.keep(vms: Set(transaction.record.vms.map(\.name)), orderIDs: Set(orderIDs))
@@ -174,11 +182,19 @@ package struct RestartDecider: Sendable {
                 let remarks = [
                     guest.trouble.map { "; it \($0)" },
                     guest.awaitsReadiness.map { _ in "; it is not ready yet" },
+                    guest.hasLinksDown.map { _ in
+                        let old = vm.startOrders.dropFirst().first.map { transaction.name($0.host) }
+                        return "; its network links "
+                            + (old.map { "stay down until \($0) is certified dead" } ?? "are being raised")
+                    },
                     vm.doubt.map { "; it would not be restarted: \($0)" },
                 ]
                 return "runs on \(host)" + remarks.compactMap { $0 }.joined() + stays
             }
-        case .pending(let text), .unknown(let text): return text
+        case .pending(let text): return text
+        case .unknown(let text):
+            let reason = vm.startsEarly ? ordering.reasons[vm.name] : nil
+            return text + (reason.map { "; it has not started early: \($0)" } ?? "")
         case .hostDead(let proof): return proof.sentence
         case .done, .lapsed, .withdrawn: return "no longer runs on \(host)"
         }

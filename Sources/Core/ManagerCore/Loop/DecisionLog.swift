@@ -11,7 +11,8 @@ extension ManagerLoop {
             ]
             let proofs = startOrder.proofs.map(\.sentence).joined(separator: "; ")
             if !proofs.isEmpty { fields["certificate"] = proofs }
-            let because = proofs.isEmpty ? startOrder.cause.rawValue : proofs
+            let cause = startOrder.isEarly == true ? "an early start, with its links down" : nil
+            let because = cause ?? (proofs.isEmpty ? startOrder.cause.rawValue : proofs)
             log.notice(
                 "'\(vm)' is ordered to \(name(startOrder.host)) (\(startOrder.orderID)): \(because)",
                 metadata: fields
@@ -21,6 +22,8 @@ extension ManagerLoop {
         case .release(let vm, let orderID, let release, let kind, _):
             let fields: LoopLog.Fields = ["vm": vm, "reason": kind.rawValue]
             log.notice("'\(vm)' is released from order \(orderID): \(release.text)", metadata: fields)
+        case .shutOut(let vm, _, let text):
+            log.notice("'\(vm)': \(text)", metadata: ["vm": vm, "reason": LedgerKind.shutOut.rawValue])
         case .found(let vm, let startOrder):
             let text =
                 "'\(vm)' runs on \(name(startOrder.host)) without a start order; the pool record is updated"
@@ -46,7 +49,7 @@ extension ManagerLoop {
             log.notice("'\(vm)' runs as '\(newName)' and is renamed", metadata: ["vm": newName])
         case .amend(let vm, let text):
             if let text { log.notice("'\(vm.name)': \(text)", metadata: ["vm": vm.name]) }
-        case .forgetAnswers, .booted:
+        case .forgetAnswers, .booted, .awaitedLivesOver:
             break
         }
     }

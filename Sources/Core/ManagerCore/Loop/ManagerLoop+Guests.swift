@@ -63,6 +63,7 @@ extension ManagerLoop {
             case .prepareIncoming(let spec, let order): prepareIncoming(spec, order)
             case .resume(let spec, let order): resume(spec, order)
             case .migrateOut(let vm, let address, let host): migrateOut(vm, address, to: host)
+            case .raiseLinks(let spec): (driver as? any EarlyStarter)?.raiseLinks(spec)
             case .leave(let by): leave(by)
             case .rejoin: rejoin()
             }
@@ -108,7 +109,8 @@ extension ManagerLoop {
             if hasBegun { attempt(spec.id) { () throws(HypervisorError) in try driver.kill(spec.id) } }
             return
         }
-        carryOut(spec, order, "is started here") { () throws(HypervisorError) in
+        let deed = spec.hasLinksDown ? "is started here with its links down" : "is started here"
+        carryOut(spec, order, deed) { () throws(HypervisorError) in
             try driver.start(spec) { () throws(StartRefusal) in try permit(order) }
         }
     }
@@ -241,6 +243,7 @@ extension RunningGuest {
             detail: guest.detail
         )
         (address, migrationBlocker) = (guest.address, guest.migrationBlocker)
-        (uuid, pause) = (guest.uuid, guest.pause)
+        (uuid, pause, diskFences) = (guest.uuid, guest.pause, guest.diskFences)
+        if guest.hasLinksDown { hasLinksDown = true }
     }
 }

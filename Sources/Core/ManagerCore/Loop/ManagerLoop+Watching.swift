@@ -14,6 +14,7 @@ extension ManagerLoop {
     func followHypervisor(_ now: MonotonicInstant) {
         settle("hypervisor", driver.trouble)
         hypervisor.isDown = troubles["hypervisor"] != nil
+        if shutOuts != nil { hypervisor.canStartEarly = true }
         guard let agent = core?.agent, let record = agent.record else { return }
         if digest.version != record.version { take(record, host: agent.host) }
         for text in driver.disableAutostart(digest.ids) { log.warning(text) }
@@ -59,7 +60,7 @@ extension ManagerLoop {
                     isWantedOn: vm.isWantedOn,
                     firmware: record.firmwarePlan(of: vm)
                 )
-                tracked.isAtRest = vm.isAtRest
+                (tracked.isAtRest, tracked.startsEarly) = (vm.isAtRest, vm.startsEarly)
                 return tracked
             }
         )
@@ -101,11 +102,12 @@ extension ManagerLoop {
         (seen.wallSeconds, seen.isHypervisorDown) = (host.wallSeconds, hypervisor.isDown)
         seen.hasStatefile = view.liveset.map { $0.canReport($0.own) } ?? false
         if supervisor.awaitsReadiness(vm, order), let check = vm.policy?.ready.flatMap(ReadinessCheck.init) {
+            // While its links are down, the old copy could answer in its place.
             seen.isReady =
                 guest.state == .running
                 && (check == .agent
                     ? tracker?.askAgent(vm.id) != nil
-                    : host.isReady(check, vm: vm.name, orderID: order.orderID))
+                    : !guest.hasLinksDown && host.isReady(check, vm: vm.name, orderID: order.orderID))
         }
         if (vm.policy?.heartbeatSeconds ?? 0) > 0 { seen.agentAnsweredAt = tracker?.askAgent(vm.id) }
         // A path that has only vanished may still be open and working.

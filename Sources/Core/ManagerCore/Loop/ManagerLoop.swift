@@ -36,6 +36,8 @@ package final class ManagerLoop {
     /// The generation of the statefile whose areas are open; nil before.
     private var generation: PoolGeneration?
     let tracker: (any GuestTracker)?
+    /// Nil where no VM starts early.
+    let shutOuts: (any ShutOutPort)?
     var digest = RecordDigest()
     var supervisor = GuestSupervisor()
     var starts = StartWatch()
@@ -75,12 +77,14 @@ package final class ManagerLoop {
         store: any RecordPort,
         host: any HostPort,
         operators: any OperatorPort,
+        shutOuts: (any ShutOutPort)? = nil,
         log: LoopLog
     ) {
         self.settings = settings
         self.daemon = daemon
         self.driver = driver
         tracker = driver as? any GuestTracker
+        self.shutOuts = driver is any EarlyStarter ? shutOuts : nil
         self.store = store
         self.host = host
         self.operators = operators
@@ -145,8 +149,14 @@ package final class ManagerLoop {
 
     /// An idle manager reads when it has asked the daemon, so that it wakes only once.
     private var nextReading: MonotonicInstant {
-        guard view.isIdle else { return readingAt + settings.readInterval }
+        guard view.isIdle else { return readingAt + (isHurried ? .milliseconds(100) : settings.readInterval) }
         return readingAt < polledAt ? polledAt : nextPoll
+    }
+
+    /// An early start waits for the other hosts' reports in the new view.
+    private var isHurried: Bool {
+        guard let liveset = view.liveset, liveset.master == liveset.own else { return false }
+        return liveset.failed.contains { digest.earlyHosts.contains($0.row) }
     }
 
     /// How many guests run here, or may.
@@ -310,7 +320,9 @@ package final class ManagerLoop {
         core?.hypervisor = hypervisor
         let running = listed()
         core?.facts = facts
+        for (shutOut, answer) in shutOuts?.takeAnswers() ?? [] { core?.take(answer, to: shutOut, now: now) }
         core?.turn(running, totalMiB: driver.totalMiB, now: now, wallSeconds: host.wallSeconds)
+        for shutOut in core?.takeShutOuts() ?? [] { shutOuts?.begin(shutOut) }
         for change in core?.takeJournal() ?? [] { tell(change) }
         if let role = core?.role, role != view.core?.role ?? .none { tell(role) }
     }

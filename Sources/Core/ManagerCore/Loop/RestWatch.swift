@@ -41,6 +41,8 @@ struct RecordDigest {
     /// The VMs with an order for this host.
     private(set) var own: [(vm: VMEntry, order: StartOrder)] = []
     private(set) var checkedFrom = RecordVersion.zero
+    /// The hosts of the VMs that start early.
+    private(set) var earlyHosts: Set<Int> = []
     /// Every VM is where it should be.
     private(set) var isSettled = false
 
@@ -50,6 +52,7 @@ struct RecordDigest {
         (version, needs, ids) = (record.version, PoolNeeds(record), Set(record.vms.map(\.id)))
         own = record.vms.flatMap { vm in vm.startOrders.filter { $0.host == host }.map { (vm, $0) } }
         checkedFrom = record.vms.compactMap(\.checkedFrom).max() ?? .zero
+        earlyHosts = Set(record.vms.filter(\.startsEarly).compactMap(\.startOrders.first?.host))
         isSettled =
             record.maintenance(of: host) == nil
             && record.vms.allSatisfy { vm in

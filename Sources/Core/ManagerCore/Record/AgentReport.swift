@@ -126,6 +126,8 @@ package struct HypervisorReport: Codable, Hashable, Sendable {
     package var drifts: [Drift] = []
     /// Definitions of stopped VMs that somebody has edited in this host's hypervisor.
     package var edits: [NewDefinition] = []
+    /// Its manager knows early starts, and its driver can make them.
+    package var canStartEarly: Bool?
 
     package init() {}
 }

@@ -27,6 +27,10 @@ package struct PoolRecord: Codable, Hashable, Sendable {
     ///
     /// Nothing is started before every host that may be alive has acted on it and said what it runs.
     package var restoredIn: RecordVersion?
+    /// The failed hosts that were not certified dead when a master took this record over ([ACT-5]).
+    ///
+    /// They may run VMs by orders that this record does not know. So only early starts are made meanwhile.
+    package var awaitedLives: [FailedLife]?
 
     /// The record of a pool that has no VM yet.
     package init(version: RecordVersion, master: Int, masterNumber: UInt32) {

@@ -28,6 +28,7 @@ package enum StartCause: String, Codable, Sendable {
 /// from an earlier epoch, so the host can no longer carry it out.
 ///
 /// A migrating VM has two orders, from before the destination prepares until one host no longer has the VM.
+/// So has a VM that starts early: the new order comes first, and the old one ends by (1) ([ACT-4]).
 package struct StartOrder: Codable, Hashable, Sendable {
     /// The host's row.
     package var host: Int
@@ -51,6 +52,10 @@ package struct StartOrder: Codable, Hashable, Sendable {
     package var arrival: Arrival?
     /// Its host shuts down and the VM does not migrate, so the guest is stopped.
     package var mustStop: Bool?
+    /// Its host has failed, and storage has confirmed that the guest can no longer write.
+    package var isShutOut: Bool?
+    /// It was given while a guest that is shut out may still run.
+    package var isEarly: Bool?
 
     package init(
         host: Int,
@@ -109,5 +114,6 @@ extension GuestSpec {
         (uuid, isProtected, overrides) = (
             vm.uuid, vm.priority != .unprotected, vm.overrides ?? StartOverrides()
         )
+        (startsEarly, hasLinksDown) = (vm.startsEarly, order.isEarly == true && vm.startOrders.count > 1)
     }
 }

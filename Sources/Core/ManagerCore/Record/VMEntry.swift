@@ -87,6 +87,11 @@ extension VMEntry {
     /// Its identity, which never changes; nil if its driver knows only names.
     package var uuid: String? { needs?.uuid }
     package var id: String { uuid ?? name }
+    var startsEarly: Bool { policy?.earlyStart == .linksDown }
+    /// It should run, and every copy that may still run is shut out of its disks.
+    var needsEarlyStart: Bool {
+        isWantedOn && startsEarly && !startOrders.isEmpty && startOrders.allSatisfy { $0.isShutOut == true }
+    }
     /// It is off, or a start by an operator still waits for the hosts' reports.
     var isAtRest: Bool { startOrders.isEmpty && (!isWantedOn || search != nil) }
 }

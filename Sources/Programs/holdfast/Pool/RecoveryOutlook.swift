@@ -10,6 +10,8 @@ struct RecoveryOutlook: Encodable {
         /// `power` or `time`; nil if the VM would not be restarted.
         let proof: String?
         let advice: String
+        /// When it would begin to boot with its links down; nil unless that comes before `milliseconds`.
+        var earlyMilliseconds: Int?
     }
 
     /// D and one round: the wait when no agent answers.
@@ -42,17 +44,26 @@ struct RecoveryOutlook: Encodable {
             } else if usable == nil || usable != levels.first {
                 advice.append("check the agents: holdfast fence test \(host)")
             }
+            let isWanted = vm.policy?.earlyStart == .linksDown
+            if let obstacle = vm.earlyStartObstacle {
+                advice.append("it cannot start early: \(obstacle)")
+            } else if !isWanted, vm.uuid != nil, usable == nil {
+                advice.append("early-start=links-down")
+            }
             if timing.networkTimeoutMilliseconds > 2000 { advice.append("a faster profile") }
             if vms.contains(where: { $0.host == host && $0.restarts(before: vm) }) {
                 advice.append("a lower order: it waits for earlier groups")
             }
             let best = min(byPower ?? byTime, byTime)
+            // Tn and a round until the view, and at most a second until the order.
+            let early = timing.networkTimeoutMilliseconds + round + 1000
             return Row(
                 vm: vm.name,
                 host: host,
                 milliseconds: best,
                 proof: best < byTime ? "power" : "time",
-                advice: advice.joined(separator: "; ")
+                advice: advice.joined(separator: "; "),
+                earlyMilliseconds: isWanted && vm.earlyStartObstacle == nil && early < best ? early : nil
             )
         }
     }
@@ -76,11 +87,13 @@ struct RecoveryOutlook: Encodable {
 
     func text(_ ink: Ink) -> String {
         guard !vms.isEmpty else { return "no VM runs in this pool" }
-        var table = TextTable(["VM", "HOST", "RESTART AFTER", "PROOF", "WHAT WOULD MAKE IT FASTER"])
+        var table = TextTable([
+            "VM", "HOST", "RESTART AFTER", "PROOF", "BOOTS EARLY AFTER", "WHAT WOULD MAKE IT FASTER",
+        ])
         for row in vms {
             table.add([
                 .init(row.vm) { $0.strong }, .init(row.host), .init(TimeText.span(row.milliseconds)),
-                .init(row.proof ?? "-"), .init(row.advice),
+                .init(row.proof ?? "-"), .init(TimeText.span(row.earlyMilliseconds)), .init(row.advice),
             ])
         }
         var lines = [
@@ -91,6 +104,9 @@ struct RecoveryOutlook: Encodable {
             lines.append(
                 "If the power device fails with its host, it takes \(TimeText.span(byTimeMilliseconds))."
             )
+        }
+        if vms.contains(where: { $0.earlyMilliseconds != nil }) {
+            lines.append("A VM that boots early gets its network at the time under RESTART AFTER.")
         }
         lines.append(
             "Missing disks, NFS locks and a lack of memory can delay a restart: see 'holdfast pool check' and 'plan'."

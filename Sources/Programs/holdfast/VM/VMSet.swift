@@ -20,6 +20,10 @@ struct VMSet: VMRequest {
             this long; default off), restart-budget (such restarts per hour; default 3), on-host-shutdown \
             (migrate, restart or wait), on-guest-storage-loss (overrides the pool's setting).
 
+            Recovery: early-start (off or links-down). With links-down, the VM boots on another host as soon as \
+            storage has shut its failed host out, and gets its network when that host is certified dead. For some \
+            seconds two copies then run: one without its disks, one without its network. See docs/RECOVERY.md.
+
             EXAMPLE: holdfast vm set database ha-restart-priority=restart order=0 start-delay=30s
             EXAMPLE: holdfast vm set scratch ha-restart-priority=
             """
@@ -97,7 +101,7 @@ enum Setting: ExpressibleByArgument {
                 "order=0", "start-delay=30s", "memory=4GiB", "on-guest-shutdown=stay-off",
                 "anti-affinity-group=web", "affinity=", "agile=false", "ready=agent", "ready-timeout=5min",
                 "guest-heartbeat=30s", "restart-budget=3", "on-host-shutdown=restart",
-                "on-guest-storage-loss=wait",
+                "on-guest-storage-loss=wait", "early-start=links-down",
             ]
     }
 }
@@ -114,6 +118,7 @@ extension VMPolicy {
         case "restart-budget": restartBudget = Int(value)
         case "on-host-shutdown": onHostShutdown = HostShutdown(rawValue: value)
         case "on-guest-storage-loss": storageLossSeconds = StartDelay.storageLoss(value)
+        case "early-start": earlyStart = EarlyStart(rawValue: value)
         default: break
         }
         guard self != VMPolicy() else { return nil }

@@ -4,7 +4,7 @@ import PoolModel
 /// The hypervisor of one boot of a host.
 ///
 /// Like libvirt, it works on its own and outlives the manager.
-final class SimulatedHypervisor: HypervisorDriver {
+final class SimulatedHypervisor: HypervisorDriver, EarlyStarter {
     struct Domain {
         let vm: Int
         var guest: Guest
@@ -15,6 +15,8 @@ final class SimulatedHypervisor: HypervisorDriver {
         var destination: (place: UInt8, orderID: String)?
         /// For an incoming guest: the run of the VM that its memory comes from; nil until all has arrived.
         var memoryOfRun: Int?
+        /// Storage has dropped its lock, so it can write no more.
+        var isShutOut = false
     }
 
     private unowned let world: World
@@ -25,6 +27,8 @@ final class SimulatedHypervisor: HypervisorDriver {
     /// libvirtd is down: guests run on, but nothing can be started, stopped or migrated.
     var isDown = false
     var failsNextStart = false
+    /// When the storage last dropped this host's locks, in nanoseconds of the world.
+    private(set) var locksLostAt: Int64?
 
     let summary = "simulated hypervisor"
     /// Enough for all VMs of any world.
@@ -38,6 +42,7 @@ final class SimulatedHypervisor: HypervisorDriver {
     func needs(of definition: String) -> GuestNeeds {
         var needs = GuestNeeds()
         needs.uuid = definition
+        if world.startsEarly(definition) { needs.disks = [definition: .write] }
         return needs
     }
     /// A simulated VM's name is also its definition and its UUID.
@@ -70,7 +75,17 @@ final class SimulatedHypervisor: HypervisorDriver {
         }
         guard index(of: order.name) == nil else { throw .stillRuns(name: order.name, detail: "simulated") }
         try LeaseCheck.require(for: order.name, permit) { host.now }
+        guard !world.isLocked(order, for: host) else {
+            throw .locked(name: order.name, reason: "another copy has its disk")
+        }
         world.guestRuns(create(order, .running), on: host)
+    }
+
+    func raiseLinks(_ order: GuestSpec) {
+        guard !isDown, let index = index(of: order.name) else { return }
+        domains[index].guest.hasLinksDown = false
+        world.checkCopies(of: domains[index], on: host)
+        world.wakeManagers()
     }
 
     func stop(_ name: String, grace: TimeSpan) throws(HypervisorError) {
@@ -128,6 +143,12 @@ final class SimulatedHypervisor: HypervisorDriver {
         if !domains.isEmpty { end(world.managerRandom.below(domains.count), .crashed) }
     }
 
+    /// The storage drops the locks of all guests here.
+    func loseLocks() {
+        for index in domains.indices { domains[index].isShutOut = true }
+        locksLostAt = world.time
+    }
+
     func killAll() {
         for index in domains.indices.reversed() { end(index, .crashed) }
     }
@@ -158,7 +179,7 @@ final class SimulatedHypervisor: HypervisorDriver {
         guard let vm = world.vmNames.firstIndex(of: spec.name) else {
             preconditionFailure("only the simulated operator registers VMs")
         }
-        let guest = Guest(
+        var guest = Guest(
             name: spec.name,
             state: state,
             memoryMiB: spec.memoryMiB,
@@ -166,6 +187,8 @@ final class SimulatedHypervisor: HypervisorDriver {
             incarnation: spec.incarnation,
             detail: "simulated"
         )
+        guest.hasLinksDown = spec.hasLinksDown
+        if spec.startsEarly { guest.diskFences = DiskFences(byDisk: [spec.name: world.fence(of: host)]) }
         let domain = Domain(vm: vm, guest: guest, createdAt: world.time, dueAt: world.time)
         domains.append(domain)
         return domain

@@ -65,6 +65,10 @@ final class SimulatedOperator: OperatorPort {
         for name in world.vmNames where !world.wishes.isRegistered && record.vm(name) == nil {
             var vm = Registration(name: name, memoryMiB: SimulatedOperator.memoryMiB, definition: "")
             vm.priority = .restart
+            if world.startsEarly(name) {
+                vm.policy = VMPolicy()
+                vm.policy?.earlyStart = .linksDown
+            }
             kinds.append(.register(vm))
         }
         for vm in record.vms where !vm.isWantedOn && world.wishes.stopped.contains(vm.name) {

@@ -43,6 +43,7 @@ final class ManagerRun {
             store: store,
             host: Clocks(clock: host.bootClock, time: world.course),
             operators: SimulatedOperator(of: host, in: world),
+            shutOuts: world.settings.hosts.guestsStartEarly ? SimulatedDiskServer(of: host, in: world) : nil,
             log: LoopLog { [unowned world] _, text, _ in
                 if world.managerLog.count == 200 { world.managerLog.removeFirst(100) }
                 world.managerLog.append((world.now, name, text))

@@ -8,6 +8,8 @@
             case .finishedOrderRepeated, .orderOfAnotherHost, .permitSkipped, .ownReportForgotten: "ACT-1"
             case .sourceFreedEarly, .resumeWithoutSource, .certificateUnrecorded: "ACT-2"
             case .oldReportTrusted, .pendingOrderLapses: "ACT-3"
+            case .shutOutBeforeView, .shutOutOfWrongLife, .shutOutUnawaited, .linksUpEarly: "ACT-4"
+            case .awaitedLivesForgotten: "ACT-5"
             case .unguardedReplaced: "DEAD-3"
             case .silenceUnwitnessed, .hearingForgotten: "INC-2"
             case .voidOrderKept, .resultsIgnored, .failedMigrationIgnored, .withdrawnGuestKept,

@@ -29,6 +29,8 @@ package enum Swarm {
         package var tracesChatter = false
         /// The pool has VMs, and every host runs the shipped manager.
         package var hasManagers = false
+        /// Most VMs start early; it needs `hasManagers`.
+        package var startsEarly = false
 
         /// The timing profiles by name.
         package static let profiles: [String: TimingChoice] = Dictionary(

@@ -62,6 +62,7 @@ struct SwarmManners {
         if chance.oneIn(4) { addSpans("wake-time {span} to {span}", 0, 0.003) }
         let vms = min(plan.hosts + (chance.oneIn(2) ? 0 : 2), 62)
         if plan.hasManagers { add("vms {number62}", .number(UInt64(vms))) }
+        if plan.startsEarly { add("early-start {yesno}", .phrase("yes")) }
         let slow = chance.oneIn(2)
         addSpans("boot-time {span} to {span}", slow ? 3 : 0.5, slow ? 20 : 2)
     }

@@ -137,6 +137,7 @@ package struct Setting: Equatable, Sendable {
         world("watchdog-descriptor-kept {yesno}") { $0.hosts.keepsDescriptor = $1.isYes(0) },
         world("wake-time {span} to {span}") { $0.hosts.wakeTime = range($1) },
         world("vms {number62}") { $0.hosts.guests = $1.number(0) },
+        world("early-start {yesno}") { $0.hosts.guestsStartEarly = $1.isYes(0) },
         world("counters-aged {yesno}") { $0.hosts.areCountersAged = $1.isYes(0) },
         world("self-fence-limit {number255}") { $0.hosts.selfFenceLimit = $1.number(0) },
     ]

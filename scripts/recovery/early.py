@@ -1,0 +1,167 @@
+"""Early starts on real libvirt, QEMU and nfs-ganesha (docs/RECOVERY.md)."""
+
+import os
+import signal
+import statistics
+import time
+
+from agents import other
+from lab import Broken, expect, within
+from linux import linux_kernel, make_initrd
+
+RUNS = int(os.environ.get("HOLDFAST_RUNS", 3))
+
+
+def first(signs, host, since):
+    """The seconds from `since` to the first sign of another host than `host`; None if there is none."""
+    return next((at - since for at, sender in signs if at > since and sender != host), None)
+
+
+def event(pool, name, since):
+    within(60, f"the event {name}", lambda: pool.events(name, since))
+    return pool.events(name, since)[0]["wallMilliseconds"] / 1000 - since
+
+
+def logged(pool, phrase, since):
+    """The seconds from `since` to the first line of a manager's log that has the phrase."""
+    times = [at - since for at, text in pool.manager_log() if at > since and phrase in text]
+    expect(times, f"a manager logs '{phrase}'")
+    return min(times)
+
+
+def lose(pool, guest, host, fault):
+    """Moves the guest to the host and lets that fail. Returns the time of the fault, once the guest is back on the network."""
+    pool.move(guest.name, host)
+    begun = time.time()
+    fault(host)
+    within(120, f"{guest.name} is on the network again", lambda: first(pool.voices(guest), host, begun))
+    if first(pool.voices(guest), host, begun) < event(pool, "certified", begun) - 0.2:
+        raise Broken(f"{guest.name} was on the network before the certificate")
+    return begun
+
+
+def early_start(pool):
+    """An isolated member, then an isolated master: the old copy loses its disk, and the new one writes without a network."""
+    guest, plain = pool.add_guest("vm-db"), pool.add_guest("vm-plain", is_early=False)
+    for role in ("member", "master"):
+        host = pool.master() if role == "master" else other(pool.master())
+        pool.move(plain.name, host)
+        begun = lose(pool, guest, host, pool.isolate)
+        plain.counts_on()
+        certified, wrote = event(pool, "certified", begun), first(pool.writes(guest), host, begun)
+        refused = [at - begun for at, _ in pool.writes(guest, "refused") if at > begun]
+        spoke = max(at for at, sender in pool.voices(guest) if sender == host) - begun
+        print(f"  the {role}: the old copy's write failed after {min(refused, default=0):.1f} s and it fell silent after {spoke:.1f} s;"
+              f" the new copy wrote after {wrote:.1f} s and spoke after {first(pool.voices(guest), host, begun):.1f} s;"
+              f" certified after {certified:.1f} s")
+        expect(refused and wrote < certified, "the old copy is shut out, and the new one writes before the certificate")
+        if first(pool.writes(plain), host, begun) < certified - 0.2:
+            raise Broken("a VM without early-start did not wait for the certificate")
+        expect(f"dropped the locks of 'Linux NFSv4.2 {host}'" in guest.ask("ledger"), "the ledger has the server's answer")
+        expect("<link" not in guest.ask("definition"), "the pool record keeps the links as the operator defined them")
+        expect(not pool.alerted("machine-twice", guest.name), "the old copy raises no alert")
+        pool.heal()
+    print("  " + "\n  ".join(guest.ask("ledger").splitlines()[-5:]))
+    print("  " + pool.holdfast("timing", "--vms").stdout.strip().replace("\n", "\n  "))
+
+
+def early_troubles(pool):
+    """What goes wrong during an early start: the new host's manager dies, the server hangs, a disk lies elsewhere."""
+    guest = pool.add_guest("vm-db")
+
+    def isolate_and_kill_managers(host):
+        pool.isolate(host)
+        guest.says("its network links stay down")
+        pool.refuses("is being restarted", "vm", "migrate", guest.name)
+        pool.control("fault", "kill-manager", guest.host)
+
+    lose(pool, guest, other(pool.master()), isolate_and_kill_managers)
+    expect("<link" not in guest.ask("definition"), "the pool record keeps the links as the operator defined them")
+    pool.heal()
+
+    def stop_server_and_isolate(host):
+        pool.server_process.send_signal(signal.SIGSTOP)
+        pool.isolate(host)
+        guest.says("it has not started early: the NFS server")
+        event(pool, "certified", time.time())
+        pool.server_process.send_signal(signal.SIGCONT)
+
+    lose(pool, guest, other(pool.master()), stop_server_and_isolate)
+    pool.heal()
+
+    guest.virsh("attach-disk", guest.new_disk(), "vdc")
+    within(30, "the obstacle is named", lambda: "is not on NFS" in pool.holdfast("why", guest.name).stdout)
+    host, begun = guest.host, time.time()
+    pool.isolate(host)
+    guest.wait_until_running(besides=host)
+    guest.counts_on()
+    if first(pool.writes(guest), host, begun) < event(pool, "certified", begun) - 0.2:
+        raise Broken("a VM with a disk elsewhere did not wait for the certificate")
+
+
+def print_row(title, role, runs):
+    medians = [statistics.median(column) for column in zip(*runs)]
+    print(f"  {title:<32}{role:<8}" + "".join(f"{seconds:>7.2f} s" for seconds in medians)
+          + "   " + " ".join(f"{seconds[-1]:.2f}" for seconds in runs))
+    return medians
+
+
+def storage_table(pool):
+    """Pulls plugs below a VM that starts early; the order must come at most 1 s after the view."""
+    guest, late = pool.add_guest("vm-db"), []
+    print(f"  {'':<32}{'lost':<8}{'view':>9}{'proof':>9}{'order':>9}{'new copy':>9}{'order after the view':>22}, each run")
+    for role in ("member", "master"):
+        runs = []
+        for _ in range(RUNS):
+            host = pool.master() if role == "master" else other(pool.master())
+            begun = lose(pool, guest, host, pool.power_off)
+            view, proof, order = event(pool, "view-adopted", begun), *(
+                logged(pool, phrase, begun) for phrase in ("it can no longer write", "an early start"))
+            runs.append((view, proof, order, first(pool.writes(guest), host, begun), order - view))
+            pool.heal()
+        late += [role] if print_row(f"{pool.storage}, {pool.profile}", role, runs)[-1] > 1 else []
+    expect(not late, f"the order comes at most 1 s after the view: {', '.join(late)}")
+
+
+def storage_table_fast(pool):
+    """As storage_table, with the profile `fast`."""
+    storage_table(pool)
+
+
+def boot_table(pool):
+    """A Linux guest whose service starts 20 s after its emulator; with an early start it must answer within 27 s."""
+    # The emulator's own start takes about a second, before the kernel's clock begins.
+    script = ("ip address add 10.79.0.1/24 dev eth0; ip link set eth0 up; echo 1 >/proc/sys/net/ipv4/conf/eth0/arp_notify; "
+              "until [ $(cut -d. -f1 /proc/uptime) -ge 19 ]; do sleep 0.1; done; nc -ll -p 80 -e cat /proc/sys/kernel/random/boot_id")
+    system = f"<kernel>{linux_kernel()}</kernel><initrd>{make_initrd(pool.work, script, 'virtio_net', [])}</initrd><cmdline>quiet</cmdline>"
+    guest = pool.add_guest("vm-db", card="<model type='virtio'/><rom enabled='no'/>", system=system, memory=160)
+
+    def answers():
+        with pool.socket() as stream:
+            stream.settimeout(0.2)
+            try:
+                stream.connect(("10.79.0.1", 80))
+                return stream.recv(64)
+            except OSError:
+                time.sleep(0.05)
+
+    print(f"  {'a guest that boots for 20 s':<32}{'lost':<8}{'started':>9}{'answers':>9}   each run")
+    for setting in ("off", "links-down"):
+        guest.ask("set", f"early-start={setting}")
+        runs = []
+        for _ in range(RUNS):
+            host = other(pool.master())
+            pool.move(guest.name, host)
+            within(120, "the service answers", answers)
+            before, begun = answers(), time.time()
+            pool.power_off(host)
+            while answers() in (None, before):
+                expect(time.time() < begun + 150, "the service answers again")
+            runs.append((logged(pool, "is started here", begun), time.time() - begun))
+            pool.heal()
+        seconds = print_row(f"early-start={setting}, {pool.profile}", "member", runs)[-1]
+    expect(seconds <= 27, "the service answers within 27 s")
+
+
+CASES = [(early_start, "default"), (early_troubles, "default"), (storage_table, "default"), (storage_table_fast, "fast"),
+         (boot_table, "default")]
