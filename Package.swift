@@ -23,6 +23,7 @@ let alwaysOptimised: Set = [
     "PoolModel", "ByteFormat", "HeartbeatWire", "StatefileLayout", "LivesetEngine", "FlightFormat",
     "NodeRuntime",
     "FailoverPlanner", "RuntimeFakes", "Simulator", "Explorer", "ClusterStack", "TidyTests", "Metrics",
+    "SmallJSON",
 ]
 
 func name(_ path: String) -> String { String(path.split(separator: "/").last ?? "") }
@@ -64,7 +65,6 @@ func system(_ path: String, pkgConfig: String, apt: String) -> Target {
 
 let argumentParser: Target.Dependency = .product(name: "ArgumentParser", package: "swift-argument-parser")
 let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
-let toml: Target.Dependency = .product(name: "TOMLKit", package: "TOMLKit")
 
 let package = Package(
     name: "holdfast",
@@ -75,7 +75,6 @@ let package = Package(
     dependencies: [
         .package(url: "https://github.com/apple/swift-argument-parser", from: "1.8.2"),
         .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
-        .package(url: "https://github.com/LebJe/TOMLKit", from: "0.6.0"),
     ],
     targets: [
         library("Core/AdminProtocol", ["HypervisorAPI", "PoolModel"]),
@@ -109,6 +108,8 @@ let package = Package(
         library("Platform/MessageAuthentication", ["ByteFormat", "CCrypto", "LinuxPlatform"]),
         system("Platform/CMicroHTTP", pkgConfig: "libmicrohttpd", apt: "libmicrohttpd-dev"),
         library("Platform/SmallHTTP", ["CMicroHTTP", "LinuxPlatform"]),
+        system("Platform/CJSON", pkgConfig: "json-c", apt: "libjson-c-dev"),
+        library("Platform/SmallJSON", ["CJSON"]),
         library("Platform/SmallXML", ["CExpat"]),
         library("Platform/TerminalScreen", []),
 
@@ -149,7 +150,8 @@ let package = Package(
         library("Hypervisors/HypervisorProcess", ["HypervisorAPI", "LinuxPlatform", "PoolModel"]),
         library("Hypervisors/LibvirtClient", ["CLibvirt", "HypervisorAPI", "LinuxPlatform", "PoolModel"]),
 
-        library("Services/AdminSocket", ["AdminProtocol", "LinuxPlatform", "PoolModel"]),
+        library("Services/AdminJSON", ["AdminSocket", "SmallJSON"]),
+        library("Services/AdminSocket", ["AdminProtocol", "LinuxPlatform", "PoolModel", "SmallJSON"]),
         library(
             "Services/AlertDelivery",
             ["AdminProtocol", "DaemonConfig", "Incidents", "LinuxPlatform", "PoolModel", logging]
@@ -159,7 +161,7 @@ let package = Package(
             [
                 "AdminProtocol", "ByteFormat", "Dom0", "Incidents", "LinuxPlatform", "LivesetEngine",
                 "MessageAuthentication", "PoolChange", "PoolModel", "SmallXML", "StatefileLayout",
-                "StatefileMedium", toml,
+                "SmallJSON", "StatefileMedium",
             ]
         ),
         library("Services/Dom0", ["ClusterStack", "LinuxPlatform", "PoolModel"]),
@@ -170,12 +172,13 @@ let package = Package(
                 "AdminProtocol", "AdminSocket", "ByteFormat", "FailoverPlanner", "HypervisorAPI",
                 "LinuxPlatform", "ManagerCore", "MessageAuthentication", "PoolModel", "StatefileLayout",
                 "StatefileMedium", "StatefileTransports", logging,
-                "Incidents", "Metrics",
+                "AdminJSON", "Incidents", "Metrics",
             ]
         ),
         library(
             "Services/PoolStore",
             [
+                "SmallJSON",
                 "AdminProtocol", "ByteFormat", "DaemonConfig", "LinuxPlatform", "MessageAuthentication",
                 "NodeRuntime", "PoolChange", "PoolModel", "StatefileLayout", "StatefileMedium",
                 "StatefileTransports",
@@ -189,7 +192,7 @@ let package = Package(
                 "AdminProtocol", "AdminSocket", "ByteFormat", "ClusterStack", "DaemonConfig", "Dom0",
                 "FailoverPlanner", "HypervisorAPI", "LinuxPlatform", "MessageAuthentication", "NodeRuntime",
                 "PoolModel", "StatefileLayout", "StatefileMedium", "StatefileTransports", argumentParser,
-                "TerminalScreen",
+                "AdminJSON", "TerminalScreen",
                 "Metrics",
             ]
         ),
@@ -212,7 +215,7 @@ let package = Package(
                 "AdminProtocol", "AdminSocket", "ByteFormat", "ClusterStack", "DaemonConfig", "DaemonRules",
                 "Dom0", "FlightFormat", "HeartbeatWire", "JournalLog", "LinuxPlatform", "LivesetEngine",
                 "MessageAuthentication", "NodeRuntime", "PoolModel", "StatefileLayout", "StatefileMedium",
-                "StatefileTransports", argumentParser,
+                "SmallJSON", "StatefileTransports",
             ]
         ),
 
@@ -273,7 +276,7 @@ let package = Package(
             "Lab/holdfast-large-pool",
             [
                 "AdminProtocol", "AdminSocket", "FailoverPlanner", "HypervisorAPI", "LinuxPlatform",
-                "ManagerCore", "ManagerRuntime", "Metrics", "PoolModel",
+                "AdminJSON", "ManagerCore", "ManagerRuntime", "Metrics", "PoolModel",
             ]
         ),
         program("Lab/holdfast-silence-check", ["LinuxPlatform", "NodeRuntime", "PoolModel"]),
@@ -357,10 +360,16 @@ let package = Package(
                 "LinuxPlatform", "PoolModel",
             ]
         ),
-        tests("Services/AdminSocketTests", ["AdminProtocol", "AdminSocket", "LinuxPlatform", "PoolModel"]),
+        tests(
+            "Services/AdminSocketTests",
+            ["AdminJSON", "AdminProtocol", "AdminSocket", "LinuxPlatform", "PoolModel", "SmallJSON"]
+        ),
         tests(
             "Services/DaemonConfigTests",
-            ["DaemonConfig", "Dom0", "LinuxPlatform", "LivesetEngine", "PoolModel", "StatefileMedium"]
+            [
+                "DaemonConfig", "Dom0", "LinuxPlatform", "LivesetEngine", "PoolModel", "SmallJSON",
+                "StatefileMedium",
+            ]
         ),
         tests(
             "Services/PoolStoreTests",
@@ -377,7 +386,7 @@ let package = Package(
                 "AdminProtocol", "AdminSocket", "ByteFormat", "FailoverPlanner", "HypervisorAPI",
                 "HypervisorContract", "HypervisorProcess", "LinuxPlatform", "ManagerCore", "ManagerRuntime",
                 "MessageAuthentication", "PoolModel", "StatefileBlock", "StatefileLayout", "StatefileMedium",
-                logging,
+                "AdminJSON", logging,
             ]
         ),
         tests(

@@ -1,15 +1,15 @@
 # Sets up a lab pool of three hosts and measures its processes. Sourced by the benchmarks.
 
-lab_id=bench
+lab_id=${HOLDFAST_LAB_ID:-bench}
 lab_folder=/run/holdfast-lab/$lab_id
 hosts=(lab1 lab2 lab3)
 
-# pool_up BINARIES: builds the pool and waits until each host is protected; ends the benchmark on failure.
+# pool_up BINARIES [PROFILE [STATEFILE]]: builds the pool and waits until each host is protected; ends the benchmark on failure.
 pool_up() {
     local binaries=$1 host deadline=$((SECONDS + 90))
     "$binaries/holdfast-lab" down --id "$lab_id" >/dev/null 2>&1 || true
     trap 'pool_down "'"$binaries"'"' EXIT
-    "$binaries/holdfast-lab" up --id "$lab_id" --hosts 3 --mode netns --profile fast >/dev/null \
+    "$binaries/holdfast-lab" up --id "$lab_id" --hosts 3 --mode netns --profile "${2:-fast}" ${3:+--statefile "$3"} >/dev/null \
         || { echo "bench: the lab did not come up" >&2; exit 1; }
     for host in "${hosts[@]}"; do
         until "$binaries/holdfast" status --run-directory "$lab_folder/$host/run" >/dev/null 2>&1; do
@@ -45,6 +45,9 @@ locked_kib() { awk '/^VmLck:/ {print $2}' "/proc/$1/status"; }
 
 # cpu_ticks PID: user and system time of all threads so far. The program's name has no blanks.
 cpu_ticks() { awk '{print $14 + $15}' "/proc/$1/stat"; }
+
+# cpu_nanoseconds PID: the same for the living threads, as the scheduler counts it.
+cpu_nanoseconds() { cat "/proc/$1"/task/*/schedstat | awk '{sum += $1} END {printf "%.0f", sum}'; }
 
 # machine: describes the computer that runs the benchmark.
 machine() {

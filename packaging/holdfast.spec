@@ -22,6 +22,7 @@ BuildRequires:  gcc
 BuildRequires:  git
 BuildRequires:  make
 BuildRequires:  pkgconfig(expat)
+BuildRequires:  pkgconfig(json-c)
 BuildRequires:  pkgconfig(fuse3)
 BuildRequires:  pkgconfig(libcrypto)
 BuildRequires:  pkgconfig(libiscsi)

@@ -14,6 +14,3 @@ for file in "$checkouts"/*/{LICENSE,NOTICE}*; do
     printf '\n=== %s\n\n' "${file#"$checkouts"/}"
     cat "$file"
 done
-# TOMLKit includes toml++, whose licence is a comment in its header.
-printf '\n=== toml++\n\n'
-find "$checkouts/TOMLKit" -name toml.hpp -exec sed -n '/^\/\/ MIT License/,/^\/\/---/{/^\/\/---/q;s/^\/\/ \{0,1\}//p}' {} \; | grep .

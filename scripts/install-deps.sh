@@ -17,7 +17,7 @@ set -euo pipefail
 # The libraries of the build, then the tools of the lab.
 packages=(
     pkg-config libssl-dev libfuse3-dev libiscsi-dev libnfs-dev libvirt-dev libxml2-dev libexpat1-dev libmicrohttpd-dev
-    fuse3 nftables iproute2 procps util-linux make git python3
+    libjson-c-dev fuse3 nftables iproute2 procps util-linux make git python3
 )
 if [ "${1:-}" = --servers ]; then
     packages+=(tgt nfs-ganesha nfs-ganesha-vfs rpcbind libvirt-daemon libvirt-daemon-driver-qemu libvirt-clients qemu-system-x86)

@@ -42,7 +42,7 @@ echo '{ local: *; };' >"$work/exports"
 # FoundationEssentials comes first. Otherwise lld takes one shared function from the full Foundation, and 40 MiB with it.
 runtime=$(swiftc -print-target-info -static-stdlib | sed -n 's/.*"runtimeResourcePath": "\(.*\)"/\1/p')
 link -static-stdlib "@$work/daemon" "$runtime/linux/libFoundationEssentials.a" \
-    -Xlinker --script=xcp/layout.ld -lcrypto -liscsi -lnfs -lexpat -o "$tree/bin/holdfastd" \
+    -Xlinker --script=xcp/layout.ld -lcrypto -liscsi -lnfs -lexpat -ljson-c -o "$tree/bin/holdfastd" \
     -Xlinker --version-script="$work/exports" -Xlinker -zpack-relative-relocs -Xlinker -znow \
     -Xlinker --disable-new-dtags -Xlinker -rpath='$ORIGIN/../lib' -Xlinker --dynamic-linker="$prefix/lib/${loader##*/}"
 ln -s holdfastd "$tree/bin/holdfast"

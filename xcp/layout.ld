@@ -7,7 +7,7 @@ SECTIONS {
         */ArgumentParser.build/*(.text .text.*)
         */AdminProtocol.build/*(.text .text.*)
         */FailoverPlanner.build/*(.text .text.*)
-        */TOMLKit.build/*(.text .text.*)
+        */AdminJSON.build/*(.text .text.*)
         */StatefileISCSI.build/*(.text .text.*)
         */StatefileNFS.build/*(.text .text.*)
         *libFoundationEssentials.a:*(.text .text.*)

@@ -30,6 +30,30 @@ struct LayerTests {
         }
     }
 
+    @Test(
+        "the daemon and XAPI's scripts use neither Foundation nor C++",
+        arguments: ["holdfastd", "holdfast-cluster-stack"]
+    )
+    func smallProgramsStaySmall(program: String) throws {
+        let files = try SourceTree.files(in: "Sources")
+        // swift-log needs only the C library.
+        let allowed = Layers.cModules.union(["Glibc", "Synchronization", "Logging"])
+        var (reached, waiting) = (Set([program]), [program])
+        while let target = waiting.popLast() {
+            for file in files where file.target == target {
+                for (line, module) in file.imports where !allowed.contains(module) {
+                    #expect(
+                        Layers.level[module] != nil,
+                        "\(file.path):\(line) brings \(module) into \(program)"
+                    )
+                    if reached.insert(module).inserted { waiting.append(module) }
+                }
+            }
+        }
+        #expect(reached.contains("LinuxPlatform"))
+        #expect(try SourceTree.files(in: "Sources", suffixes: [".cpp", ".cc", ".cxx"]).isEmpty)
+    }
+
     @Test("a target imports only from its own layer and below")
     func importsGoDown() throws {
         for file in try SourceTree.files(in: "Sources") {

@@ -11,9 +11,9 @@ enum Layers {
         "LinuxPlatform": 3, "MessageAuthentication": 3, "StatefileMedium": 3, "StatefileBlock": 3,
         "LibvirtClient": 3, "DomainXML": 3, "StatefileISCSI": 3, "StatefileNFS": 3, "StatefileTransports": 3,
         "Simulator": 3, "SimulatorScenarios": 3, "SimulatorProof": 3, "Explorer": 3, "RuntimeFakes": 3,
-        "LabPlatform": 3, "SmallXML": 3, "TerminalScreen": 3,
+        "LabPlatform": 3, "SmallJSON": 3, "SmallXML": 3, "TerminalScreen": 3,
         "DaemonConfig": 4, "JournalLog": 4, "AdminSocket": 4, "HypervisorProcess": 4,
-        "HypervisorContract": 4, "FlightReplay": 4, "PoolStore": 4,
+        "HypervisorContract": 4, "FlightReplay": 4, "PoolStore": 4, "AdminJSON": 4,
         "HypervisorLibvirt": 4, "ManagerRuntime": 4, "LabWorld": 4, "Dom0": 4,
         "holdfastd": 5, "holdfast-manager": 5, "holdfast": 5, "holdfast-lab": 5, "holdfast-sim": 5,
         "holdfast-cluster-stack": 5, "holdfast-alloc-check": 5,
@@ -24,7 +24,7 @@ enum Layers {
     /// Folders below `Sources` that hold C or module maps.
     static let cModules: Set<String> = [
         "CLinux", "CLab", "CAllocationCount", "CCrypto", "CSystemd", "CFuse", "CISCSI",
-        "CNFS", "CLibvirt", "CXML", "CExpat", "CMicroHTTP",
+        "CNFS", "CLibvirt", "CXML", "CExpat", "CJSON", "CMicroHTTP",
     ]
 
     /// The one Swift target that may import each C library.
@@ -32,7 +32,7 @@ enum Layers {
         "CCrypto": "MessageAuthentication", "CSystemd": "JournalLog", "CFuse": "LabPlatform",
         "CLab": "LabPlatform", "CAllocationCount": "holdfast-alloc-check",
         "CISCSI": "StatefileISCSI", "CNFS": "StatefileNFS", "CLibvirt": "LibvirtClient", "CXML": "DomainXML",
-        "CExpat": "SmallXML", "CMicroHTTP": "SmallHTTP",
+        "CExpat": "SmallXML", "CJSON": "SmallJSON", "CMicroHTTP": "SmallHTTP",
     ]
 
     /// Who may import the thin C layer over the kernel, which is ours and no library.
@@ -46,7 +46,7 @@ enum Layers {
     }
 
     /// Packages by others, from the control plane up.
-    static let packages: Set<String> = ["ArgumentParser", "Logging", "TOMLKit"]
+    static let packages: Set<String> = ["ArgumentParser", "Logging"]
 
     /// Why `target` may not import `module`; nil when it may.
     static func objection(to module: String, in target: String) -> String? {

@@ -1,3 +1,4 @@
+import AdminJSON
 import AdminProtocol
 import AdminSocket
 import FailoverPlanner
@@ -54,7 +55,7 @@ enum LargePool {
         for name in names.dropFirst() { network.heartbeatAgesMilliseconds[name] = 300 }
         figures.rounds = HistogramReport(boundsMicroseconds: (0..<15).map { 1000 << $0 })
         (report.networks, figures.heartbeatDelays) = ([network], [figures.rounds])
-        var router = AdminRouter()
+        var router = AdminRouter(coding: FoundationCoding())
         router.on(FiguresCommand.self) { [figures] _, _ in figures }
         router.on(StatusCommand.self) { [report] _, _ in report }
         router.on(EventsCommand.self) { _, _ in EventsReport(events: [], oldestKept: 1, next: 1) }

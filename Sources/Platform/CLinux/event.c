@@ -196,8 +196,6 @@ int hf_thread_start(hf_thread_body body, void *context, const char *name, int pr
 
 int hf_thread_join(uint64_t handle) { return -pthread_join((pthread_t)handle, NULL); }
 
-int hf_lock_memory(void) { return mlockall(MCL_CURRENT | MCL_FUTURE) < 0 ? -errno : 0; }
-
 /* The link of the XCP-ng bundle puts code between these marks that no real-time thread executes. */
 extern const char hf_cold_start[] __attribute__((weak)), hf_cold_end[] __attribute__((weak));
 
@@ -208,7 +206,9 @@ static int lock_range(uintptr_t start, uintptr_t end) {
 static int lock_object(struct dl_phdr_info *object, size_t size, void *context) {
     (void)size, (void)context;
     const char *name = object->dlpi_name;
-    if (*name && !strstr(name, "/libc.so") && !strstr(name, "/libswift")) return 0;
+    bool is_needed = !*name || strstr(name, "/libc.so") || strstr(name, "/libswift") ||
+                     strstr(name, "/libiscsi.so") || strstr(name, "/libnfs.so");
+    if (!is_needed) return 0;
     uintptr_t cold_start = (uintptr_t)hf_cold_start, cold_end = (uintptr_t)hf_cold_end;
     int result = 0;
     for (int index = 0; index < object->dlpi_phnum && !result; index++) {

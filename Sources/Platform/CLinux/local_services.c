@@ -259,6 +259,9 @@ int ls_tcp_connect(const char *address, const char *port, int milliseconds) {
     return error ? -error : fd;
 }
 
+const char *ls_environment_entry(long index) { return environ ? environ[index] : NULL; }
+bool ls_may_write(const char *path) { return access(path, W_OK) == 0; }
+
 void ls_trim_heap(void) { malloc_trim(0); }
 void ls_share_heap(void) { mallopt(M_ARENA_MAX, 1); }
 

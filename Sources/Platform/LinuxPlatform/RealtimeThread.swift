@@ -79,17 +79,11 @@ private final class ThreadBody {
 
 /// Keeps the process's memory in RAM, so that no page fault waits for a disk.
 package enum MemoryLock {
-    /// Locks all current and future memory, and returns the error if that is refused.
+    /// Locks the memory, and returns the error if that is refused.
     ///
-    /// The C function is `mlockall`.
-    package static func lockAll() -> SystemError? {
-        let result = hf_lock_memory()
-        return result == 0 ? nil : SystemError("mlockall", "the daemon's memory", result: result)
-    }
-
-    /// As `lockAll`, but other libraries and unused parts of stacks take no memory until they are used.
-    ///
-    /// Only for a statefile on a block device: the error paths of libiscsi and libnfs would not be locked.
+    /// The program, the C and Swift runtimes and the statefile's libraries are read in at once, so that their
+    /// error paths never wait for a disk. All else, such as unused parts of stacks and of libcrypto, is
+    /// locked when it is first used. The C functions are `mlockall` and `mlock`.
     package static func lockUsed() -> SystemError? {
         let result = hf_lock_used_memory()
         return result == 0 ? nil : SystemError("mlock", "the daemon's memory", result: result)

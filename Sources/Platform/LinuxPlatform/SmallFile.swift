@@ -5,7 +5,7 @@ package enum SmallFile {
     /// The content of a file of at most `limit` bytes; a longer one is an error (EFBIG).
     package static func read(_ path: String, limit: Int = 1 << 16) throws(SystemError) -> [UInt8] {
         let file = try Descriptor.open(path, .read)
-        var content = [UInt8](repeating: 0, count: limit + 1)
+        var content = [UInt8](repeating: 0, count: min(limit + 1, 4096))
         var count = 0
         while count < content.count {
             let got = unsafe content.withUnsafeMutableBytes { room in
@@ -15,6 +15,7 @@ package enum SmallFile {
             guard got >= 0 else { throw SystemError("read", path, result: got) }
             if got == 0 { break }
             count += got
+            if count == content.count { content += repeatElement(0, count: min(count, limit + 1 - count)) }
         }
         guard count <= limit else { throw SystemError(call: "read", subject: path, code: 27) }
         content.removeLast(content.count - count)

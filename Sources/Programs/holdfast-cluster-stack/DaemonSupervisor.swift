@@ -50,10 +50,13 @@ enum DaemonSupervisor {
     private static func runDaemon() {
         let log = (try? Descriptor.open(logPath, [.write, .create, .append]))?.release()
         defer { if let log { close(log) } }
-        try? ChildProcess.start(
+        let daemon = try? ChildProcess.start(
             OwnProgram.sibling("holdfastd"),
             ["--config", StackSession.configuration],
             errors: log
-        ).join()
+        )
+        // This process only waits from here on, which needs almost none of its code.
+        Heap.trim()
+        daemon?.join()
     }
 }

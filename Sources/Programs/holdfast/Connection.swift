@@ -1,3 +1,4 @@
+import AdminJSON
 import AdminProtocol
 import AdminSocket
 import ArgumentParser
@@ -31,7 +32,11 @@ struct Connection: ParsableArguments {
 
     /// A client of `server`; it connects with its first call.
     func client(of server: Server) -> AdminClient {
-        AdminClient(path: directory + "/" + server.socketName, timeout: .seconds(timeout))
+        AdminClient(
+            path: directory + "/" + server.socketName,
+            timeout: .seconds(timeout),
+            coding: FoundationCoding()
+        )
     }
 
     /// Asks `server` once.

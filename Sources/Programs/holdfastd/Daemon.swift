@@ -3,7 +3,6 @@ import AdminSocket
 import ClusterStack
 import DaemonConfig
 import DaemonRules
-import FoundationEssentials
 import JournalLog
 import LinuxPlatform
 import LivesetEngine
@@ -37,7 +36,7 @@ struct Daemon {
             logWaker = waker
             let queue = LogQueue { waker.wake() }
             log = DaemonLog(queue: queue, history: EventHistory(), host: settings.host.name)
-            let environment = ProcessInfo.processInfo.environment
+            let environment = OwnProcess.environment
             let writer = LogWriter(queue: queue, destination: DaemonOutlets.log(environment))
             let end = try Waker()
             logEnd = end
@@ -176,8 +175,8 @@ struct Daemon {
                 + " \(settings.timing.derived.certainlyDead), configuration \(settings.file)"
         )
         // Pages that only the loader and the parsers used need not be locked.
-        if settings.xapi != nil { Heap.trim() }
-        if let error = settings.xapi == nil ? MemoryLock.lockAll() : MemoryLock.lockUsed() {
+        Heap.trim()
+        if let error = MemoryLock.lockUsed() {
             shared.warn(SafetyWarnings.notLocked(error))
         }
         for warning in shared.warnings { log.weakened(warning) }

@@ -4,6 +4,8 @@ enum ExitStatus: Int32 {
     case stopped = 0
     /// Only for `--check-config`: the file is valid but does not match this host or the pool.
     case unfit = 3
+    /// The arguments are wrong.
+    case usage = 64
     /// Another daemon runs on this host.
     case alreadyRuns = 69
     /// A bug or a broken machine.

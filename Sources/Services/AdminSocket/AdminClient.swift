@@ -1,5 +1,4 @@
 package import AdminProtocol
-import FoundationEssentials
 import LinuxPlatform
 package import PoolModel
 
@@ -42,11 +41,13 @@ package final class AdminClient {
     package let path: String
     /// How long a call waits for its reply.
     package let timeout: TimeSpan
+    private let coding: any WireCoding
     private var stream: UnixStream?
     private var lastID: UInt64 = 0
 
     /// A client of the socket at `path`.
-    package init(path: String, timeout: TimeSpan = .seconds(5)) {
+    package init(path: String, timeout: TimeSpan = .seconds(5), coding: any WireCoding = SmallCoding()) {
+        self.coding = coding
         self.path = path
         self.timeout = timeout
     }
@@ -77,11 +78,11 @@ package final class AdminClient {
         do throws(AdminClientError) {
             let head = AdminFraming.RequestHead(id: lastID, command: Command.name)
             let request = AdminFraming.OutgoingRequest(head: head, command: command)
-            guard let line = try? AdminFraming.line(request) else {
+            guard let line = try? AdminFraming.line(request, coding) else {
                 let reason = "the request could not be encoded"
                 throw .malformedReply(path: path, command: Command.name, reason: reason)
             }
-            try send(Array(line), over: stream, Command.name, deadline)
+            try send(line, over: stream, Command.name, deadline)
             return try decode(try receive(over: stream, Command.name, deadline), of: Command.self)
         } catch {
             // A late reply may follow a timeout. Reconnect, so that it is not matched to the next request.
@@ -135,7 +136,7 @@ package final class AdminClient {
         over stream: UnixStream,
         _ command: String,
         _ deadline: MonotonicInstant
-    ) throws(AdminClientError) -> Data {
+    ) throws(AdminClientError) -> [UInt8] {
         var buffer = LineBuffer(limitBytes: AdminFraming.replyLimitBytes)
         while true {
             if let line = buffer.nextLine() { return line }
@@ -153,16 +154,16 @@ package final class AdminClient {
             guard !more.isEmpty else {
                 throw .connectionLost(path: path, command: command, reason: "closed by the server")
             }
-            buffer.append(Data(more))
+            buffer.append(more)
         }
     }
 
     private func decode<Command: AdminCommand>(
-        _ line: Data,
+        _ line: [UInt8],
         of: Command.Type
     ) throws(AdminClientError) -> Command.Reply {
         do {
-            let head = try JSONDecoder().decode(AdminFraming.ReplyHead.self, from: line)
+            let head = try coding.decode(AdminFraming.ReplyHead.self, from: line, formerKeys: false)
             if let failure = head.error { throw AdminClientError.refused(failure) }
             guard head.id == lastID else {
                 throw AdminClientError.malformedReply(
@@ -175,11 +176,11 @@ package final class AdminClient {
             // Translating keys is slow for thousands of VMs. An older manager's list has no key `vms`, so it
             // fails here and is translated.
             if Command.Reply.self == VMListReport.self,
-                let list = try? JSONDecoder().decode(reply, from: line)
+                let list = try? coding.decode(reply, from: line, formerKeys: false)
             {
                 return list.result
             }
-            return try FormerKeys.decoder().decode(reply, from: line).result
+            return try coding.decode(reply, from: line, formerKeys: true).result
         } catch let error as AdminClientError {
             throw error
         } catch {

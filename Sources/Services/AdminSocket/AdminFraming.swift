@@ -1,5 +1,4 @@
 import AdminProtocol
-import FoundationEssentials
 
 /// Lines of JSON: how requests and replies look on the wire, and their limits.
 package enum AdminFraming {
@@ -40,21 +39,17 @@ package enum AdminFraming {
     }
 
     /// One line, newline included.
-    static func line(_ value: some Encodable) throws -> Data {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        var data = try encoder.encode(value)
-        data.append(UInt8(ascii: "\n"))
-        return data
+    static func line(_ value: some Encodable, _ coding: any WireCoding = SmallCoding()) throws -> [UInt8] {
+        try coding.encode(value) + [UInt8(ascii: "\n")]
     }
 
     /// The line that refuses request `id`.
-    static func refusalLine(id: UInt64, _ failure: AdminFailure) -> Data {
+    static func refusalLine(id: UInt64, _ failure: AdminFailure) -> [UInt8] {
         let reply = ReplyHead(id: id, ok: false, error: failure)
         // Encoding should not fail. The fixed fallback line ensures that every caller gets an answer.
         let lastResort =
             #"{"id":0,"ok":false,"error":{"code":"failed","message":"the refusal could not be encoded"}}"#
-        guard let data = try? line(reply) else { return Data((lastResort + "\n").utf8) }
+        guard let data = try? line(reply) else { return Array((lastResort + "\n").utf8) }
         return data
     }
 }
@@ -63,25 +58,24 @@ package enum AdminFraming {
 struct LineBuffer {
     /// The maximum number of bytes that one line may have.
     let limitBytes: Int
-    // An array, because Data is searched with one call for each byte.
     private var bytes: [UInt8] = []
     private var searched = 0
 
     init(limitBytes: Int) { self.limitBytes = limitBytes }
 
     /// Adds what was read.
-    mutating func append(_ more: Data) { bytes.append(contentsOf: more) }
+    mutating func append(_ more: [UInt8]) { bytes.append(contentsOf: more) }
 
     /// Whether what is left is longer than a line may be.
     var isOverfull: Bool { bytes.count > limitBytes }
 
     /// Takes the next complete line, without its newline.
-    mutating func nextLine() -> Data? {
+    mutating func nextLine() -> [UInt8]? {
         guard let end = bytes[searched...].firstIndex(of: UInt8(ascii: "\n")) else {
             searched = bytes.count
             return nil
         }
-        let line = Data(bytes[..<end])
+        let line = Array(bytes[..<end])
         bytes = Array(bytes[(end + 1)...])
         searched = 0
         return line

@@ -1,16 +1,16 @@
 package import AdminProtocol
-package import FoundationEssentials
 
 /// Answers request lines: finds the handler by the command's name, decodes, calls, encodes.
 ///
 /// It is built once at startup. Handlers run in turn on the server's thread, so a blocking handler delays
 /// every caller. Malformed input gets an error reply and never traps.
 package struct AdminRouter: Sendable {
-    private typealias Handler = @Sendable (UInt64, Data, AdminPeer) -> Data
+    private typealias Handler = @Sendable (UInt64, [UInt8], AdminPeer) -> [UInt8]
     private var handlers: [String: Handler] = [:]
+    private let coding: any WireCoding
 
     /// A router that knows no command.
-    package init() {}
+    package init(coding: any WireCoding = SmallCoding()) { self.coding = coding }
 
     /// Replaces the handlers of these commands with a refusal.
     package mutating func refuse(_ names: [String], with failure: AdminFailure) {
@@ -23,7 +23,7 @@ package struct AdminRouter: Sendable {
         _ body: @escaping @Sendable (Command, AdminPeer) throws(AdminFailure) -> Command.Reply
     ) {
         precondition(handlers[Command.name] == nil, "a command has one handler")
-        handlers[Command.name] = { id, line, peer in
+        handlers[Command.name] = { [coding] id, line, peer in
             guard !peer.mayOnlyAsk || Command.self is any AdminQuestion.Type else {
                 let sentence =
                     "user \(peer.userID) has read-only access: '\(Command.name)' is for root; run it with sudo"
@@ -31,7 +31,7 @@ package struct AdminRouter: Sendable {
             }
             let command: Command
             do {
-                command = try FormerKeys.decoder().decode(Command.self, from: line)
+                command = try coding.decode(Command.self, from: line, formerKeys: true)
             } catch {
                 return AdminFraming.refusalLine(
                     id: id,
@@ -44,7 +44,7 @@ package struct AdminRouter: Sendable {
             do throws(AdminFailure) {
                 let result = try body(command, peer)
                 let reply = AdminFraming.ResultReply(id: id, ok: true, result: result)
-                guard let data = try? AdminFraming.line(reply) else {
+                guard let data = try? AdminFraming.line(reply, coding) else {
                     throw AdminFailure(
                         .failed,
                         "the reply of '\(Command.name)' could not be encoded; this is a bug"
@@ -61,10 +61,10 @@ package struct AdminRouter: Sendable {
     package var commands: [String] { handlers.keys.sorted() }
 
     /// The reply line, newline included, to one request line.
-    package func answer(line: Data, peer: AdminPeer) -> Data {
+    package func answer(line: [UInt8], peer: AdminPeer) -> [UInt8] {
         let head: AdminFraming.RequestHead
         do {
-            head = try JSONDecoder().decode(AdminFraming.RequestHead.self, from: line)
+            head = try coding.decode(AdminFraming.RequestHead.self, from: line, formerKeys: false)
         } catch {
             let sentence =
                 "the line is not a JSON object with a number 'id' and a string 'command': \(Self.say(error))"

@@ -1,5 +1,4 @@
 import AdminProtocol
-import FoundationEssentials
 import LinuxPlatform
 import Synchronization
 
@@ -175,7 +174,7 @@ final class AdminConnection {
         do {
             guard let more = try stream.read() else { return true }
             guard !more.isEmpty else { return false }
-            incoming.append(Data(more))
+            incoming.append(more)
         } catch {
             return false
         }
@@ -185,7 +184,7 @@ final class AdminConnection {
     private func answerLines(_ router: AdminRouter) -> Bool {
         while outgoing.isEmpty, let line = incoming.nextLine() {
             guard line.count <= incoming.limitBytes else { return refuseLength() }
-            outgoing = Array(router.answer(line: line, peer: peer))
+            outgoing = router.answer(line: line, peer: peer)
             guard flush() else { return false }
         }
         return incoming.isOverfull ? refuseLength() : true

@@ -1,18 +1,17 @@
 package import AdminProtocol
-import FoundationEssentials
+import SmallJSON
 
 extension PoolBackup {
     /// Splits the backup into portions of about `limitBytes`, to be imported in order.
     ///
     /// An import keeps existing VMs, so it can be repeated. The first portion has the settings.
     package func portions(limitBytes: Int = PoolBackup.portionBytes) -> [PoolBackup] {
-        let encoder = JSONEncoder()
         var portions: [PoolBackup] = []
         var portion = self
         portion.vms = []
         var bytes = 0
         for vm in vms {
-            let size = (try? encoder.encode(vm).count) ?? limitBytes
+            let size = (try? vm.jsonBytes().count) ?? limitBytes
             if bytes + size > limitBytes, !portion.vms.isEmpty {
                 portions.append(portion)
                 (portion.vms, portion.settings, bytes) = ([], PoolSettingsChange(), 0)

@@ -1,5 +1,3 @@
-import TOMLKit
-
 /// The keys and values of a configuration, for commands that write or compare one.
 package struct ConfigTree {
     var values: [String: ConfigValue] = [:]
@@ -13,7 +11,7 @@ package struct ConfigTree {
 
     /// Reads TOML; `file` is its name for messages.
     package init(toml: String, file: String) throws(ConfigError) {
-        do throws(ConfigMistake) { values = try ConfigValue.parse(toml: toml) } catch {
+        do throws(ConfigMistake) { values = try TOMLReader.values(of: toml) } catch {
             throw ConfigError(file: file, mistakes: [error])
         }
     }
@@ -48,7 +46,7 @@ package struct ConfigTree {
     /// Sets a dotted key to a TOML value, or to `text` itself if that is none; an empty text removes the key.
     package mutating func set(_ key: String, to text: String) {
         if key == "timing.profile" || key == "timing.storage-stall-tolerance" { self["timing"] = nil }
-        let parsed = try? ConfigValue.parse(toml: "value = \(text)")["value"]
+        let parsed = try? TOMLReader.values(of: "value = \(text)")["value"]
         // No setting takes a date.
         if case .other = parsed { return set(key, toText: text) }
         self[key] = text.isEmpty ? nil : parsed ?? .text(text)
@@ -79,10 +77,7 @@ package struct ConfigTree {
     }
 
     /// The tree as TOML.
-    package var toml: String {
-        let text = ConfigValue.table(values).library.table?.convert(to: .toml, options: []) ?? ""
-        return text.isEmpty ? "" : text + "\n"
-    }
+    package var toml: String { TOMLWriter.text(of: values) }
 
     /// Every value in TOML notation, by its dotted key.
     package var flat: [String: String] {
@@ -126,17 +121,5 @@ extension ConfigValue {
         var table: [String: ConfigValue] = if case .table(let table) = self { table } else { [:] }
         table[key] = (table[key] ?? .table([:])).setting(path.dropFirst(), to: value)
         return .table(table)
-    }
-
-    /// The value as the TOML library takes it.
-    fileprivate var library: any TOMLValueConvertible {
-        switch self {
-        case .text(let text), .other(let text): text
-        case .integer(let number): number
-        case .real(let number): number
-        case .truth(let truth): truth
-        case .list(let list): TOMLArray(list.map(\.library))
-        case .table(let table): TOMLTable(table.mapValues(\.library))
-        }
     }
 }

@@ -1,6 +1,6 @@
-import FoundationEssentials
 package import LinuxPlatform
 package import PoolChange
+import SmallJSON
 
 /// This host's copies of the pool configuration: the one in use, and proposals that it has agreed to.
 ///
@@ -70,12 +70,12 @@ package struct ConfigurationFolder: Sendable {
 extension PoolConfiguration {
     /// Reads the configuration from JSON; nil if it is malformed.
     package init?(json: [UInt8]) {
-        guard let found = try? JSONDecoder().decode(Self.self, from: Data(json)), found.isWellFormed else {
+        guard let found = try? Self(jsonBytes: json), found.isWellFormed else {
             return nil
         }
         self = found
     }
 
     /// The configuration as JSON, keys included.
-    package var json: [UInt8] { (try? JSONEncoder().encode(self)).map { Array($0) } ?? [] }
+    package var json: [UInt8] { (try? jsonBytes()) ?? [] }
 }

@@ -1,5 +1,4 @@
-import FoundationEssentials
-import Glibc
+import LinuxPlatform
 
 /// A key file's attributes, and the rule about who may read it.
 struct KeyFileAccess {
@@ -27,39 +26,30 @@ extension PoolKeys {
     ///
     /// Blocks on the disk; ordinary threads only.
     package init(contentsOf path: String) throws(ConfigError) {
-        func refusal(_ problem: String) -> ConfigError {
-            ConfigError(file: path, mistakes: [ConfigMistake(key: "", value: nil, problem: problem)])
+        func looking<Value>(_ look: () throws(SystemError) -> Value) throws(ConfigError) -> Value {
+            do throws(SystemError) { return try look() } catch {
+                let recipe =
+                    "create it with 'holdfast pool key new \(path)' on one host and copy it to every other"
+                throw ConfigError(path, "the pool's key file cannot be read (\(error.words)); \(recipe)")
+            }
         }
-        let access: KeyFileAccess
-        let data: Data
-        do {
-            let attributes = try FileManager.default.attributesOfItem(atPath: path)
-            access = KeyFileAccess(
-                isRegular: attributes[.type] as? FileAttributeType == .typeRegular,
-                mode: PoolKeys.integer(attributes[.posixPermissions]),
-                owner: PoolKeys.integer(attributes[.ownerAccountID])
-            )
-            data = try Data(contentsOf: URL(filePath: path))
-        } catch {
-            let recipe =
-                "create it with 'holdfast pool key new \(path)' on one host and copy it to every other"
-            throw refusal("the pool's key file cannot be read (\(FileTrouble.words(error))); \(recipe)")
+        let status = try looking { () throws(SystemError) in try FileStatus.of(path) }
+        let access = KeyFileAccess(
+            isRegular: status.kind == .regular && Folder.target(ofLink: path) == nil,
+            mode: Int(status.permissions),
+            owner: Int(status.owner)
+        )
+        if let objection = access.objection(effectiveUser: Int(OwnProcess.user)) {
+            throw ConfigError(path, "the pool's key file \(objection)")
         }
-        if let objection = access.objection(effectiveUser: Int(geteuid())) {
-            throw refusal("the pool's key file \(objection)")
+        guard status.byteCount <= 4096 else {
+            throw ConfigError(path, "is \(status.byteCount) bytes long; not a key file")
         }
-        guard data.count <= 4096 else { throw refusal("is \(data.count) bytes long; not a key file") }
+        let bytes = try looking { () throws(SystemError) in try SmallFile.read(path) }
         do throws(ConfigMistake) {
-            self = try PoolKeys(text: String(decoding: data, as: UTF8.self))
+            self = try PoolKeys(text: String(decoding: bytes, as: UTF8.self))
         } catch {
             throw ConfigError(file: path, mistakes: [error])
         }
-    }
-
-    /// Converts a file attribute to a number, or to -1, which is never a valid owner.
-    private static func integer(_ value: Any?) -> Int {
-        if let value = value as? UInt { return Int(value) }
-        if let value = value as? Int { return value }
-        return -1
     }
 }

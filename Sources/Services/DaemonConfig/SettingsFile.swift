@@ -1,5 +1,4 @@
 import Dom0
-import FoundationEssentials
 import LinuxPlatform
 
 extension DaemonSettings {
@@ -28,30 +27,26 @@ extension DaemonSettings {
     }
 
     static func text(of path: String) throws(ConfigError) -> String {
-        let data: Data
-        do {
-            data = try Data(contentsOf: URL(filePath: path))
+        let limit = 1 << 20
+        var text: String?
+        do throws(SystemError) {
+            if try FileStatus.of(path).byteCount <= limit {
+                text = String(validating: try SmallFile.read(path, limit: limit), as: UTF8.self)
+            }
         } catch {
-            let problem =
-                "the file cannot be read (\(FileTrouble.words(error))); create it or name another: --config"
-            throw ConfigError(file: path, mistakes: [ConfigMistake(key: "", value: nil, problem: problem)])
+            throw ConfigError(
+                path,
+                "the file cannot be read (\(error.words)); create it or name another: --config"
+            )
         }
-        guard data.count <= 1 << 20, let text = String(validating: data, as: UTF8.self) else {
-            let problem = "the file is larger than 1 MiB or not UTF-8 text; is it the right one?"
-            throw ConfigError(file: path, mistakes: [ConfigMistake(key: "", value: nil, problem: problem)])
+        guard let text else {
+            throw ConfigError(path, "the file is larger than 1 MiB or not UTF-8 text; is it the right one?")
         }
         return text
     }
 }
 
-/// Says in words why a file could not be used.
-enum FileTrouble {
-    static func words(_ error: any Error) -> String {
-        guard let error = error as? CocoaError else { return "\(error)" }
-        switch error.code {
-        case .fileReadNoSuchFile, .fileNoSuchFile: return "no such file"
-        case .fileReadNoPermission: return "permission denied"
-        default: return "error \(error.code.rawValue)"
-        }
-    }
+extension SystemError {
+    /// Why a file could not be used, for the middle of a sentence.
+    var words: String { name == "ENOENT" ? "no such file" : SystemError.text(of: code).lowercased() }
 }

@@ -1,4 +1,3 @@
-import FoundationEssentials
 import LinuxPlatform
 import PoolModel
 
@@ -8,7 +7,7 @@ extension DaemonSettings {
     /// It does not open the device, because that would arm it. It uses sysfs and the list of known drivers.
     /// It also scans the open files of every process, which takes a few milliseconds.
     package func watchdogObstacles(of path: String) -> [String] {
-        guard FileManager.default.fileExists(atPath: path) else {
+        guard SmallFile.exists(path) else {
             return [
                 "there is no \(path): load the driver of this host's watchdog (docs/WATCHDOGS.md lists them)"
             ]

@@ -62,7 +62,7 @@ package struct LogLine: Sendable, Equatable {
     func consoleLine() -> String { "\(LogLine.timestamp(wallNanoseconds)) \(level) \(message)\n" }
 
     /// ISO 8601 in UTC with milliseconds; civil-from-days after Howard Hinnant.
-    static func timestamp(_ nanoseconds: Int64) -> String {
+    package static func timestamp(_ nanoseconds: Int64) -> String {
         let milliseconds = nanoseconds / 1_000_000
         let (days, rest) = (milliseconds / 86_400_000, milliseconds % 86_400_000)
         let shifted = days + 719_468

@@ -1,6 +1,6 @@
 package import AdminProtocol
-import FoundationEssentials
 package import PoolChange
+import SmallJSON
 
 /// Hands a change of the pool configuration to the daemon; `ConfigurationCommand` tells what becomes of it.
 package struct ChangeCommand: AdminCommand {
@@ -90,10 +90,10 @@ package struct Verbatim<Value: Codable & Sendable>: Codable, Sendable {
     package init(wrappedValue: Value) { self.wrappedValue = wrappedValue }
 
     package init(from decoder: any Decoder) throws {
-        wrappedValue = try JSONDecoder().decode(Value.self, from: Data(String(from: decoder).utf8))
+        wrappedValue = try Value(jsonBytes: String(from: decoder).utf8)
     }
 
     package func encode(to encoder: any Encoder) throws {
-        try String(decoding: JSONEncoder().encode(wrappedValue), as: UTF8.self).encode(to: encoder)
+        try String(decoding: wrappedValue.jsonBytes(), as: UTF8.self).encode(to: encoder)
     }
 }

@@ -1,10 +1,10 @@
 import ByteFormat
 import DaemonConfig
-import FoundationEssentials
 package import LinuxPlatform
 package import MessageAuthentication
 package import PoolChange
 import PoolModel
+import SmallJSON
 package import StatefileLayout
 package import StatefileMedium
 import StatefileTransports
@@ -120,7 +120,7 @@ package final class PoolDirectory {
         var notes: [Int: FoundNote] = [:]
         for row in 0..<rows {
             guard let parcel = parcel(in: row * block..<(row + 1) * block, row: row, .note),
-                let note = try? JSONDecoder().decode(ChangeNote.self, from: Data(parcel.payload))
+                let note = try? ChangeNote(jsonBytes: parcel.payload)
             else { continue }
             notes[row] = FoundNote(note, isAuthentic: parcel.isAuthentic)
         }
@@ -128,7 +128,7 @@ package final class PoolDirectory {
     }
 
     package func write(_ note: ChangeNote, row: Int) throws(ChangeRefusal) {
-        try write(Array((try? JSONEncoder().encode(note)) ?? Data()), row: row, .note)
+        try write((try? note.jsonBytes()) ?? [], row: row, .note)
     }
 
     /// Seals a configuration and writes it as the copy of `row`; tokens can open only a decided one.

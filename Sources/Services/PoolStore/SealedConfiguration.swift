@@ -1,7 +1,7 @@
 import DaemonConfig
-import FoundationEssentials
 import MessageAuthentication
 import PoolChange
+import SmallJSON
 
 /// A pool configuration as it lies on the statefile: one line of JSON, then the ciphertext.
 struct SealedConfiguration {
@@ -42,13 +42,13 @@ struct SealedConfiguration {
 
     init?(bytes: [UInt8]) {
         guard let end = bytes.firstIndex(of: UInt8(ascii: "\n")),
-            let found = try? JSONDecoder().decode(Heading.self, from: Data(bytes[..<end]))
+            let found = try? Heading(jsonBytes: bytes[..<end])
         else { return nil }
         (heading, ciphertext) = (found, Array(bytes[(end + 1)...]))
     }
 
     var bytes: [UInt8] {
-        ((try? JSONEncoder().encode(heading)) ?? Data()) + [UInt8(ascii: "\n")] + ciphertext
+        ((try? heading.jsonBytes()) ?? []) + [UInt8(ascii: "\n")] + ciphertext
     }
 
     func open(with key: SealingKey) -> Fetched {

@@ -16,7 +16,7 @@ private func router() -> AdminRouter {
 }
 
 private func answer(_ line: String) -> String {
-    String(decoding: router().answer(line: Data(line.utf8), peer: peer), as: UTF8.self)
+    String(decoding: router().answer(line: Array(line.utf8), peer: peer), as: UTF8.self)
 }
 
 @Suite struct FramingTests {
@@ -62,15 +62,15 @@ private func answer(_ line: String) -> String {
 
     @Test func linesAreCutOutOfAStreamOfAnyPieces() {
         var buffer = LineBuffer(limitBytes: 100)
-        buffer.append(Data("ab".utf8))
+        buffer.append(Array("ab".utf8))
         #expect(buffer.nextLine() == nil)
-        buffer.append(Data("c\n\nde\nf".utf8))
-        #expect(buffer.nextLine() == Data("abc".utf8))
-        #expect(buffer.nextLine() == Data())
-        #expect(buffer.nextLine() == Data("de".utf8))
+        buffer.append(Array("c\n\nde\nf".utf8))
+        #expect(buffer.nextLine() == Array("abc".utf8))
+        #expect(buffer.nextLine() == [])
+        #expect(buffer.nextLine() == Array("de".utf8))
         #expect(buffer.nextLine() == nil)
         #expect(!buffer.isOverfull)
-        buffer.append(Data(repeating: 0x61, count: 100))
+        buffer.append(Array(repeating: 0x61, count: 100))
         #expect(buffer.isOverfull)
     }
 

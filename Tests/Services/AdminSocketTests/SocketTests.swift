@@ -87,7 +87,7 @@ private func echoRouter() -> AdminRouter {
         }
         let peer = AdminPeer(processID: 1, userID: 1000, mayOnlyAsk: true)
         func answer(_ line: String) -> String {
-            String(decoding: router.answer(line: Data(line.utf8), peer: peer), as: UTF8.self)
+            String(decoding: router.answer(line: Array(line.utf8), peer: peer), as: UTF8.self)
         }
         #expect(answer(#"{"id":1,"command":"events","since":0}"#).contains("asked"))
         #expect(answer(#"{"id":2,"command":"fence","host":"lab1"}"#).contains("forbidden"))

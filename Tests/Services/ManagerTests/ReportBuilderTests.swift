@@ -78,7 +78,10 @@ struct ReportBuilderTests {
         shared.publish(pool.view)
         let line = Data(#"{"id":1,"command":"vm-start","vm":"db"}"#.utf8)
         let peer = AdminPeer(processID: 1, userID: 0)
-        return String(decoding: ManagerRouter.make(shared).answer(line: line, peer: peer), as: UTF8.self)
+        return String(
+            decoding: ManagerRouter.make(shared).answer(line: Array(line), peer: peer),
+            as: UTF8.self
+        )
     }
 
     @Test("a request is pending at once, so that no caller waits for another's answer")

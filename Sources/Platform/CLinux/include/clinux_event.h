@@ -57,9 +57,7 @@ int hf_thread_join(uint64_t handle);
 int hf_thread_set_realtime(int priority);
 void hf_thread_set_name(const char *name);
 
-/* mlockall(MCL_CURRENT | MCL_FUTURE). */
-int hf_lock_memory(void);
-/* Locks the program, the Swift runtime and libc now, and every other page when it is first used. */
+/* Locks the program, the Swift runtime, libc, libiscsi and libnfs now, and other pages at first use. */
 int hf_lock_used_memory(void);
 /* Locked memory of this process in KiB, from /proc/self/status (VmLck); -errno. */
 long hf_locked_memory(void);

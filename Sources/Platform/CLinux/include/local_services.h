@@ -58,6 +58,10 @@ bool ls_tcp_accepts(const char *host, const char *port, int milliseconds);
 /* Connects to a numeric address within the time, from a port below 1024 if that is permitted.
  * The socket does not block. */
 int ls_tcp_connect(const char *address, const char *port, int milliseconds);
+/* The entry NAME=VALUE of the environment; NULL after the last one. */
+const char *ls_environment_entry(long index);
+/* access(path, W_OK). */
+bool ls_may_write(const char *path);
 /* Gives free heap memory back to the kernel. */
 void ls_trim_heap(void);
 /* Makes all threads share one heap, which can then be trimmed as a whole. */

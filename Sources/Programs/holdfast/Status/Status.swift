@@ -1,3 +1,4 @@
+import AdminJSON
 import AdminProtocol
 import AdminSocket
 import ArgumentParser

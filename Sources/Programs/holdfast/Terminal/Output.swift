@@ -1,3 +1,4 @@
+import AdminJSON
 import AdminSocket
 import ArgumentParser
 import FoundationEssentials

@@ -1,4 +1,3 @@
-import FoundationEssentials
 import LinuxPlatform
 import NodeRuntime
 import PoolModel
@@ -36,7 +35,7 @@ struct SleepBan {
     /// A ban in `folder`; a ban left by an earlier run stays in force.
     init(folder: String) {
         self.folder = folder
-        stands = FileManager.default.fileExists(atPath: folder + "/" + SleepBan.name)
+        stands = SmallFile.exists(folder + "/" + SleepBan.name)
     }
 
     /// Sets or lifts the ban to match the fencing state.
@@ -47,7 +46,7 @@ struct SleepBan {
         if !fence.isDisarmed {
             guard !stands else { return }
             stands = true
-            try? FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
+            try? Folder.make(folder)
             try WholeFile.write(
                 [Array(SleepBan.text.utf8)],
                 as: SleepBan.name,
@@ -56,7 +55,7 @@ struct SleepBan {
             )
         } else if stands, let phase, phase != .member {
             stands = false
-            try? FileManager.default.removeItem(atPath: folder + "/" + SleepBan.name)
+            try? SmallFile.remove(folder + "/" + SleepBan.name)
         }
     }
 }

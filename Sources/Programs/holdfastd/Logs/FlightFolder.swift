@@ -1,5 +1,5 @@
 import FlightFormat
-import FoundationEssentials
+import JournalLog
 import LinuxPlatform
 import NodeRuntime
 import PoolModel
@@ -32,13 +32,7 @@ struct FlightFolder: Sendable {
 
     /// The name of a recording that is saved at this instant: `20261125T140439.123Z-self-fence.flight`.
     static func name(_ reason: FlightReason, wallNanoseconds: Int64) -> String {
-        let date = Date(timeIntervalSince1970: Double(wallNanoseconds / 1_000_000) / 1000)
-        let style = Date.ISO8601FormatStyle(
-            dateSeparator: .omitted,
-            timeSeparator: .omitted,
-            includingFractionalSeconds: true
-        )
-        return date.formatted(style) + "-" + word(reason) + suffix
+        LogLine.timestamp(wallNanoseconds).filter { $0 != "-" && $0 != ":" } + "-" + word(reason) + suffix
     }
 
     private static func word(_ reason: FlightReason) -> String {
@@ -54,7 +48,7 @@ struct FlightFolder: Sendable {
     func save(_ head: FlightHead, _ stretches: [FlightStretch], as name: String) throws(SystemError)
         -> (path: String, byteCount: Int)
     {
-        try? FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
+        try? Folder.make(directory)
         var pieces = [FlightFile.encode(head)]
         for stretch in stretches {
             pieces.append(
@@ -72,7 +66,7 @@ struct FlightFolder: Sendable {
 
     /// The path of the newest self-fence recording saved since `seconds`, if any.
     func newestFence(sinceWallSeconds seconds: Int64) -> String? {
-        let names = (try? FileManager.default.contentsOfDirectory(atPath: directory)) ?? []
+        let names = (try? Folder.names(in: directory)) ?? []
         let least = FlightFolder.name(.selfFence, wallNanoseconds: seconds * 1_000_000_000)
         let end = "-" + FlightFolder.word(.selfFence) + FlightFolder.suffix
         return names.filter { $0.hasSuffix(end) && !$0.hasPrefix(".") && $0 >= least }.max()
@@ -84,11 +78,11 @@ struct FlightFolder: Sendable {
     /// The limit is per reason, so requested recordings never displace those of a fence. Names sort by time.
     /// Errors are ignored.
     func prune(_ reason: FlightReason) {
-        let names = (try? FileManager.default.contentsOfDirectory(atPath: directory)) ?? []
+        let names = (try? Folder.names(in: directory)) ?? []
         let end = "-" + FlightFolder.word(reason) + FlightFolder.suffix
         let recordings = names.filter { $0.hasSuffix(end) && !$0.hasPrefix(".") }.sorted()
         for name in recordings.dropLast(limit) {
-            try? FileManager.default.removeItem(atPath: directory + "/" + name)
+            try? SmallFile.remove(directory + "/" + name)
         }
     }
 }

@@ -1,7 +1,7 @@
 import AdminProtocol
-import FoundationEssentials
 import LinuxPlatform
 import PoolModel
+import SmallJSON
 
 /// What a host remembers of its present or last rehearsal, in `rehearsal/record.json` of its state directory.
 ///
@@ -55,11 +55,11 @@ struct RehearsalRecord: Codable, Equatable, Sendable {
     /// The record in `folder`; nil if there is none, or it cannot be read, which ends a rehearsal.
     static func read(in folder: String) -> RehearsalRecord? {
         guard let bytes = try? SmallFile.read(folder + "/" + name, limit: 1 << 20) else { return nil }
-        return try? JSONDecoder().decode(RehearsalRecord.self, from: Data(bytes))
+        return try? RehearsalRecord(jsonBytes: bytes)
     }
 
     func write(in folder: String) throws {
-        try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
-        try WholeFile.write([Array(try JSONEncoder().encode(self))], as: Self.name, in: folder)
+        try Folder.make(folder)
+        try WholeFile.write([try jsonBytes()], as: Self.name, in: folder)
     }
 }

@@ -1,12 +1,12 @@
 import AdminProtocol
 import DaemonConfig
 import DaemonRules
-import FoundationEssentials
 import JournalLog
 import LinuxPlatform
 import LivesetEngine
 import NodeRuntime
 import PoolModel
+import SmallJSON
 import StatefileLayout
 import Synchronization
 
@@ -224,15 +224,15 @@ struct RehearsalRun {
 
     private mutating func exchangeTallies() {
         let (row, bytes) = (
-            record.liveset.own, try? JSONEncoder().encode(record.tallies[own] ?? RehearsalTally())
+            record.liveset.own, try? (record.tallies[own] ?? RehearsalTally()).jsonBytes()
         )
         let content = board.content.withLock { content in
-            defer { content.tallies = [row: bytes.map { Array($0) } ?? []] }
+            defer { content.tallies = [row: bytes ?? []] }
             return content
         }
         record.participants = content.participants.bits
         for (other, bytes) in content.tallies where other != row {
-            guard let tally = try? JSONDecoder().decode(RehearsalTally.self, from: Data(bytes)) else {
+            guard let tally = try? RehearsalTally(jsonBytes: bytes) else {
                 continue
             }
             record.tallies[hosts[other]] = tally

@@ -1,5 +1,4 @@
 import DaemonConfig
-import FoundationEssentials
 import LinuxPlatform
 import LivesetEngine
 import PoolModel
@@ -69,7 +68,7 @@ struct GracefulRestart {
     ///
     /// A stopping unit gets no second signal when its job changes, so the daemon must ask.
     private static func isStillWanted() -> Bool {
-        guard ProcessInfo.processInfo.environment["NOTIFY_SOCKET"] != nil else { return true }
+        guard OwnProcess.environment["NOTIFY_SOCKET"] != nil else { return true }
         let question = """
             state=$(systemctl show -p ActiveState --value holdfastd) || exit 0
             [ "$state" = deactivating ] || exit 0

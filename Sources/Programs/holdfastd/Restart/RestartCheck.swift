@@ -1,5 +1,4 @@
 import DaemonConfig
-import FoundationEssentials
 import LinuxPlatform
 import PoolModel
 
@@ -31,7 +30,7 @@ final class RestartCheck {
         program = OwnProgram.installed
         report = settings.paths.runDirectory + "/restart-check"
         let output = try Descriptor.open(report, [.write, .create, .truncate])
-        var environment = ProcessInfo.processInfo.environment
+        var environment = OwnProcess.environment
         environment[ConfigCheck.runDirectoryVariable] = settings.paths.runDirectory
         process = try ChildProcess.start(
             program,

@@ -1,6 +1,5 @@
 import AdminProtocol
 import DaemonConfig
-import FoundationEssentials
 import LinuxPlatform
 import MessageAuthentication
 import PoolChange
@@ -15,7 +14,7 @@ enum ConfigCheck {
     ///
     /// It prints one error per line to standard error, or a summary if there are no errors.
     static func run(_ settings: DaemonSettings, keys: LiveKeys) -> ExitStatus {
-        let runDirectory = ProcessInfo.processInfo.environment[runDirectoryVariable]
+        let runDirectory = OwnProcess.environment[runDirectoryVariable]
         let check = HostCheck(settings, keys: keys, runDirectory: runDirectory)
         let unseen = check.unseen.map { "not checked: \($0)" }
         let mistakes = check.refusals + check.mistakes

@@ -1,6 +1,5 @@
 import AdminProtocol
 import DaemonConfig
-import FoundationEssentials
 import JournalLog
 import LinuxPlatform
 import LivesetEngine
@@ -57,7 +56,7 @@ extension Daemon {
 
     /// The descriptor that systemd kept under this name across a restart.
     func stored(_ name: String) -> Int32? {
-        let environment = ProcessInfo.processInfo.environment
+        let environment = OwnProcess.environment
         return InheritedDescriptors.number(named: name, in: environment, ownProcess: OwnProcess.number)
     }
 

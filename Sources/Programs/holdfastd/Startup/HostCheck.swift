@@ -2,7 +2,6 @@ import AdminProtocol
 import AdminSocket
 import DaemonConfig
 import DaemonRules
-import FoundationEssentials
 import LinuxPlatform
 import LivesetEngine
 import MessageAuthentication

@@ -1,5 +1,5 @@
 import DaemonConfig
-import FoundationEssentials
+import LinuxPlatform
 
 /// The directories that the daemon writes to.
 enum OwnDirectories {
@@ -7,11 +7,7 @@ enum OwnDirectories {
     static func make(_ paths: PathSettings) throws(StartFailure) {
         for path in [paths.stateDirectory, paths.runDirectory] {
             do {
-                try FileManager.default.createDirectory(
-                    atPath: path,
-                    withIntermediateDirectories: true,
-                    attributes: [.posixPermissions: UInt(0o755)]
-                )
+                try Folder.make(path)
             } catch {
                 throw StartFailure(
                     .cannotCreate,
@@ -34,12 +30,10 @@ enum OwnDirectories {
     /// Whether `path` is writable; for a missing path, its nearest existing parent is checked.
     private static func isWritable(_ path: String) -> Bool {
         var path = path
-        while path != "/", !FileManager.default.fileExists(atPath: path) {
+        while path != "/", !SmallFile.exists(path) {
             path = path.lastIndex(of: "/").map { String(path[..<$0]) } ?? ""
             if path.isEmpty { path = "/" }
         }
-        var isDirectory = false
-        return FileManager.default.fileExists(atPath: path, isDirectory: &isDirectory) && isDirectory
-            && FileManager.default.isWritableFile(atPath: path)
+        return (try? FileStatus.of(path))?.kind == .directory && OwnProcess.mayWrite(to: path)
     }
 }

@@ -1,4 +1,3 @@
-import FoundationEssentials
 import LinuxPlatform
 
 /// The descriptors that systemd passed at startup, as in sd_listen_fds(3).
@@ -25,11 +24,10 @@ enum InheritedDescriptors {
 enum OpenDescriptors {
     /// The descriptor of this process whose file is `path`, or what that links to; nil when none is.
     static func number(of path: String) -> Int32? {
-        let manager = FileManager.default
         let path = target(of: path)
-        guard let names = try? manager.contentsOfDirectory(atPath: "/proc/self/fd") else { return nil }
+        guard let names = try? Folder.names(in: "/proc/self/fd") else { return nil }
         for name in names.sorted() {
-            guard let target = try? manager.destinationOfSymbolicLink(atPath: "/proc/self/fd/\(name)") else {
+            guard let target = Folder.target(ofLink: "/proc/self/fd/\(name)") else {
                 continue
             }
             if target == path { return Int32(name) }
@@ -47,7 +45,7 @@ enum OpenDescriptors {
     static func target(of path: String) -> String {
         var path = path
         for _ in 0..<8 {
-            guard let next = try? FileManager.default.destinationOfSymbolicLink(atPath: path) else { break }
+            guard let next = Folder.target(ofLink: path) else { break }
             let folder = path.split(separator: "/").dropLast().map { "/" + $0 }.joined()
             path = next.hasPrefix("/") ? next : folder + "/" + next
         }

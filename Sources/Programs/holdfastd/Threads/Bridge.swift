@@ -1,7 +1,6 @@
 import AdminProtocol
 import DaemonConfig
 import DaemonRules
-import FoundationEssentials
 import JournalLog
 import LinuxPlatform
 import LivesetEngine
@@ -37,7 +36,7 @@ struct Bridge {
     private var leastLease = LeastLease()
     /// Under which name systemd keeps the watchdog's descriptor.
     private var storedName: String?
-    private var sleepBan = SleepBan(ProcessInfo.processInfo.environment)
+    private var sleepBan = SleepBan(OwnProcess.environment)
     private var lostAnnouncements = 0
     private var rejections = RejectionWatch()
     private var stop = StopRequest()

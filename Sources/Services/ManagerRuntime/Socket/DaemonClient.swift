@@ -1,3 +1,4 @@
+import AdminJSON
 import AdminProtocol
 import AdminSocket
 package import HypervisorAPI
@@ -12,7 +13,9 @@ package final class DaemonClient: DaemonPort {
     package static let timeout = TimeSpan.seconds(1)
 
     /// The daemon that listens at `path`.
-    package init(path: String) { client = AdminClient(path: path, timeout: DaemonClient.timeout) }
+    package init(path: String) {
+        client = AdminClient(path: path, timeout: DaemonClient.timeout, coding: FoundationCoding())
+    }
 
     /// `liveset`.
     package func liveset() throws(DaemonTrouble) -> LivesetSnapshot {

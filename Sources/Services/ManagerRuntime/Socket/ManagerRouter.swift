@@ -1,3 +1,4 @@
+import AdminJSON
 import AdminProtocol
 package import AdminSocket
 import FoundationEssentials
@@ -14,7 +15,7 @@ package enum ManagerRouter {
 
     /// Creates the router over the shared state.
     package static func make(_ shared: ManagerSharedState) -> AdminRouter {
-        var router = AdminRouter()
+        var router = AdminRouter(coding: FoundationCoding())
         addRequests(&router, shared)
         addPool(&router, shared)
         router.on(VMListCommand.self) { _, _ in ReportBuilder(shared.view).list() }

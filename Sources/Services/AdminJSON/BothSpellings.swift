@@ -1,3 +1,4 @@
+import AdminSocket
 import FoundationEssentials
 
 /// A value as JSON in which each renamed key also appears in its former spelling, so that scripts keep
