@@ -85,8 +85,10 @@ test-libvirt:  ## Test the libvirt driver on real libvirtds with QEMU guests, al
 	@scripts/install-vm-deps.sh --short
 	scripts/guests/cases.py $(SCRATCH)-quick/release
 
-test-recovery: build  ## Test fence agents and the release of NFS locks, and print the table of recovery times (root)
+test-recovery: build  ## Test fence agents, early starts and NFS locks, and print the table of recovery times (root)
+	@scripts/install-deps.sh --servers
 	@scripts/install-deps.sh --recovery
+	@scripts/install-vm-deps.sh --short
 	@test -x $(SCRATCH)/sushy/bin/sushy-emulator || \
 		{ python3 -m venv $(SCRATCH)/sushy && $(SCRATCH)/sushy/bin/pip install --quiet sushy-tools==2.2.0; }
 	HOLDFAST_SUSHY_PYTHON=$(abspath $(SCRATCH))/sushy/bin/python scripts/recovery/cases.py $(binaries) $(CASES)

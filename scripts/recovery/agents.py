@@ -2,7 +2,6 @@
 
 import json
 import os
-import random
 import statistics
 import time
 
@@ -176,38 +175,5 @@ def liar(pool):
     pool.heal()
 
 
-def storm(pool):
-    """Random faults of hosts, while their boards lie, hang, answer late or switch the wrong host."""
-    count, seed = int(os.environ.get("HOLDFAST_FAULTS", 12)), int(os.environ.get("HOLDFAST_SEED", 1))
-    chance, boards = random.Random(seed), pool.boards(IPMI)
-    pool.configure(board.agent(ON) for board in boards.values())
-    faults = {"power-off": pool.power_off, "isolate": pool.isolate,
-              "cut-network": pool.unplug_network,
-              "freeze": lambda host: (pool.control("fault", "freeze", host), pool.away.add(host))}
-    for number in range(1, count + 1):
-        host, manner = chance.choice(HOSTS), chance.choice(["honest", "lies", "hangs", "late", "wrong"])
-        # Nothing can refute a false "off" about a host that is cut off from everything (docs/RECOVERY.md).
-        fault = chance.choice(["power-off", "cut-network"] if manner in ("lies", "wrong") else list(faults))
-        name, begun = pool.place(host), time.time()
-        order = pool.vm(name)["orderID"]
-        boards[host].behave(manner, switches=other(host) if manner == "wrong" else None)
-        faults[fault](host)
-        if manner == "wrong":
-            time.sleep(12)
-        else:
-            # It may come back on the same host, after that host's reboot.
-            within(120, f"{name} runs again", lambda: (vm := pool.vm(name))["state"] == "running" and vm["orderID"] != order)
-            expect(manner == "lies" or not pool.events("fence-agent-lied", begun), "no honest board is accused")
-        print(f"  {number}: {fault} {host}, its board: {manner}; {time.time() - begun:.0f} s")
-        boards[host].behave("honest")
-        # An agent that is still at work may switch a host off once more.
-        within(240, "every host has power and is a member", lambda: pool.control("fault", "heal") and all(
-            pool.holdfast("status", on=each) for each in HOSTS))
-        pool.heal()
-        pool.judge()
-        if pool.levels(host, other(host))[0]["state"] == "distrusted":
-            pool.holdfast("fence", "test", host, "--trust", on=other(host))
-
-
 CASES = [(checks, "fast"), (second_agent, "default"), (two_supplies, "fast"), (spared, "fast"), (liar, "fast"),
-         (rehearsal, "default"), (storm, "default"), (table, "default")]
+         (rehearsal, "default"), (table, "default")]

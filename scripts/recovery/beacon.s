@@ -1,6 +1,6 @@
 # The option ROM of a guest's NE2000 card: it sends one broadcast frame at every timer tick, about 18 per second.
 # The frame has the card's address and the EtherType 0x88B5, which IEEE 802 leaves to experiments.
-# The BIOS calls it with the card's PCI address in AX. The script that builds it adds the padding and the checksum.
+# The script that builds it adds the padding and the checksum.
 
     .code16
     .byte 0x55, 0xAA, 1
@@ -23,7 +23,11 @@ start:
     pushaw
     pushw %ds
     # The card's ports, from its first base address register.
-    movw %ax, %bx
+    movw $0xB102, %ax
+    movw $0x10EC, %dx
+    movw $0x8029, %cx
+    xorw %si, %si
+    int $0x1A
     movw $0xB109, %ax
     movw $0x10, %di
     int $0x1A

@@ -18,16 +18,17 @@ sys.path.append(str(Path(__file__).resolve().parents[1] / "guests"))
 import agents
 import early
 import locks
+import storm
 from lab import play_cases
 from nfs_pool import NFSPool
 from pool import Pool
 
-PROFILES = dict(locks.CASES + agents.CASES + early.CASES)
+PROFILES = dict(locks.CASES + agents.CASES + early.CASES + storm.CASES)
 
 
 def play(case, programs):
     profile = os.environ.get("HOLDFAST_LAB_PROFILE", PROFILES[case])
-    kind = NFSPool if case in dict(early.CASES) else Pool
+    kind = NFSPool if case in dict(early.CASES + storm.CASES) else Pool
     with kind(programs, os.environ.get("HOLDFAST_LAB_ID", "recovery"), profile) as pool:
         try:
             case(pool)

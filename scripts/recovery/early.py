@@ -2,6 +2,7 @@
 
 import os
 import signal
+import socket
 import statistics
 import time
 
@@ -137,7 +138,7 @@ def boot_table(pool):
     guest = pool.add_guest("vm-db", card="<model type='virtio'/><rom enabled='no'/>", system=system, memory=160)
 
     def answers():
-        with pool.socket() as stream:
+        with pool.on_switch(socket.socket) as stream:
             stream.settimeout(0.2)
             try:
                 stream.connect(("10.79.0.1", 80))

@@ -13,7 +13,7 @@ from pathlib import Path
 
 from boards import ADDRESS
 from lab import HOSTS, Broken, Failed, Guest, ganesha, run, within
-from nfs_client import enter_network
+from nfs_client import Session, enter_network
 from pool import Pool
 
 HERE = Path(__file__).resolve().parent
@@ -87,14 +87,18 @@ class NFSPool(Pool):
         for words in ("link add guests up type bridge", "link set uplink up master guests"):
             run("ip", "-n", f"hfl-{self.name}-{host}", *words.split())
 
-    def socket(self, *kind):
-        """A socket on the lab's switch."""
+    def on_switch(self, make, *arguments):
+        """Calls `make` in the switch's network namespace. Its sockets stay there."""
         with ThreadPoolExecutor(1, initializer=enter_network, initargs=[self.switch]) as thread:
-            return thread.submit(socket.socket, *kind).result()
+            return thread.submit(make, *arguments).result()
+
+    def drop_client(self, host):
+        """The server loses the host's locks, as if a stranger had mounted under its name."""
+        self.on_switch(Session, self.server, 2, f"Linux NFSv4.2 {host}", "disks", os.urandom(8))
 
     def listen(self):
         """Notes the time, the last byte of the sender's address and the host of each guest's frame."""
-        with self.socket(socket.AF_PACKET, socket.SOCK_RAW, socket.htons(ALL_FRAMES)) as tap:
+        with self.on_switch(socket.socket, socket.AF_PACKET, socket.SOCK_RAW, socket.htons(ALL_FRAMES)) as tap:
             while not self.is_over:
                 frame, (port, _, direction, *_) = tap.recvfrom(14)
                 if frame[6:9] == b"\x52\x54\0" and port.startswith("vm-") and direction != socket.PACKET_OUTGOING:

@@ -93,7 +93,8 @@ struct RecoveryOutlook: Encodable {
         for row in vms {
             table.add([
                 .init(row.vm) { $0.strong }, .init(row.host), .init(TimeText.span(row.milliseconds)),
-                .init(row.proof ?? "-"), .init(TimeText.span(row.earlyMilliseconds)), .init(row.advice),
+                .init(row.proof ?? "-"), .init(row.earlyMilliseconds.map { TimeText.span($0) } ?? "-"),
+                .init(row.advice),
             ])
         }
         var lines = [
