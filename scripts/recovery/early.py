@@ -73,7 +73,6 @@ def early_troubles(pool):
     def isolate_and_kill_managers(host):
         pool.isolate(host)
         guest.says("its network links stay down")
-        pool.refuses("is being restarted", "vm", "migrate", guest.name)
         pool.control("fault", "kill-manager", guest.host)
 
     lose(pool, guest, other(pool.master()), isolate_and_kill_managers)
@@ -92,6 +91,7 @@ def early_troubles(pool):
 
     guest.virsh("attach-disk", guest.new_disk(), "vdc")
     within(30, "the obstacle is named", lambda: "is not on NFS" in pool.holdfast("why", guest.name).stdout)
+    pool.refuses("no-early-start", "pool", "check", "--vms", "--json")
     host, begun = guest.host, time.time()
     pool.isolate(host)
     guest.wait_until_running(besides=host)

@@ -35,6 +35,15 @@ extension DomainXML {
             return "it has a TPM, whose state no storage can take from a host"
         }
         if tree["devices"]?["lease"] != nil { return "it has a <lease>, which its old copy would keep" }
+        if tree["qemu:commandline"] != nil {
+            return "it has a <qemu:commandline>, which may add disks or networks"
+        }
+        if tree["devices"]?.all("memory").contains(where: { $0["source"]?["path"] != nil }) == true {
+            return "it has a memory device that is backed by a file"
+        }
+        if let split = disks.first(where: { $0.tree["source"]?["dataStore"] != nil }) {
+            return "its disk \(split.target) keeps its data in a second file"
+        }
         let shared = disks.first { $0.isWritable && $0.isShareable }
         return shared.map { "its disk \($0.identity ?? $0.target) is shareable" }
     }

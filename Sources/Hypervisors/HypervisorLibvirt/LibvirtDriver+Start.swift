@@ -236,6 +236,8 @@ extension LibvirtDriver {
     /// It was seen running.
     func confirm(_ run: DomainRun) throws(HypervisorError) {
         (run.step, run.record.phase) = (.running, .running)
+        // The last list may still show it parked.
+        (run.isPaused, run.pause) = (false, nil)
         // A failed write is harmless: the next run of the manager checks whether the domain runs.
         try? files.write(run.record)
     }

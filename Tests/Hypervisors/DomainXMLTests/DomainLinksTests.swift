@@ -30,9 +30,12 @@ struct DomainLinksTests {
     @Test("devices that two copies would share are obstacles")
     func obstacles() throws {
         #expect(try domain("<disk><source file='/a'/></disk><interface/>").earlyStartObstacle == nil)
-        for device in ["<tpm/>", "<filesystem/>", "<lease/>", "<disk><source file='/a'/><shareable/></disk>"]
-        {
-            #expect(try domain(device).earlyStartObstacle != nil)
-        }
+        let devices = [
+            "<tpm/>", "<filesystem/>", "<lease/>", "<disk><source file='/a'/><shareable/></disk>",
+            "<memory model='nvdimm'><source><path>/a</path></source></memory>",
+            "<disk><source file='/a'><dataStore/></source></disk>",
+            "</devices><qemu:commandline xmlns:qemu='urn:q'/><devices>",
+        ]
+        for device in devices { #expect(try domain(device).earlyStartObstacle != nil) }
     }
 }

@@ -112,6 +112,44 @@ struct EarlyStartTests {
         #expect(early.pool.place("db") == 0 && early.pool.startOrder("db")?.isEarly == nil)
     }
 
+    @Test("an answer does not cover a disk that was reported after the request")
+    func laterDisk() {
+        var early = EarlyPool()
+        early.fail()
+        let asked = early.decide()
+        early.pool.record.update("db") { $0.needs?.disks?["/nfs/new"] = .write }
+        early.pool.reports[2]?.running[0].diskFences?.byDisk["/nfs/new"] = EarlyPool.fence
+        early.decider.shutOuts.take(.confirmed(milliseconds: 1), to: asked[0], now: .distantPast)
+        #expect(early.decide().isEmpty && early.db?.startOrders.map(\.isShutOut) == [nil])
+    }
+
+    @Test("a guest whose links cannot be raised is restarted, and its host is not fenced for it")
+    func stuckLinks() throws {
+        var early = EarlyPool()
+        early.fail()
+        early.answer()
+        var guest = Guest(
+            name: "db",
+            state: .running,
+            memoryMiB: 1,
+            orderID: nil,
+            incarnation: .none,
+            detail: ""
+        )
+        guest.hasLinksDown = true
+        var supervisor = GuestSupervisor()
+        func look(at seconds: Int64) throws -> GuestSupervisor.Step? {
+            let vm = try #require(early.db)
+            let seen = GuestSupervisor.Observation(vm: vm, order: vm.startOrders[0], guest: guest)
+            return supervisor.look(seen, now: MonotonicInstant(nanoseconds: seconds * 1_000_000_000))
+        }
+        #expect(try [look(at: 0), look(at: 100)] == [nil, nil])
+        early.certify()
+        #expect(try [look(at: 101), look(at: 121)] == [nil, nil])
+        #expect(try look(at: 122) != nil)
+        #expect(supervisor.overdue(now: MonotonicInstant(nanoseconds: 999_000_000_000)).isEmpty)
+    }
+
     @Test("early starts that fail everywhere do not delay the ordinary start")
     func failedStarts() {
         var early = EarlyPool()
@@ -161,6 +199,13 @@ struct EarlyStartTests {
         later.answer()
         #expect(later.db?.note.hasSuffix("dns (order 0) has to start before it") == true)
 
+        var crashed = EarlyPool(order: 1) { $0.register("dns", host: 1, with: &$1) }
+        crashed.fail()
+        crashed.pool.record.awaitedLives = [EarlyPool.life]
+        crashed.pool.end("dns")
+        crashed.answer()
+        #expect(crashed.db?.note.hasSuffix("dns (order 0) has to start before it") == true)
+
         var tight = EarlyPool { $0.register("big", memoryMiB: 900, host: 2, with: &$1) }
         (tight.pool.reports[0]!.totalMiB, tight.pool.reports[1]!.totalMiB) = (950, 100)
         tight.fail()
@@ -200,7 +245,7 @@ struct EarlyStartTests {
         #expect(early.pool.ask(.stop(name: "db", isForced: true), with: &early.decider) == nil)
         early.pool.liveset.isActingMaster = true
         early.certify()
-        #expect(early.pool.record.vm("web")?.note == "waits until lab4 is certified dead")
+        #expect(early.pool.record.vm("web")?.note.hasPrefix("waits until lab4 is certified dead") == true)
         #expect(early.db?.startOrders.count == 2)
         early.pool.certify(3)
         early.decide()

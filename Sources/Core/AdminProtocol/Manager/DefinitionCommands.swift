@@ -35,6 +35,8 @@ package struct PoolCheckReport: Codable, Sendable, Equatable {
             case migration
             /// An NFS mount below its disks is slow or unsafe in a failover.
             case nfs
+            /// It has `early-start = links-down`, and would not start early.
+            case earlyStart
         }
 
         package init(vm: String, text: String, kind: Kind) {

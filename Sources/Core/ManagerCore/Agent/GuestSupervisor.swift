@@ -34,6 +34,8 @@ struct GuestSupervisor {
         /// Silence of the agent counts only after this.
         var excusedAt: MonotonicInstant
         var strandedSince: MonotonicInstant?
+        /// Since when a guest that started early should have had its links.
+        var linksDueSince: MonotonicInstant?
         var unpausedAt = MonotonicInstant.distantPast
         var trouble: String?
         var kill: (why: String, at: MonotonicInstant, mark: StartOrderResult.Mark?)?
@@ -43,6 +45,8 @@ struct GuestSupervisor {
 
     static let unsentWrites = "has ended, but its last writes may still reach its disk"
     private static let unpauseInterval = TimeSpan.seconds(2)
+    /// How long a guest that started early may wait for links that are due, before it is restarted.
+    private static let linksLimit = TimeSpan.seconds(20)
     /// How long a guest that was killed for its lost disk may take to be proved gone.
     static let proofLimit = TimeSpan.seconds(30)
 
@@ -67,6 +71,8 @@ struct GuestSupervisor {
             state.excusedAt = now
         }
         state.strandedSince = seen.lostDisk != nil && seen.hasRefuge ? state.strandedSince ?? now : nil
+        let awaitsLinks = guest.hasLinksDown && seen.vm.startOrders.count == 1
+        state.linksDueSince = awaitsLinks ? state.linksDueSince ?? now : nil
         guard seen.vm.isWantedOn, seen.vm.priority != .unprotected, seen.vm.startOrders.count == 1,
             guest.state == .running || guest.state == .paused, state.kill == nil
         else { return nil }
@@ -89,6 +95,10 @@ struct GuestSupervisor {
                     + (seen.vm.doubt ?? "its restart-budget is used up")
             }
         }
+        if let since = state.linksDueSince, now - since > GuestSupervisor.linksLimit {
+            let why = guest.linkTrouble ?? "its hypervisor does not answer"
+            state.kill = ("was killed because its network links could not be raised: \(why)", now, nil)
+        }
         if let kill = state.kill { return .kill(why: kill.why) }
         guard guest.state == .paused, guest.pause == .diskError || guest.pause == .asleep,
             now - state.unpausedAt >= GuestSupervisor.unpauseInterval
@@ -99,7 +109,7 @@ struct GuestSupervisor {
 
     /// The orders whose guests were killed for a lost disk, and that should have ended by now.
     func overdue(now: MonotonicInstant) -> [StartOrderID] {
-        states.filter {
+        states.filter { $0.value.linksDueSince == nil }.filter {
             $0.value.kill.map { $0.mark == nil && now - $0.at > GuestSupervisor.proofLimit } == true
         }.map(\.key)
     }

@@ -76,6 +76,14 @@ extension Evidence {
 
 /// The requests that one master has made to storage, and their answers.
 struct ShutOutBook: Sendable {
+    /// One run of a VM, with the disks that it had.
+    struct Copy: Hashable, Sendable {
+        let orderID: StartOrderID
+        let disks: [String: GuestNeeds.DiskUse]?
+    }
+
+    /// The copies that were known when a request began; it proves nothing about a disk opened later.
+    private var covered: [ShutOut: Set<Copy>] = [:]
     private var answers: [ShutOut: ShutOutAnswer] = [:]
     private var nextTry: [ShutOut: MonotonicInstant] = [:]
     /// The requests that the loop has yet to begin.
@@ -86,7 +94,7 @@ struct ShutOutBook: Sendable {
     /// The newest answer; nil before the first.
     ///
     /// The request becomes due unless it is done or under way.
-    mutating func answer(to shutOut: ShutOut, _ input: DecisionInput) -> ShutOutAnswer? {
+    mutating func answer(to shutOut: ShutOut, for copy: Copy, _ input: DecisionInput) -> ShutOutAnswer? {
         if input.mutation.shutOutOfWrongLife,
             let old = answers.first(where: { $0.key.fence == shutOut.fence })
         {
@@ -95,6 +103,10 @@ struct ShutOutBook: Sendable {
         if input.now >= nextTry[shutOut] ?? input.now {
             nextTry[shutOut] = .distantFuture
             due.append(shutOut)
+        }
+        if due.contains(shutOut) { covered[shutOut, default: []].insert(copy) }
+        guard covered[shutOut]?.contains(copy) == true else {
+            return .failed("it was asked before the host had reported this guest and its disks")
         }
         return input.mutation.shutOutUnawaited ? .confirmed(milliseconds: 0) : answers[shutOut]
     }
@@ -107,6 +119,7 @@ struct ShutOutBook: Sendable {
     /// Forgets the lives that are over.
     mutating func keep(_ lives: [FailedLife]) {
         answers = answers.filter { lives.contains($0.key.life) }
+        covered = covered.filter { lives.contains($0.key.life) }
         nextTry = nextTry.filter { lives.contains($0.key.life) }
     }
 }

@@ -16,7 +16,7 @@ enum MoveRules {
         }
         if let old = entry.startOrders.first(where: { $0.isShutOut == true }) {
             return
-                "'\(name)' is being restarted; try again when \(transaction.name(old.host)) is certified dead"
+                "'\(name)' is being restarted after the failure of \(transaction.name(old.host)); try again"
         }
         guard entry.startOrders.count == 1 else { return "'\(name)' is being moved already" }
         guard startOrder.host != host else {

@@ -16,7 +16,9 @@ extension RestartDecider {
             guard writers.count == 1, let order = writers.first, let life = evidence.failedLife(of: order)
             else { continue }
             do throws(EarlyStartObstacle) {
-                let proof = try confirmations(try evidence.fences(of: order, on: vm), against: life, input)
+                let requests = try evidence.fences(of: order, on: vm).map { ShutOut(life: life, fence: $0) }
+                let copy = ShutOutBook.Copy(orderID: order.orderID, disks: vm.needs?.disks)
+                let proof = try confirmations(requests, for: copy, input)
                 let text =
                     "view \(life.removedIn) removed \(transaction.name(order.host)), and it can no longer"
                     + " write: \(proof)"
@@ -28,15 +30,15 @@ extension RestartDecider {
 
     /// What every storage has answered, as text; all of them are asked at once.
     private mutating func confirmations(
-        _ fences: [DiskFence],
-        against life: FailedLife,
+        _ requests: [ShutOut],
+        for copy: ShutOutBook.Copy,
         _ input: DecisionInput
     )
         throws(EarlyStartObstacle) -> String
     {
-        let answers = fences.map { shutOuts.answer(to: ShutOut(life: life, fence: $0), input) }
+        let answers = requests.map { shutOuts.answer(to: $0, for: copy, input) }
         var texts: [String] = []
-        for (fence, answer) in zip(fences, answers) {
+        for (fence, answer) in zip(requests.map(\.fence), answers) {
             switch answer {
             case .confirmed(let milliseconds):
                 texts.append("\(fence.storage) \(fence.answer) in \(milliseconds) ms")
@@ -54,22 +56,24 @@ extension RestartDecider {
         -> (now: [VMEntry], later: [VMEntry])
     {
         let (record, members) = (transaction.record, transaction.input.liveset.members)
-        var now = record.vms.filter(\.needsStart)
+        var (now, held) = (record.vms.filter(\.needsStart), [VMEntry]())
         if let lives = record.awaitedLives, !transaction.input.mutation.awaitedLivesForgotten {
             let life = lives.first { transaction.input.liveset.liveset.contains($0.row) }
             let reason =
                 "waits until \(life.map { transaction.name($0.row) } ?? "the failed host") is certified dead"
+                + " ('holdfast host confirm-dead' if you know that it is off)"
             for vm in now { ordering.reasons[vm.name] = reason }
-            now = []
+            swap(&now, &held)
         }
         // Otherwise the first host to report in the new view would get all of them.
         guard record.vms.contains(where: \.needsEarlyStart), transaction.hasHeardAllMembers else {
             return (now, [])
         }
-        var later = record.vms.filter { vm in
-            vm.isWantedOn && vm.priority == .restart && !vm.needsEarlyStart
+        held += record.vms.filter { vm in
+            vm.isWantedOn && !vm.needsEarlyStart
                 && vm.startOrders.first.map { members[$0.host] == nil } == true
         }
+        var later = held.filter { $0.priority == .restart && $0.doubt == nil }
         let first = later.min { $0.rank < $1.rank }
         for vm in record.vms where vm.needsEarlyStart {
             if let first, first.rank < vm.rank {

@@ -73,6 +73,10 @@ extension ManagerLoop {
             log.notice("acting as master in epoch \(epoch): reads the pool record of every host")
         case .takingOver(let epoch):
             log.notice("acting as master in epoch \(epoch): writes the pool record as its own")
+        case .acting(let epoch) where view.liveset?.isActingMaster == false:
+            log.notice(
+                "master in epoch \(epoch): makes early starts now, and all else after the certificates"
+            )
         case .acting(let epoch):
             log.notice("acting as master in epoch \(epoch): restarts VMs from now on")
         }

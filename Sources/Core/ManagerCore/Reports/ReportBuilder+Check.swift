@@ -30,6 +30,9 @@ extension ReportBuilder {
             if let reason = transaction.migrationBlocker(of: vm) {
                 add(.migration, "it cannot migrate: \(reason)")
             }
+            if let reason = self.vm(vm).earlyStartObstacle {
+                add(.earlyStart, "it cannot start early: \(reason)")
+            }
             for text in NFSFindings.about(disks: vm.needs?.storages ?? [], mounts: mounts) { add(.nfs, text) }
         }
         return report

@@ -17,6 +17,7 @@ extension ReportBuilder {
         input.liveset.liveset.remove(row)
         input.liveset.storageLive.remove(row)
         input.liveset.poolState = .active
+        input.record.awaitedLives = nil
         // Starts that are under way would otherwise hold back later restart groups.
         Self.completeStarts(&input.record)
         let lost = record.vms.filter { $0.isWantedOn && $0.startOrders.first?.host == row }

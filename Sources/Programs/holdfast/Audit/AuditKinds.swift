@@ -186,6 +186,12 @@ extension AuditFinding.Kind {
         "The VM cannot restart on that host.",
         remedy: "Give the host what it lacks, such as the same shared disk under the same path."
     )
+    static let noEarlyStart = Self(
+        "no-early-start",
+        .warning,
+        "After its host's failure the VM boots only when that host is certified dead.",
+        remedy: "Remove the obstacle (docs/RECOVERY.md), or run 'holdfast vm set NAME early-start=off'."
+    )
     static let nfsMount = Self(
         "nfs-mount",
         .warning,

@@ -169,6 +169,7 @@ extension AuditFinding {
                 switch finding.kind {
                 case .doubt: .vmInDoubt
                 case .nfs: .nfsMount
+                case .earlyStart: .noEarlyStart
                 case .migration: .vmCannotMigrate
                 case .obstacle, nil: report.unstartable.contains(finding.vm) ? .vmCannotStart : .vmObstacle
                 }
