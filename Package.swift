@@ -352,7 +352,7 @@ let package = Package(
             ]
         ),
         tests("Hypervisors/DomainXMLTests", ["DomainXML"]),
-        tests("Hypervisors/GuestFilesTests", ["HypervisorLibvirt", "PoolModel"]),
+        tests("Hypervisors/GuestFilesTests", ["HypervisorAPI", "HypervisorLibvirt", "PoolModel"]),
         tests(
             "Hypervisors/HypervisorLibvirtTests",
             [

@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
 """Measures the idle cost of holdfast-manager with 3 and with 1,000 VMs, for several builds side by side.
 
-usage: Benchmarks/manager.py PROGRAMS [PROGRAMS...]      (root; about four minutes)
+usage: Benchmarks/manager.py [--libvirt] PROGRAMS [PROGRAMS...]      (root; about four minutes)
 
-Each build gets a lab of three hosts with the process driver. Three VMs run, and the others are off. The figures are medians
-over the three managers, and the ratios refer to the first build.
+Each build gets a lab of three hosts with the process driver, or with libvirt. Three VMs run, and the others are off. The
+figures are medians over the three managers, and the ratios refer to the first build.
 """
 
 import json
@@ -12,10 +12,12 @@ import os
 import subprocess
 import sys
 import time
+import uuid
 from pathlib import Path
 from statistics import median
 
 SECONDS = 60
+DRIVER = "libvirt" if "--libvirt" in sys.argv else "process"
 
 
 def run(*words):
@@ -34,10 +36,17 @@ def resident_mebibytes(process):
     return int((process / "statm").read_text().split()[1]) * os.sysconf("SC_PAGE_SIZE") / 2**20
 
 
+def definition(number):
+    """It has the size of a small domain XML, and a part that does not compress."""
+    if DRIVER == "process":
+        return json.dumps({"command": ["/bin/true", os.urandom(32).hex(), "--option " * 150]})
+    return (f"<domain type='qemu'><name>off-{number}</name><uuid>{uuid.uuid4()}</uuid><title>{os.urandom(16).hex()}</title>"
+            f"<description>{'--option ' * 130}</description><memory unit='MiB'>64</memory><os><type>hvm</type></os></domain>")
+
+
 def fill(lab, programs):
-    """Each definition has the size of a small domain XML, and a part that does not compress."""
     vms = [{"name": f"off-{number}", "memoryMiB": 64, "priority": "restart", "order": 0, "startDelaySeconds": 0, "isStarted": False,
-            "definition": json.dumps({"command": ["/bin/true", os.urandom(32).hex(), "--option " * 150]})} for number in range(997)]
+            "definition": definition(number)} for number in range(997)]
     root = Path("/run/holdfast-lab", lab)
     # Every version reads the former key.
     (root / "backup.json").write_text(json.dumps({"settings": {}, "machines": vms}))
@@ -45,7 +54,8 @@ def fill(lab, programs):
 
 
 def measure(labs, count):
-    time.sleep(40)
+    # Each libvirtd checks every new definition once.
+    time.sleep(40 + (count // 5 if DRIVER == "libvirt" else 0))
     before = {process: processor_seconds(process) for lab in labs for process in managers(lab)}
     time.sleep(SECONDS)
     rows = [(median(processor_seconds(process) - before[process] for process in managers(lab)),
@@ -56,12 +66,12 @@ def measure(labs, count):
 
 
 def main():
-    labs = {f"idle{number}": Path(programs).resolve() for number, programs in enumerate(sys.argv[1:])}
+    labs = {f"idle{number}": Path(programs).resolve() for number, programs in enumerate(word for word in sys.argv[1:] if word != "--libvirt")}
     if not labs:
         sys.exit(__doc__)
     try:
         for lab, programs in labs.items():
-            run(programs / "holdfast-lab", "up", "--id", lab)
+            run(programs / "holdfast-lab", "up", "--id", lab, "--driver", DRIVER)
         measure(labs, 3)
         for lab, programs in labs.items():
             fill(lab, programs)

@@ -10,6 +10,8 @@ import sys
 
 sys.dont_write_bytecode = True
 import data
+import disks
+import hosts
 import storage
 import uptime
 from lab import Failed, Lab, play_cases
@@ -25,4 +27,4 @@ def play(case, programs):
             raise
 
 
-sys.exit(play_cases(data.CASES + uptime.CASES + storage.CASES, play, __doc__))
+sys.exit(play_cases(data.CASES + disks.CASES + uptime.CASES + hosts.CASES + storage.CASES, play, __doc__))

@@ -285,13 +285,13 @@ class Guest:
         self.ask("stop", "--force")
         within(30, f"{self.name} is off", lambda: self.entry["state"] == "off")
 
-    def snapshot(self):
-        path = self.new_path()
+    def snapshot(self, path=None):
+        path = path or self.new_path()
         self.virsh("snapshot-create-as", "--disk-only", "--no-metadata", "--diskspec", f"vdb,file={path}")
         self.disk = path
 
-    def copy_disk(self, ending="--pivot"):
-        path = self.new_path()
+    def copy_disk(self, ending="--pivot", path=None):
+        path = path or self.new_path()
         self.virsh("blockcopy", "vdb", path, "--format", "raw", "--transient-job", "--wait", *ending.split())
         if ending:
             self.disk = path

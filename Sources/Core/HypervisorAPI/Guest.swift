@@ -95,6 +95,8 @@ package struct GuestEnd: Hashable, Sendable {
     package var ran: TimeSpan
     /// How it ended, as text: `ended with exit status 1`.
     package var text: String
+    /// How long ago the driver last saw it, if it ended while nobody watched.
+    package var unwatched: TimeSpan?
 
     package init(name: String, orderID: String?, cause: Cause, ran: TimeSpan, text: String) {
         self.name = name

@@ -10,10 +10,15 @@ package protocol GuestTracker: AnyObject {
     ///
     /// `recorded` is the one in the pool record. The answer stays available after the guest has ended.
     func liveDefinition(orderID: String, recorded: String) -> LiveDefinition?
+    /// Why the hypervisor or this host's files rule out an operator's definition; nil if they do not.
+    ///
+    /// This call alone may wait, for at most 2 s in 10 s.
+    func objection(to definition: String) -> String?
+
     /// Names the pool's VMs.
     ///
     /// The driver checks in the background whether this host could start each one.
-    func track(_ vms: [TrackedVM])
+    func track(_ vms: [TrackedVM], disks: PoolDisks)
     /// The results of those checks so far.
     var inspection: Inspection { get }
     /// The definitions of VMs at rest that somebody has edited in the hypervisor, by the text that they
@@ -55,6 +60,12 @@ package struct TrackedVM: Hashable, Sendable {
     /// The driver reports `Guest.diskFences` for it.
     package var startsEarly = false
     package var firmware: FirmwarePlan
+    package var name = ""
+    /// The files of its last run, and whether that was on this host.
+    package var homes: DiskHomes?
+    package var isHome = false
+    /// Its run on this host, without the files; nil if it has none.
+    package var ownRun: DiskHomes?
 
     package init(uuid: String, definition: String, isWantedOn: Bool, firmware: FirmwarePlan) {
         (self.uuid, self.definition, self.isWantedOn, self.firmware) = (
@@ -81,6 +92,14 @@ package struct Inspection: Codable, Hashable, Sendable {
     package var obstacles: [String: String] = [:]
     /// By firmware file: the serial of the newest copy that this host reaches.
     package var firmware: [String: Int] = [:]
+    /// By UUID: the files that the VMs on this host write.
+    package var homes: [String: DiskHomes]?
+    /// The guests that run here without a start order.
+    package var unmanaged: [UnmanagedGuest]?
+    /// The UUIDs of the VMs whose memory the hypervisor has saved, to resume them later.
+    package var saved: [String]?
+    /// By UUID: why a guest of this host cannot migrate for the time being.
+    package var unmovable: [String: String]?
 
     package init() {}
 }

@@ -110,7 +110,8 @@ enum HeaderFormat {
                 deviceBytes: Int(deviceBytes),
                 hostCount: hostCount,
                 blockBytes: blockBytes,
-                hasConfiguration: hasConfiguration
+                hasConfiguration: hasConfiguration,
+                poolCopyLimit: sizes.poolCopy
             ),
             geometry.headerBytes == sizes.header, geometry.slotBytes == sizes.slot,
             geometry.ballotBytes == sizes.ballot, geometry.poolCopyBytes == sizes.poolCopy,

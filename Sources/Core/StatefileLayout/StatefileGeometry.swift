@@ -38,11 +38,18 @@ public struct StatefileGeometry: BitwiseCopyable, Hashable, Sendable {
     public static let poolCopies = 4
     /// The smallest useful size of a copy; with less room there are no pool records.
     public static let smallestPoolCopyBytes = 16 << 10
-    /// The maximum size of a copy, many times the compressed definitions of a full pool.
+    /// The maximum size of a copy unless the operator asks for more; it holds about 1,000 libvirt VMs.
     public static let largestPoolCopyBytes = 1 << 20
+    /// The sizes that the operator may ask for.
+    public static let poolCopyLimits = largestPoolCopyBytes...4 << 20
 
     /// Computes the geometry for a device that accepts writes in multiples of `smallestBlockBytes`.
-    public init(deviceBytes: Int, hostCount: Int, smallestBlockBytes: Int) throws(StatefileGeometryError) {
+    public init(
+        deviceBytes: Int,
+        hostCount: Int,
+        smallestBlockBytes: Int,
+        poolCopyLimit: Int = largestPoolCopyBytes
+    ) throws(StatefileGeometryError) {
         guard let least = StatefileGeometry.blockSizes.last(where: { $0 >= smallestBlockBytes }) else {
             throw .unusableBlockSize(smallestBlockBytes)
         }
@@ -50,13 +57,19 @@ public struct StatefileGeometry: BitwiseCopyable, Hashable, Sendable {
             if let geometry = try? StatefileGeometry(
                 deviceBytes: deviceBytes,
                 hostCount: hostCount,
-                blockBytes: block
+                blockBytes: block,
+                poolCopyLimit: poolCopyLimit
             ) {
                 self = geometry
                 return
             }
         }
-        try self.init(deviceBytes: deviceBytes, hostCount: hostCount, blockBytes: least)
+        try self.init(
+            deviceBytes: deviceBytes,
+            hostCount: hostCount,
+            blockBytes: least,
+            poolCopyLimit: poolCopyLimit
+        )
     }
 
     /// The geometry with blocks of exactly `blockBytes`.
@@ -64,7 +77,8 @@ public struct StatefileGeometry: BitwiseCopyable, Hashable, Sendable {
         deviceBytes: Int,
         hostCount: Int,
         blockBytes: Int,
-        hasConfiguration: Bool = false
+        hasConfiguration: Bool = false,
+        poolCopyLimit: Int = largestPoolCopyBytes
     ) throws(StatefileGeometryError) {
         guard (1...HostIndex.limit).contains(hostCount) else { throw .unusableHostCount(hostCount) }
         guard StatefileGeometry.blockSizes.contains(blockBytes) else { throw .unusableBlockSize(blockBytes) }
@@ -91,19 +105,23 @@ public struct StatefileGeometry: BitwiseCopyable, Hashable, Sendable {
         let room =
             (deviceBytes - needed) / (hostCount * StatefileGeometry.poolCopies) / blockBytes * blockBytes
         let isUseful = room >= StatefileGeometry.smallestPoolCopyBytes
-        poolCopyBytes = isUseful ? min(room, StatefileGeometry.largestPoolCopyBytes) : 0
+        let limits = StatefileGeometry.poolCopyLimits
+        let limit = min(max(poolCopyLimit, limits.lowerBound), limits.upperBound) / blockBytes * blockBytes
+        poolCopyBytes = isUseful ? min(room, limit) : 0
     }
 
     /// The recommended size of a new statefile, which gives every host full-size pool record copies.
     public static func recommendedBytes(
         hostCount: Int,
-        hasConfiguration: Bool = false
+        hasConfiguration: Bool = false,
+        poolCopyLimit: Int = largestPoolCopyBytes
     ) throws(StatefileGeometryError) -> Int {
         try StatefileGeometry(
             deviceBytes: .max / 2,
             hostCount: hostCount,
             blockBytes: 4096,
-            hasConfiguration: hasConfiguration
+            hasConfiguration: hasConfiguration,
+            poolCopyLimit: poolCopyLimit
         ).usedBytes
     }
 

@@ -39,6 +39,16 @@ package struct DomainDisk {
     /// The servers of a network disk, as `DiskServers` writes them.
     package var servers: String? { DiskServers.text(source["protocol"], tree["source"]) }
 
+    /// libvirt can leave out only a file or a volume.
+    fileprivate var asOptionalMedium: XMLTree {
+        guard isRemovable, ["file", "volume"].contains(tree.attributes["type"]), identity != nil else {
+            return tree
+        }
+        var tree = tree
+        tree["source"]?.attributes["startupPolicy"] = "optional"
+        return tree
+    }
+
     private var source: [String: String] { tree["source"]?.attributes ?? [:] }
 }
 
@@ -100,7 +110,10 @@ extension DomainXML {
     /// What ties it to one host: passed-through devices, in the words of the definition.
     package var ties: [String] {
         devices.children.compactMap { device in
-            let kinds = [device.attributes["type"], device["backend"]?.attributes["type"]].compactMap { $0 }
+            let kinds = [
+                device.attributes["type"], device["backend"]?.attributes["type"],
+                device.name == "interface" ? device["source"]?.attributes["mode"] : nil,
+            ].compactMap { $0 }
             let isHosts =
                 device.name == "hostdev"
                 || device.name != "smartcard" && kinds.contains(where: DomainXML.hostKinds.contains)
@@ -123,6 +136,7 @@ extension DomainXML {
         if arguments.contains(where: { $0.attributes["value"] == "-device" }) {
             found.append("device on QEMU's command line")
         }
+        if tree["cpu"]?.attributes["migratable"] == "off" { found.append("CPU with migratable='off'") }
         if tree["launchSecurity"] != nil { found.append("<launchSecurity> element") }
         if devices.all("video").contains(where: {
             $0["model"]?["acceleration"]?.attributes["accel3d"] == "yes"
@@ -158,9 +172,7 @@ extension DomainXML {
         }
         tree["devices"]?.changeAll("disk") { disk in
             if DomainDisk(disk).isRemovable {
-                guard ["file", "volume"].contains(disk.attributes["type"]), DomainDisk(disk).identity != nil
-                else { return }
-                disk["source"]?.attributes["startupPolicy"] = "optional"
+                disk = DomainDisk(disk).asOptionalMedium
             } else if isProtected, disk["driver"]?.attributes["error_policy"] == nil,
                 disk.attributes["type"] != "vhostuser"
             {
@@ -169,6 +181,13 @@ extension DomainXML {
                 disk["driver"] = driver
             }
         }
+        return tree
+    }
+
+    /// The definition with drives that may be empty where their media are missing.
+    package var withOptionalMedia: XMLTree {
+        var tree = tree
+        tree["devices"]?.changeAll("disk") { $0 = DomainDisk($0).asOptionalMedium }
         return tree
     }
 

@@ -1,8 +1,8 @@
 /// A definition in the pool record: what runs, plus the operator's edits that wait for the next start.
 ///
-/// A *part* is a top-level element, one disk, one interface, or all other devices of one kind. A mark in
-/// `<metadata>` lists the edited parts and has a serial. A domain carries the mark that it was started with,
-/// so the edits are pending as long as its serial is lower (docs/decisions/0100).
+/// A *part* is a top-level element, one disk, interface or controller, or all other devices of one kind. A
+/// mark in `<metadata>` lists the edited parts and has a serial. A domain carries the mark that it was
+/// started with, so the edits are pending as long as its serial is lower (docs/decisions/0100).
 package struct RecordedDomain {
     private var tree: XMLTree
     private var serial: Int
@@ -107,6 +107,8 @@ package struct RecordedDomain {
         switch device.name {
         case "disk": "devices/disk/" + DomainDisk(device).target
         case "interface": "devices/interface/" + (device["mac"]?.attributes["address"]?.lowercased() ?? "")
+        case "controller":
+            "devices/controller/" + ["type", "index"].map { device.attributes[$0] ?? "" }.joined()
         default: "devices/" + device.name
         }
     }
@@ -141,6 +143,27 @@ package struct RecordedDomain {
                 tree.changeAll("devices") { replace(name, in: &$0.children, by: RecordedDomain.part) }
             } else {
                 replace(name, in: &tree.children, by: \.name)
+            }
+        }
+        freeAddresses(of: names)
+    }
+
+    /// Lets libvirt choose again where an edited device has the address of one that was hot-plugged.
+    private mutating func freeAddresses(of names: Set<String>) {
+        func place(_ device: XMLTree) -> [String: String]? {
+            var place = device["address"]?.attributes
+            place?["multifunction"] = nil
+            // Each bus has its own drive addresses.
+            if place?["type"] == "drive" { place?["kind"] = device["target"]?.attributes["bus"] }
+            return place
+        }
+        tree.changeAll("devices") { devices in
+            let isEdited = devices.children.map { names.contains(RecordedDomain.part(of: $0)) }
+            let taken = Set(zip(devices.children, isEdited).compactMap { $1 ? nil : place($0) })
+            for index in devices.children.indices where isEdited[index] {
+                if place(devices.children[index]).map(taken.contains) == true {
+                    devices.children[index]["address"] = nil
+                }
             }
         }
     }

@@ -10,19 +10,53 @@ enum DiskImages {
     /// The header has the name's offset in bytes 8 to 15 and its length in bytes 16 to 19 (QEMU's qcow2
     /// specification).
     static func backing(of path: String) -> String? {
-        guard let kind = try? FileStatus.of(path).kind, kind == .regular || kind == .block,
-            let file = try? Descriptor.open(path, .read), let header = try? file.read(20, at: 0, path: path),
-            header.count == 20, header.starts(with: [0x51, 0x46, 0x49, 0xFB])
-        else { return nil }
-        func number(_ range: Range<Int>) -> Int { header[range].reduce(0) { $0 << 8 | Int($1) } }
-        let (offset, length) = (number(8..<16), number(16..<20))
+        guard let header = qcow2Header(of: path) else { return nil }
+        let (offset, length) = (number(header[8..<16]), number(header[16..<20]))
         guard offset > 0, (1...1023).contains(length),
-            let bytes = try? file.read(length, at: offset, path: path)
+            let bytes = try? Descriptor.open(path, .read).read(length, at: offset, path: path)
         else { return nil }
         let name = String(decoding: bytes, as: UTF8.self)
         if name.hasPrefix("/") { return name }
         // A name with a protocol is not a file of this host.
         return name.contains(":") ? nil : folder(of: path) + "/" + name
+    }
+
+    /// The size that a guest would see; bytes 24 to 31 of a qcow2 header have it.
+    static func virtualSize(of path: String) -> Int? {
+        qcow2Header(of: path).map { number($0[24..<32]) } ?? (try? FileStatus.of(path).byteCount)
+    }
+
+    /// Whether the file can be read, and is not a qcow2 image.
+    static func isSurelyNotQCOW2(_ path: String) -> Bool {
+        head(of: path).map { !$0.starts(with: magic) } ?? false
+    }
+
+    private static let magic: [UInt8] = [0x51, 0x46, 0x49, 0xFB]
+
+    private static func qcow2Header(of path: String) -> [UInt8]? {
+        head(of: path).flatMap { $0.count == 32 && $0.starts(with: magic) ? $0 : nil }
+    }
+
+    private static func head(of path: String) -> [UInt8]? {
+        guard let kind = try? FileStatus.of(path).kind, kind == .regular || kind == .block else { return nil }
+        return try? Descriptor.open(path, .read).read(32, at: 0, path: path)
+    }
+
+    private static func number(_ bytes: ArraySlice<UInt8>) -> Int { bytes.reduce(0) { $0 << 8 | Int($1) } }
+
+    /// An NFS client asks the server again when a file is opened.
+    static func freshStatus(of path: String) -> FileStatus? {
+        (try? Descriptor.open(path, [.read, .nonblocking]).status()) ?? (try? FileStatus.of(path))
+    }
+
+    /// `path` without symbolic links, or as it is if it cannot be opened.
+    static func resolved(_ path: String) -> String {
+        guard let file = try? Descriptor.open(path, [.read, .nonblocking]) else { return path }
+        let target = try? FileManager.default.destinationOfSymbolicLink(
+            atPath: "/proc/self/fd/\(file.number)"
+        )
+        _ = consume file
+        return target ?? path
     }
 
     /// `path` and the images below it, as far as this host can read them.
@@ -31,12 +65,17 @@ enum DiskImages {
     /// An overlay of `path` in the same folder or volume group that may hold newer data.
     ///
     /// A file that is older than its base is left over from a block commit. Devices have no such times.
-    /// `rawDisks` are skipped, because their guests decide what they hold.
-    static func overlay(of path: String, besides rawDisks: Set<String>) -> String? {
+    /// `rawDisks` are skipped, because their guests decide what they hold. So are the files that the VM
+    /// has `left`, unless they were written later.
+    static func overlay(of path: String, besides rawDisks: Set<String>, left: [String: Int64] = [:])
+        -> String?
+    {
         guard let base = try? FileStatus.of(path) else { return nil }
-        return neighbours(of: path).first { other in
+        let names = Set([path, base.kind == .regular ? resolved(path) : path]).sorted()
+        return names.flatMap(neighbours).first { other in
             guard !rawDisks.contains(other), let status = try? FileStatus.of(other),
                 status.kind == .block || status.modified >= base.modified,
+                !status.isUnchanged(since: left[other]),
                 let below = backing(of: other).flatMap({ try? FileStatus.of($0) })
             else { return false }
             guard isSame(below, base) else { return false }

@@ -83,6 +83,14 @@ final class DomainRun {
     /// This run of the manager made it and has never asked libvirt to resume it.
     var isNeverResumed = false
     let gate = CreationGate()
+    /// Since when its start is being broken off by force, and the libvirtd that has it.
+    var stuck: (since: MonotonicInstant, daemon: ProcessIdentity?)?
+    /// Nothing is left that could carry its start on.
+    var isCutOff = false
+    /// Until when its disks are known not to have changed; nil before the first list that has it.
+    var watchedAt: MonotonicInstant?
+    /// The first list without it came long after `watchedAt`.
+    var hasEndedUnwatched: Bool?
     var agent: (dueAt: MonotonicInstant, answeredAt: MonotonicInstant?, isSilent: Bool) = (
         .distantPast, nil, true
     )
@@ -96,6 +104,8 @@ final class DomainRun {
     var address: String?
     /// Why no other host can take it over.
     var migrationBlocker: String?
+    /// Why libvirt would refuse to migrate it now, although another host could restart it.
+    var hindrance: String?
 
     var state: Guest.State {
         if wasStopped || unsent.mayArrive { return .stopping }

@@ -68,6 +68,28 @@ struct Emulator {
         }
     }
 
+    /// The daemon that runs libvirt's QEMU driver; nil if there is none.
+    var daemon: ProcessIdentity? {
+        process(of: "driver").flatMap {
+            ["libvirtd", "virtqemud"].contains(SmallFile.firstLine(of: "/proc/\($0.pid)/comm")) ? $0 : nil
+        }
+    }
+
+    /// The emulators with this UUID on their command line, whether or not libvirt knows them.
+    static func processes(uuid: String) -> [ProcessIdentity] {
+        let pids = ((try? FileManager.default.contentsOfDirectory(atPath: "/proc")) ?? []).compactMap {
+            Int32($0)
+        }
+        return pids.compactMap { pid in
+            let words = ((try? SmallFile.read("/proc/\(pid)/cmdline")) ?? []).split(separator: 0)
+                .map { String(decoding: $0, as: UTF8.self) }
+            guard zip(words, words.dropFirst()).contains(where: { $0 == "-uuid" && $1 == uuid }),
+                words.contains("-no-user-config"), let state = ProcessIdentity.state(of: pid)
+            else { return nil }
+            return ProcessIdentity(pid: pid, startTicks: state.startTicks)
+        }
+    }
+
     /// Ends the process at once, whatever libvirt does.
     static func kill(_ process: ProcessIdentity?) {
         guard let process, process.isRunning else { return }

@@ -8,13 +8,13 @@ import Synchronization
 /// Checks whether this host could start each VM of the pool, on a thread of its own.
 final class Inspector: Sendable {
     private struct SharedState {
-        var vms: [String: TrackedVM] = [:]
+        var knowledge = DiskKnowledge()
+        var vms: [String: TrackedVM] { knowledge.vms }
         /// When each VM is checked next; `distantPast` for one that has changed.
         var due: [String: MonotonicInstant] = [:]
         var changed: Set<String> = []
         var files: [String: [String]] = [:]
         var inspection = Inspection()
-        var rawDisks: [String: [String]] = [:]
         var edits: [String: LiveDefinition] = [:]
         var volumes: [String: VolumePlace] = [:]
         var isClosed = false
@@ -44,23 +44,26 @@ final class Inspector: Sendable {
 
     var inspection: Inspection { shared.withLock { $0.inspection } }
     var edits: [String: LiveDefinition] { shared.withLock { $0.edits } }
-    var rawDisks: Set<String> { shared.withLock { Set($0.rawDisks.values.joined()) } }
+    var knowledge: DiskKnowledge { shared.withLock { $0.knowledge } }
     var volumes: [String: VolumePlace] { shared.withLock { $0.volumes } }
     var hasInspectedAll: Bool { shared.withLock { $0.changed.isEmpty } }
     func plan(of uuid: String) -> FirmwarePlan? { shared.withLock { $0.vms[uuid]?.firmware } }
     func startsEarly(_ uuid: String) -> Bool { shared.withLock { $0.vms[uuid]?.startsEarly == true } }
     func close() { shared.withLock { $0.isClosed = true } }
 
-    func track(_ vms: [TrackedVM]) {
+    func track(_ vms: [TrackedVM], disks: PoolDisks) {
         shared.withLock { shared in
-            let former = exchange(&shared.vms, with: Dictionary(vms.map { ($0.uuid, $0) }) { $1 })
+            shared.knowledge.pool = disks
+            let former = exchange(&shared.knowledge.vms, with: Dictionary(vms.map { ($0.uuid, $0) }) { $1 })
             for vm in vms where former[vm.uuid] != vm {
                 shared.due[vm.uuid] = .distantPast
                 shared.changed.insert(vm.uuid)
             }
             shared.edits = shared.edits.filter { text, _ in vms.contains { $0.definition == text } }
             for uuid in former.keys where shared.vms[uuid] == nil {
-                shared.rawDisks[uuid] = nil
+                shared.knowledge.rawDisks[uuid] = nil
+                shared.knowledge.register.set([], of: uuid)
+                shared.inspection.note(uuid, homes: nil, isSaved: false)
                 (shared.due[uuid], shared.inspection.obstacles[uuid]) = (nil, nil)
                 shared.changed.remove(uuid)
                 for path in shared.files.removeValue(forKey: uuid) ?? [] {
@@ -120,19 +123,25 @@ final class Inspector: Sendable {
         let volumes = checks?.volumes() ?? [:]
         // Noted first, because the other checks read the disks and may hang.
         note(volumes)
-        let obstacle = checks?.obstacle(runsHere: runsHere)
+        let obstacle = checks?.obstacle(runsHere: runsHere, knowledge)
+        let files = checks?.diskFiles ?? []
+        var homes = runsHere ? vm.ownRun : nil
+        if homes != nil { homes?.files = checks?.diskHomes ?? [:] }
+        let isSaved = !runsHere && connection.hasManagedSave(vm.uuid)
         let serials =
             domain?.firmwareFiles(vm.firmware, ownStore: ownStore).map { ($0.path, $0.bestSerial) } ?? []
         let edit = runsHere ? nil : edit(of: vm, connection)
         let isFit =
-            obstacle == nil && volumes.values.allSatisfy(\.isListed)
+            obstacle == nil && !isSaved && volumes.values.allSatisfy(\.isListed)
             && serials.allSatisfy { $1 >= vm.firmware.serials[$0] ?? 0 }
         let next =
             BootClock().now() + (isFit || !vm.isWantedOn ? Inspector.interval : Inspector.retryInterval)
         shared.withLock { shared in
             guard shared.vms[vm.uuid] == vm else { return }
             shared.edits[vm.definition] = edit
-            shared.rawDisks[vm.uuid] = domain?.disks.filter { $0.format == "raw" }.compactMap {
+            shared.knowledge.register.set(files, of: vm.uuid)
+            shared.inspection.note(vm.uuid, homes: homes, isSaved: isSaved)
+            shared.knowledge.rawDisks[vm.uuid] = domain?.disks.filter { $0.format == "raw" }.compactMap {
                 $0.path ?? $0.identity.flatMap { volumes[$0]?.target }
             }
             shared.inspection.obstacles[vm.uuid] = obstacle.map { String($0.prefix(300)) }
@@ -143,5 +152,15 @@ final class Inspector: Sendable {
             shared.changed.remove(vm.uuid)
             if vm.isWantedOn || !isFit, shared.due[vm.uuid] == nil { shared.due[vm.uuid] = next }
         }
+    }
+}
+
+extension Inspection {
+    fileprivate mutating func note(_ uuid: String, homes own: DiskHomes?, isSaved: Bool) {
+        var all = homes ?? [:]
+        all[uuid] = own
+        homes = all.isEmpty ? nil : all
+        let uuids = (saved ?? []).filter { $0 != uuid } + (isSaved ? [uuid] : [])
+        saved = uuids.isEmpty ? nil : uuids.sorted()
     }
 }

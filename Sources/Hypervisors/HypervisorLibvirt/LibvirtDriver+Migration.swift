@@ -52,7 +52,12 @@ extension LibvirtDriver {
         let (answers, watch, uuid, orderID) = (answers, watch, record.uuid, record.orderID)
         desk.add {
             var failure: LibvirtError?
-            do throws(LibvirtError) { try connection.migrate(uuid, to: address) } catch {
+            // A domain that somebody else started would need its ISO on the destination.
+            let live = try? DomainXML(connection.text(of: uuid, .live))
+            let lenient = live.flatMap {
+                $0.withOptionalMedia == $0.tree ? nil : $0.withOptionalMedia.document
+            }
+            do throws(LibvirtError) { try connection.migrate(uuid, to: address, as: lenient) } catch {
                 failure = error
             }
             answers.put(Answers.Letter(uuid: uuid, orderID: orderID, answer: .migratedOut(failure)))

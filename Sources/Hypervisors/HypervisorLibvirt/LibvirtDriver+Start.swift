@@ -41,11 +41,11 @@ extension LibvirtDriver {
                 name: order.name,
                 reason: "libvirt does not say whether it runs; it counts as running"
             )
-        case .failing:
+        case .failing(let error):
             // Report the failure only after the cleanup, because another host may then try.
             throw .preparing(
                 name: order.name,
-                reason: "it could not be started; its remains are being removed"
+                reason: "its remains are being removed after a failed start (\(error))"
             )
         case .running, .incoming, .migratingOut, .leaving:
             throw .stillRuns(name: order.name, detail: run.guest.detail)
@@ -87,13 +87,13 @@ extension LibvirtDriver {
         _ = watch.takeEnding(definition.uuid)
         (run.isAwaited, run.isNeverResumed) = (true, true)
         runs[definition.uuid] = run
-        let (answers, watch, gate, rawDisks) = (answers, watch, run.gate, inspector.rawDisks)
+        let (answers, watch, gate, knowledge) = (answers, watch, run.gate, inspector.knowledge)
         let firmware = definition.firmwareFiles(order.firmware, ownStore: settings.directory)
         let (emulator, findFence) = (emulator, findFence)
         desk.add {
             let checks = StartChecks(domain: definition, connection: connection)
             let result = Result { () throws(HypervisorError) in
-                let xml = try checks.prepare(order, firmware: firmware, rawDisks: rawDisks)
+                let xml = try checks.prepare(order, firmware: firmware, knowledge: knowledge)
                 guard connection.isAlive, gate.pass() else {
                     let reason =
                         connection.isAlive
@@ -192,7 +192,7 @@ extension LibvirtDriver {
                 case .unpaused, .agent, .early: break
                 }
             } catch {
-                run.step = .failing(error)
+                if run.stuck == nil { run.step = .failing(error) }
             }
             // The list that counts is one that was begun after this.
             watch.look()
@@ -205,7 +205,7 @@ extension LibvirtDriver {
         run.record.name = try result.get().name
         run.isMade = true
         try enclose(run)
-        run.step = run.wasStopped ? .leaving : .parked
+        if !run.isCondemned { run.step = run.wasStopped ? .leaving : .parked }
     }
 
     /// Finds the domain's emulator, ensures that a fence stops it, and records its process identity.

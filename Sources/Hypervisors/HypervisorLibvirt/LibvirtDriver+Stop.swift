@@ -42,6 +42,8 @@ extension LibvirtDriver {
         if let killAt = run.killAt, now >= killAt {
             (run.killAt, run.pressedAt) = (nil, .distantPast)
         }
+        breakStuckStart(run, now)
+        if let sight { noteWatch(run, sight) }
         guard let sight, sight.begun > run.changedAt, !run.isAwaited else { return }
         let domain = sight.domain(run.record.uuid)
         take(domain, for: run, now)
@@ -67,6 +69,14 @@ extension LibvirtDriver {
         guard run.wasStopped || run.isCondemned || isOver else { return }
         if isOver { run.killAt = nil }
         if now - run.pressedAt > LibvirtDriver.pressInterval { press(run, now) }
+    }
+
+    private func noteWatch(_ run: DomainRun, _ sight: Sight) {
+        if sight.domain(run.record.uuid) != nil {
+            (run.watchedAt, run.hasEndedUnwatched) = (sight.confirmed, nil)
+        } else if run.hasEndedUnwatched == nil, run.record.phase == .running {
+            run.hasEndedUnwatched = sight.begun - (run.watchedAt ?? run.record.startedAt) > .seconds(3)
+        }
     }
 
     private func take(_ domain: LibvirtDomain?, for run: DomainRun, _ now: MonotonicInstant) {
@@ -95,10 +105,7 @@ extension LibvirtDriver {
 
     /// Nothing of it is left: libvirt does not list it, and its emulator has ended.
     func isGone(_ run: DomainRun, _ sight: Sight?) -> Bool {
-        // The death of an emulator that this driver has killed needs no word from libvirt.
-        if run.wasStopped, run.step == .running, run.record.process?.isRunning == false, trouble != nil {
-            return emulator.process(of: run.record.name)?.isRunning != true
-        }
+        if hasDiedInSilence(run, clock.now()) { return true }
         guard !run.isAwaited, let sight, sight.begun > run.changedAt else { return false }
         // One that is expected may not have come yet.
         if run.step == .incoming, !run.isMade, !run.wasStopped { return false }
@@ -145,13 +152,16 @@ extension LibvirtDriver {
         guard run.step != .leaving || run.wasStopped else { return nil }
         let cause = cause(of: run, how, now)
         let isTaken = how == .migrated && cause == .saved
-        return GuestEnd(
+        var end = GuestEnd(
             name: record.name,
             orderID: record.orderID,
             cause: cause,
             ran: now - record.startedAt,
             text: isTaken ? "was sent to another host by somebody, and may run there" : how.rawValue
         )
+        if run.step == .incoming, run.wasStopped { end.text = "the migration was given up" }
+        if run.hasEndedUnwatched == true { end.unwatched = now - (run.watchedAt ?? record.startedAt) }
+        return end
     }
 
     private func cause(of run: DomainRun, _ how: DomainEnding.How, _ now: MonotonicInstant) -> GuestEnd.Cause

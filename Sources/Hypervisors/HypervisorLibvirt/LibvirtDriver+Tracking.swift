@@ -36,6 +36,28 @@ extension LibvirtDriver: GuestTracker {
         return RecordedDomain(old.tree).replaced(by: RecordedDomain(domain.renamed(name))).text
     }
 
+    /// Finds XML that libvirt cannot read, and another VM's disk under any name.
+    ///
+    /// Every start checks again.
+    package func objection(to definition: String) -> String? {
+        let (knowledge, begun) = (inspector.knowledge, clock.now())
+        if begun - looking.since > .seconds(10) { looking = (begun, .zero) }
+        guard looking.spent < .seconds(1), let connection = watch.connection,
+            let domain = try? DomainXML(definition)
+        else { return nil }
+        defer { looking.spent = looking.spent + (clock.now() - begun) }
+        let reason = BoundedCall.within(.seconds(1)) { () -> String? in
+            let files = StartChecks(domain: domain, connection: connection).diskFiles
+            let clash = knowledge.register.clash(files, of: domain.uuid) { knowledge.vms[$0]?.name }
+            guard clash == nil else { return clash }
+            do throws(LibvirtError) { try connection.validate(definition) } catch {
+                if error.kind == .definition { return error.description }
+            }
+            return nil
+        }
+        return reason ?? nil
+    }
+
     package func hasListed(since instant: MonotonicInstant) -> Bool {
         if listedAt < instant { watch.look() }
         return listedAt >= instant
@@ -46,12 +68,17 @@ extension LibvirtDriver: GuestTracker {
         return lives[orderID]?.definition(recorded: recorded)
     }
 
-    package func track(_ vms: [TrackedVM]) { inspector.track(vms) }
+    package func track(_ vms: [TrackedVM], disks: PoolDisks) { inspector.track(vms, disks: disks) }
     package var edits: [String: LiveDefinition] { inspector.edits }
     package var inspection: Inspection {
         var inspection = inspector.inspection
         // What hangs the carrier may hang the inspector too.
         inspection.firmware.merge(carrier.outdated, uniquingKeysWith: max)
+        if !unmanaged.isEmpty {
+            inspection.unmanaged = unmanaged.values.map(\.guest).sorted { $0.uuid < $1.uuid }
+        }
+        let unmovable = runs.compactMapValues(\.hindrance)
+        if !unmovable.isEmpty { inspection.unmovable = unmovable }
         return inspection
     }
     package var volumes: [String: VolumePlace] { inspector.volumes }
@@ -115,6 +142,7 @@ extension LibvirtDriver: GuestTracker {
             (lives[orderID], live.askedAt) = (live, now)
             if let texts = sight?.texts[uuid], live.take(texts, hasLinksDown: run.record.hasLinksDown) {
                 run.migrationBlocker = live.state?.migrationBlocker
+                run.hindrance = live.hindrance
                 if live.state?.hasNetworkDisk == true, !run.record.hasNetworkDisk {
                     run.record.hasNetworkDisk = true
                     try? files.write(run.record)

@@ -20,6 +20,19 @@ extension LibvirtDriver {
         }
     }
 
+    /// Notes their disks, so that no host starts a VM on one of them.
+    func noteUnmanagedDisks(_ sight: Sight?) {
+        let former = exchange(&unmanaged, with: [:])
+        for (uuid, texts) in sight?.texts ?? [:] where runs[uuid]?.isUnmanaged == true {
+            if let known = former[uuid], known.text == texts.state {
+                unmanaged[uuid] = known
+            } else if let domain = try? DomainXML(texts.state) {
+                let guest = UnmanagedGuest(name: domain.name, uuid: uuid, disks: domain.needs.disks ?? [:])
+                unmanaged[uuid] = (texts.state, guest)
+            }
+        }
+    }
+
     /// Lists what runs while libvirt has not answered this manager yet.
     ///
     /// An earlier run may have reported these guests. If they were omitted now, another host would start

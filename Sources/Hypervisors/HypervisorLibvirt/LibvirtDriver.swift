@@ -36,6 +36,12 @@ package final class LibvirtDriver: HypervisorDriver {
     var failures: [String: (orderID: String, error: HypervisorError)] = [:]
     /// Failed migrations that are not yet reported.
     var lostMigrations: [FailedMigration] = []
+    /// Sentences for the log.
+    var notices: [String] = []
+    /// By UUID, each with the text that it was read from.
+    var unmanaged: [String: (text: String, guest: UnmanagedGuest)] = [:]
+    /// How long `objection` has looked at disks, counted from when.
+    var looking = (since: MonotonicInstant.distantPast, spent: TimeSpan.zero)
     /// What libvirt answered since the last turn.
     let answers = Answers()
 
@@ -126,7 +132,7 @@ package final class LibvirtDriver: HypervisorDriver {
     /// Turns off libvirt's autostart for these VMs.
     package func disableAutostart(_ vms: Set<String>) -> [String] {
         watch.guardNames(vms)
-        return watch.takeSentences() + carrier.takeSentences()
+        return watch.takeSentences() + carrier.takeSentences() + exchange(&notices, with: [])
     }
 
     // MARK: Adopting
@@ -183,7 +189,7 @@ package final class LibvirtDriver: HypervisorDriver {
 
     /// Every domain that runs or may run, including unmanaged ones.
     package func guests() -> [Guest] {
-        runs.values.filter { !isAbandoned($0) }.map(\.guest).sorted { $0.name < $1.name }
+        runs.values.filter { !$0.isCutOff && !isAbandoned($0) }.map(\.guest).sorted { $0.name < $1.name }
     }
 
     /// A start that was given up before libvirt got it opens no disk, so its order need not wait for libvirt.
@@ -197,7 +203,10 @@ package final class LibvirtDriver: HypervisorDriver {
         takeAnswers()
         let now = clock.now()
         let sight = watch.sight
-        if sight?.begun != listedAt { findUnmanaged(sight, now) }
+        if sight?.begun != listedAt {
+            findUnmanaged(sight, now)
+            noteUnmanagedDisks(sight)
+        }
         watch.takeDefined().forEach(inspector.checkAgain)
         followDefinitions(sight, now)
         listedAt = sight?.begun ?? listedAt

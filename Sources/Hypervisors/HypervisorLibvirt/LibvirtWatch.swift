@@ -8,6 +8,8 @@ import Synchronization
 struct Sight: Sendable {
     /// When it was asked for: what was begun later may be missing.
     let begun: MonotonicInstant
+    /// Until when no domain is known to have changed.
+    var confirmed: MonotonicInstant
     let domains: [LibvirtDomain]
     /// By UUID.
     let texts: [String: DomainTexts]
@@ -127,11 +129,14 @@ final class LibvirtWatch: Sendable {
                     try list(connection)
                     let capabilities = surroundings.capabilities(connection)
                     shared.withLock { $0.capabilities = capabilities }
-                    let due = clock.now() + LibvirtWatch.resyncInterval
+                    var lookedAt = clock.now()
+                    let due = lookedAt + LibvirtWatch.resyncInterval
                     while clock.now() < due, connection.isAlive, directoryTime == modified,
                         !shared.withLock({ exchange(&$0.isListWanted, with: false) })
                     {
+                        shared.withLock { $0.sight?.confirmed = lookedAt }
                         _ = waker.wait(until: clock.now() + .milliseconds(500))
+                        lookedAt = clock.now()
                     }
                 }
                 lose("the connection to \(uri) was closed")
@@ -182,6 +187,7 @@ final class LibvirtWatch: Sendable {
             (texts.state, texts.live) = (state, try connection.text(of: domain.uuid, .live))
         }
         texts.stored = domain.isPersistent ? try connection.text(of: domain.uuid, .stored) : nil
+        texts.snapshotCount = connection.snapshotCount(of: domain.uuid)
         return texts
     }
 
@@ -196,7 +202,7 @@ final class LibvirtWatch: Sendable {
             let active = Set(try connection.domains().map(\.uuid))
             found = found.filter { active.contains($0.key) }
         }
-        let sight = Sight(begun: begun, domains: domains, texts: found)
+        let sight = Sight(begun: begun, confirmed: begun, domains: domains, texts: found)
         shared.withLock { shared in
             (shared.connection, shared.sight, shared.trouble, shared.askedAt) = (connection, sight, nil, nil)
         }

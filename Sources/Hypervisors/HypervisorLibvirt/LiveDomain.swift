@@ -9,6 +9,7 @@ struct DomainTexts: Equatable, Sendable {
     var live: String
     /// Nil for a transient domain.
     var stored: String?
+    var snapshotCount = 0
 }
 
 /// Works out the definition that one run of a domain needs next time.
@@ -69,6 +70,15 @@ final class LiveDomain {
         return definition
     }
 
+    var hindrance: String? {
+        if state?.disks.contains(where: { $0.tree["mirror"] != nil }) == true {
+            return "it has a block job; see 'virsh blockjob'"
+        }
+        guard let count = texts?.snapshotCount, count > 0 else { return nil }
+        return "libvirt does not migrate a domain with snapshots, and it has \(count); 'virsh snapshot-delete"
+            + " --metadata' forgets one and keeps its data"
+    }
+
     private func keep(_ text: String) {
         guard text != baseline else { return }
         baseline = text
@@ -88,7 +98,7 @@ extension DomainXML {
         needs.disks = disks.reduce(into: [:]) { uses, disk in
             for base in disk.chain.dropFirst() { uses[base] = .read }
             if let identity = disk.identity {
-                uses[identity] = !disk.isWritable ? .read : disk.isShareable ? .share : .write
+                uses[identity] = disk.use
             }
         }
         return needs

@@ -11,18 +11,22 @@ struct StartChecks {
     let connection: LibvirtConnection
 
     /// Why a start would fail on this host, as a sentence about the host; nil if nothing is known against it.
-    func obstacle(runsHere: Bool) -> String? {
+    func obstacle(runsHere: Bool, _ knowledge: DiskKnowledge) -> String? {
         // The images themselves say what they build on.
         let listed = domain.disks.flatMap { $0.chain.dropFirst() }
         var paths = domain.storages.filter { !listed.contains($0) }
         for disk in domain.disks where !disk.isOptional {
             do throws(LibvirtError) {
                 if let path = try path(of: disk), disk.format == "qcow2" {
+                    guard !DiskImages.isSurelyNotQCOW2(path) else {
+                        return "finds no qcow2 image in \(path), although the definition says so"
+                    }
                     paths += DiskImages.chain(of: path)
                 }
             } catch { return "does not have \(disk.identity ?? ""): \(error)" }
         }
         if let path = paths.first(where: DiskImages.isMissing) { return "does not reach \(path)" }
+        if let wrong = wrongDisk(knowledge) { return wrong }
         guard !runsHere else { return nil }
         if let firmwareRival { return firmwareRival }
         if let size = domain.hugePageMiB, case let free = StartChecks.freeHugeMiB(size),
@@ -30,13 +34,7 @@ struct StartChecks {
         {
             return "has \(free) MiB in free huge pages, \(domain.memoryMiB) are needed"
         }
-        do throws(LibvirtError) { try connection.validate(domain.tree.document) } catch {
-            // Other errors also occur for good definitions, because nothing is really set up.
-            if error.kind == .definition || error.kind == .unsupported {
-                return "cannot run its definition: \(error)"
-            }
-        }
-        return nil
+        return hostLack() ?? emulatorRefusal()
     }
 
     /// Where this host has the domain's volumes, by their identities.
@@ -55,17 +53,15 @@ struct StartChecks {
     }
 
     /// Puts the firmware state in place, makes sure that the disks are current, and returns the XML to start.
-    func prepare(_ order: GuestSpec, firmware: [FirmwareFile], rawDisks: Set<String>) throws(HypervisorError)
+    func prepare(_ order: GuestSpec, firmware: [FirmwareFile], knowledge: DiskKnowledge)
+        throws(HypervisorError)
         -> String
     {
-        for disk in domain.disks where disk.isWritable && !order.overrides.trustsRecord {
-            guard let path = try? path(of: disk),
-                let overlay = DiskImages.overlay(of: path, besides: rawDisks)
-            else { continue }
-            throw .doubted(
-                name: order.name,
-                reason: "\(overlay) is an overlay of its disk \(path), and may hold newer data"
-            )
+        if !order.overrides.trustsRecord {
+            if let wrong = wrongDisk(knowledge) {
+                throw .failed(name: order.name, reason: "this host \(wrong)")
+            }
+            if let doubt = doubt(knowledge) { throw .doubted(name: order.name, reason: doubt) }
         }
         if let firmwareRival { throw .failed(name: order.name, reason: "this host \(firmwareRival)") }
         for file in firmware {
@@ -82,8 +78,11 @@ struct StartChecks {
         var tree = domain.forStart(named: name(for: order), isProtected: order.isProtected)
         tree["devices"]?.changeAll("disk") { element in
             let disk = DomainDisk(element)
+            if disk.isRemovable, !StartChecks.isReadable(disk) {
+                (element["source"], element["backingStore"], element["auth"]) = (nil, nil, nil)
+                return element.attributes["type"] = "file"
+            }
             guard let path = disk.path else { return }
-            if disk.isRemovable, DiskImages.isMissing(path) { element["source"] = nil }
             // The chain may have changed since it was recorded. libvirt then reads it from the
             // images.
             if disk.format == "qcow2", DiskImages.chain(of: path) != disk.chain {

@@ -71,6 +71,26 @@ extension LibvirtConnection {
         return unsafe LibvirtConnection.take(virStoragePoolGetXMLDesc(pool, 0))
     }
 
+    /// The corresponding C function is `virDomainHasManagedSaveImage`.
+    package func hasManagedSave(_ uuid: String) -> Bool {
+        unsafe number(of: uuid) { unsafe virDomainHasManagedSaveImage($0, 0) } == 1
+    }
+
+    /// The corresponding C function is `virDomainSnapshotNum`.
+    package func snapshotCount(of uuid: String) -> Int {
+        unsafe number(of: uuid) { unsafe virDomainSnapshotNum($0, 0) }
+    }
+
+    /// What a call returns for a domain; 0 after an error.
+    private func number(of uuid: String, _ body: (OpaquePointer) -> Int32) -> Int {
+        var answer: Int32 = 0
+        try? unsafe call(uuid, "ask") { domain in
+            answer = unsafe body(domain)
+            return answer
+        }
+        return Int(max(answer, 0))
+    }
+
     /// The corresponding C function is `virDomainPMWakeup`.
     package func wake(_ uuid: String) throws(LibvirtError) {
         try unsafe call(uuid, "wake") { unsafe virDomainPMWakeup($0, 0) }

@@ -22,6 +22,38 @@ extension LibvirtConnection {
         return names
     }
 
+    /// What `virsh pool-dumpxml` shows for each active storage pool.
+    ///
+    /// The corresponding C function is `virConnectListAllStoragePools`.
+    package func activePoolTexts() -> [String] {
+        var found: UnsafeMutablePointer<virStoragePoolPtr?>?
+        let flags = VIR_CONNECT_LIST_STORAGE_POOLS_ACTIVE.rawValue
+        let count = unsafe virConnectListAllStoragePools(connection, &found, flags)
+        guard count >= 0, let list = unsafe found else { return [] }
+        // This function must free each of the `count` pools, and then the list.
+        defer { unsafe free(list) }
+        var texts: [String] = []
+        for index in 0..<Int(count) {
+            guard let pool = unsafe list[index] else { continue }
+            if let text = unsafe LibvirtConnection.take(virStoragePoolGetXMLDesc(pool, 0)) {
+                texts.append(text)
+            }
+            unsafe virStoragePoolFree(pool)
+        }
+        return texts
+    }
+
+    /// Whether libvirt says that it has no such filter.
+    ///
+    /// The corresponding C function is `virNWFilterLookupByName`.
+    package func lacksNetworkFilter(_ name: String) -> Bool {
+        guard let filter = unsafe virNWFilterLookupByName(connection, name) else {
+            return virGetLastErrorCode() == VIR_ERR_NO_NWFILTER.rawValue
+        }
+        unsafe virNWFilterFree(filter)
+        return false
+    }
+
     /// What `virsh capabilities` shows: XML.
     ///
     /// The corresponding C function is `virConnectGetCapabilities`.

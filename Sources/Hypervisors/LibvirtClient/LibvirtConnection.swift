@@ -204,11 +204,20 @@ import HypervisorAPI
     /// On return the domain has left or still runs here. After an error it may also be paused here. `resume`
     /// is then safe, because the destination's copy was never resumed. The corresponding C function is
     /// `virDomainMigrateToURI3`.
-    package func migrate(_ uuid: String, to uri: String) throws(LibvirtError) {
+    package func migrate(_ uuid: String, to uri: String, as definition: String? = nil) throws(LibvirtError) {
         let flags =
             VIR_MIGRATE_LIVE.rawValue | VIR_MIGRATE_PEER2PEER.rawValue | VIR_MIGRATE_PAUSED.rawValue
             | VIR_MIGRATE_ABORT_ON_ERROR.rawValue | VIR_MIGRATE_AUTO_CONVERGE.rawValue
-        try unsafe call(uuid, "migrate") { unsafe virDomainMigrateToURI3($0, uri, nil, 0, flags) }
+        var parameters: virTypedParameterPtr?
+        var (count, room): (Int32, Int32) = (0, 0)
+        // libvirt copies the text into a list that this function must free.
+        defer { unsafe virTypedParamsFree(parameters, count) }
+        if let definition {
+            unsafe virTypedParamsAddString(&parameters, &count, &room, VIR_MIGRATE_PARAM_DEST_XML, definition)
+        }
+        try unsafe call(uuid, "migrate") {
+            unsafe virDomainMigrateToURI3($0, uri, parameters, UInt32(count), flags)
+        }
     }
 
     func call(_ uuid: String, _ attempt: String, _ body: (OpaquePointer) -> Int32) throws(LibvirtError) {

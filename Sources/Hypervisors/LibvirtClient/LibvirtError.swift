@@ -46,7 +46,7 @@ package struct LibvirtError: Error, Hashable, Sendable, CustomStringConvertible 
             .connection
         case VIR_ERR_NO_DOMAIN: .noDomain
         case VIR_ERR_XML_ERROR, VIR_ERR_XML_DETAIL, VIR_ERR_XML_INVALID_SCHEMA: .definition
-        case VIR_ERR_CONFIG_UNSUPPORTED: .unsupported
+        case VIR_ERR_CONFIG_UNSUPPORTED, VIR_ERR_CPU_INCOMPATIBLE, VIR_ERR_NO_SECRET: .unsupported
         default: .refused
         }
     }

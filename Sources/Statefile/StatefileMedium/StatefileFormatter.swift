@@ -19,6 +19,8 @@ package struct StatefilePlan: Sendable {
     package var hasConfiguration = false
     /// The view that the pool starts from, instead of view 0.
     package var firstView: View?
+    /// The largest size of one copy of the pool record, if the device has room.
+    package var poolCopyLimit = StatefileGeometry.largestPoolCopyBytes
 
     package init(hostNames: [String], timing: TimingChoice) {
         self.hostNames = hostNames
@@ -149,7 +151,8 @@ package enum StatefileFormatter {
         do throws(StatefileGeometryError) {
             return try StatefileGeometry.recommendedBytes(
                 hostCount: plan.hostNames.count,
-                hasConfiguration: plan.hasConfiguration
+                hasConfiguration: plan.hasConfiguration,
+                poolCopyLimit: plan.poolCopyLimit
             )
         } catch {
             throw .geometry(error, path: "to be made")
@@ -170,9 +173,15 @@ package enum StatefileFormatter {
                     deviceBytes: bytes,
                     hostCount: rows,
                     blockBytes: max(block, 4096),
-                    hasConfiguration: true
+                    hasConfiguration: true,
+                    poolCopyLimit: plan.poolCopyLimit
                 )
-                : try .init(deviceBytes: bytes, hostCount: rows, smallestBlockBytes: block)
+                : try .init(
+                    deviceBytes: bytes,
+                    hostCount: rows,
+                    smallestBlockBytes: block,
+                    poolCopyLimit: plan.poolCopyLimit
+                )
         } catch {
             throw .geometry(error, path: place)
         }

@@ -23,6 +23,15 @@ struct GeometryTests {
         }
     }
 
+    @Test("a larger pool record is made only on request, and only as large as the device allows")
+    func largeRecords() throws {
+        let sizes = try [(1 << 30, 4 << 20), (1 << 30, 1 << 30), (1 << 30, 0), (25 << 20, 4 << 20)].map {
+            try StatefileGeometry(deviceBytes: $0, hostCount: 3, blockBytes: 4096, poolCopyLimit: $1)
+                .poolCopyBytes
+        }
+        #expect(sizes.map { $0 >> 20 } == [4, 4, 1, 2])
+    }
+
     @Test("areas follow each other without overlap, and every record is on a block")
     func areas() throws {
         for (hosts, block, device) in [

@@ -36,6 +36,20 @@ struct RecordedDomainTests {
         #expect(try once.following(domain()).text == once.text)
     }
 
+    @Test func anEditedDeviceGivesUpAnAddressThatAHotPluggedOneHas() throws {
+        func with(_ target: String) throws -> RecordedDomain {
+            let disk = "<disk><target dev='\(target)'/><address type='pci' slot='0x05'/></disk>"
+            return try domain(["</devices>": disk + "</devices>"])
+        }
+        let edit = (from: try domain(), to: try with("vdb"))
+        let next = try domain().following(with("vdc"), edit: edit)
+        let disks = try XMLTree(parsing: next.text)["devices"]?.all("disk") ?? []
+        #expect(
+            disks.count == 3 && disks.filter { $0["address"] != nil }.map { DomainDisk($0).target } == ["vdc"]
+        )
+        #expect(try next.following(with("vdc"), edit: edit).text == next.text)
+    }
+
     @Test func textAndNamespacesSurviveWriting() throws {
         let tree = try XMLTree(
             parsing: "<a xmlns:q='urn:q'><q:b q:c=\"it's &lt;ü&#10;\">x &amp; <![CDATA[<y>]]>\n</q:b></a>"

@@ -104,6 +104,50 @@ struct RealityTests {
         #expect(pool.place("db") != nil)
     }
 
+    @Test(
+        "the restart after a host's loss knows since when no manager watched, and forgets it once the VM runs"
+    )
+    mutating func unwatched() {
+        run()
+        pool.reports[1]?.beatWallSeconds = -5
+        loseHost()
+        #expect(pool.record.vm("db")?.diskHistory?.unwatched?.lowerBound == -5)
+        run()
+        #expect(pool.startOrder("db")?.isRunning == true && pool.record.vm("db")?.diskHistory == nil)
+    }
+
+    @Test(
+        "a VM is not started beside an unmanaged guest on its disk, or over a managed save",
+        arguments: [false, true]
+    )
+    mutating func heldBack(isSaved: Bool) {
+        if isSaved {
+            pool.reports[2]?.hypervisor?.inspection.saved = ["u1"]
+        } else {
+            let guest = UnmanagedGuest(name: "old", uuid: "u2", disks: ["/disk": .write])
+            pool.reports[2]?.hypervisor?.inspection.unmanaged = [guest]
+        }
+        answer()
+        #expect(pool.place("db") == nil && pool.record.vm("db")?.note.contains("on lab3") == true)
+        pool.reports[2]?.hypervisor?.inspection = Inspection()
+        answer()
+        #expect(pool.place("db") == 1)
+    }
+
+    @Test("the first report of a run says which file the VM writes")
+    mutating func diskHomes() throws {
+        run()
+        var homes = DiskHomes(host: 1, order: try #require(pool.startOrder("db")).orderID.number)
+        for inode: UInt64 in [7, 8] {
+            homes.files["/disk"] = DiskHomes.File(inode: inode, localDevice: "8:1")
+            pool.reports[1]?.hypervisor?.inspection.homes = ["u1": homes]
+            pool.decide(&decider)
+        }
+        #expect(pool.record.vm("db")?.diskHomes?.files["/disk"]?.inode == 7)
+        let answer = pool.ask(.move(name: "db", host: 2), with: &decider)
+        #expect(answer?.text.hasSuffix("is not on a shared file system") == true)
+    }
+
     @Test("an import refuses a VM whose name another VM has")
     mutating func namesake() {
         let backup = PoolBackup(

@@ -19,7 +19,8 @@ final class TemporaryStatefile {
     static let key = [UInt8](1...32)
 
     init(copyKiB: Int = 64) throws {
-        let plan = StatefilePlan(hostNames: ["lab1", "lab2", "lab3"], timing: .fast)
+        var plan = StatefilePlan(hostNames: ["lab1", "lab2", "lab3"], timing: .fast)
+        plan.poolCopyLimit = copyKiB << 10
         let bare = try StatefileGeometry(deviceBytes: 1 << 40, hostCount: 3, blockBytes: 4096)
         let fixed = bare.usedBytes - 3 * StatefileGeometry.poolCopies * bare.poolCopyBytes
         let byteCount = fixed + 3 * StatefileGeometry.poolCopies * copyKiB * 1024
@@ -79,6 +80,11 @@ struct RecordMediumTests {
 
     private func beat(_ content: AreaContent) -> UInt64? {
         if case .payload(_, let payload) = content { payload.report.beat } else { nil }
+    }
+
+    @Test("a statefile that was formatted for larger records has them when it is opened")
+    func largeRecords() throws {
+        #expect(try TemporaryStatefile(copyKiB: 4096).medium("lab1").payloadLimit > 4000 << 10)
     }
 
     @Test("what one host writes every host reads, and nobody else's area changes")

@@ -36,6 +36,8 @@ struct GuestSupervisor {
         var strandedSince: MonotonicInstant?
         /// Since when a guest that started early should have had its links.
         var linksDueSince: MonotonicInstant?
+        /// Since when it is paused for none of the reasons in `Guest.Pause`.
+        var stalledSince: MonotonicInstant?
         var unpausedAt = MonotonicInstant.distantPast
         var trouble: String?
         var kill: (why: String, at: MonotonicInstant, mark: StartOrderResult.Mark?)?
@@ -44,6 +46,8 @@ struct GuestSupervisor {
     private(set) var states: [StartOrderID: State] = [:]
 
     static let unsentWrites = "has ended, but its last writes may still reach its disk"
+    /// Snapshots and migrations pause a guest for a moment.
+    private static let stallLimit = TimeSpan.seconds(20)
     private static let unpauseInterval = TimeSpan.seconds(2)
     /// How long a guest that started early may wait for links that are due, before it is restarted.
     private static let linksLimit = TimeSpan.seconds(20)
@@ -65,6 +69,11 @@ struct GuestSupervisor {
             state.awaitsReadiness = false
         }
         state.trouble = seen.trouble
+        state.stalledSince = guest.state == .paused && guest.pause == nil ? state.stalledSince ?? now : nil
+        if let since = state.stalledSince, now - since > GuestSupervisor.stallLimit {
+            state.trouble =
+                "is paused by its hypervisor (a watchdog device, a snapshot or a dump), and left alone"
+        }
         // The kernel gives these writes up by itself, which is no reason to fence the host's other guests.
         if guest.hasUnsentWrites, seen.hasStatefile { state.kill?.at = now }
         if guest.state != .running || guest.pause != nil || seen.lostDisk != nil || seen.isHypervisorDown {

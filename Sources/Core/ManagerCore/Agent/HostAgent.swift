@@ -271,6 +271,11 @@ package struct HostAgent: Sendable {
         if let index = results.firstIndex(where: { $0.orderID == orderID }) { results[index].mark = mark }
     }
 
+    mutating func mark(_ orderID: StartOrderID, unwatchedSince since: Int64) {
+        guard let index = results.firstIndex(where: { $0.orderID == orderID }) else { return }
+        results[index].unwatchedSince = since
+    }
+
     private mutating func conclude(_ result: StartOrderResult) {
         guard !results.contains(where: { $0.orderID == result.orderID }) else { return }
         results.append(result)

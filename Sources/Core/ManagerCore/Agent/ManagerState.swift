@@ -65,7 +65,7 @@ package struct ManagerState: Sendable {
     private(set) var hasDecided = false
     private var readAt = MonotonicInstant.distantPast
 
-    let budgetBytes: Int
+    var budgetBytes: Int
     private var decider = RestartDecider()
     private var part: PoolRecord?
     private var acknowledged: RecordPayload?
@@ -82,6 +82,8 @@ package struct ManagerState: Sendable {
     private var beat: UInt64
     private var beatAt = MonotonicInstant.distantPast
     private var beatWallSeconds: Int64?
+    /// The last sign of life of the manager's previous run.
+    private let formerBeatWallSeconds: Int64?
 
     /// How often a report is written although nothing changed.
     package static let beatInterval = TimeSpan.seconds(5)
@@ -117,6 +119,7 @@ package struct ManagerState: Sendable {
         // Nobody waits for the requests of an earlier run.
         report = agent.report([], totalMiB: 0, requests: [], beat: 0)
         beat = previous?.report.beat ?? 0
+        formerBeatWallSeconds = previous?.report.beatWallSeconds
         part = previous?.master
     }
 
@@ -239,6 +242,11 @@ package struct ManagerState: Sendable {
 
     mutating func mark(_ orderID: StartOrderID, as mark: StartOrderResult.Mark) {
         agent.mark(orderID, as: mark)
+    }
+
+    /// A guest has ended, and this run of the manager has not seen it since `since`.
+    mutating func mark(_ orderID: StartOrderID, unwatchedSince since: Int64) {
+        agent.mark(orderID, unwatchedSince: max(since, formerBeatWallSeconds ?? since))
     }
 
     /// A migration failed; the guest keeps running here.

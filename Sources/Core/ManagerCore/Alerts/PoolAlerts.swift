@@ -132,9 +132,10 @@ package struct PoolAlerts: Sendable {
 
     private mutating func vmsAtRisk(_ transaction: RecordTransaction, _ now: MonotonicInstant) -> [PoolAlert]
     {
-        transaction.record.vms.filter { $0.priority == .restart }.compactMap { vm in
+        let users = DiskUsers(transaction, vms: transaction.record.vms)
+        return transaction.record.vms.filter { $0.priority == .restart }.compactMap { vm in
             guard let order = vm.startOrders.first, order.isRunning,
-                let risk = transaction.risk(of: vm, on: order.host)
+                let risk = users.rival(of: vm) ?? transaction.risk(of: vm, on: order.host)
             else {
                 risks.end(vm.id)
                 return nil

@@ -5,6 +5,9 @@ import HypervisorAPI
 enum DefinitionRules {
     /// The longest definition, in bytes.
     static let limitBytes = 64 << 10
+    /// What to do about a full record.
+    static let moreRoom =
+        "move the pool to a larger statefile with 'holdfast statefile move PLACE --record-size 4MiB'"
     /// What one VM takes in the compressed record besides its definition, at most.
     private static let entryBytes = 512
 
@@ -49,7 +52,7 @@ enum DefinitionRules {
         )
         guard needed > budget else { return nil }
         return
-            "the pool record would need \(needed) of \(budget) bytes; remove VMs or format a larger statefile"
+            "the pool record would need \(needed) of \(budget) bytes; remove VMs, or \(moreRoom)"
     }
 
     static func memoryRefusal(_ memoryMiB: Int?, _ needs: GuestNeeds?) -> String? {

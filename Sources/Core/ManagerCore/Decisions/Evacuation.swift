@@ -64,7 +64,7 @@ extension PoolRecord {
 extension RecordTransaction {
     /// Why a running VM cannot leave its host as things are; nil when it can.
     func hindrance(of vm: VMEntry) -> String? {
-        if let migrationBlocker = migrationBlocker(of: vm) { return migrationBlocker }
+        if let blocker = migrationBlocker(of: vm) ?? migrationRefusal(of: vm) { return blocker }
         guard evidence.guest(of: vm)?.state == .paused else { return nil }
         return evidence.guest(of: vm)?.pause == .diskError
             ? "a disk error has paused it" : "somebody paused it: resume it, or stop it"

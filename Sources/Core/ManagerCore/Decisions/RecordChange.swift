@@ -1,4 +1,5 @@
 package import AdminProtocol
+import HypervisorAPI
 
 /// One change of the pool record, decided by the acting master.
 package enum RecordChange: Hashable, Sendable {
@@ -177,6 +178,8 @@ extension PoolRecord {
             entry.startOrders[index].isRunning = true
             entry.startOrders[index].arrival = nil
             entry.overrides = nil
+            entry.diskHistory?.unwatched = nil
+            if entry.diskHistory?.left == nil { entry.diskHistory = nil }
             host = entry.startOrders[index].host
             if entry.moveTo?.host == host { entry.moveTo = nil }
         }

@@ -42,6 +42,7 @@ extension RecordTransaction {
             return "its live definition cannot be stored: \(reason)"
         }
         add(.redefine(vm: vm.name, live))
+        noteLeftDisks(of: vm, now: live.needs)
         return nil
     }
 
@@ -85,6 +86,12 @@ extension RecordTransaction {
                 $0.name != vm.name && (!$0.startOrders.isEmpty || $0.isWantedOn && $0.name < vm.name)
             }
             if let clash = DefinitionRules.clash(vm.needs, with: others) { return "is not started: \(clash)" }
+            if let rival = DiskUsers(self, vms: []).rival(of: vm) { return "is not started: \(rival)" }
+            if vm.search != nil, let host = hostWithSavedMemory(of: vm) {
+                return
+                    "has a managed save image on \(name(host)), which a boot would make stale; resume it there"
+                    + " with 'virsh start', or discard it with 'virsh managedsave-remove'"
+            }
         }
         guard let search = vm.search, let since = vm.checkedFrom else { return nil }
         var awaited: [String] = []

@@ -159,7 +159,7 @@ package enum RequestRules {
         let texts = Set(added.map(\.definition)).union(record.definitions.values)
         let needed = DefinitionRules.usedBytes(record.vms.count + added.count, texts)
         guard needed <= budgetBytes else {
-            return "the pool record would need \(needed) of \(budgetBytes) bytes; format a larger statefile"
+            return "the pool record would need \(needed) of \(budgetBytes) bytes; \(DefinitionRules.moreRoom)"
         }
         return nil
     }
@@ -192,7 +192,7 @@ package enum RequestRules {
         guard needed <= budgetBytes else {
             return
                 "the pool record is full: \(used) of \(budgetBytes) bytes are used and '\(wish.name)' needs"
-                + " \(needed - used); remove VMs or format a larger statefile"
+                + " \(needed - used); remove VMs, or \(DefinitionRules.moreRoom)"
         }
         return nil
     }

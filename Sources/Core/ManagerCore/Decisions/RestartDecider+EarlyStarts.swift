@@ -23,6 +23,7 @@ extension RestartDecider {
                     "view \(life.removedIn) removed \(transaction.name(order.host)), and it can no longer"
                     + " write: \(proof)"
                 transaction.add(.shutOut(vm: vm.name, order, text: text))
+                transaction.noteUnwatched(vm, lost: order)
             } catch { reasons[vm.name] = error.description }
         }
         return reasons

@@ -67,6 +67,7 @@ extension RestartDecider {
     ) {
         let release = Release(cause: .hostLost, host: startOrder.host, proofs: [proof], text: proof.sentence)
         transaction.add(.release(vm: vm.name, startOrder.orderID, release, .hostLost, failures: 0))
+        transaction.noteUnwatched(vm, lost: startOrder)
         if startOrder.isShutOut == true { completeEarlyStart(vm.name, proof, &transaction) }
         guard vm.priority == .unprotected || transaction.input.mutation.protectedLeftOff,
             startOrder.isRunning || startOrder.arrival != nil
@@ -91,6 +92,7 @@ extension RestartDecider {
     ) {
         let longest = transaction.record.settings.longestWaitSeconds
         let text = "on \(transaction.name(startOrder.host)): \(result.text)"
+        transaction.noteUnwatched(vm, since: result.unwatchedSince)
         switch result.outcome {
         case .failed:
             if result.mark == .doubted { transaction.amend(vm.name) { $0.doubt = result.text } }

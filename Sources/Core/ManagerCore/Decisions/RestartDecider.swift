@@ -70,6 +70,7 @@ package struct RestartDecider: Sendable {
         if liveset.isActingMaster { answerRequests(&transaction) }
         transaction.followDefinitions()
         transaction.followFirmware()
+        transaction.followDiskHomes()
         transaction.endEarlyTakeover()
         settleStartOrders(&transaction)
         followFacts(&transaction)

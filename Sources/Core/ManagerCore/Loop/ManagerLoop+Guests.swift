@@ -18,6 +18,9 @@ extension ManagerLoop {
                 kill?.why ?? end.text
             )
             if let mark = end.cause == .destroyed ? .byHand : kill?.mark { core?.mark(orderID, as: mark) }
+            if let span = end.unwatched {
+                core?.mark(orderID, unwatchedSince: host.wallSeconds - span.nanoseconds / 1_000_000_000 - 1)
+            }
         }
         earlyEnds = []
         for failure in driver.failedMigrations() {

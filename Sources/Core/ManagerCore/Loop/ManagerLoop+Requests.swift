@@ -54,7 +54,10 @@ extension ManagerLoop {
         request.by = String(request.by.unicodeScalars.prefix(100))
         try checkLength(request.vm)
         switch request.kind {
-        case .register(let wish): request.kind = .register(try check(wish))
+        case .register(let wish):
+            let checked = try check(wish)
+            try consult(about: checked.definition, of: wish.name)
+            request.kind = .register(checked)
         case .restore(var backup):
             backup.vms = try backup.vms.map(check)
             let bytes = DefinitionRules.usedBytes(0, Set(backup.vms.map(\.definition)))
@@ -63,7 +66,7 @@ extension ManagerLoop {
                 throw .failed(
                     name: "import",
                     reason: "its definitions need \(bytes) bytes, and the pool record holds \(budget);"
-                        + " import fewer VMs or format a larger statefile"
+                        + " import fewer VMs, or \(DefinitionRules.moreRoom)"
                 )
             }
             request.kind = .restore(backup)
@@ -101,6 +104,7 @@ extension ManagerLoop {
             FormerDefinition(text: $0, isRunning: isRunning)
         }
         let text = try accept(new.text, name, replacing: former)
+        try consult(about: text, of: name)
         return NewDefinition(
             text: text,
             basedOn: new.basedOn ?? vm?.definitionHash,
@@ -115,6 +119,12 @@ extension ManagerLoop {
             throw .badDefinition(name: name, reason: reason)
         }
         return try driver.accept(text, named: name, replacing: former)
+    }
+
+    /// An import is not checked in this way, so that one bad VM does not keep the others out.
+    private func consult(about definition: String, of name: String) throws(HypervisorError) {
+        guard let reason = tracker?.objection(to: definition) else { return }
+        throw .badDefinition(name: name, reason: reason)
     }
 
     private func checkLength(_ texts: String?...) throws(HypervisorError) {

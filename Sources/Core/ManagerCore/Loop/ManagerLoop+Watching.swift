@@ -61,8 +61,14 @@ extension ManagerLoop {
                     firmware: record.firmwarePlan(of: vm)
                 )
                 (tracked.isAtRest, tracked.startsEarly) = (vm.isAtRest, vm.startsEarly)
+                tracked.name = vm.name
+                (tracked.homes, tracked.isHome) = (vm.diskHomes, vm.diskHomes?.host == host)
+                if let order = vm.startOrders.first, order.host == host, order.isRunning {
+                    tracked.ownRun = DiskHomes(host: host, order: order.orderID.number)
+                }
                 return tracked
-            }
+            },
+            disks: PoolDisks(record, reports: (core?.payloads ?? [:]).values.lazy.map(\.report))
         )
     }
 

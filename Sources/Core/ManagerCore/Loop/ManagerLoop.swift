@@ -224,6 +224,7 @@ package final class ManagerLoop {
                 mutation: settings.mutation
             )
         core.areasChanged()
+        core.budgetBytes = limit / 4 * 3
         if let liveset = view.liveset, isOfOpenAreas(liveset) { core.learn(liveset) }
         self.core = core
         let newest = opened.areas.compactMap { area in

@@ -29,6 +29,8 @@ package struct StartOrderResult: Codable, Hashable, Sendable {
     /// A description for operators.
     package var text: String
     package var mark: Mark?
+    /// When a manager last saw the guest, in seconds since 1970; nil if one watched until its end.
+    package var unwatchedSince: Int64?
 
     /// What is special about an end or a failure.
     package enum Mark: String, Codable, Sendable {

@@ -61,6 +61,8 @@ package struct VMEntry: Codable, Hashable, Sendable {
     package var firmwareSerials: [String: Int]?
     /// When it was last restarted for a silent guest agent, in seconds since 1970.
     package var heartbeatRestarts: [Int64]?
+    package var diskHistory: DiskHistory?
+    package var diskHomes: DiskHomes?
 
     package enum Search: String, Codable, Sendable {
         /// Before its first start: every host that may be on.

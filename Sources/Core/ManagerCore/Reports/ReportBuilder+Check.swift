@@ -19,6 +19,7 @@ extension ReportBuilder {
         }.map(self.name)
         var mounts: [String: [NFSMount]] = [:]
         for row in hosts { mounts[self.name(row)] = transaction.input.reports[row]?.facts?.nfsMounts }
+        let users = DiskUsers(transaction, vms: transaction.record.vms)
         for vm in vms {
             func add(_ kind: PoolCheckReport.Finding.Kind, _ text: String) {
                 report.findings.append(PoolCheckReport.Finding(vm: vm.name, text: text, kind: kind))
@@ -27,7 +28,8 @@ extension ReportBuilder {
             if !hosts.isEmpty, obstacles.count == hosts.count { report.unstartable.append(vm.name) }
             for text in obstacles { add(.obstacle, text) }
             if let doubt = vm.doubt { add(.doubt, "it is not started without the operator: \(doubt)") }
-            if let reason = transaction.migrationBlocker(of: vm) {
+            if let rival = users.rival(of: vm) { add(.obstacle, rival) }
+            if let reason = transaction.migrationBlocker(of: vm) ?? transaction.migrationRefusal(of: vm) {
                 add(.migration, "it cannot migrate: \(reason)")
             }
             if let reason = self.vm(vm).earlyStartObstacle {

@@ -7,7 +7,8 @@ struct PoolStatus: ParsableCommand {
         commandName: "status",
         abstract: "Show how many host failures the pool can tolerate, what limits that, and what would help.",
         discussion: """
-            The exit status is 3 if the pool cannot tolerate the configured number of failures.
+            The exit status is 3 if the pool cannot tolerate the configured number of failures, or if a \
+            protected VM is bound to its host and would stay down.
 
             EXAMPLE: holdfast pool status
             """
@@ -19,7 +20,16 @@ struct PoolStatus: ParsableCommand {
     func run() throws {
         let report = try connection.ask(.manager, PoolPlanCommand())
         try output.show(report) { PoolStatusText(report: report, ink: $0).text }
-        if report.isOvercommitted { throw ExitCode(ExitStatus.reduced.rawValue) }
+        if report.isOvercommitted || !report.exceptions.isEmpty {
+            throw ExitCode(ExitStatus.reduced.rawValue)
+        }
+    }
+}
+
+extension PoolPlanReport {
+    /// The protected VMs for which a promise does not hold, because they are bound to their hosts.
+    fileprivate var exceptions: [String] {
+        (failuresToTolerateNow ?? failuresToTolerate ?? 0) > 0 ? answer.notAgile : []
     }
 }
 
@@ -57,6 +67,10 @@ struct PoolStatusText {
         let less = now < failures ? " (\(failures) promised, minus the hosts in maintenance)" : ""
         let words = PoolAnswer.Explanation.words(now) + less
         let may = report.allowsOvercommit ? "; operations that break the plan are allowed" : ""
+        if !report.isOvercommitted, !report.exceptions.isEmpty {
+            let names = report.exceptions.joined(separator: ", ")
+            return ink.warning("the pool can tolerate \(words), except that \(names) would stay down") + may
+        }
         return report.isOvercommitted
             ? ink.bad("over-committed: the pool must tolerate \(words), but cannot") + may
             : ink.good("the pool can tolerate \(words), as configured") + may

@@ -47,6 +47,7 @@ struct FormatStatefile: ParsableCommand {
     @Flag(help: "Overwrite unknown data, or a statefile in use. Still needs a confirmation or --yes.")
     var force = false
 
+    @OptionGroup var record: RecordSize
     @OptionGroup var transport: TransportAccess
     @OptionGroup var confirmation: Confirmation
     @OptionGroup var key: KeyAccess
@@ -94,6 +95,7 @@ struct FormatStatefile: ParsableCommand {
         var authenticator = try key.authenticator()
         let source = try transport.source(at: path)
         var plan = StatefilePlan(hostNames: host, timing: choice)
+        plan.poolCopyLimit = record.bytes ?? plan.poolCopyLimit
         let target = FormatTarget(path: path, isForced: force, confirmation: confirmation)
         do {
             plan.mayDestroyContent = try target.mayDestroyContent(source, authenticator: &authenticator)

@@ -44,6 +44,7 @@ struct MoveStatefile: ParsableCommand {
     )
     var within = 30.0
 
+    @OptionGroup var record: RecordSize
     @OptionGroup var asker: Operator
     @OptionGroup var confirmation: Confirmation
     @OptionGroup var transport: TransportAccess
@@ -88,7 +89,12 @@ struct MoveStatefile: ParsableCommand {
         }
         let cutOff = try move.cutOff()
         let wasOn = if let cutOff { cutOff.switchesOn } else { try pool.mustBeWhole() }
-        try move.prepare(at: place, size: size, confirmation: dryRun ? nil : confirmation)
+        try move.prepare(
+            at: place,
+            size: size,
+            recordBytes: record.bytes,
+            confirmation: dryRun ? nil : confirmation
+        )
         if dryRun {
             let message = "every host reaches \(target); nothing was changed"
             return try tell(settings, target, try pool.state(), message, nil, isMoved: false)

@@ -54,6 +54,7 @@ struct StatefileMoving: ~Copyable {
     mutating func prepare(
         at place: String,
         size: MemorySize?,
+        recordBytes: Int?,
         confirmation: Confirmation?
     ) throws {
         let present = try openFormer()
@@ -71,6 +72,7 @@ struct StatefileMoving: ~Copyable {
         let formatting = FormatTarget(path: place, isForced: false, confirmation: confirmation)
         var plan = StatefilePlan(hostNames: present.hostNames, timing: present.timing)
         (plan.largestD, plan.hasConfiguration) = (present.largestD, present.geometry.hasConfiguration)
+        plan.poolCopyLimit = recordBytes ?? present.geometry.poolCopyBytes
         do {
             plan.mayDestroyContent = try formatting.mayDestroyContent(
                 target,

@@ -56,6 +56,8 @@ extension RecordPayload {
                     payload.report.hypervisor?.checked = .zero
                 } else if payload.report.hypervisor?.inspection.obstacles.isEmpty == false {
                     payload.report.hypervisor?.inspection.obstacles = [:]
+                } else if payload.report.hypervisor?.inspection.homes != nil {
+                    payload.report.hypervisor?.inspection.homes = nil
                 } else {
                     throw error
                 }

@@ -1,0 +1,72 @@
+/// What the pool knows about changes of a VM's disks, for the search before a start (docs/decisions/0102).
+///
+/// All times are seconds since 1970, because they are compared with the times of files.
+package struct DiskHistory: Codable, Hashable, Sendable {
+    /// The last disks that the VM was seen to leave, and when.
+    package var left: [String: Int64]?
+    /// When its last run may have changed disks without a manager's notice.
+    package var unwatched: ClosedRange<Int64>?
+
+    package init() {}
+}
+
+/// Which files one run of a VM wrote, so that no host mistakes another file of the same path for them.
+package struct DiskHomes: Codable, Hashable, Sendable {
+    package struct File: Codable, Hashable, Sendable {
+        package var inode: UInt64
+        /// The device of its file system if only one host can mount that; nil for a shared one.
+        package var localDevice: String?
+
+        package init(inode: UInt64, localDevice: String?) {
+            (self.inode, self.localDevice) = (inode, localDevice)
+        }
+
+        /// Whether `found` can stand for this file.
+        ///
+        /// `isHome` says that the host of the run has found it.
+        /// An operator may replace a file, so inodes count only where the file systems may differ. A host
+        /// that exports its own file system has the same inodes as its clients.
+        package func admits(_ found: File, isHome: Bool) -> Bool {
+            switch (localDevice, found.localDevice) {
+            case (nil, nil): true
+            case (_?, _?): isHome || self == found
+            case (_?, nil): isHome || inode == found.inode
+            case (nil, _?): inode == found.inode
+            }
+        }
+    }
+
+    /// The row of the run's host.
+    package var host: Int
+    /// The number of the run's start order.
+    package var order: UInt64
+    /// By the disk's name in `GuestNeeds.disks`.
+    package var files: [String: File] = [:]
+
+    package init(host: Int, order: UInt64) { (self.host, self.order) = (host, order) }
+}
+
+/// A guest that runs without a start order.
+package struct UnmanagedGuest: Codable, Hashable, Sendable {
+    package var name: String
+    package var uuid: String
+    package var disks: [String: GuestNeeds.DiskUse]
+
+    package init(name: String, uuid: String, disks: [String: GuestNeeds.DiskUse]) {
+        (self.name, self.uuid, self.disks) = (name, uuid, disks)
+    }
+}
+
+/// What a start must know about the disks of the whole pool.
+///
+/// A change of it needs no new inspection.
+package struct PoolDisks: Sendable {
+    /// The UUIDs of the VMs that have a start order.
+    package var ordered: Set<String> = []
+    /// By UUID.
+    package var histories: [String: DiskHistory] = [:]
+    /// The disks of every host's unmanaged guests.
+    package var foreign: Set<String> = []
+
+    package init() {}
+}

@@ -1,0 +1,32 @@
+import LinuxPlatform
+import PoolModel
+import Synchronization
+
+/// Calls something that a dead file server can hang for ever, and waits for it only so long.
+enum BoundedCall {
+    private final class Box<Value: Sendable>: Sendable {
+        let value = Mutex<Value?>(nil)
+    }
+
+    /// The result of `body`; nil if it takes longer than `limit`.
+    ///
+    /// Its thread is then left behind.
+    static func within<Value: Sendable>(_ limit: TimeSpan, _ body: @escaping @Sendable () -> Value) -> Value?
+    {
+        let (box, clock) = (Box<Value>(), BootClock())
+        guard let waker = try? Waker() else { return nil }
+        let thread = try? PlatformThread.start(name: "hf-files") {
+            let value = body()
+            box.value.withLock { $0 = value }
+            waker.wake()
+        }
+        let deadline = clock.now() + limit
+        while thread != nil, clock.now() < deadline {
+            _ = waker.wait(until: deadline)
+            guard let value = box.value.withLock({ $0 }) else { continue }
+            thread?.join()
+            return value
+        }
+        return nil
+    }
+}
