@@ -45,11 +45,6 @@ struct PoolCheck: ParsableCommand {
     /// Asks the hosts, and prints nothing.
     func audit() throws(CommandFailure) -> AuditReport {
         let hosts = vms ? nil : try auditHosts(connection.ask(.manager, PoolAuditCommand()))
-        // The master of a new pool needs a moment to write its first record.
-        for _ in 0..<25
-        where hosts != nil && (try? connection.ask(.manager, PoolCheckCommand(vm: nil))) == nil {
-            usleep(200_000)
-        }
         let check = try connection.check(nil)
         var report = AuditReport(checkedCount: check.checkedCount, unstartable: check.unstartable)
         report.findings = AuditFinding.of(check)

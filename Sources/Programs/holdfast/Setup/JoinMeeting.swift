@@ -60,8 +60,8 @@ final class JoinMeeting {
 
     var tokenKey: String { HexDigits.text(token.publicKey) }
 
-    /// Whether the pool has this host.
-    var isAdded: Bool { pool.hosts.contains { $0.publicKey == HexDigits.text(hostKey.publicKey) } }
+    /// The pool's host that has this host's key; nil until this host is added.
+    var ownEntry: PoolHost? { pool.hosts.first { $0.publicKey == HexDigits.text(hostKey.publicKey) } }
 
     /// The configuration that the request would lead to, by the rules that the master applies again.
     func preview(_ request: ChangeRequest) throws(ChangeRefusal) -> PoolConfiguration {
@@ -119,7 +119,7 @@ final class JoinMeeting {
             }
             guard notes.values.contains(where: { $0.note.epoch > pool.epoch }) else { continue }
             pool = try JoinMeeting.newest(in: directory, after: pool.epoch, token, hostKey) ?? pool
-            if isAdded { return }
+            if ownEntry != nil { return }
         }
         throw ChangeRefusal(
             "the pool's master did not answer\(trouble); look at 'holdfast status' there, and run this again"

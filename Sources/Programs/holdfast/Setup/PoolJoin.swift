@@ -60,14 +60,12 @@ struct PoolJoin: ParsableCommand {
         let text =
             try token == "-"
             ? TextFile.read("-") : token ?? confirmation.answer("What is the token?", "--token")
-        guard let token = SealingKey(token: text.filter { !$0.isWhitespace }) else {
-            throw CommandFailure(.usage, "the token cannot be used")
-        }
+        let token = try PoolJoin.key(ofToken: text.filter { !$0.isWhitespace })
         var progress = ProgressBar(output)
         let pool: PoolConfiguration
         do {
             let meeting = try JoinMeeting(setup.settings.statefile.source, token: token, hostKey: setup.key)
-            if let added = meeting.pool.hosts.first(where: { $0.publicKey == setup.host.publicKey }) {
+            if let added = meeting.ownEntry {
                 guard added.name == setup.host.name, added.machine == setup.host.machine else {
                     throw ChangeRefusal(
                         "it has the host key of \(added.name); remove its host.key and join again"
@@ -106,6 +104,24 @@ struct PoolJoin: ParsableCommand {
             "\(outcome.host) \(state); the pool has \(outcome.hosts.joined(separator: ", "))"
         }
         if !output.json { setup.runCheck() }
+    }
+
+    private static func key(ofToken text: String) throws(CommandFailure) -> SealingKey {
+        guard !text.isEmpty else {
+            throw CommandFailure(
+                .usage,
+                "the token is empty; nothing was written. Run 'holdfast pool tokens new' on a host of the pool,"
+                    + " and pass its token with --token"
+            )
+        }
+        guard let key = SealingKey(token: text) else {
+            throw CommandFailure(
+                .refused,
+                "libcrypto cannot make an X25519 key from the token; nothing was written. The token is not at"
+                    + " fault: check that 'openssl genpkey -algorithm X25519' works here, which FIPS mode can forbid"
+            )
+        }
+        return key
     }
 
     private func request(_ setup: HostSetup, _ meeting: JoinMeeting) throws(CommandFailure) -> ChangeRequest {
