@@ -14,6 +14,12 @@ struct ChangeStormTests {
         #expect(storm.decidedCount > 0)
     }
 
+    @Test("a host that has just booted may wait for the slower G of a host that was removed long ago")
+    func graceOfRemovedHost() {
+        var storm = ChangeStorm(seed: 109)
+        #expect(storm.play() == nil)
+    }
+
     @Test("the oracles find a planted bug", arguments: ChangingPool.Flaw.allCases)
     func flaws(flaw: ChangingPool.Flaw) {
         let isFound = (1...20 as ClosedRange<UInt64>).contains { seed in

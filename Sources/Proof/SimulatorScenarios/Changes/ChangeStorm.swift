@@ -128,8 +128,11 @@ package struct ChangeStorm {
 
     /// Runs until no member counts the host as alive; a change may delay that by three seconds.
     private func awaitCertificate(of row: Int) {
-        // A host that is off adds its G for a daemon that has just started ([DEAD-1] (c)).
-        let limit = slowest.certainlyDead + slowest.grace + slowest.roundInterval * 3 + .seconds(3)
+        // A daemon that has just started waits for the G of every host that is off ([DEAD-1] (c)). That is
+        // the G in its last slot, also if the host was removed and the pool has had faster times since.
+        let absent = pool.hosts.filter { !world.isUp($0.row) }.compactMap { $0.running?.settings.times.grace }
+        let grace = absent.reduce(slowest.grace, max)
+        let limit = slowest.certainlyDead + grace + slowest.roundInterval * 3 + .seconds(3)
         let isCertified = pool.run(for: limit) { pool in
             pool.configured.allSatisfy { host in
                 pool.world.status(of: host.row)?.liveset.contains(HostIndex(row)) != true
