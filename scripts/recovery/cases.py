@@ -18,12 +18,13 @@ sys.path.append(str(Path(__file__).resolve().parents[1] / "guests"))
 import agents
 import early
 import locks
+import notices
 import storm
 from lab import play_cases
 from nfs_pool import NFSPool
 from pool import Pool
 
-PROFILES = dict(locks.CASES + agents.CASES + early.CASES + storm.CASES)
+PROFILES = dict(locks.CASES + notices.CASES + agents.CASES + early.CASES + storm.CASES)
 
 
 def play(case, programs):

@@ -105,7 +105,9 @@ package struct DrillRule: Sendable {
         func follow(_ kind: FailureKind, _ sights: [String: DrillOutlook.Sight]) {
             let timeline = FailureTimeline(kind, timing: timing, roundTime: DrillRule.roundTime)
             for step in timeline.steps {
-                if let sight = sights[step.clause] { add(sight, step.earliest, step.latest) }
+                // A drill leaves the carrier up, so its partition has to settle ([FAULT-11]).
+                let settling = kind == .network && step.clause != "Tn" ? timing.networkTimeout : .zero
+                if let sight = sights[step.clause] { add(sight, step.earliest + settling, step.latest) }
             }
             outlook.resetsHost = true
             outlook.faultMilliseconds = ((timeline.restart?.latest ?? .zero) + timing.grace).inMilliseconds

@@ -13,7 +13,7 @@ public import PoolModel
 ///     24      1      sender                  row of the host table
 ///     25      1      phase                   `HostPhase`
 ///     26      1      flags                   1 round is old, 2 storage lost, 4 wants a grant, 8 netOK,
-///                                            16 hold, 32 a view follows
+///                                            16 hold, 32 a view follows, 64 going
 ///     27      1      host count n
 ///     28      4      number                  incarnation number
 ///     32      8      nonce                   of the daemon run
@@ -189,6 +189,7 @@ public struct HeartbeatCodec: BitwiseCopyable, Sendable {
         if heartbeat.netOK { flags |= 8 }
         if heartbeat.hold { flags |= 16 }
         if case .some = heartbeat.view { flags |= 32 }
+        if heartbeat.isGoing { flags |= 64 }
         return flags
     }
 
@@ -198,5 +199,6 @@ public struct HeartbeatCodec: BitwiseCopyable, Sendable {
         heartbeat.wantsGrant = flags & 4 != 0
         heartbeat.netOK = flags & 8 != 0
         heartbeat.hold = flags & 16 != 0
+        heartbeat.isGoing = flags & 64 != 0
     }
 }

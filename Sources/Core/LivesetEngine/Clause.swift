@@ -3,7 +3,6 @@
 /// The engine marks each one that it passes (`Engine.reached`); the simulator must reach all of them.
 /// A name is the clause followed by the branch: `view2aRead` is the branch *read* of VIEW-2a.
 public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
-    // MARK: Views
     /// A host proposed although it was not first in turn ([VIEW-1]).
     case view1Turn
     /// The flag was acknowledged and the ballots were not read yet.
@@ -84,7 +83,6 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case view7Raised
     /// A host does not support the pool's feature level: it stays out.
     case view7TooOld
-    // MARK: Leases
     /// A good round gave a lease.
     case leaseSRound
     /// A proof came after the end of the lease and renewed nothing.
@@ -151,7 +149,6 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case lease2FirstEchoes
     /// The first lease of a joiner came from its joining rounds.
     case lease3JoiningRounds
-    // MARK: Faults
     /// The removal of a silent host is proposed.
     case fault1Silent
     /// An unheard host with an unchanged slot stays: another host hears it and vouches.
@@ -210,7 +207,10 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case fault9Dead
     /// The same view admits its new life.
     case fault9Readmitted
-    // MARK: Certificates
+    /// The removal of a host that fell silent after its notice is proposed.
+    case fault10Silent
+    /// Lost carriers explain a partition, so it need not settle.
+    case fault11Explained
     /// [DEAD-1] (a): E is when the slot's last change was seen.
     case dead1Sight
     /// (a): E is the end of a gap between good rounds.
@@ -263,7 +263,6 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case dead4Confirmed
     /// A certificate by the operator.
     case dead5Confirmed
-    // MARK: Joining
     /// The admission of a joining host is proposed.
     case join1Admitted
     /// An admitted number is recorded as held.
@@ -322,13 +321,14 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case join4OutsiderWaits
     /// An operator forced the pool to form.
     case join4Forced
-    // MARK: Leaving
     /// A view without this host was decided at its request.
     case leave1Decided
     /// The last member leaves without a view.
     case leave1Last
     /// The tombstone is on the disk: disarmed.
     case leave1Written
+    /// A host stopped its guests at a forced shutdown, and disarmed after its tombstone.
+    case leave3Disarmed
     /// The disabled state is proposed.
     case leave2Proposed
     /// The host adopted the disabled state and disarmed.
@@ -347,7 +347,6 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case leave2UnguardedWaits
     /// A host does not join: the pool is disabled.
     case leave2PoolDisabled
-    // MARK: Incarnations
     /// A new number was taken.
     case inc1Taken
     /// The own file could not be written.
@@ -376,7 +375,6 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case inc2OtherLife
     /// A host waits until its earlier life is over for certain.
     case inc2Waits
-    // MARK: Self-fences and guests
     /// No lease was left.
     case fenceLeaseExpired
     /// A view left this host out.

@@ -53,6 +53,7 @@ extension Engine {
 
     private mutating func markRemoval(_ host: HostIndex, _ reason: RemovalReason) {
         switch reason {
+        case .silent where peers[host.row].notice != nil: mark(.fault10Silent)
         case .silent: mark(partition.isHolding ? .fault3HoldGoesOn : .fault1Silent)
         case .partitioned: mark(.fault2OwnSide)
         case .storageLost: mark(.fault4Limit)

@@ -47,6 +47,7 @@ extension Engine {
         coder.code(&configuration)
         coder.code(&change, blank: .blank)
         coder.code(&health)
+        coder.code(&notice)
         coder.code(&watchdog)
         coder.code(&nextArmingAt)
         coder.code(&lastFence)
@@ -142,6 +143,7 @@ extension FenceProgress: StateCodable {
         coder.code(&isSpendPending)
         coder.code(&isUnguarding)
         coder.code(&hasHandedLease)
+        coder.code(&isShutdown)
     }
 }
 

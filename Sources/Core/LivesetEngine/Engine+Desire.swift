@@ -130,12 +130,13 @@ extension Engine {
         }
     }
 
-    /// [FAULT-1]: unheard by all, its slot unchanged for Tn, not vouched for.
+    /// [FAULT-1]: unheard by all, its slot unchanged for Tn (less after a notice), not vouched for.
     private mutating func isSilent(_ host: HostIndex, number: IncarnationNumber, now: MonotonicInstant)
         -> Bool
     {
         if mutation.holdStopsRemovals && partition.isHolding { return false }
-        guard stillness(of: host, at: now) >= timing.networkTimeout else { return false }
+        let limit = peers[host.row].silenceLimit(at: now, timing)
+        guard stillness(of: host, at: now) >= limit else { return false }
         guard now - max(startedAt, firstAdoptedAt) >= timing.networkTimeout else { return false }
         if hearsMember(host, at: now) { return false }
         for other in members where other != own && other != host && isStorageLive(other, at: now) {

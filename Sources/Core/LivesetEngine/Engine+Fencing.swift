@@ -6,7 +6,12 @@ extension Engine {
     /// Stops this host.
     ///
     /// The fence loop fires at its time limit, even if the other steps have not finished.
-    mutating func beginFence(_ reason: SelfFenceReason, now: MonotonicInstant, into orders: inout Orders) {
+    mutating func beginFence(
+        _ reason: SelfFenceReason,
+        isShutdown: Bool = false,
+        now: MonotonicInstant,
+        into orders: inout Orders
+    ) {
         guard life != .fencing, life != .gone else { return }
         var heard = HostSet()
         for host in others where peers[host.row].isHeard(at: now, timing) { heard.insert(host) }
@@ -22,7 +27,7 @@ extension Engine {
         )
         markFence(reason)
         life = .fencing
-        fence = FenceProgress(reason: reason, startedAt: now)
+        fence = FenceProgress(reason: reason, startedAt: now, isShutdown: isShutdown)
         lastFence = reason
         lastWords = composeLastWords(reason, figures, now: now)
         orders.append(.selfFence(reason))
@@ -95,7 +100,7 @@ extension Engine {
         case .fencing:
             guard slot.phase == .fenced else { return }
             mark(.dead2Written)
-            fire(into: &orders)
+            endFence(into: &orders)
         case .departing:
             guard slot.phase == .left else { return }
             mark(.leave1Written)
@@ -110,6 +115,13 @@ extension Engine {
         }
     }
 
+    /// Resets the host after its tombstone, unless the system is about to end it anyway ([LEAVE-3]).
+    private mutating func endFence(into orders: inout Orders) {
+        guard fence.isShutdown, !fence.hasFired else { return fire(into: &orders) }
+        mark(.leave3Disarmed)
+        disarm(.left, into: &orders)
+    }
+
     private mutating func fire(into orders: inout Orders) {
         guard !fence.hasFired else { return }
         fence.hasFired = true
@@ -122,7 +134,7 @@ extension Engine {
         guard !isStorageLive(at: now) || now - fence.startedAt > timing.tombstoneWait else { return }
         guard fence.tombstonesSent >= 3 else { return wantsHeartbeat = true }
         mark(.dead2Sent)
-        fire(into: &orders)
+        endFence(into: &orders)
     }
 
     /// Starts leaving after a view without this host was decided at its request.

@@ -9,8 +9,11 @@ extension Engine {
         into orders: inout Orders
     ) -> RequestAnswer {
         let answer = take(request, now: now, into: &orders)
-        round.isWanted = true
-        wantsHeartbeat = true
+        // The slot shows lost links long before any host decides on them.
+        if request != .linksLost(true) && request != .linksLost(false) {
+            round.isWanted = true
+            wantsHeartbeat = true
+        }
         conclude(now: now, into: &orders)
         return answer
     }
@@ -21,10 +24,8 @@ extension Engine {
         into orders: inout Orders
     ) -> RequestAnswer {
         switch request {
-        case .fence(let host):
-            return takeFence(host, now: now, into: &orders)
-        case .confirmOff(let host):
-            return confirm(host, .confirmedOff)
+        case .fence(let host): return takeFence(host, now: now, into: &orders)
+        case .confirmOff(let host): return confirm(host, .confirmedOff)
         case .confirmRemovedOff(let host, let removedIn):
             guard life == .member else { return .wrongPhase }
             let entry = adopted.entries[host]
@@ -51,16 +52,14 @@ extension Engine {
             guard members.contains(host) else { return .wrongHost }
             requests.asksMaster = host
             return .accepted
-        case .disable:
-            return takeDisable()
+        case .disable: return takeDisable()
         case .enable:
             guard life == .joining || life == .disabled else {
                 return life == .member ? .accepted : .wrongPhase
             }
             requests.asksEnable = true
             return .accepted
-        case .emergencyDisable:
-            return emergencyDisable(now: now, into: &orders)
+        case .emergencyDisable: return emergencyDisable(now: now, into: &orders)
         case .clearHoldOut:
             if isHeldOut { mark(.fault8Cleared) }
             isHeldOut = false
@@ -72,16 +71,30 @@ extension Engine {
             return .accepted
         case .claimMaster, .releaseMaster:
             return takeLockRequest(claims: request == .claimMaster)
-        case .configure(let change):
-            return takeChange(change)
+        case .configure(let change): return takeChange(change)
         case .configured(let id):
             configuration = id
             return .accepted
-        case .giveUp, .fenceForToolstack:
-            guard life == .member || life == .resuming else { return .wrongPhase }
-            beginFence(request == .giveUp ? .crashLoop : .toolstackFailed, now: now, into: &orders)
-            return .accepted
+        case .giveUp: return stop(.crashLoop, now: now, into: &orders)
+        case .fenceForToolstack: return stop(.toolstackFailed, now: now, into: &orders)
+        // Older versions could not read a slot with a new reason.
+        case .shutDown: return stop(.operatorRequest, isShutdown: true, now: now, into: &orders)
+        case .powerButton: notice.buttonUntil = now + Timing.powerButtonNotice
+        case .panicHeard(let host): if others.contains(host) { takeNotice(.panic, of: host, now: now) }
+        case .linksLost(let areLost): notice.hasNoLinks = areLost
         }
+        return .accepted
+    }
+
+    private mutating func stop(
+        _ reason: SelfFenceReason,
+        isShutdown: Bool = false,
+        now: MonotonicInstant,
+        into orders: inout Orders
+    ) -> RequestAnswer {
+        guard life == .member || life == .resuming else { return .wrongPhase }
+        beginFence(reason, isShutdown: isShutdown, now: now, into: &orders)
+        return .accepted
     }
 
     private mutating func takeDisable() -> RequestAnswer {

@@ -12,6 +12,7 @@ extension Engine {
             if host == own {
                 picture.hosts[own] = PartitionHost(netOK: health.isPublishedOK, weight: settings.weight)
                 picture.live.insert(own)
+                if notice.hasNoLinks { picture.withoutLinks.insert(own) }
                 for other in members where other != own && hearsMember(other, at: now) {
                     picture.hears[own].insert(other)
                 }
@@ -25,6 +26,7 @@ extension Engine {
             picture.oldestRow = min(picture.oldestRow, record.freshAt)
             if record.slot.hold { picture.someoneHolds = true }
             let hears = record.slot.hears
+            if hears[host] != .none { picture.withoutLinks.insert(host) }
             for other in members where other != host && hears[other] == adopted.entries[other].number {
                 picture.hears[host].insert(other)
             }

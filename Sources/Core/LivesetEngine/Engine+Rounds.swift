@@ -74,6 +74,8 @@ extension Engine {
         slot.hold = partition.isHolding
         slot.quarantineOver = round.isQuarantineOver
         slot.hasGuests = hasGuests
+        slot.isGoing = isGoing(at: now)
+        if notice.hasNoLinks { slot.hears[own] = incarnation.number }
         slot.isOnlyLife = watch.isAlone && (isPlaceProved || mutation.unguardedReplaced)
         slot.origin = settings.origin
         slot.weight = settings.weight
@@ -166,13 +168,15 @@ extension Engine {
         for host in others {
             let hadTombstone = peers[host.row].tombstone
             markRow(result.slots[host.row], of: host)
-            if peers[host.row].observe(result.slots[host.row], at: now, timing, mutation)
-                && peers[host.row].tombstone != hadTombstone
-            {
-                round.isWanted = true
-            }
+            let isNewer = peers[host.row].observe(result.slots[host.row], at: now, timing, mutation)
             peers[host.row].judgeEarlierLives(at: now, timing, largestD: settings.largestD)
             let slot = peers[host.row].slot
+            if isNewer {
+                if peers[host.row].tombstone != hadTombstone { round.isWanted = true }
+                reviewNotice(of: host, saying: slot.phase, now: now)
+                // After a gap in this host's rounds, the slot may be of any age.
+                if slot.isGoing, isStorageLive(at: now) { takeNotice(.going, of: host, now: now) }
+            }
             if slot.ballotInstance > known.epoch || slot.epoch > known.epoch {
                 mark(slot.epoch > known.epoch ? .view1EpochSeen : .view1FlagSeen)
                 round.sawFlag = true

@@ -206,9 +206,10 @@ extension Engine {
         row.hasGuests = record.slot.hasGuests
         row.wasUnguarded = record.unguarded != .none && record.unguarded == record.newest.number
         for other in HostSet(first: settings.hostCount) {
-            if record.slot.hears[other] != .none { row.hears.insert(other) }
+            if other != host, record.slot.hears[other] != .none { row.hears.insert(other) }
             if record.slot.vouches[other] != .none { row.vouches.insert(other) }
         }
+        (row.notice, row.hasNoLinks) = (record.notice, record.slot.hears[host] != .none)
         row.slotVerdict = record.verdict
         row.certificate = record.certificate
         row.recentRemovals = record.slot.recentRemovals

@@ -11,6 +11,7 @@ extension Engine {
         case .resuming: fence.isUnguarding ? .unguarded : .member
         case .member:
             fence.isUnguarding ? .unguarded : isLeaving ? .leaving : isComingBack ? .disabled : .member
+        case .gone where fence.isShutdown: .fenced
         case .departing, .gone: fence.isSpent ? .left : .leaving
         case .disabled: fence.isSpent ? .left : .disabled
         case .unguarded: .unguarded

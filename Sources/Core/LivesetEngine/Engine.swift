@@ -49,6 +49,7 @@ public struct Engine: ~Copyable {
     /// The configuration that this host wants in the next view ([CONF-1]).
     var change: ConfigurationChange?
     var health: NetworkHealth
+    var notice = OwnNotice()
     var watchdog = WatchdogState.closed
     var nextArmingAt = MonotonicInstant.distantPast
     var lastFence: SelfFenceReason?
@@ -305,4 +306,6 @@ struct FenceProgress: BitwiseCopyable {
     /// An emergency disable was requested and is not complete yet ([LEAVE-2]).
     var isUnguarding = false
     var hasHandedLease = false
+    /// The system is shutting down, so the host needs no reset once its tombstone is out ([LEAVE-3]).
+    var isShutdown = false
 }

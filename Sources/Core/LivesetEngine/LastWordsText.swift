@@ -14,7 +14,7 @@ extension Engine {
             words.addTime(start.bootedAtWallSeconds + now.nanoseconds / 1_000_000_000)
         }
         words.add(": ")
-        words.add(LastWordsText.sentence(reason))
+        words.add(fence.isShutdown ? "the system was shut down by force" : LastWordsText.sentence(reason))
         if reason == .removedFromView { addRemoval(&words) }
         words.add("; epoch ")
         words.add(figures.epoch.rawValue)

@@ -24,6 +24,8 @@ struct PartitionRule: BitwiseCopyable {
         var hosts = PerHost<PartitionHost>(repeating: PartitionHost())
         /// Per live host: the members that it hears.
         var hears = PerHost<HostSet>(repeating: HostSet())
+        /// The live members whose rows say that none of their heartbeat ports has a carrier.
+        var withoutLinks = HostSet()
         /// A live member's row says that a hold is in force.
         var someoneHolds = false
         /// The oldest moment at which a live member's row was last seen changed.
@@ -78,9 +80,10 @@ struct PartitionRule: BitwiseCopyable {
             firstLossAt = nil
             return .nothing
         }
-        guard isSettled(picture, timing: timing, now: now) || mutation.unsettledPartition else {
-            return .nothing
-        }
+        guard
+            isSettled(picture, timing: timing, now: now) || isExplained(picture, mutation)
+                || mutation.unsettledPartition
+        else { return .nothing }
         let best = CliqueSearch.best(among: picture.members, hosts: picture.hosts, master: picture.master)
         if best.size <= 1 && mustHold(picture, policy: policy) {
             isHolding = true
@@ -111,6 +114,24 @@ struct PartitionRule: BitwiseCopyable {
             }
         }
         return edges
+    }
+
+    /// Whether the hosts without links explain every missing edge, so that nothing is left to settle.
+    ///
+    /// The others must all have netOK. After a switch has rebooted they do not, and a host whose port comes
+    /// back last gets the full wait ([FAULT-11]).
+    private mutating func isExplained(_ picture: Picture, _ mutation: Mutation) -> Bool {
+        let rest = picture.members.subtracting(picture.withoutLinks)
+        guard !picture.withoutLinks.isEmpty, picture.live == picture.members,
+            rest.count >= min(2, picture.members.count - 1)
+        else { return false }
+        for host in picture.withoutLinks where !picture.hears[host].isEmpty { return false }
+        for host in rest {
+            guard picture.hears[host] == rest.without(host) else { return false }
+            guard picture.hosts[host].netOK || mutation.lostLinksAlone else { return false }
+        }
+        reached.insert(.fault11Explained)
+        return true
     }
 
     /// [FAULT-3]: every clique is a single host, and nothing tells the sides apart.

@@ -57,6 +57,12 @@ struct PeerRecord: BitwiseCopyable {
     /// The last announcement reported the peer as unheard.
     var wasReportedUnheard = true
 
+    // Notice
+    /// The notice of its newest run, until a later sign of life cancels it ([FAULT-10]).
+    var notice: NoticeKind?
+    /// When that notice was seen last.
+    var noticeAt = MonotonicInstant.distantPast
+
     // Proofs received from it (issue times on this host's clock)
     /// The issue time of this host's newest heartbeat that the peer echoed.
     var newestEcho = MonotonicInstant.distantPast
@@ -92,8 +98,10 @@ struct PeerRecord: BitwiseCopyable {
         copy = CopyRule(peer: host)
     }
 
-    /// Whether it was heard within Tn.
-    func isHeard(at now: MonotonicInstant, _ timing: Timing) -> Bool { now - heardAt < timing.networkTimeout }
+    /// Whether it was heard within Tn, or within the shorter time that follows a notice.
+    func isHeard(at now: MonotonicInstant, _ timing: Timing) -> Bool {
+        now - heardAt < silenceLimit(at: now, timing)
+    }
 
     /// The epoch that it shows in slot or heartbeat of its current life.
     var shownEpoch: Epoch {
@@ -135,11 +143,12 @@ struct PeerRecord: BitwiseCopyable {
             largestD = .zero
             heardAt = .distantPast
             (heartbeatEpoch, heartbeatPhase) = (.zero, .empty)
-            newest = life
+            (newest, notice) = (life, nil)
             (lastSequence, grantedSequence) = (0, 0)
         } else if life.nonce != newest.nonce {
             newest.nonce = life.nonce
             newest.boot = life.boot
+            notice = nil
             lastSequence = 0
             heartbeatEpoch = .zero
             grantedSequence = 0
@@ -222,6 +231,8 @@ extension PeerRecord: StateCodable {
         coder.code(&saysStorageLost)
         coder.code(&netOK)
         coder.code(&wasReportedUnheard)
+        coder.code(&notice)
+        coder.code(&noticeAt)
         coder.code(&newestEcho)
         coder.code(&newestGrant)
         coder.code(&newestAllLost)

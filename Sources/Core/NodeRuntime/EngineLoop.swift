@@ -20,23 +20,24 @@ public struct EngineLoop<
     Sink: OrderSink & ~Copyable,
     Authenticator: MessageAuthenticator & ~Copyable
 >: ~Copyable {
-    private var engine: Engine
-    private var orders: Orders
-    private var gate: HeartbeatGate
-    private var authenticator: Authenticator
-    private let clock: Clock
+    var engine: Engine
+    var orders: Orders
+    var gate: HeartbeatGate
+    var panics: PanicGate
+    var authenticator: Authenticator
+    let clock: Clock
     private var transport: Transport
-    private var links: Links
+    var links: Links
     private var rounds: Rounds
     private var sink: Sink
     private let link: EngineLink
     private let fenceAnswers: Ring<EngineInput>
-    private var recorder: FlightRecorder?
+    var recorder: FlightRecorder?
 
-    private var receiveBuffer: AlignedBuffer
+    var receiveBuffer: AlignedBuffer
     private var sendBuffer: AlignedBuffer
     private var heartbeat: Heartbeat
-    private var linkState: LinkState
+    var linkState: LinkState
     private var unpersisted: PersistedIncarnation?
     private var nextTick = MonotonicInstant.distantPast
     private var nextPublication = MonotonicInstant.distantPast
@@ -58,7 +59,9 @@ public struct EngineLoop<
     /// The ticket that is answered once the step's orders are carried out.
     private var reply: Reply?
 
-    private enum Stage: UInt8, BitwiseCopyable { case start, inputs, links, round, datagrams, tick, end }
+    private enum Stage: UInt8, BitwiseCopyable {
+        case start, inputs, links, lostLinks, round, datagrams, tick, end
+    }
 
     private struct Reply: BitwiseCopyable {
         var ticket: UInt64
@@ -92,6 +95,7 @@ public struct EngineLoop<
     ) {
         let own = engine.settings.own
         orders = Orders(own: own)
+        panics = PanicGate(own: own)
         heartbeat = Heartbeat(sender: own, incarnation: .none)
         // One byte more than the largest heartbeat, so that a longer datagram is seen to be longer.
         receiveBuffer = AlignedBuffer(minimumByteCount: gate.codec.largestBytes + 1)
@@ -184,8 +188,11 @@ public struct EngineLoop<
         case .inputs:
             if let input = nextInput() { take(input) } else { stage = .links }
         case .links:
-            stage = .round
+            stage = .lostLinks
             takeLinks()
+        case .lostLinks:
+            stage = .round
+            takeLostLinks()
         case .round:
             allowance = Self.datagramsATurn
             stage = .datagrams
@@ -239,6 +246,7 @@ public struct EngineLoop<
     private mutating func admit(_ received: ReceivedDatagram) {
         // A truncated datagram is longer than the largest heartbeat, so the gate counts it as too long.
         let byteCount = min(received.byteCount, receiveBuffer.byteCount)
+        if takeConsoleLine(received, byteCount: byteCount) { return }
         let verdict = receiveBuffer.withBytes(in: 0..<byteCount) { bytes in
             gate.admit(bytes, from: received.addressOwner, into: &heartbeat, authenticator: &authenticator)
         }

@@ -2,11 +2,16 @@
 public protocol LinkPort: ~Copyable {
     /// Whether all links have carrier, when that is known and changed since the last call; else nil.
     mutating func observe() -> Bool?
+    /// Whether every port of every network had lost its carrier at the last `observe` ([FAULT-11]).
+    var areAllDown: Bool { get }
 }
 
 /// The links of a host without configured physical ports; they always count as healthy.
 public struct NoLinks: LinkPort, Sendable {
     private var isTold = false
+
+    /// Always false.
+    public var areAllDown: Bool { false }
 
     /// Creates the port.
     public init() {}

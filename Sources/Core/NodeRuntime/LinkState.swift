@@ -3,6 +3,8 @@ struct LinkState: BitwiseCopyable {
     var carriers: Bool?
     var pingTargets: Bool?
     var told: Bool?
+    /// Whether the engine was told that all links are lost.
+    var toldAllDown = false
 
     /// The combined state to report; nil if either part is unknown or the state has not changed.
     mutating func news() -> Bool? {

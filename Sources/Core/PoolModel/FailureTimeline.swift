@@ -163,9 +163,10 @@ private struct StepTimes {
     }
 
     var afterNetwork: [FailureStep] {
-        // The graph is settled when it is unchanged for Tn and every row is newer than its last change. Each
-        // row that is read may change it once more. The wait never exceeds 3 Tn.
-        let settledEarliest = unheard.earliest + timing.networkTimeout
+        // B's slot tells of its lost carrier, so the rows need only show that nobody hears it ([FAULT-11]).
+        // Otherwise the graph must be unchanged for Tn, and every row newer than its last change. Each row
+        // that is read may change it once more. The wait never exceeds 3 Tn.
+        let settledEarliest = unheard.earliest
         let lastChange = unheard.latest + seen
         let settledLatest = min(
             lastChange + timing.networkTimeout + seen,

@@ -57,6 +57,8 @@ public struct Heartbeat: BitwiseCopyable, Equatable, Sendable {
     public var netOK: Bool
     /// The same as `Slot.hold`.
     public var hold: Bool
+    /// The same as `Slot.isGoing`.
+    public var isGoing = false
     /// The sequence of the sender's slot that it read back last.
     public var acknowledgedSlot: UInt64
     /// D of the sender, as in the slot.

@@ -48,6 +48,7 @@ extension Slot: StateCodable {
         coder.code(&quarantineOver)
         coder.code(&hasGuests)
         coder.code(&isOnlyLife)
+        coder.code(&isGoing)
         coder.code(&weight)
         coder.code(&recentRemovals)
         coder.code(&selfFences)
@@ -188,6 +189,7 @@ extension Heartbeat: StateCodable {
         coder.code(&wantsGrant)
         coder.code(&netOK)
         coder.code(&hold)
+        coder.code(&isGoing)
         coder.code(&acknowledgedSlot, .slots, of: sender)
         coder.code(&certainlyDead)
         for row in 0..<coder.rowCount {

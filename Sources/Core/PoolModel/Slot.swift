@@ -173,6 +173,8 @@ public struct Slot: BitwiseCopyable, Equatable, Sendable {
     public var hasGuests: Bool
     /// Every life of this host with a lower number was over when this one took its number ([INC-2]).
     public var isOnlyLife: Bool
+    /// The host gives notice that it may stop at any moment ([FAULT-10]).
+    public var isGoing = false
     /// The host's weight in partitions and elections.
     public var weight: UInt16
     /// Removals within the last hour ([FAULT-7]).
@@ -190,6 +192,8 @@ public struct Slot: BitwiseCopyable, Equatable, Sendable {
     /// What operators asked through this host.
     public var requests: PoolRequests
     /// Per host: the incarnation number heard within Tn; `.none` for unheard.
+    ///
+    /// The owner lists itself while none of its heartbeat ports has a carrier ([FAULT-11]).
     public var hears: PerHost<IncarnationNumber>
     /// Per host: the incarnation number vouched for; `.none` for not vouched.
     public var vouches: PerHost<IncarnationNumber>

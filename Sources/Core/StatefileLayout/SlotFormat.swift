@@ -9,7 +9,7 @@ public import PoolModel
 ///     offset  size  field              meaning
 ///     32      1     phase              `HostPhase`
 ///     33      1     flags              1 netOK, 2 hold, 4 quarantine over, 8 has guests, 16 asks to disable,
-///                                      32 asks to enable, 64 only life
+///                                      32 asks to enable, 64 only life, 128 going
 ///     34      2     weight
 ///     36      4     number             incarnation number
 ///     40      8     sequence
@@ -60,6 +60,7 @@ enum SlotFormat {
         if slot.requests.asksDisable { flags |= 16 }
         if slot.requests.asksEnable { flags |= 32 }
         if slot.isOnlyLife { flags |= 64 }
+        if slot.isGoing { flags |= 128 }
         return flags
     }
 
@@ -71,6 +72,7 @@ enum SlotFormat {
         slot.requests.asksDisable = flags & 16 != 0
         slot.requests.asksEnable = flags & 32 != 0
         slot.isOnlyLife = flags & 64 != 0
+        slot.isGoing = flags & 128 != 0
     }
 
     static func encodeBody(

@@ -32,7 +32,7 @@ enum VMTrials {
             isSoftdog ? panicWithTimeout(drill) : panic(drill),
         ]
         trials += [storageOfOne(drill), storageOfAll(drill), memory(drill), hungFileSystem(drill)]
-        return trials + [toldAfterwards(drill), watchdogTest(drill)]
+        return trials + notices(drill) + [toldAfterwards(drill), watchdogTest(drill)]
     }
 
     /// The host that the trials target.

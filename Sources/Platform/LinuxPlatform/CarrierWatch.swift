@@ -43,6 +43,8 @@ package struct CarrierWatch: LinkPort, ~Copyable {
     private var packet: [UInt8]
     private var changes: [hf_link_change]
     private var reported: Bool?
+    /// Whether every network is broken ([FAULT-11]).
+    package private(set) var areAllDown = false
     /// Whether the first list of all ports is complete; until then a missing port may still be listed.
     private var isComplete = false
     /// Whether the kernel dropped messages, so that the list in flight may lack a port.
@@ -100,22 +102,25 @@ package struct CarrierWatch: LinkPort, ~Copyable {
             for index in 0..<Int(count) { take(changes[index]) }
         }
         guard isComplete else { return nil }
-        let now = areAllWell
+        let broken = brokenCount
+        areAllDown = broken > 0 && broken == networkCount
+        let now = broken == 0
         guard now != reported else { return nil }
         reported = now
         return now
     }
 
-    private var areAllWell: Bool {
+    private var brokenCount: Int {
+        var count = 0
         for network in 0..<networkCount {
             var (isDown, isUp) = (false, false)
             for place in ports.indices where ports[place].network == network {
                 if ports[place].state == .down { isDown = true }
                 if ports[place].state == .up { isUp = true }
             }
-            if isDown && !isUp { return false }
+            if isDown && !isUp { count += 1 }
         }
-        return true
+        return count
     }
 
     private mutating func take(_ change: hf_link_change) {

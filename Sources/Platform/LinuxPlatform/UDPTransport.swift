@@ -253,11 +253,11 @@ package struct UDPTransport: HeartbeatTransport, ~Copyable {
             if result >= 0 {
                 counters[network].received.add(1, ordering: .relaxed)
                 lastSender = from
-                return ReceivedDatagram(
-                    byteCount: result,
-                    network: network,
-                    addressOwner: owner(of: from, on: network)
-                )
+                let sender = owner(of: from, on: network)
+                var received = ReceivedDatagram(byteCount: result, network: network, addressOwner: sender)
+                received.machine = sender ?? owner(of: from, on: network, atAnyPort: true)
+                received.port = from.port
+                return received
             }
             if !hf_is_again(result) { counters[network].receiveErrors.add(1, ordering: .relaxed) }
         }
@@ -265,9 +265,11 @@ package struct UDPTransport: HeartbeatTransport, ~Copyable {
     }
 
     /// The host that is configured with this address and port on the network.
-    private func owner(of from: hf_address, on network: Int) -> HostIndex? {
-        for row in 0..<HostIndex.limit where Self.isSame(networks[network].peers[row], from) {
-            return HostIndex(row)
+    private func owner(of from: hf_address, on network: Int, atAnyPort: Bool = false) -> HostIndex? {
+        var from = from
+        for row in 0..<HostIndex.limit {
+            if atAnyPort { from.port = networks[network].peers[row].port }
+            if Self.isSame(networks[network].peers[row], from) { return HostIndex(row) }
         }
         return nil
     }

@@ -335,7 +335,8 @@ struct Daemon {
             carriers.show(on: shared, log, now: BootClock().now())
             MachineTwins.show(parts.engine.status.read(), bridge.hostNames, on: shared, log)
             if let signal = signals.next() {
-                if signal == StopSignals.handOver {
+                // systemd's last signals to all processes include SIGHUP.
+                if signal == StopSignals.handOver, !EndSigns.isSystemEnding {
                     bridge.askForGracefulRestart()
                 } else {
                     bridge.askToStop(signal: signal)

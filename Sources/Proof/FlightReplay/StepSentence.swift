@@ -106,6 +106,11 @@ struct StepSentence {
         case .claimMaster: "claim the master lock"
         case .releaseMaster: "release the master lock"
         case .fenceForToolstack: "fence this host: XAPI has failed"
+        case .shutDown: "stop the guests: the system is shut down by force [LEAVE-3]"
+        case .powerButton: "give notice: the power button was pressed [FAULT-10]"
+        case .panicHeard(let host): "note that the kernel of \(name(host)) has reported a panic [FAULT-10]"
+        case .linksLost(let areLost):
+            "note that \(areLost ? "no" : "a") heartbeat port has a carrier [FAULT-11]"
         case .configure(let change): "put the pool configuration \(change.id) in force"
         case .configured(let id): "note that the pool configuration \(id) is in force here"
         }

@@ -53,7 +53,7 @@ final class DaemonRun {
         featureLevel = settings.featureLevel
         timing = settings.timing
         shared = RunSharedState(hostCount: settings.hostCount)
-        shared.carriersUp = host.linksUp
+        (shared.carriersUp, shared.areAllCarriersLost) = (host.linksUp, host.areAllLinksDown)
         shared.isDeviceOpen = start.inheritedWatchdog != nil || hasDisarmedWatchdog
         let woken = shared.woken
         engineLink = EngineLink(

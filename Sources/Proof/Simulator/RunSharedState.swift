@@ -20,6 +20,7 @@ final class RunSharedState {
     var hasFired = false
     /// What the daemon sees of its carriers.
     var carriersUp = true
+    var areAllCarriersLost = false
     /// The orders being carried out were composed before a stop.
     var ordersAreLate = false
 

@@ -37,6 +37,8 @@ struct SimulatedLinks: LinkPort {
 
     init(shared: RunSharedState) { self.shared = shared }
 
+    var areAllDown: Bool { shared.areAllCarriersLost }
+
     mutating func observe() -> Bool? {
         guard shared.carriersUp != told else { return nil }
         told = shared.carriersUp

@@ -94,6 +94,7 @@ final class SimulatedHost {
     var wasDisarmed = false
     /// What the daemon sees of its links.
     var linksUp = true
+    var areAllLinksDown = false
     /// The networks without carrier, as bits.
     var carriersLost: UInt8 = 0
     /// Guests that run here, as bits.

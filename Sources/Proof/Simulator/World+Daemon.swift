@@ -74,7 +74,7 @@ extension World {
     /// Updates the carrier state that the daemon sees.
     func seeLinks(_ host: SimulatedHost) {
         guard let shared = host.run?.shared else { return }
-        shared.carriersUp = host.linksUp
+        (shared.carriersUp, shared.areAllCarriersLost) = (host.linksUp, host.areAllLinksDown)
         shared.woken.insert(.engine)
     }
 

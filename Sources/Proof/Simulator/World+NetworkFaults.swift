@@ -79,9 +79,10 @@ extension World {
 
     private func observeLinks(_ host: SimulatedHost) {
         let areUp = host.carriersLost == 0
-        guard host.linksUp != areUp else { return }
-        host.linksUp = areUp
-        let delay = random.span(.zero, .seconds(0.3))
+        let areAllDown = host.carriersLost.nonzeroBitCount == fabric.networkCount
+        guard host.linksUp != areUp || host.areAllLinksDown != areAllDown else { return }
+        let delay = host.linksUp != areUp ? random.span(.zero, .seconds(0.3)) : .seconds(0.1)
+        (host.linksUp, host.areAllLinksDown) = (areUp, areAllDown)
         queue.schedule(.linksSeen, at: time + delay.nanoseconds, host: host.place, run: host.runNumber)
     }
 

@@ -2,6 +2,17 @@ import LivesetEngine
 import PoolModel
 
 extension EventRecord {
+    /// What an unheard host has made known about its end.
+    private static func notice(of host: HostIndex, _ context: AnnouncementContext) -> String {
+        guard let peer = context.status?.peers[host] else { return "" }
+        let wait = "so the pool waits only \(context.timing.noticeTimeout) [FAULT-10]"
+        return switch peer.notice {
+        case .going: "; it gave notice of a self-fence or a pressed power button, \(wait)"
+        case .panic: "; its kernel reported a panic, \(wait)"
+        case nil: peer.hasNoLinks ? "; its slot says that all its links are down [FAULT-11]" : ""
+        }
+    }
+
     /// Announcements about who is heard and seen.
     static func sight(_ announcement: Announcement, _ context: AnnouncementContext) -> EventRecord {
         func record(
@@ -31,7 +42,7 @@ extension EventRecord {
                 silence(of: host),
                 host,
                 "is unheard: last heartbeat \(context.ago(last)) (Tn ="
-                    + " \(context.timing.networkTimeout))\(other)"
+                    + " \(context.timing.networkTimeout))\(other)\(notice(of: host, context))"
             )
         case .peerHeard(let host):
             return record(.peerHeard, .notice, host, "is heard again")

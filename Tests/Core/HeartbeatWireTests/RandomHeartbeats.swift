@@ -54,6 +54,7 @@ struct RandomHeartbeats {
         heartbeat.wantsGrant = Bool.random(using: &random)
         heartbeat.netOK = Bool.random(using: &random)
         heartbeat.hold = Bool.random(using: &random)
+        heartbeat.isGoing = Bool.random(using: &random)
         heartbeat.acknowledgedSlot = random.next()
         heartbeat.certainlyDead = TimeSpan(nanoseconds: Int64(random.next() >> 1))
         for row in 0..<hostCount {

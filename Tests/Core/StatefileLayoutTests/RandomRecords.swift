@@ -33,6 +33,7 @@ struct RandomRecords {
         slot.ballotInstance = epoch()
         slot.netOK = Bool.random(using: &random)
         slot.hold = Bool.random(using: &random)
+        slot.isGoing = Bool.random(using: &random)
         slot.quarantineOver = Bool.random(using: &random)
         slot.hasGuests = Bool.random(using: &random)
         slot.weight = random.next()

@@ -45,6 +45,26 @@ import Testing
         return verdict
     }
 
+    @Test func linksAreLostOnlyWhenEveryNetworkHasLostItsCarrier() throws {
+        try Self.inOwnNetwork {
+            for port in 0...1 {
+                try Self.ip(
+                    "ip link add eth\(port) up type veth peer name far\(port) && ip link set far\(port) up"
+                )
+            }
+            var watch = try CarrierWatch(networks: [["eth0"], ["eth1"]])
+            let steps: [(String, [PortState])] = [
+                ("far0 down", [.down, .up]), ("far1 down", [.down, .down]), ("far0 up", [.up, .down]),
+            ]
+            for (change, states) in steps {
+                try Self.ip("ip link set \(change)")
+                _ = try Self.verdict(&watch, once: states)
+                let areAllDown = watch.areAllDown
+                #expect(areAllDown == !states.contains(.up))
+            }
+        }
+    }
+
     @Test func onlyAPortThatHadACarrierSpeaksAgainstThisHost() throws {
         try Self.inOwnNetwork {
             try Self.ip("ip link add eth0 type veth peer name far0")

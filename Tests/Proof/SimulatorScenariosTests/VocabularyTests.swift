@@ -92,8 +92,8 @@ struct VocabularyTests {
         try #require(requests.count >= 12)
         let path = "Sources/Proof/SimulatorScenarios/Story/ActSentences.swift"
         let sentences = try ScenarioFolder.text(of: path)
-        // Only the fence agents and the change loop send these, and `holdfast-sim` runs their code.
-        let sentByPrograms = ["confirmRemovedOff", "configure", "configured"]
+        // Only fence agents, the change loop and the engine loop send these, and `holdfast-sim` runs them.
+        let sentByPrograms = ["confirmRemovedOff", "configure", "configured", "panicHeard", "linksLost"]
         for request in requests where !sentByPrograms.contains(request) {
             let isSaid = Words.request.pairs.contains { "\($0.value)" == request }
             #expect(isSaid || sentences.contains("OperatorRequest.\(request))"), "\(request) has no sentence")

@@ -11,7 +11,7 @@ struct VMInitrd {
     private var modules: [String] {
         [
             "virtio_pci", "virtio_net", "virtio_blk", "virtio_console", "crc32c_generic", "ext4",
-            plan.watchdogModule,
+            "netconsole", "evdev", "button", plan.watchdogModule,
         ]
     }
 
@@ -55,7 +55,9 @@ struct VMInitrd {
             try archive.add(copyOf: kernel.moduleFolder + "/" + file, as: "lab/modules/" + file)
         }
         // The watchdog module comes last.
-        var lines = files.map { "/lab/modules/\($0)" }
+        var lines = files.map {
+            "/lab/modules/\($0)" + ($0.hasSuffix("/netconsole.ko") ? " oops_only=1" : "")
+        }
         lines[lines.count - 1] += plan.watchdogParameters
         try archive.add(text: lines.map { $0 + "\n" }.joined(), as: "lab/modules.list")
     }
@@ -73,6 +75,10 @@ struct VMInitrd {
         for tool in VMInitrd.tools {
             try archive.add(copyOf: "/usr/bin/" + tool, as: "lab/bin/" + tool)
             libraries.formUnion(try VMInitrd.libraries(of: "/usr/bin/" + tool))
+        }
+        if FileTree.exists(VMPlan.systemdShutdown) {
+            try archive.add(copyOf: VMPlan.systemdShutdown, as: "lab/bin/systemd-shutdown")
+            libraries.formUnion(try VMInitrd.libraries(of: VMPlan.systemdShutdown))
         }
         for library in libraries.sorted() {
             try archive.add(copyOf: library, as: String(library.dropFirst()))

@@ -26,6 +26,9 @@ package struct VMPlan: Sendable {
     /// How many crashes of the daemon in a row end in a fence.
     package static let crashLimit = 3
 
+    /// The program that PID 1 becomes at the end of a shutdown; the hosts get it if this computer has it.
+    package static let systemdShutdown = "/lib/systemd/systemd-shutdown"
+
     /// Gives each host enough memory to unpack an initrd of this size.
     ///
     /// The unpacked files may fill half of the memory that the archive leaves free. Beyond that the kernel

@@ -56,7 +56,7 @@ struct SlotContent: Encodable {
         selfFences = slot.selfFences
         lastFence = slot.lastFence.map { SelfFenceWord($0) }
         let rows = names.indices.map { HostIndex($0) }
-        hears = rows.filter { slot.hears[$0] != .none }.map { names[$0.row] }
+        hears = rows.filter { $0 != slot.owner && slot.hears[$0] != .none }.map { names[$0.row] }
         vouches = rows.filter { slot.vouches[$0] != .none }.map { names[$0.row] }
         asksOut = slot.requests.asksOut.filter { $0.row < names.count }.map { names[$0.row] }
         lastWords = slot.lastWords.text

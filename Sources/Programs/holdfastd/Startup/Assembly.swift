@@ -159,6 +159,7 @@ struct Assembly {
         if shared.settings.xapi == nil {
             try MoveWatch(shared: shared, log: log, keys: keys).start(parts, switchesOn: found.switchesOn)
         }
+        try NoticeKeeper.start(shared, log: log, keys: keys)
         tellGrants(threads)
         tellSendRoom(parts.counters)
         tellStatefile(found)

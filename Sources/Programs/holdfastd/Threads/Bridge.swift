@@ -134,6 +134,9 @@ struct Bridge {
     }
 
     private mutating func mayRestartGracefully(now: MonotonicInstant) -> Bool {
+        guard gracefulRestart != nil, !shared.endSigns.forbidsRestart(now: now, context.timing) else {
+            return false
+        }
         let before = gracefulRestart?.obstacle
         let isArmed = !parts.fence.phase.isDisarmed
         let engine = parts.engine
@@ -158,6 +161,7 @@ struct Bridge {
     mutating func askToStop(signal: String) {
         gracefulRestart = nil
         _ = shared.replacePassing([], of: .restart)
+        answerForcedShutdown()
         guard !stop.isWanted else { return }
         stop.isWanted = true
         log.note(.daemonStopping, .notice, "the daemon was asked to stop (\(signal))")
@@ -196,6 +200,7 @@ struct Bridge {
         switch announcement {
         case .selfFence:
             // Record it at once: the host may be reset within a second.
+            guard !shared.endSigns.isShuttingDown else { break }
             if let number = status?.incarnation.number { returns.noteSelfFence(number) }
         case .phaseChanged(_, let phase):
             memberSince = phase == .member ? BootClock().now() : nil
@@ -283,6 +288,7 @@ struct Bridge {
         if let path = shared.settings.fencing.guestCgroup {
             let populated = try? GuestCgroup(path: path).isPopulated()
             shared.withGuests { $0.isCgroupPopulated = populated }
+            if populated == true { shared.endSigns.notePopulatedCgroup(now: BootClock().now()) }
         }
         let mayRun = shared.guests.mayRun
         guard mayRun != toldGuests, parts.engineClient.post(.guestsObserved(running: mayRun)) else { return }
@@ -339,6 +345,7 @@ struct Bridge {
     private mutating func mayExit(_ status: EngineStatus?) -> Bool {
         // An unstoppable watchdog does not block the exit, because a feeder process takes over.
         let isArmed = !parts.fence.phase.isDisarmed
+        if shared.endSigns.isShuttingDown { return !isArmed }
         let step = StopRule.step(
             status: status,
             isArmed: isArmed,

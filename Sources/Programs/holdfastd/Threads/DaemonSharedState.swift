@@ -66,6 +66,7 @@ final class DaemonSharedState: Sendable {
     let rehearsal: RehearsalDesk
     let drill = DrillSwitch()
     private let state: Mutex<State>
+    let endSigns = EndSigns()
     private let hasRecordedFence = Atomic<Bool>(false)
 
     init(settings: DaemonSettings, startedAt: MonotonicInstant, guests: GuestLedger) {

@@ -126,7 +126,7 @@ enum ServiceThreads {
             log.note(.guestsStopped, hasNone ? .notice : .critical, sentence)
             return hasNone
         }
-        let wasPopulated = (try? cgroup.isPopulated()) == true
+        let wasPopulated = (try? cgroup.isPopulated()) == true || shared.endSigns.hadGuestsInCgroup
         let proof = cgroup.stopAll(deadline: deadline)
         let (guests, now) = (shared.guests, BootClock().now())
         let isProven = guests.isProvenStopped(by: proof, wasPopulated: wasPopulated, at: now)

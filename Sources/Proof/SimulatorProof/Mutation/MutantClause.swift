@@ -53,6 +53,8 @@
             case .missingFileIsFirstStart, .formerLifeUnwatched: "INC-2"
             case .sequenceContinued: "INC-3"
             case .poolEndsCount: "FAULT-8"
+            case .noticeIsProof, .noticeNeverEnds, .staleNoticeCounts: "FAULT-10"
+            case .lostLinksAlone: "FAULT-11"
             }
         }
     }

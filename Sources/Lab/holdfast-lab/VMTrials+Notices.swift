@@ -1,0 +1,88 @@
+import AdminProtocol
+import LabPlatform
+import LabWorld
+import PoolModel
+
+// Trials in which a host makes its end known (docs/NOTICE.md). Each measures the time until a peer adopts the
+// view without it.
+extension VMTrials {
+    static func notices(_ drill: VMDrill) -> [VMTrial] {
+        let hasSystemd = FileTree.exists(VMPlan.systemdShutdown)
+        return [panicNotice(drill), heldButton(drill)] + (hasSystemd ? [forcedReboot(drill)] : [])
+    }
+
+    private static func panicNotice(_ drill: VMDrill) -> VMTrial {
+        VMTrial(name: "panic-notice", expected: "netconsole reports it: \(soonerThanSilence(drill))") {
+            drill throws(LabError) in
+            let (host, since) = (drill.host(victim), LabClock.now)
+            try drill.launch(host, "echo c >/proc/sysrq-trigger")
+            defer { host.powerCycle() }
+            return try removal(drill, since: since, because: "its kernel reported a panic") {
+                drill.beginning(of: host, since: since)
+            }
+        }
+    }
+
+    /// QEMU has no button that can be held, so the lab resets the host after the same four seconds.
+    private static func heldButton(_ drill: VMDrill) -> VMTrial {
+        VMTrial(name: "power-button", expected: "pressed, power cut 4 s later: \(soonerThanSilence(drill))") {
+            drill throws(LabError) in
+            let host = drill.host(victim)
+            host.pressPowerButton()
+            _ = try drill.watch(seconds: 4, since: LabClock.now)
+            let since = LabClock.now
+            host.powerCycle()
+            return try removal(drill, since: since, because: "a pressed power button") { since }
+        }
+    }
+
+    /// `systemctl reboot --force` makes PID 1 run this program at once.
+    private static func forcedReboot(_ drill: VMDrill) -> VMTrial {
+        VMTrial(name: "forced-reboot", expected: "a tombstone, no sysrq: \(soonerThanSilence(drill))") {
+            drill throws(LabError) in
+            let host = drill.host(victim)
+            // A host without guests would simply leave, and the permit of a recent start prevents the proof.
+            try drill.order(host, "sleep 1000 >/dev/null 2>&1 & echo $! >/sys/fs/cgroup/guests/cgroup.procs")
+            _ = try drill.watch(seconds: drill.timing.grace.inSeconds, since: LabClock.now)
+            let since = LabClock.now
+            let command =
+                "echo 'LAB: begins' >/dev/console; exec systemd-shutdown reboot --log-target console"
+            _ = drill.pool.ask(host, command, seconds: 0.5)
+            var outcome = try removal(drill, since: since, because: "[DEAD-2]") {
+                drill.beginning(of: host, since: since)
+            }
+            let end = try drill.waitForEnd(of: host, since: since, seconds: 120)
+            outcome.seen += ", reset by \(end?.how.rawValue ?? "nothing")"
+            outcome.isAsExpected = outcome.isAsExpected && end?.how == .reboot
+            return outcome
+        }
+    }
+
+    /// Without a notice no view comes before this.
+    private static func leastSilence(_ drill: VMDrill) -> Double {
+        (drill.timing.networkTimeout - drill.timing.heartbeatInterval).inSeconds
+    }
+
+    private static func soonerThanSilence(_ drill: VMDrill) -> String {
+        "removed within \(words(leastSilence(drill)))"
+    }
+
+    private static func removal(
+        _ drill: VMDrill,
+        since: Int64,
+        because cause: String,
+        begun: () -> Int64
+    ) throws(LabError) -> VMTrial.Outcome {
+        let peer = drill.host(1)
+        guard try drill.wait(seconds: 90, until: { peer.line(with: " adopted (", since: since) != nil }),
+            let adopted = peer.line(with: " adopted (", since: since)
+        else { return VMTrial.Outcome(seen: "not removed within 90 s", seconds: 90, isAsExpected: false) }
+        let seconds = Double(adopted - begun()) / 1e9
+        let isTold = peer.line(with: cause, since: since) != nil
+        return VMTrial.Outcome(
+            seen: "removed; \(peer.name) \(isTold ? "logged" : "did not log") '\(cause)'",
+            seconds: seconds,
+            isAsExpected: isTold && seconds < leastSilence(drill)
+        )
+    }
+}

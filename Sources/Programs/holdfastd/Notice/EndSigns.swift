@@ -1,0 +1,44 @@
+import LinuxPlatform
+import PoolModel
+import Synchronization
+
+/// What the daemon's threads have seen of this host's coming end (docs/NOTICE.md).
+final class EndSigns: Sendable {
+    private struct State {
+        var buttonPressedAt = MonotonicInstant.distantPast
+        var cgroupPopulatedAt = MonotonicInstant.distantPast
+        var shutdownAt: MonotonicInstant?
+    }
+
+    private let state = Mutex(State())
+
+    /// Whether systemd has begun to end all processes, as it does at once after `systemctl reboot --force`.
+    static var isSystemEnding: Bool {
+        // The kernel cuts the name systemd-shutdown.
+        SmallFile.firstLine(of: "/proc/1/comm") == "systemd-shutdow"
+    }
+
+    func noteButton(now: MonotonicInstant) { state.withLock { $0.buttonPressedAt = now } }
+
+    func notePopulatedCgroup(now: MonotonicInstant) { state.withLock { $0.cgroupPopulatedAt = now } }
+
+    func noteShutdown(now: MonotonicInstant) { state.withLock { $0.shutdownAt = now } }
+
+    /// Whether this host is stopping its guests for a forced shutdown ([LEAVE-3]).
+    var isShuttingDown: Bool { state.withLock { $0.shutdownAt != nil } }
+
+    /// Whether the guests' cgroup had processes just before a forced shutdown.
+    ///
+    /// The shutdown's signal reaches the guests too, so they may be gone before the daemon stops them.
+    var hadGuestsInCgroup: Bool {
+        state.withLock { state in
+            state.shutdownAt.map { $0 - state.cgroupPopulatedAt < .seconds(2) } ?? false
+        }
+    }
+
+    /// Whether peers may still hold a notice, and would take the silence of a restart for a power cut.
+    func forbidsRestart(now: MonotonicInstant, _ timing: Timing) -> Bool {
+        let length = Timing.powerButtonNotice + timing.noticeLife + timing.noticeTimeout
+        return state.withLock { now - $0.buttonPressedAt < length }
+    }
+}

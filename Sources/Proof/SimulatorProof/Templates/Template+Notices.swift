@@ -1,0 +1,158 @@
+import LivesetEngine
+import PoolModel
+import Simulator
+
+/// Hosts that make their end known ([FAULT-10], [FAULT-11], [LEAVE-3]).
+extension Template {
+    static let notices: [Template] = [
+        Template("last-notice", "a host that gave notice is removed before Tn, and certified after D") {
+            stage in
+            guard let (world, victim) = stage.poolWithVictim() else { return }
+            let timing = world.settings.timing
+            switch stage.chance.below(3) {
+            case 0: world.panic(victim)
+            case 1:
+                world.request(.powerButton, of: victim)
+                world.run(for: .seconds(4))
+                world.powerOff(victim)
+            default:
+                world.setGuestStopProof(victim, false)
+                world.request(.shutDown, of: victim)
+                world.run(for: .milliseconds(100))
+                world.powerOff(victim)
+            }
+            world.run(for: timing.networkTimeout - timing.heartbeatInterval)
+            stage.expect(world.isOut(victim), "it is removed", in: world)
+            world.run(for: timing.certainlyDead)
+            stage.expect(world.certificates.first?.clause == .leaseExpiry, "time proves it dead", in: world)
+            stage.mend(world)
+        },
+        Template("forced-shutdown", "a host stops its guests, says so, and is not reset") { stage in
+            guard let (world, victim) = stage.poolWithVictim() else { return }
+            if stage.chance.oneIn(2) {
+                world.cutStorage(of: victim)
+                world.run(for: world.settings.timing.storageTimeout + .seconds(1))
+            }
+            world.request(.shutDown, of: victim)
+            world.run(for: .seconds(3))
+            stage.expect(world.certificates.first?.clause == .tombstone, "its tombstone counts", in: world)
+            world.run(for: world.settings.timing.certainlyDead)
+            stage.expect(world.fenceCount(of: victim) == 0, "the system may end the host itself", in: world)
+            world.reboot(victim)
+            stage.mend(world)
+        },
+        Template("false-alarm", "a host lives on after its notice, and later stalls for a moment") { stage in
+            guard let (world, victim) = stage.poolWithVictim() else { return }
+            if stage.chance.oneIn(2) { world.oops(victim) } else { world.request(.powerButton, of: victim) }
+            world.run(for: Timing.powerButtonNotice + world.settings.timing.networkTimeout)
+            stage.stall(victim, in: world)
+        },
+        Template("stale-notice", "a heartbeat with a notice arrives long after it was sent") { stage in
+            guard let world = stage.pool(hosts: 2, .standard) else { return }
+            let timing = world.settings.timing
+            // The link holds the notice back and loses all later heartbeats.
+            world.clogLink(from: 1, to: 0)
+            world.request(.powerButton, of: 1)
+            world.run(for: .milliseconds(50))
+            world.cutLink(from: 1, to: 0)
+            world.run(for: Timing.powerButtonNotice + timing.noticeLife * 2)
+            world.unclogLink(from: 1, to: 0)
+            world.run(for: .milliseconds(50))
+            world.healLink(from: 1, to: 0)
+            stage.stall(1, in: world)
+        },
+        Template("forged-panic", "console lines are forged, replayed, or those of a former run") { stage in
+            guard let (world, victim) = stage.poolWithVictim(), var run = world.nonce(of: victim) else {
+                return
+            }
+            switch stage.chance.below(3) {
+            case 0: run = RunNonce(stage.chance.next())
+            case 1: world.oops(victim)
+            default: world.restartDaemon(victim)
+            }
+            world.run(for: world.settings.timing.networkTimeout)
+            for peer in world.all.without(HostIndex(victim)) {
+                world.sendConsoleLine(of: victim, run: run, to: peer.row)
+            }
+            stage.stall(victim, in: world)
+        },
+        Template("links-lost", "a host without any carrier is removed without the wait to settle") { stage in
+            guard let (world, victim) = stage.poolWithVictim() else { return }
+            let timing = world.settings.timing
+            // A link that is back in time costs nothing.
+            world.cutNetwork(of: victim)
+            world.run(for: timing.networkTimeout - timing.heartbeatInterval * 2.5)
+            world.healNetwork(of: victim)
+            world.run(for: timing.netOKDelay + timing.networkTimeout)
+            stage.expect(world.isWhole && world.fenceCount(of: victim) == 0, "it stays", in: world)
+            world.cutNetwork(of: victim)
+            world.run(for: timing.networkTimeout + timing.roundInterval * 2)
+            stage.expect(world.isOut(victim), "it is removed", in: world)
+            stage.mend(world)
+        },
+        Template("switch-reboots", "all hosts lose all links, and one port comes back last") { stage in
+            guard let (world, victim) = stage.poolWithVictim() else { return }
+            let timing = world.settings.timing
+            world.limitFences(to: 0)
+            for host in world.all {
+                world.cutNetwork(of: host.row)
+                world.run(for: stage.chance.span(.zero, .milliseconds(300)))
+            }
+            world.run(for: stage.chance.oneIn(2) ? timing.heartbeatInterval * 3 : timing.certainlyDead)
+            for host in world.all.without(HostIndex(victim)) { world.healNetwork(of: host.row) }
+            // That has mended their paths to the last host too.
+            world.cutNetwork(of: victim)
+            world.run(for: timing.networkTimeout - timing.heartbeatInterval * 1.5)
+            world.healNetwork(of: victim)
+            world.run(for: timing.certainlyDead)
+            stage.expect(world.isWhole, "nobody is removed", in: world)
+        },
+        Template("notice-storm", "true and false notices meet other faults") { stage in
+            guard let (world, _) = stage.poolWithVictim() else { return }
+            for _ in 0..<24 {
+                let host = stage.chance.below(world.all.count)
+                switch stage.chance.below(12) {
+                case 0: world.panic(host)
+                case 1, 2: world.oops(host)
+                case 3, 4: world.request(.powerButton, of: host)
+                case 5: world.request(.shutDown, of: host)
+                case 6: world.setGuestStopProof(host, stage.chance.oneIn(2))
+                case 7: world.cutStorage(of: host)
+                case 8: world.cutNetwork(of: host)
+                case 9: world.crashDaemon(host)
+                case 10: world.freeze(host, for: stage.chance.span(.zero, .seconds(6)))
+                default: world.healEverything()
+                }
+                world.run(for: stage.chance.span(.zero, .seconds(6)))
+            }
+            world.run(for: .seconds(10))
+            for host in world.all where world.phase(of: host.row) == .fenced { world.reboot(host.row) }
+            stage.mend(world)
+        },
+    ]
+}
+
+extension Stage {
+    /// A pool of two to four hosts with the default times, and one of them that runs guests.
+    fileprivate func poolWithVictim() -> (World, Int)? {
+        guard let world = pool(hosts: 2 + chance.below(3), .standard) else { return nil }
+        let victim = chance.below(world.all.count)
+        world.setGuests(victim, running: true)
+        world.run(for: chance.span(.zero, .seconds(1)))
+        return (world, victim)
+    }
+
+    /// Silences a host for longer than a notice allows, but shorter than Tn; it has to stay a member.
+    fileprivate func stall(_ host: Int, in world: World) {
+        world.freeze(host, for: world.settings.timing.heartbeatInterval * 3.5, [.engine, .storage])
+        world.run(for: world.settings.timing.certainlyDead)
+        expect(world.isWhole && world.fenceCount(of: host) == 0, "it stays a member", in: world)
+    }
+}
+
+extension World {
+    /// Whether every other host has adopted a view without `host`.
+    fileprivate func isOut(_ host: Int) -> Bool {
+        all.without(HostIndex(host)).allSatisfy { !members(of: $0.row).contains(HostIndex(host)) }
+    }
+}
