@@ -97,6 +97,7 @@ let package = Package(
         library("Core/PoolChange", ["LivesetEngine", "PoolModel"]),
         library("Core/PoolModel", []),
         library("Core/StatefileLayout", ["ByteFormat", "PoolModel"]),
+        library("Core/StorageFencing", ["AdminProtocol", "HypervisorAPI"]),
 
         system("Platform/CCrypto", pkgConfig: "libcrypto", apt: "libssl-dev"),
         system("Platform/CExpat", pkgConfig: "expat", apt: "libexpat1-dev"),
@@ -145,7 +146,10 @@ let package = Package(
         library("Hypervisors/HypervisorContract", ["HypervisorAPI", "LinuxPlatform", "PoolModel"]),
         library(
             "Hypervisors/HypervisorLibvirt",
-            ["DomainXML", "HypervisorAPI", "LibvirtClient", "LinuxPlatform", "PoolModel"]
+            [
+                "DomainXML", "HypervisorAPI", "LibvirtClient", "LinuxPlatform", "PoolModel", "StorageAccess",
+                "StorageFencing",
+            ]
         ),
         library("Hypervisors/HypervisorProcess", ["HypervisorAPI", "LinuxPlatform", "PoolModel"]),
         library("Hypervisors/LibvirtClient", ["CLibvirt", "HypervisorAPI", "LinuxPlatform", "PoolModel"]),
@@ -184,10 +188,15 @@ let package = Package(
                 "StatefileTransports",
             ]
         ),
+        library(
+            "Services/StorageAccess",
+            ["AdminProtocol", "HypervisorAPI", "LinuxPlatform", "PoolModel", "StorageFencing"]
+        ),
 
         program(
             "Programs/holdfast",
             [
+                "StatefileISCSI", "StorageAccess", "StorageFencing",
                 "PoolChange", "PoolStore",
                 "AdminProtocol", "AdminSocket", "ByteFormat", "ClusterStack", "DaemonConfig", "Dom0",
                 "FailoverPlanner", "HypervisorAPI", "LinuxPlatform", "MessageAuthentication", "NodeRuntime",
@@ -205,7 +214,7 @@ let package = Package(
                 "MessageAuthentication", "PoolChange",
                 "HypervisorLibvirt", "HypervisorProcess", "JournalLog", "LinuxPlatform", "ManagerCore",
                 "ManagerRuntime", "PoolModel", "StatefileBlock", "StatefileMedium", argumentParser, logging,
-                "AlertDelivery", "Incidents", "Metrics", "SmallHTTP",
+                "AlertDelivery", "Incidents", "Metrics", "SmallHTTP", "StorageAccess", "StorageFencing",
             ]
         ),
         program(
@@ -280,6 +289,13 @@ let package = Package(
             ]
         ),
         program("Lab/holdfast-silence-check", ["LinuxPlatform", "NodeRuntime", "PoolModel"]),
+        program(
+            "Lab/holdfast-storage-probe",
+            [
+                "AdminProtocol", "HypervisorAPI", "LinuxPlatform", "PoolModel", "StorageAccess",
+                "StorageFencing",
+            ]
+        ),
 
         tests("Core/ByteFormatTests", ["ByteFormat", "MessageAuthentication"]),
         tests(
@@ -292,7 +308,7 @@ let package = Package(
         tests("Core/FailoverPlannerTests", ["FailoverPlanner", "PoolModel"]),
         tests(
             "Core/FastRecoveryTests",
-            ["AdminProtocol", "FastRecovery", "HypervisorAPI", "ManagerCore", "PoolModel"]
+            ["AdminProtocol", "FastRecovery", "HypervisorAPI", "ManagerCore", "PoolModel", "StorageFencing"]
         ),
         tests("Core/FlightFormatTests", ["ByteFormat", "FlightFormat", "LivesetEngine", "PoolModel"]),
         tests(

@@ -24,7 +24,7 @@ if [ "${1:-}" = --servers ]; then
     packages+=(python3 bindfs qemu-utils qemu-block-extra swtpm swtpm-tools ovmf)
     shift
 elif [ "${1:-}" = --recovery ]; then
-    packages+=(fence-agents ipmitool openipmi openssl python3-requests python3-venv python3-fusepy binutils)
+    packages+=(fence-agents ipmitool openipmi openssl python3-requests python3-venv python3-fusepy binutils gcc sg3-utils nfs-common)
     shift
 elif [ "${1:-}" = --xapi ]; then
     packages+=(busybox-static binutils rpm)

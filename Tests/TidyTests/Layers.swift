@@ -19,6 +19,7 @@ enum Layers {
         "holdfast-cluster-stack": 5, "holdfast-alloc-check": 5,
         "holdfast-silence-check": 5, "holdfast-lab-host": 5, "holdfast-lab-guest": 5,
         "holdfast-large-pool": 5,
+        "StorageFencing": 2, "StorageAccess": 4, "holdfast-storage-probe": 5,
     ]
 
     /// Folders below `Sources` that hold C or module maps.

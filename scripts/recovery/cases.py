@@ -17,19 +17,25 @@ sys.dont_write_bytecode = True
 sys.path.append(str(Path(__file__).resolve().parents[1] / "guests"))
 import agents
 import early
+import kernels
 import locks
 import notices
+import servers
 import storm
 from lab import play_cases
+from machines import Bench
 from nfs_pool import NFSPool
 from pool import Pool
 
-PROFILES = dict(locks.CASES + notices.CASES + agents.CASES + early.CASES + storm.CASES)
+PROFILES = dict(kernels.CASES + locks.CASES + notices.CASES + agents.CASES + early.CASES + servers.CASES + storm.CASES)
 
 
 def play(case, programs):
+    if not PROFILES[case]:
+        with Bench(Pool(programs, os.environ.get("HOLDFAST_LAB_ID", "recovery"), None)) as lab:
+            return case(lab)
     profile = os.environ.get("HOLDFAST_LAB_PROFILE", PROFILES[case])
-    kind = NFSPool if case in dict(early.CASES + storm.CASES) else Pool
+    kind = NFSPool if case in dict(early.CASES + storm.CASES) else servers.POOLS.get(case, Pool)
     with kind(programs, os.environ.get("HOLDFAST_LAB_ID", "recovery"), profile) as pool:
         try:
             case(pool)

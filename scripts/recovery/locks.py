@@ -93,7 +93,7 @@ def living_locks(pool):
     export.mount({host: "same", twin: "same"})
     export.lock(twin)
     pool.power_off(host)
-    pool.told("locks-kept", f"{twin} has the same client name")
+    pool.told("locks-kept", f"{twin} has the same client name or address")
     export.must_keep([twin])
 
 

@@ -122,9 +122,9 @@ class Pool(Lab):
         found = [event for event in events if event["name"] == name and event["wallMilliseconds"] >= since * 1000]
         return sorted(found, key=lambda event: event["wallMilliseconds"])
 
-    def manager_log(self):
+    def manager_log(self, hosts=HOSTS):
         """The times and texts of the lines that all managers have logged."""
-        lines = [line for host in HOSTS for line in (self.root / host / "log/holdfast-manager.log").read_text().splitlines()]
+        lines = [line for host in hosts for line in (self.root / host / "log/holdfast-manager.log").read_text().splitlines()]
         return [(datetime.fromisoformat(line.split()[0]).timestamp(), line) for line in lines if line[:4].isdigit()]
 
     def told(self, name, phrase, since=0, seconds=60):

@@ -14,6 +14,8 @@ package struct LockReleaseDecider: Sendable {
         package let port: UInt16
         package let client: String
         package let minorVersion: UInt32
+        /// NFSv3: the address that the dead host used; nil for NFSv4.
+        package let source: String?
         /// Another host that reports the same client name; the take-over is then refused.
         let twin: String?
     }
@@ -39,7 +41,9 @@ package struct LockReleaseDecider: Sendable {
         for host in lives.hosts where host.isDeadWithLocks && now - (host.lastSign ?? .distantPast) < window {
             guard let report = reports[host.row], report.number == host.number else { continue }
             for mount in report.facts?.nfsMounts ?? [] {
-                guard let client = mount.client else { continue }
+                guard let client = mount.client ?? (mount.ownAddress == nil ? nil : mount.lockName) else {
+                    continue
+                }
                 let twin = lives.hosts.first { other in
                     let mounts = reports[other.row]?.facts?.nfsMounts ?? []
                     return other.row != host.row && mounts.contains { $0.sharesClient(with: mount) }
@@ -52,6 +56,7 @@ package struct LockReleaseDecider: Sendable {
                         port: mount.port,
                         client: client,
                         minorVersion: mount.version == "4.2" ? 2 : 1,
+                        source: mount.ownAddress,
                         twin: twin?.name
                     )
                 )
@@ -76,7 +81,9 @@ package struct LockReleaseDecider: Sendable {
         var due: [Target] = []
         for target in targets where now >= tries[target]?.next ?? now {
             if let twin = target.twin {
-                notices.append(giveUp(target, "\(twin) has the same client name, and would lose its disks"))
+                notices.append(
+                    giveUp(target, "\(twin) has the same client name or address, and would lose its disks")
+                )
             } else {
                 due.append(target)
             }
@@ -90,21 +97,24 @@ package struct LockReleaseDecider: Sendable {
         let count = (tries[target]?.count ?? 0) + 1
         tries[target] = (count, trouble == nil ? .distantFuture : now + LockReleaseDecider.pause)
         if let trouble { return count < LockReleaseDecider.attempts ? nil : giveUp(target, trouble) }
+        let deed = target.source == nil ? "has dropped" : "was told to drop"
         return RecoveryNotice(
             .locksReleased,
             target.host,
-            "the NFS server \(target.server) has dropped any locks of '\(target.client)', the client name of"
+            "the NFS server \(target.server) \(deed) any locks of '\(target.client)', the client name of"
                 + " \(target.host), which is certified dead"
         )
     }
 
     private mutating func giveUp(_ target: Target, _ why: String) -> RecoveryNotice {
         tries[target] = (LockReleaseDecider.attempts, .distantFuture)
+        let end =
+            target.source == nil ? "the lease runs out, which can take 105 s" : "\(target.host) has booted"
         return RecoveryNotice(
             .locksKept,
             target.host,
             "the NFS server \(target.server) keeps the locks of \(target.host): \(why). VMs with disks there start"
-                + " when the lease runs out, which can take 105 s"
+                + " when \(end)"
         )
     }
 }

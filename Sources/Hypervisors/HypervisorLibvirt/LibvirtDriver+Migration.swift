@@ -28,7 +28,7 @@ extension LibvirtDriver {
             phase: .incoming
         )
         let run = DomainRun(record, .incoming, now: now)
-        run.address = address.migrationURI
+        (run.address, run.units) = (address.migrationURI, definition.units)
         _ = watch.takeEnding(definition.uuid)
         files.remove(definition.uuid)
         try files.write(record)
@@ -129,6 +129,10 @@ extension LibvirtDriver {
         do throws(HypervisorError) { try enclose(run) } catch {
             try kill(name)
             throw error
+        }
+        try LeaseCheck.require(for: name, permit, now: clock.now)
+        guard takeUnitsOver(for: run) else {
+            throw .preparing(name: name, reason: "the reservations of its disks are being taken over")
         }
         try release(run, permit)
     }

@@ -3,6 +3,8 @@ package import HypervisorAPI
 import LibvirtClient
 import LinuxPlatform
 package import PoolModel
+import StorageAccess
+import StorageFencing
 
 /// Starting.
 extension LibvirtDriver {
@@ -86,10 +88,11 @@ extension LibvirtDriver {
         // Discard a late event from an earlier run of this domain.
         _ = watch.takeEnding(definition.uuid)
         (run.isAwaited, run.isNeverResumed) = (true, true)
-        runs[definition.uuid] = run
+        (runs[definition.uuid], run.units) = (run, definition.units)
+        followUnits()
         let (answers, watch, gate, knowledge) = (answers, watch, run.gate, inspector.knowledge)
         let firmware = definition.firmwareFiles(order.firmware, ownStore: settings.directory)
-        let (emulator, findFence) = (emulator, findFence)
+        let (emulator, findFence, keeper) = (emulator, findFence, keeper)
         desk.add {
             let checks = StartChecks(domain: definition, connection: connection)
             let result = Result { () throws(HypervisorError) in
@@ -101,6 +104,12 @@ extension LibvirtDriver {
                         : "the connection to libvirt broke before the start; see"
                     throw .failed(name: order.name, reason: reason + " 'systemctl status libvirtd'")
                 }
+                try keeper?.prepare(
+                    definition.units,
+                    of: order.name,
+                    for: order.hasLinksDown ? .earlyStart : .start,
+                    startsEarly: order.startsEarly
+                )
                 do throws(LibvirtError) { return try connection.createPaused(xml) } catch {
                     throw error.atStart(of: order.name)
                 }

@@ -68,7 +68,10 @@ extension LibvirtDriver: GuestTracker {
         return lives[orderID]?.definition(recorded: recorded)
     }
 
-    package func track(_ vms: [TrackedVM], disks: PoolDisks) { inspector.track(vms, disks: disks) }
+    package func track(_ vms: [TrackedVM], disks: PoolDisks) {
+        inspector.track(vms, disks: disks)
+        trackUnits(of: vms)
+    }
     package var edits: [String: LiveDefinition] { inspector.edits }
     package var inspection: Inspection {
         var inspection = inspector.inspection
@@ -143,6 +146,8 @@ extension LibvirtDriver: GuestTracker {
             if let texts = sight?.texts[uuid], live.take(texts, hasLinksDown: run.record.hasLinksDown) {
                 run.migrationBlocker = live.state?.migrationBlocker
                 run.hindrance = live.hindrance
+                run.units = live.state?.units ?? [:]
+                followUnits()
                 if live.state?.hasNetworkDisk == true, !run.record.hasNetworkDisk {
                     run.record.hasNetworkDisk = true
                     try? files.write(run.record)

@@ -3,6 +3,7 @@ package import HypervisorAPI
 import LibvirtClient
 import LinuxPlatform
 import PoolModel
+package import StorageAccess
 import Synchronization
 
 /// The hypervisor of plain Linux hosts: QEMU/KVM guests through libvirt.
@@ -24,6 +25,9 @@ package final class LibvirtDriver: HypervisorDriver {
     /// For looks at disks, which hang with their server.
     let diskDesk: CallDesk
     let findFence: DiskFenceFinder
+    let keeper: ReservationKeeper?
+    /// By UUID, for the VMs that start early.
+    var earlyUnits: [String: (definition: String, units: Units)] = [:]
     let inspector: Inspector
     let carrier: FirmwareCarrier
     /// By start order.
@@ -65,13 +69,14 @@ package final class LibvirtDriver: HypervisorDriver {
         _ address: LibvirtAddress,
         _ settings: DriverSettings,
         changed: @escaping @Sendable () -> Void = {},
+        keeper: ReservationKeeper? = nil,
         findFence: @escaping DiskFenceFinder = { _, _ throws(EarlyStartObstacle) in
             throw EarlyStartObstacle("this driver was given no way to examine disks")
         }
     ) throws(HypervisorError) {
         self.address = address
         self.settings = settings
-        self.findFence = findFence
+        (self.findFence, self.keeper) = (findFence, keeper)
         files = DomainFiles(directory: settings.directory)
         emulator = Emulator(runDirectory: address.runDirectory, guestCgroup: settings.guestCgroup)
         do throws(SystemError) {
@@ -208,6 +213,8 @@ package final class LibvirtDriver: HypervisorDriver {
             noteUnmanagedDisks(sight)
         }
         watch.takeDefined().forEach(inspector.checkAgain)
+        followUnits()
+        defer { followUnits() }
         followDefinitions(sight, now)
         listedAt = sight?.begun ?? listedAt
         var ends: [GuestEnd] = []

@@ -3,6 +3,7 @@ import AdminSocket
 import DaemonConfig
 import ManagerCore
 import PoolModel
+import StorageAccess
 
 /// Collects this host's facts from its daemon and kernel.
 struct HostSurvey {
@@ -37,7 +38,7 @@ struct HostSurvey {
             watchdogObstacles = settings.watchdogObstacles(of: settings.fencing.watchdog)
         }
         if now >= nextMountLook {
-            (nfsMounts, nextMountLook) = (LockReleaser.ownMounts(), now + HostSurvey.mountInterval)
+            (nfsMounts, nextMountLook) = (OwnMounts.read(), now + HostSurvey.mountInterval)
         }
         var facts = HostFacts(status, watchdogObstacles: watchdogObstacles)
         facts.nfsMounts = nfsMounts

@@ -5,6 +5,8 @@ import LinuxPlatform
 import ManagerCore
 import ManagerRuntime
 import PoolModel
+import StorageAccess
+import StorageFencing
 
 /// Carries out the take-overs of the `LockReleaseDecider` on its own thread.
 struct LockReleaser {
@@ -12,7 +14,7 @@ struct LockReleaser {
     private let daemon: AdminClient
     private let clock = BootClock()
 
-    /// How long the connection, and each reply, may take.
+    /// How long the daemon's reply may take.
     private static let patience = TimeSpan.seconds(2)
 
     /// Starts the thread, which lives as long as the process.
@@ -26,17 +28,6 @@ struct LockReleaser {
             let daemon = AdminClient(path: daemonSocket, timeout: patience)
             LockReleaser(shared: shared, daemon: daemon).run(waker, tell)
         }
-    }
-
-    /// This host's NFS mounts; nil if it has none.
-    static func ownMounts() -> [NFSMount]? {
-        guard let own = NFSClientFacts.read() else { return nil }
-        let mounts = MountTable.nfsMounts(
-            in: own.mountTable,
-            hostName: own.hostName,
-            identifier: own.identifier
-        )
-        return mounts.isEmpty ? nil : mounts
     }
 
     private var reports: [Int: AgentReport] { shared.view.core?.payloads.mapValues(\.report) ?? [:] }
@@ -60,42 +51,21 @@ struct LockReleaser {
         }
     }
 
-    private func takeOver(_ target: LockReleaseDecider.Target) -> String? {
-        LockReleaser.takeOver(
-            target.client,
-            minorVersion: target.minorVersion,
-            at: (target.server, target.port)
-        ) {
-            let lives = try daemon.call(LivesCommand())
-            return LockReleaseDecider.targets(lives, reports, now: clock.now()).contains(target)
-        }
-    }
-
     /// Returns what went wrong; nil if the server has dropped the client.
-    static func takeOver(
-        _ client: String,
-        minorVersion: UInt32,
-        at server: (address: String, port: UInt16),
-        isDue: () throws -> Bool
-    ) -> String? {
-        var talk = NFSTakeOver(client: client, minorVersion: minorVersion, verifier: KernelRandom.bits64())
-        do {
-            let stream = try TCPPort.connect(server.address, server.port, within: LockReleaser.patience)
-            while let step = talk.step {
-                // The server may have been slow, and this is the step that cannot be undone.
-                if step == .createSession, try !isDue() {
-                    return "the host is back, or this host is no longer master"
-                }
-                let deadline = BootClock().now() + LockReleaser.patience
-                guard try stream.send(talk.request(step), until: deadline),
-                    let reply = try stream.receive(until: deadline, isWhole: NFSTakeOver.isWhole)
-                else { throw NFSTakeOver.Failure("no reply to \(step) within \(LockReleaser.patience)") }
-                try talk.take(reply)
+    private func takeOver(_ target: LockReleaseDecider.Target) -> String? {
+        func objection() -> String? {
+            guard let lives = try? daemon.call(LivesCommand()) else { return "the daemon does not answer" }
+            let isDue = LockReleaseDecider.targets(lives, reports, now: clock.now()).contains(target)
+            return isDue ? nil : "the host is back, or this host is no longer master"
+        }
+        let server = NFSServer(target.server, port: target.port, minorVersion: target.minorVersion)
+        do throws(FencingError) {
+            if let source = target.source {
+                try server.notifyRestart(of: target.client, source: source, objection: objection)
+            } else {
+                try server.takeOver(target.client, objection: objection)
             }
             return nil
-        } catch {
-            // If only the tidying up failed, the empty client expires with its lease.
-            return talk.hasReleased ? nil : "\(error)"
-        }
+        } catch { return error.description }
     }
 }

@@ -11,6 +11,7 @@ import ManagerCore
 import ManagerRuntime
 import PoolModel
 import StatefileMedium
+import StorageAccess
 import Synchronization
 
 /// Assembles and runs the manager.
@@ -23,6 +24,7 @@ final class ManagerService {
     private let signals: StopSignals
     private let log: ManagerLog
     private let boot: String
+    private let keeper: ReservationKeeper
     private var unstartedStore: RecordStore?
     private var guestLock: StaleWriteGuard
 
@@ -38,6 +40,10 @@ final class ManagerService {
         do {
             signals = try StopSignals()
             log = try ManagerLog(host: settings.host.name)
+            keeper = try ReservationKeeper(deathTime: settings.timing.derived.certainlyDead) {
+                [socket = settings.paths.daemonSocket] in
+                try? AdminClient(path: socket, timeout: .seconds(2)).call(LivesCommand())
+            }
         } catch {
             throw ManagerFailure(.system, "the manager cannot start: \(error)")
         }
@@ -183,7 +189,10 @@ final class ManagerService {
                 address,
                 common,
                 changed: { waker.wake() },
-                findFence: DiskFenceSurvey.fence
+                keeper: keeper,
+                findFence: { [keeper] path, pid throws(EarlyStartObstacle) in
+                    try DiskFenceSurvey.fence(of: path, pid: pid, keeper)
+                }
             )
         }
     }
@@ -203,7 +212,7 @@ final class ManagerService {
             store: store,
             host: LinuxHost(storages: StorageProbe(), statefiles: probe),
             operators: shared,
-            shutOuts: ShutOutDesk(daemonSocket: settings.paths.daemonSocket, waker: waker),
+            shutOuts: ShutOutDesk(daemonSocket: settings.paths.daemonSocket, waker: waker, keeper: keeper),
             log: LoopLog(log.logger)
         )
     }
@@ -237,6 +246,7 @@ final class ManagerService {
             rearming: rearming
         )
         try monitor.start()
+        keeper.onLoss(monitor.tellLostReservation)
         return (monitor, rearming)
     }
 

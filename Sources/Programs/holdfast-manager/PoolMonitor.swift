@@ -187,6 +187,12 @@ final class PoolMonitor: Sendable {
         tell(event)
     }
 
+    @Sendable func tellLostReservation(_ sentence: String) {
+        let event = makeEvent(.reservationLost, .warning, sentence, subject: host)
+        history.append(event)
+        tell(event)
+    }
+
     /// Sends an event to the journal and the hooks.
     private func tell(_ event: EventReport) {
         if let kind = EventKind(rawValue: event.name), let level = EventLevel(rawValue: event.level) {

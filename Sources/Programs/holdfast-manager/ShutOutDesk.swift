@@ -5,16 +5,26 @@ import HypervisorAPI
 import LinuxPlatform
 import ManagerCore
 import PoolModel
+import StorageAccess
+import StorageFencing
 import Synchronization
 
 /// Asks storage to shut failed hosts out, with a thread for each request.
 final class ShutOutDesk: ShutOutPort, Sendable {
     private let daemonSocket: String
     private let waker: Waker
+    private let keeper: ReservationKeeper
     private let answers = Mutex<[(shutOut: ShutOut, answer: ShutOutAnswer)]>([])
 
+    /// A write under way can hold the answer up for 45 s.
+    ///
+    /// The certificate comes sooner.
+    private static let preemptLimit = TimeSpan.seconds(10)
+
     /// `waker` is the loop's.
-    init(daemonSocket: String, waker: Waker) { (self.daemonSocket, self.waker) = (daemonSocket, waker) }
+    init(daemonSocket: String, waker: Waker, keeper: ReservationKeeper) {
+        (self.daemonSocket, self.waker, self.keeper) = (daemonSocket, waker, keeper)
+    }
 
     func takeAnswers() -> [(shutOut: ShutOut, answer: ShutOutAnswer)] {
         answers.withLock { exchange(&$0, with: []) }
@@ -38,14 +48,27 @@ final class ShutOutDesk: ShutOutPort, Sendable {
 
     /// Returns what went wrong; nil if the storage has confirmed it.
     private func carryOut(_ shutOut: ShutOut) -> String? {
-        let daemon = AdminClient(path: daemonSocket, timeout: .seconds(2))
-        func isDue() throws -> Bool {
-            try daemon.call(LivesCommand()).mayShutOut(shutOut.life, at: BootClock().now())
+        let objection: @Sendable () -> String? = { [daemonSocket] in
+            let lives = try? AdminClient(path: daemonSocket, timeout: .seconds(2)).call(LivesCommand())
+            let isDue = lives?.mayShutOut(shutOut.life, at: BootClock().now()) == true
+            return isDue ? nil : "the host is back, or this host is no longer master"
         }
-        switch shutOut.fence {
-        case .nfs(let server, let port, let client, let minorVersion):
-            return LockReleaser.takeOver(client, minorVersion: minorVersion, at: (server, port), isDue: isDue)
-        case .reservation: return "this version cannot preempt reservations"
-        }
+        do throws(FencingError) {
+            switch shutOut.fence {
+            case .nfs(let server, let port, let client, let minorVersion):
+                try NFSServer(server, port: port, minorVersion: minorVersion).shutOut(
+                    client,
+                    objection: objection
+                )
+            case .reservation(let path, let unit, let key):
+                let (named, life) = (ReservationKey(rawValue: key), shutOut.life)
+                guard named == ReservationKey(row: life.row, number: life.number) else {
+                    return "the key \(ReservationKey.text(key)) is not that of the failed life"
+                }
+                let deadline = BootClock().now() + ShutOutDesk.preemptLimit
+                try keeper.shutOut(path, unit: unit, key: key, until: deadline) { objection() == nil }
+            }
+            return nil
+        } catch { return error.description }
     }
 }

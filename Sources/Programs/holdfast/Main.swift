@@ -17,7 +17,7 @@ struct Holdfast: ParsableCommand {
             Status.self, Events.self, Why.self, Statefile.self, Plan.self, TimingCommand.self, Flight.self,
             VM.self, Host.self, Fence.self, Watchdog.self, Pool.self, XAPI.self,
             Feed.self, SupportBundle.self,
-            Drill.self,
+            Drill.self, Storage.self,
             PrintMetrics.self, Alerts.self,
         ]
     )

@@ -1,7 +1,7 @@
 import LinuxPlatform
 import PoolModel
 import StatefileBlock
-import StatefileISCSI
+package import StatefileISCSI
 package import StatefileMedium
 import StatefileNFS
 
@@ -32,7 +32,7 @@ extension StatefileSource {
     }
 
     /// The iSCSI login; sessions of the daemon and the manager take over those of their former runs.
-    private func login(for purpose: StatefileUse.Purpose, user: String?) throws(StatefileError) -> ISCSILogin
+    package func login(for purpose: StatefileUse.Purpose, user: String?) throws(StatefileError) -> ISCSILogin
     {
         let lasting: UInt16?
         switch purpose {

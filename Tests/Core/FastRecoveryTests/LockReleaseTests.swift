@@ -2,6 +2,7 @@ import AdminProtocol
 import FastRecovery
 import ManagerCore
 import PoolModel
+import StorageFencing
 import Testing
 
 @Suite("The NFS locks of a dead host")
@@ -73,6 +74,39 @@ struct LockReleaseTests {
         reports[2]?.facts?.nfsMounts = LockReleaseTests.mounts("lab2")
         let targets = due() + due()
         #expect(targets.isEmpty && notices.map(\.kind) == [.locksKept])
+    }
+
+    @Test(
+        "NFSv3 gets a notice from the dead host's address, after the certificate, unless another host has it"
+    )
+    mutating func restartNotice() {
+        for row in 0..<3 {
+            var mount = LockReleaseTests.mounts("lab\(row + 1)", "vers=3,local_lock=none")[0]
+            mount.ownAddress = "10.0.0.\(row + 1)"
+            reports[row]?.facts?.nfsMounts = [mount]
+        }
+        bench.lives.hosts[1].isCertified = false
+        let early = due()
+        bench.lives.hosts[1].isCertified = true
+        let targets = due()
+        reports[2]?.facts?.nfsMounts?[0].ownAddress = "10.0.0.2"
+        let shared = due()
+        #expect(targets.map { [$0.client, $0.source] } == [["lab2", "10.0.0.2"]])
+        #expect(early.isEmpty && shared.isEmpty && notices.map(\.kind) == [.locksKept])
+    }
+
+    @Test("pool check warns of a lease of more than 30 s")
+    func lease() {
+        let text =
+            "device nas:/iso mounted on /srv/my\\040iso with fstype nfs4\n"
+            + "\tnfsv4:\tbm0=0x1,lease_time=90,lease_expired=0\n"
+        #expect(MountTable.leases(in: text) == ["/srv/my iso": 90])
+        var mount = LockReleaseTests.mounts("a")[1]
+        let counts = [30, 31].map { seconds in
+            mount.leaseSeconds = seconds
+            return NFSFindings.about(disks: ["/srv/iso/x"], mounts: ["a": [mount]]).count
+        }
+        #expect(counts == [0, 1])
     }
 
     @Test("a refusal is tried five times, then alerted")

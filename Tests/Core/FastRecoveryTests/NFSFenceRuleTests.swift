@@ -1,5 +1,5 @@
-import FastRecovery
 import HypervisorAPI
+import StorageFencing
 import Testing
 
 @Suite("Whether an NFS server can shut a guest out")

@@ -9,6 +9,12 @@ package struct NFSMount: Codable, Hashable, Sendable {
     package var version: String
     /// The client's name at the server; nil unless the mount is NFSv4.1 or later, over TCP, with `sec=sys`.
     package var client: String?
+    /// NFSv4: how many seconds the server keeps a silent client's locks; nil if the kernel does not say.
+    package var leaseSeconds: Int?
+    /// NFSv3: the name in this host's lock requests; nil if it sends none.
+    package var lockName: String?
+    /// NFSv3: the address from which this host reaches the server.
+    package var ownAddress: String?
 
     package init(folder: String, server: String, version: String) {
         (self.folder, self.server, self.version) = (folder, server, version)
@@ -22,5 +28,9 @@ package struct NFSMount: Codable, Hashable, Sendable {
     /// Whether the server cannot tell the hosts of the two mounts apart.
     ///
     /// Addresses are not compared, because one server can have several.
-    package func sharesClient(with other: NFSMount) -> Bool { client != nil && client == other.client }
+    package func sharesClient(with other: NFSMount) -> Bool {
+        client != nil && client == other.client
+            || lockName != nil
+                && (lockName == other.lockName || ownAddress != nil && ownAddress == other.ownAddress)
+    }
 }

@@ -2,6 +2,8 @@ package import AdminProtocol
 
 /// What `pool check` says about the NFS mounts below a VM's disks.
 package enum NFSFindings {
+    private static let longestLeaseSeconds = 30
+
     /// One sentence for each weakness; `mounts` holds each host's NFS mounts, by its name.
     package static func about(disks: [String], mounts: [String: [NFSMount]]) -> [String] {
         var hostsByText: [String: Set<String>] = [:]
@@ -25,12 +27,17 @@ package enum NFSFindings {
         }
         if !mount.version.hasPrefix("4") {
             return
-                "\(mount.folder) is mounted with NFSv\(mount.version): nfs-ganesha keeps a dead host's locks"
-                + " until it boots, and Linux's server does not enforce QEMU's locks. Mount it with vers=4.2"
+                "\(mount.folder) is mounted with NFSv\(mount.version): Linux's server does not enforce QEMU's"
+                + " locks, and no server confirms that it has dropped a dead host's. Mount it with vers=4.2"
         }
-        guard mount.client == nil else { return nil }
+        guard mount.client != nil else {
+            return
+                "\(mount.folder) is not mounted with NFSv4.1 or later, plain TCP and sec=sys: a dead host's locks"
+                + " stay until its lease runs out, which can take 105 s"
+        }
+        guard let lease = mount.leaseSeconds, lease > longestLeaseSeconds else { return nil }
         return
-            "\(mount.folder) is not mounted with NFSv4.1 or later, plain TCP and sec=sys: a dead host's locks"
-            + " stay until its lease runs out, which can take 105 s"
+            "the server of \(mount.folder) has a lease of \(lease) s: if the master cannot free a dead host's locks,"
+            + " the VM waits that long. Set lease-time=20 (Linux) or Lease_Lifetime = 20 (nfs-ganesha)"
     }
 }

@@ -52,7 +52,12 @@ extension ReportBuilder {
             faults.append(ReportBuilder.silence(of: view.host))
         }
         let silent = (view.core?.silentHosts ?? []).filter(liveset.canReport)
-        return faults + silent.sorted().map { ReportBuilder.silence(of: name($0)) }
+        var locks: [String] = []
+        for (row, payload) in view.core?.payloads ?? [:] where liveset.members[row] != nil {
+            let locked = payload.report.waiting.filter { $0.value.hasPrefix(StartWatch.lockWords) }
+            locks += locked.map { "'\($0.key)' waits on \(name(row)): \($0.value)" }
+        }
+        return faults + locks.sorted().prefix(5) + silent.sorted().map { ReportBuilder.silence(of: name($0)) }
     }
 
     /// What a shutdown of its host would do to a VM that finds `target`, or none.

@@ -10,3 +10,4 @@
 #include "clinux_network.h"
 #include "clinux_process.h"
 #include "clinux_event.h"
+#include "clinux_storage.h"

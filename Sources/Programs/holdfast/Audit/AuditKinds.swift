@@ -196,7 +196,7 @@ extension AuditFinding.Kind {
         "nfs-mount",
         .warning,
         "The locks on the VM's disks delay its restart, or do not protect the disks.",
-        remedy: "Mount the export with vers=4.2 over TCP, and give each host its own host name."
+        remedy: "Mount the export with vers=4.2 over TCP, use unique host names, and keep the lease short."
     )
     static let vmInDoubt = Self(
         "vm-in-doubt",

@@ -1,4 +1,4 @@
-import AdminProtocol
+package import AdminProtocol
 package import HypervisorAPI
 
 /// Decides whether an NFS server can shut this host out of one file, from what the kernel shows.
@@ -28,6 +28,22 @@ package struct NFSFenceRule: Sendable {
     )
         throws(EarlyStartObstacle) -> DiskFence
     {
+        let (mount, client) = try mount(below: path, device: device)
+        guard openFiles.contains(where: { NFSFenceRule.showsLock($0, device, inode) }) else {
+            throw EarlyStartObstacle("its emulator holds no lock on \(path); remove file.locking=off")
+        }
+        return .nfs(
+            server: mount.server,
+            port: mount.port,
+            client: client,
+            minorVersion: mount.version == "4.2" ? 2 : 1
+        )
+    }
+
+    /// The mount of the file system `device` and its client name, if a lost lock ends the writes there.
+    package func mount(below path: String, device: (major: UInt32, minor: UInt32)) throws(EarlyStartObstacle)
+        -> (mount: NFSMount, client: String)
+    {
         let line = mountTable.split(separator: "\n").first {
             $0.split(separator: " ").dropFirst(2).first == "\(device.major):\(device.minor)"
         }
@@ -36,9 +52,13 @@ package struct NFSFenceRule: Sendable {
                 .first
         else { throw EarlyStartObstacle("\(path) is not on NFS") }
         guard let client = mount.client else {
+            let why = [
+                "3": ", where a host writes on without its locks",
+                "4.0": ", where no other host can drop its locks",
+            ]
             throw EarlyStartObstacle(
-                "\(path) is on NFSv\(mount.version); mount \(mount.folder) with vers=4.1 or later, proto=tcp and"
-                    + " sec=sys, without TLS"
+                "\(path) is on NFSv\(mount.version)\(why[mount.version] ?? ""); mount \(mount.folder) with"
+                    + " vers=4.1 or later, proto=tcp and sec=sys, without TLS"
             )
         }
         let options = line.split { $0 == " " || $0 == "," }
@@ -50,15 +70,7 @@ package struct NFSFenceRule: Sendable {
         guard !recoversLostLocks else {
             throw EarlyStartObstacle("the kernel would take a lost lock again; set nfs.recover_lost_locks=0")
         }
-        guard openFiles.contains(where: { NFSFenceRule.showsLock($0, device, inode) }) else {
-            throw EarlyStartObstacle("its emulator holds no lock on \(path); remove file.locking=off")
-        }
-        return .nfs(
-            server: mount.server,
-            port: mount.port,
-            client: client,
-            minorVersion: mount.version == "4.2" ? 2 : 1
-        )
+        return (mount, client)
     }
 
     /// A lock's line names its file as `MAJOR:MINOR:INODE`, the first two in hex (proc_locks(5)).

@@ -25,9 +25,24 @@ package enum MountTable {
             if ["4.1", "4.2"].contains(version), isPlain, option("xprtsec") ?? "none" == "none" {
                 mount.client = "Linux NFSv\(version) " + (identifier.map { $0 + "/" } ?? "") + hostName
             }
+            if version == "3", !["posix", "all"].contains(option("local_lock")) { mount.lockName = hostName }
             return mount
         }
         return Array(mounts.prefix(limit))
+    }
+
+    /// The lease of each NFSv4 mount point in seconds, from the text of `/proc/self/mountstats`.
+    package static func leases(in text: String) -> [String: Int] {
+        var (leases, folder) = ([String: Int](), "")
+        for line in text.split(separator: "\n") {
+            if line.hasPrefix("device ") {
+                folder = line.split(separator: " ").dropFirst(4).first.map(unescaped) ?? ""
+            } else if line.hasPrefix("\tnfsv4:") {
+                let field = line.split(separator: ",").first { $0.hasPrefix("lease_time=") }
+                leases[folder] = field.flatMap { Int($0.dropFirst("lease_time=".count)) }
+            }
+        }
+        return leases
     }
 
     /// The kernel writes a space, a tab, a newline and a backslash as three octal digits.

@@ -16,8 +16,12 @@ package struct NFSTakeOver: Sendable {
     /// Why a reply ends the take-over.
     package struct Failure: Error, Equatable, Sendable, CustomStringConvertible {
         package let description: String
+        /// The server's error number, if it sent one.
+        package var status: UInt32?
 
-        package init(_ description: String) { self.description = description }
+        package init(_ description: String, status: UInt32? = nil) {
+            (self.description, self.status) = (description, status)
+        }
     }
 
     /// The next request; nil when all are answered.
@@ -28,6 +32,16 @@ package struct NFSTakeOver: Sendable {
     /// The client id and the sequence number, as the server sent them.
     private var grant: [UInt32] = []
     private var session: [UInt32] = []
+
+    /// Lets EXCHANGE_ID only ask whether the server knows the name, which changes nothing.
+    ///
+    /// The server then fails with `knownStatus` or `unknownStatus`.
+    package var asksOnly = false
+
+    /// NFS4ERR_NOT_SAME: the server has a client of that name, with another verifier.
+    package static let knownStatus: UInt32 = 10027
+    /// NFS4ERR_NOENT.
+    package static let unknownStatus: UInt32 = 2
 
     /// `verifier` must be new for each take-over.
     package init(client: String, minorVersion: UInt32, verifier: UInt64) {
@@ -40,16 +54,14 @@ package struct NFSTakeOver: Sendable {
     /// The request for `step`, with its record mark for TCP.
     package func request(_ step: Step) -> [UInt8] {
         // AUTH_SYS as root, like the kernel's own requests about its lease: stamp, name, user, group, groups.
-        let credentials = [0] + NFSTakeOver.words("holdfast") + [0, 0, 0]
+        let credentials = [0] + XDR.words("holdfast") + [0, 0, 0]
         // A call of RPC version 2 to COMPOUND of NFS version 4.
         var words: [UInt32] = [transaction(step), 0, 2, 100_003, 4, 1]
         words += [1, UInt32(credentials.count * 4)] + credentials
         // No RPC verifier, no tag, one operation.
         words += [0, 0, 0, minorVersion, 1, step.rawValue]
         words += arguments(step)
-        return ([0x8000_0000 | UInt32(words.count * 4)] + words).flatMap { word in
-            [24, 16, 8, 0].map { UInt8(truncatingIfNeeded: word >> $0) }
-        }
+        return XDR.record(words)
     }
 
     private func transaction(_ step: Step) -> UInt32 { UInt32(truncatingIfNeeded: verifier) &+ step.rawValue }
@@ -57,9 +69,9 @@ package struct NFSTakeOver: Sendable {
     private func arguments(_ step: Step) -> [UInt32] {
         switch step {
         case .exchangeID:
-            // After verifier and name: no flags, no state protection, no implementation id.
+            // Then the flag UPD_CONFIRMED_REC_A or none, no state protection, no implementation id.
             let halves = [UInt32(verifier >> 32), UInt32(truncatingIfNeeded: verifier)]
-            return halves + NFSTakeOver.words(client) + [0, 0, 0]
+            return halves + XDR.words(client) + [asksOnly ? 0x4000_0000 : 0, 0, 0]
         case .createSession:
             // Padding, largest request, reply and cached reply, operations, slots, no RDMA.
             let channel: [UInt32] = [0, 65536, 65536, 4096, 8, 1, 0]
@@ -73,14 +85,14 @@ package struct NFSTakeOver: Sendable {
 
     /// Whether `bytes` hold the first record of a reply, or so much that it cannot be one of these replies.
     package static func isWhole(_ bytes: [UInt8]) -> Bool {
-        guard let mark = words(bytes.prefix(4)).first else { return false }
+        guard let mark = XDR.words(bytes.prefix(4)).first else { return false }
         return bytes.count - 4 >= min(Int(mark & 0x7FFF_FFFF), 8192)
     }
 
     /// Reads the reply to `step`, and moves on to the next step.
     package mutating func take(_ reply: [UInt8]) throws(Failure) {
         guard let step else { return }
-        var rest = NFSTakeOver.words(reply.dropFirst(4))[...]
+        var rest = XDR.words(reply.dropFirst(4))[...]
         func next(_ count: Int) throws(Failure) -> [UInt32] {
             guard count <= rest.count else { throw Failure("the reply to \(step) is too short") }
             defer { rest = rest.dropFirst(count) }
@@ -93,7 +105,7 @@ package struct NFSTakeOver: Sendable {
         guard try next(1) == [0] else { throw Failure("the server does not serve NFSv4 on this port") }
         let status = try next(1)[0]
         guard status == 0 else {
-            throw Failure("the server answers \(step) with \(NFSTakeOver.name(status))")
+            throw Failure("the server answers \(step) with \(NFSTakeOver.name(status))", status: status)
         }
         try skipText()
         guard try next(3) == [1, step.rawValue, 0] else { throw Failure("the reply is not for \(step)") }
@@ -110,15 +122,5 @@ package struct NFSTakeOver: Sendable {
             1: "PERM", 13: "ACCESS", 10008: "DELAY", 10017: "CLID_INUSE", 10021: "MINOR_VERS_MISMATCH",
         ]
         return names[status].map { "NFS4ERR_\($0)" } ?? "the status \(status)"
-    }
-
-    /// A string in XDR: its length, then its bytes padded to whole words.
-    private static func words(_ text: String) -> [UInt32] {
-        [UInt32(text.utf8.count)] + words((Array(text.utf8) + [0, 0, 0])[...])
-    }
-
-    /// The whole big-endian words in `bytes`.
-    private static func words(_ bytes: ArraySlice<UInt8>) -> [UInt32] {
-        (0..<bytes.count / 4).map { bytes.dropFirst($0 * 4).prefix(4).reduce(0) { $0 << 8 | UInt32($1) } }
     }
 }
