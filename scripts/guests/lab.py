@@ -10,6 +10,7 @@ import re
 import shutil
 import subprocess
 import sys
+import tempfile
 import time
 import uuid
 from pathlib import Path
@@ -298,9 +299,10 @@ class Guest:
         return path
 
     def content(self):
-        copy = self.lab.work / "read.raw"
-        run("qemu-img", "convert", "-U", "-O", "raw", self.disk, copy)
-        return copy.read_bytes()
+        # A copy that stayed near the disk would look like the target of a block copy.
+        with tempfile.NamedTemporaryFile() as copy:
+            run("qemu-img", "convert", "-U", "-O", "raw", self.disk, copy.name)
+            return Path(copy.name).read_bytes()
 
     def count(self):
         """Reads the disk that the guest must use, and returns its highest counter."""
