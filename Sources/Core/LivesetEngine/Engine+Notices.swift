@@ -24,7 +24,7 @@ extension OwnNotice: StateCodable {
 }
 
 // Notices shorten the wait for a removal. No lease and no certificate depends on one
-// (docs/decisions/0150).
+// (docs/decisions/0151).
 extension Engine {
     /// The newest daemon run of `host` that this engine knows.
     public func newestRun(of host: HostIndex) -> RunNonce { peers[host.row].newest.nonce }
