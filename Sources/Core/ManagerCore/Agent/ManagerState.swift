@@ -385,7 +385,9 @@ package struct ManagerState: Sendable {
         (taken.master, taken.masterNumber) = (agent.host, liveset.masterNumber)
         takenOver = taken.version
         part = taken
+        let shutOuts = decider.shutOuts
         decider = RestartDecider()
+        if agent.mutation.shutOutOfWrongLife { decider.shutOuts = shutOuts }
         role = .takingOver(epoch: epoch)
     }
 }

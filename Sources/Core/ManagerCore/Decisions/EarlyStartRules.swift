@@ -74,7 +74,7 @@ extension Evidence {
     }
 }
 
-/// The requests that one master has made to storage, and their answers.
+/// The requests that a master has made to storage in one epoch, and their answers.
 struct ShutOutBook: Sendable {
     /// One run of a VM, with the disks that it had.
     struct Copy: Hashable, Sendable {
@@ -96,7 +96,7 @@ struct ShutOutBook: Sendable {
     /// The request becomes due unless it is done or under way.
     mutating func answer(to shutOut: ShutOut, for copy: Copy, _ input: DecisionInput) -> ShutOutAnswer? {
         if input.mutation.shutOutOfWrongLife,
-            let old = answers.first(where: { $0.key.fence == shutOut.fence })
+            let old = answers.first(where: { $0.key.fence == shutOut.fence && $0.key.life != shutOut.life })
         {
             return old.value
         }
@@ -114,12 +114,5 @@ struct ShutOutBook: Sendable {
     mutating func take(_ answer: ShutOutAnswer, to shutOut: ShutOut, now: MonotonicInstant) {
         answers[shutOut] = answer
         if case .failed = answer { nextTry[shutOut] = now + ShutOutBook.pause }
-    }
-
-    /// Forgets the lives that are over.
-    mutating func keep(_ lives: [FailedLife]) {
-        answers = answers.filter { lives.contains($0.key.life) }
-        covered = covered.filter { lives.contains($0.key.life) }
-        nextTry = nextTry.filter { lives.contains($0.key.life) }
     }
 }

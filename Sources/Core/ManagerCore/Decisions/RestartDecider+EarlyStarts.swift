@@ -9,7 +9,6 @@ extension RestartDecider {
     /// Returns for each VM why that has not happened.
     mutating func shutOutFailedHosts(_ transaction: inout RecordTransaction) -> [String: String] {
         let (input, evidence) = (transaction.input, transaction.evidence)
-        if !input.mutation.shutOutOfWrongLife { shutOuts.keep(input.liveset.failed) }
         var reasons: [String: String] = [:]
         for vm in transaction.record.vms where vm.startsEarly && vm.isWantedOn && transaction.isActive {
             let writers = vm.startOrders.filter { $0.isShutOut != true }

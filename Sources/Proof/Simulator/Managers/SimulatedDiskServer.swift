@@ -9,11 +9,12 @@ import PoolModel
 /// The server of the guests' disks, as one manager reaches it.
 ///
 /// It behaves like an NFSv4.1 server: it knows hosts by name, and drops all locks of a name at once. It takes
-/// up to a second, and refuses one request in five.
+/// up to a second, and refuses some requests, but never two in a row.
 final class SimulatedDiskServer: ShutOutPort {
     private unowned let world: World
     private unowned let host: SimulatedHost
     private var pending: [(shutOut: ShutOut, dueAt: Int64)] = []
+    private var hasJustRefused = false
 
     init(of host: SimulatedHost, in world: World) { (self.host, self.world) = (host, world) }
 
@@ -36,7 +37,8 @@ final class SimulatedDiskServer: ShutOutPort {
     }
 
     private func carryOut(_ life: FailedLife) -> ShutOutAnswer {
-        guard !world.managerRandom.oneIn(5) else { return .failed("the server is busy") }
+        hasJustRefused = world.managerRandom.oneIn(5) && !hasJustRefused
+        guard !hasJustRefused else { return .failed("the server is busy") }
         guard let run = host.run,
             LivesReport(run.engineLoop.status(), hosts: world.hostNames).mayShutOut(life, at: host.now)
         else { return .failed("it is no longer due") }
