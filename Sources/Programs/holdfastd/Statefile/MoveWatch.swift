@@ -46,7 +46,7 @@ struct MoveWatch: Sendable {
     private func run(_ parts: RunningParts) {
         let clock = BootClock()
         while true {
-            clock.sleep(until: clock.now() + MoveWatch.interval)
+            clock.sleep(until: clock.now() + shared.settings.pace.move)
             guard isDisarmed(parts) else { continue }
             watch(parts, clock)
         }

@@ -6,13 +6,23 @@ struct IdlePace {
     var status = TimeSpan.milliseconds(200)
     var bridge = TimeSpan.milliseconds(500)
     var flight = TimeSpan.milliseconds(100)
+    /// How often an armed host looks whether it was disarmed, after which its statefile may move.
+    var move = TimeSpan.milliseconds(250)
 }
 
 extension DaemonSettings {
-    /// Under XAPI there is no manager that needs a fresh status, and no cgroup to watch.
+    /// A pool with long intervals is in no hurry.
+    ///
+    /// Under XAPI there is also no manager that needs a fresh status, and no cgroup to watch.
     var pace: IdlePace {
-        guard xapi != nil else { return IdlePace() }
-        let interval = min(timing.derived.heartbeatInterval, .seconds(2))
-        return IdlePace(status: interval, bridge: interval, flight: timing.derived.fenceLimit / 2)
+        let heartbeat = timing.derived.heartbeatInterval
+        guard xapi != nil || heartbeat >= .seconds(2) else { return IdlePace() }
+        let interval = min(heartbeat, .seconds(xapi == nil ? 1 : 2))
+        return IdlePace(
+            status: interval,
+            bridge: interval,
+            flight: timing.derived.fenceLimit / 2,
+            move: .seconds(2)
+        )
     }
 }
