@@ -1,16 +1,15 @@
 #!/usr/bin/env bash
 # Builds the bundle for XCP-ng and XenServer: a tree that needs nothing of its host but the kernel, and its RPM.
 #
-# usage: xcp/build.sh BINARIES OUTPUT [PREFIX]      (make xcp-bundle; PREFIX is /opt/holdfast by default)
+# usage: xcp/build.sh BINARIES OUTPUT      (make xcp-bundle)
 #
-# It links the objects of the release build again. The daemon finds its libraries next to itself. Only the path of its
-# loader depends on PREFIX.
+# It links the objects of the release build again. The tree works in any folder; see launch.c.
 set -euo pipefail
-binaries=$(realpath "${1:?usage: xcp/build.sh BINARIES OUTPUT [PREFIX]}") output=$(realpath -m "${2:?}") prefix=${3:-/opt/holdfast}
+binaries=$(realpath "${1:?usage: xcp/build.sh BINARIES OUTPUT}") output=$(realpath -m "${2:?}")
 cd "$(dirname "$0")/.."
 tree=$output/tree work=$output/work
 rm -rf "$tree" "$work" "$output"/holdfast-xcp-*.rpm
-mkdir -p "$tree"/{bin,lib,doc} "$work"
+mkdir -p "$tree"/{bin,lib,libexec,doc} "$work"
 
 objects() { for name; do cat "$binaries/$name.product/Objects.LinkFileList"; echo; done | grep . | sort -u; }
 link() { swiftc -use-ld=lld -Xlinker --gc-sections -Xlinker --icf=all -Xlinker --strip-all "$@"; }
@@ -41,13 +40,17 @@ loader=$(readelf -l "$binaries/holdfastd" | sed -n 's/.*interpreter: \(.*\)]/\1/
 echo '{ local: *; };' >"$work/exports"
 # FoundationEssentials comes first. Otherwise lld takes one shared function from the full Foundation, and 40 MiB with it.
 runtime=$(swiftc -print-target-info -static-stdlib | sed -n 's/.*"runtimeResourcePath": "\(.*\)"/\1/p')
-link -static-stdlib "@$work/daemon" "$runtime/linux/libFoundationEssentials.a" \
-    -Xlinker --script=xcp/layout.ld -lcrypto -liscsi -lnfs -lexpat -ljson-c -o "$tree/bin/holdfastd" \
+# The Swift runtime needs only a small part of the C++ library, so the linker finds its archive first.
+ln -s "$(clang -print-file-name=libstdc++.a)" "$work/"
+link -static-stdlib "@$work/daemon" "$runtime/linux/libFoundationEssentials.a" -L "$work" \
+    -Xlinker --script=xcp/layout.ld -lcrypto -liscsi -lnfs -lexpat -ljson-c -o "$tree/libexec/holdfastd" \
     -Xlinker --version-script="$work/exports" -Xlinker -zpack-relative-relocs -Xlinker -znow \
-    -Xlinker --disable-new-dtags -Xlinker -rpath='$ORIGIN/../lib' -Xlinker --dynamic-linker="$prefix/lib/${loader##*/}"
+    -Xlinker --disable-new-dtags -Xlinker -rpath='$ORIGIN/../lib'
+clang -O2 -Wall -Werror -static -s -Wl,--gc-sections xcp/launch.c -o "$tree/bin/holdfastd"
 ln -s holdfastd "$tree/bin/holdfast"
+for name in holdfast holdfastd; do ln -s "${loader##*/}" "$tree/lib/$name"; done
 
-for library in $(ldd "$binaries/holdfastd" | grep -o '/[^ ]*'); do
+for library in $(ldd "$tree/libexec/holdfastd" | grep -o '/[^ ]*'); do
     install -m 755 "$library" "$tree/lib/"
     package=$(dpkg-query -S "*/$(basename "$(realpath "$library")")" | sed -n '1s/:.*//p')
     dpkg-query -W -f '${source:Package} ${source:Version}\n' "$package" >>"$work/sources"
@@ -59,6 +62,6 @@ cp LICENSE docs/XCP-NG.md "$tree/doc/"
 size=$(du -sk "$tree" | cut -f1)
 [ "$size" -lt $((40 * 1024)) ] || { echo "xcp-bundle: $tree has $size KiB, and the limit is 40 MiB" >&2; exit 1; }
 rpmbuild --quiet -bb xcp/holdfast-xcp.spec --define "_topdir $work" --define "_sourcedir $PWD" --define "_rpmdir $output" \
-    --define "tree $tree" --define "home $prefix" --define "holdfast_version $("$binaries/holdfastd" --version)" \
+    --define "tree $tree" --define "holdfast_version $("$binaries/holdfastd" --version)" \
     --define "holdfast_release ${RELEASE:-1}"
 echo "xcp-bundle: $(ls "$output"/*.rpm), $size KiB installed"

@@ -4,7 +4,10 @@ package enum OwnProgram {
     private static let link = "/proc/self/exe"
 
     private static var path: String {
-        Folder.target(ofLink: link) ?? link
+        let file = Folder.target(ofLink: link) ?? link
+        // The XCP-ng bundle starts its loader by hand, and passes the program's full path as its name.
+        let isLoader = file.split(separator: "/").last?.hasPrefix("ld-linux") == true
+        return isLoader ? CommandLine.arguments[0] : file
     }
 
     /// The running program: its path if the file still exists, or else the kernel's link.
