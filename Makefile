@@ -61,6 +61,9 @@ xcp-bundle: build  ## Build the RPM for XCP-ng and XenServer, in SCRATCH/xcp
 
 test-xapi: xcp-bundle  ## Test that bundle below a stand-in for XAPI: all cases, then FAULTS random faults (root)
 	xcp/test.sh $(SCRATCH)/xcp
+	scripts/install-vm-deps.sh --short
+	scripts/install-deps.sh --servers
+	scripts/xapi/nbd.py $(SCRATCH)/xcp/tree
 	HOLDFAST_BUNDLE=$(SCRATCH)/xcp/tree scripts/xapi/cases.py $(binaries)
 	HOLDFAST_BUNDLE=$(SCRATCH)/xcp/tree scripts/xapi/storm.py $(binaries) --faults $(FAULTS) --seed $(or $(SEED),1)
 

@@ -84,7 +84,7 @@ def query(pool):
 
 
 def idle(pool):
-    """CPU time of the daemon and its supervisor, and the peak resident memory of each."""
+    """CPU time and resident memory of the daemon and its supervisor together."""
     processes = [Path("/proc", pid) for pid in pool.pids("lab1", "holdfastd --config|stack supervise")]
 
     def seconds():
@@ -92,8 +92,9 @@ def idle(pool):
 
     before = seconds()
     time.sleep(60)
-    resident = [int(re.search(r"VmHWM:\s*(\d+)", (one / "status").read_text())[1]) * 1024 / 1e6 for one in processes]
-    return f"{seconds() - before:.3f} CPU s a minute, {max(resident):.1f} MB + {min(resident):.1f} MB for the supervisor"
+    used, statuses = seconds() - before, [(one / "status").read_text() for one in processes]
+    resident, peak = ([int(re.search(rf"{key}:\s*(\d+)", text)[1]) * 1024 / 1e6 for text in statuses] for key in ("VmRSS", "VmHWM"))
+    return f"{used:.3f} CPU s a minute, {sum(resident):.1f} MB (supervisor {min(resident):.1f}, the daemon's peak {max(peak):.1f})"
 
 
 CASES = {"power": power, "power_t10": power, "network": network, "leave": leave,

@@ -7,6 +7,7 @@ Exit status: 0 passed; 1 a VM ran twice or XAPI was misled; 2 any other failure,
 
 import json
 import os
+import subprocess
 import sys
 import time
 import uuid
@@ -132,17 +133,85 @@ def hung_disable(pool):
 
 
 def dead_toolstack(pool):
-    """No handover begins while all hosts lack storage. A former coordinator whose XAPI never recovers is fenced."""
+    """No handover begins while all hosts lack storage. A former coordinator whose XAPI never recovers keeps its VMs."""
     pool.enable(XapiHealthCheckInterval=2, XapiHealthCheckTimeout=8, XapiRestartAttempts=0, XapiRestartTimeout=15)
-    boots, xapi = pool.boots(), pool.pids("lab1", r"xapi\.py")
+    time.sleep(8)
+    boots, starts, xapi = pool.boots(), pool.events("start"), pool.pids("lab1", r"xapi\.py")
     pool.fault("cut-storage", "all", "--error")
     (pool.root / "lab1/run/sick").touch()
     time.sleep(LONGER_THAN_D)
     expect(xapi[0] in pool.pids("lab1", r"xapi\.py"), "XAPI is left alone")
     pool.fault("heal")
-    within(90, "lab1 is fenced", lambda: pool.boots()["lab1"] != boots["lab1"])
+    within(90, "lab1 stays", lambda: "so they keep running" in pool.log("lab1"))
+    (pool.root / "lab1/run/sick").unlink()
     pool.wait_until_whole()
-    expect(pool.coordinator != "lab1", "mastership has moved")
+    expect(pool.coordinator != "lab1" and (pool.boots(), pool.events("start")) == (boots, starts), "only mastership has moved")
+
+
+def unrecorded_vm(pool):
+    """A former coordinator is fenced if its XAPI started a VM while it was failing, and never recovers."""
+    pool.enable(XapiHealthCheckInterval=2, XapiHealthCheckTimeout=8, XapiRestartAttempts=0, XapiRestartTimeout=15)
+    time.sleep(8)
+    boots = pool.boots()
+    (pool.root / "lab1/run/sick").touch()
+    pool.evacuate("lab2")
+    within(90, "lab1 is fenced", lambda: pool.boots()["lab1"] != boots["lab1"])
+    expect("may not have recorded the domains" in pool.log("lab1"), "the log has the reason")
+    pool.wait_until_whole()
+
+
+def busy_toolstack(pool):
+    """Toolstack restarts that outlast the health check fence nobody, while each host's processors are busy."""
+    pool.enable(30, XapiHealthCheckInterval=2, XapiHealthCheckTimeout=4, XapiRestartTimeout=10)
+    time.sleep(8)
+    before = pool.boots(), pool.events("start")
+    loads = [subprocess.Popen([*pool.entry(host), "/bin/sh", "-c", "until [ -e /run/holdfast/calm ]; do :; done"]) for host in pool.hosts]
+    try:
+        for host in pool.hosts:
+            (pool.root / host / "run/sick").touch()
+            pool.xe("toolstack-restart", on=host)
+        within(120, "the last remedy is used", lambda: "so they keep running" in pool.log("lab1"))
+    finally:
+        for host, load in zip(pool.hosts, loads):
+            (pool.root / host / "run/sick").unlink(missing_ok=True)
+            (pool.root / host / "run/calm").touch()
+            load.wait()
+    pool.wait_until_whole()
+    expect((pool.boots(), pool.events("start")) == before, "no host was reset, and no VM restarted")
+
+
+def waking(pool):
+    """With XAPI's own delays and polls of 20 s, a certificate is followed by XAPI's own work only."""
+    for host in pool.hosts:
+        pool.holdfast(host, "xapi", "install", "--keep-poll-interval")
+        pool.xe("toolstack-restart", on=host)
+    time.sleep(1)
+    pool.wait_for_xapi(*pool.hosts)
+    pool.set_speed(1)
+    pool.enable()
+    time.sleep(25)
+    # A new coordinator has a fuse of 10 s, and hosts enable themselves 10 s after its start.
+    for host, limit in ("lab3", 4), ("lab1", 32):
+        count = len(pool.events("start"))
+        pool.fault("power-off", host)
+        within(60, f"{host} is certified dead", lambda: host not in pool.query("lab2")["liveness"])
+        certified = time.monotonic()
+        within(120, "a VM starts", lambda: pool.events("start")[count:])
+        delay = pool.events("start")[count]["at"] - certified
+        print(f"  {host}: the first VM starts {max(delay, 0):.1f} s after the certificate")
+        expect(delay < limit, f"that is within {limit} s")
+    expect(any(one["host"] == "lab2" for one in pool.events("wake")), "the supporter was woken")
+
+
+def not_waking(pool):
+    """With `wake = false`, XAPI finds a death by its own poll."""
+    for host in pool.hosts:
+        with pool.file(host, EXTRAS).open("a") as extras:
+            extras.write("[xapi]\nwake = false\n")
+    pool.enable()
+    pool.fault("power-off", "lab1")
+    pool.wait_for_vms(besides="lab1")
+    expect(not pool.events("wake"), "XAPI is never woken")
 
 
 def lasting_toolstack(pool):
@@ -154,7 +223,7 @@ def lasting_toolstack(pool):
     boots = pool.boots()
     pool.signal("STOP", pool.pids("lab1", r"xapi\.py"))
     within(90, "lab1 is fenced", lambda: pool.boots()["lab1"] != boots["lab1"])
-    expect("XAPI did not end" in (pool.root / "lab1/log/holdfastd.log").read_text(), "the log has the reason")
+    expect("XAPI did not end" in pool.log("lab1"), "the log has the reason")
     pool.wait_until_whole()
 
 
@@ -222,20 +291,46 @@ def toolstack(pool):
     pool.holdfast("lab1", "why", "lab3", says="XAPI failed")
 
 
-def damage(pool):
-    """Altered heartbeats, a damaged slot of an absent host, and a coordinator without storage stop nothing."""
+def forge(pool, row, is_signed):
+    """Sends lab1 a heartbeat of lab2 that claims to be the tombstone of `row`; returns the new rejections."""
+    def rejections():
+        return sum(one["count"] for one in json.loads(pool.holdfast("lab1", "status", "--json"))["rejections"])
+
+    pool.wait_until_whole()
+    before = rejections()
+    key = next((pool.root / "lab1/state/xapi").glob("*/pool.key")).read_text().strip() if is_signed else os.urandom(32).hex()
+    run("ip", "netns", "exec", f"hfl-{pool.name}-lab1", sys.executable, "-c", f"""if True:
+        import hmac, socket
+        tap = socket.socket(socket.AF_INET, socket.SOCK_RAW, socket.IPPROTO_UDP)
+        while (found := tap.recvfrom(9000))[1][0] != "10.77.0.2":
+            pass
+        body = bytearray(found[0][28:-32])
+        body[24:26], body[56:64] = [{row}, 4], (1 << 60).to_bytes(8, "little")
+        socket.socket(type=socket.SOCK_DGRAM).sendto(body + hmac.digest(bytes.fromhex("{key}"), body, "sha256"), ("10.77.0.1", 694))""")
+    within(10, "the datagram is counted as rejected", lambda: rejections() > before)
+
+
+def forged_datagram(pool):
+    """A stranger says in a member's name that it has left. xhad authenticates no datagram."""
     pool.enable()
-    # Captures one of Holdfast's heartbeats, and sends it again with each byte changed, the sender's index among them.
-    run("ip", "netns", "exec", f"hfl-{pool.name}-lab2", sys.executable, "-c", """if True:
-        import socket, time
-        real = socket.socket(socket.AF_INET, socket.SOCK_RAW, socket.IPPROTO_UDP).recv(9000)[28:]
-        for place in range(len(real)):
-            altered = real[:place] + bytes([real[place] ^ 0xF0]) + real[place + 1:]
-            socket.socket(type=socket.SOCK_DGRAM).sendto(altered, ("10.77.0.1", 694))
-            time.sleep(0.002)""")
+    forge(pool, sorted(pool.hosts, key=uuid_of).index("lab2"), is_signed=False)
+    pool.survives(LONGER_THAN_D)
+
+
+def wild_index(pool):
+    """Heartbeats with the right key name rows that the pool does not have."""
+    pool.enable()
+    daemon = pool.daemon("lab1")
+    for row in 3, 63, 64, 255:
+        forge(pool, row, is_signed=True)
+    pool.survives(LONGER_THAN_D)
+    expect(pool.daemon("lab1") == daemon, "the daemon did not crash")
+
+
+def corrupt_slot(pool):
+    """The slot of an absent host is damaged, after the coordinator has lost storage for a while. Under xhad the pool is lost."""
+    pool.enable()
     pool.survives(LONGER_THAN_D, "cut-storage", "lab1", "--error")
-    rejections = json.loads(pool.holdfast("lab1", "status", "--json"))["rejections"]
-    expect(sum(one["count"] for one in rejections) >= 100, f"the altered heartbeats are counted: {rejections}")
     expect(pool.coordinator == "lab1", "the coordinator keeps its role without storage")
     pool.fault("power-off", "lab3")
     boots = pool.boots()
@@ -244,6 +339,36 @@ def damage(pool):
     expect(pool.boots() == boots, "the others live")
     pool.fault("heal")
     pool.wait_until_whole()
+
+
+def sigterm(pool):
+    """Armed members get SIGTERM. xhad obeys it."""
+    pool.enable()
+    daemons = list(map(pool.daemon, pool.hosts))
+    pool.signal("TERM", daemons[0] + daemons[1])
+    pool.survives(LONGER_THAN_D)
+    expect(list(map(pool.daemon, pool.hosts)) == daemons and "xe pool-ha-disable" in pool.log("lab2"), "they stay, and say why")
+
+
+def invalid_race(pool):
+    """`ha_set_pool_state invalid` meets a daemon that is stopped, killed, or writing. xhad's script then writes past its daemon."""
+    boots = pool.boots()
+    for signals in ("STOP", "CONT"), ("STOP", "KILL"), ("CONT", "KILL"):
+        pool.enable(60)
+        daemon = pool.daemon("lab2")
+        pool.expect_disable()
+        with ThreadPoolExecutor() as threads:
+            pool.signal(signals[0], daemon)
+            marking = threads.submit(pool.script, "lab2", "ha_set_pool_state", "invalid")
+            time.sleep(1 if signals[0] == "STOP" else 0.1)
+            run("kill", f"-{signals[1]}", *daemon, check=False)
+            marking.result()
+        within(60, "every daemon stops", lambda: not any(map(pool.daemon, pool.hosts)))
+        for host in pool.hosts:
+            pool.script(host, "ha_start_daemon", code=11)
+        pool.xe("pool-ha-disable")
+    time.sleep(6)
+    expect(pool.boots() == boots, "no host was reset")
 
 
 def mistakes(pool):
@@ -265,7 +390,14 @@ def mistakes(pool):
         pool.file("lab1", path).write_text(text.replace(right, wrong))
         pool.script("lab1", "ha_start_daemon", code=code, says=says)
         pool.file("lab1", path).write_text(text)
+    firewall = pool.file("lab1", "/usr/bin/firewall-cmd")
+    firewall.write_text('#!/bin/sh\n[ "$*" = --state ]\n')
+    firewall.chmod(0o700)
+    pool.script("lab1", "ha_start_daemon", code=2, says="firewalld")
+    firewall.write_text('#!/bin/sh\necho "$*" >>/firewall\n')
     pool.script("lab1", "ha_start_daemon", code=12, says=uuid_of("lab2"))
+    calls = pool.file("lab1", "/firewall").read_text().splitlines()
+    expect(calls == ["--state", "--add-port=694/udp", "--permanent --add-port=694/udp"], f"the port is opened: {calls}")
     pool.script("lab1", "ha_disarm_fencing", code=14)
     pool.enable()
     pool.wait_until_whole()
@@ -273,7 +405,8 @@ def mistakes(pool):
 
 def main():
     cases = {case.__name__: case for case in (failover, restarts, disable, hung_disable, rolling_update, emergency, toolstack,
-                                              dead_toolstack, lasting_toolstack, damage, mistakes)}
+                                              dead_toolstack, unrecorded_vm, lasting_toolstack, busy_toolstack, waking, not_waking,
+                                              forged_datagram, wild_index, corrupt_slot, sigterm, invalid_race, mistakes)}
     if len(sys.argv) < 2 or not set(sys.argv[2:]) <= set(cases):
         print(f"{__doc__}Cases: {' '.join(cases)}", file=sys.stderr)
         return 64

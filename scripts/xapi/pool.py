@@ -35,8 +35,7 @@ class Pool:
             (self.links / "bundle").symlink_to(Path(os.environ["HOLDFAST_BUNDLE"]).resolve())
         self.control("up", "--xapi", "--hosts", len(self.hosts), "--binaries", self.links, *self.options)
         try:
-            with database(self.root) as pool:
-                pool["speed"] = self.speed
+            self.set_speed(self.speed)
             self.wait_for_xapi(*self.hosts)
         except BaseException:
             self.__exit__(*sys.exc_info())
@@ -60,6 +59,18 @@ class Pool:
 
     def control(self, *words, check=True):
         return run(self.programs / "holdfast-lab", *words, "--id", self.name, check=check, cwd=TREE)
+
+    def set_speed(self, speed):
+        with database(self.root) as pool:
+            pool["speed"] = speed
+
+    def expect_disable(self):
+        """Tells the stand-in that exit code 14 is now a right answer."""
+        with database(self.root) as pool:
+            pool["is_disabling"] = True
+
+    def log(self, host):
+        return (self.root / host / "log/holdfastd.log").read_text()
 
     def fault(self, *words):
         self.control("fault", *words)
@@ -136,9 +147,8 @@ class Pool:
     def upgrade(self, host):
         """Replaces the programs as a package does, and waits for the new daemon."""
         former = self.daemon(host)
-        for name in "holdfastd", "holdfast-cluster-stack":
-            program = self.file(host, f"/opt/holdfast/bin/{name}")
-            os.rename(shutil.copy(program, program.with_suffix(".new")), program)
+        for program in [one for one in self.file(host, "/opt/holdfast").glob("*/*") if not one.is_symlink()]:
+            os.rename(shutil.copy(program, program.with_name("new")), program)
         self.inside(host, "/opt/holdfast/bin/holdfast-cluster-stack", "restart")
         within(90, "a new daemon answers", lambda: not set(former) & set(self.daemon(host)) and self.query(host))
 

@@ -23,6 +23,8 @@ import liveset
 import records
 from shared import PORT, STACKS, Refused, address_of, call, database, note, run_inside, snapshot, uuid_of
 
+# A supporter serves a local session there. It forwards other calls to the coordinator.
+LOCAL_PORT = "127.0.0.1", 80
 folder = Path(sys.argv[1])
 lab, me, root = folder.parent, folder.name, folder / "root"
 hosts = snapshot(lab)["hosts"]
@@ -106,7 +108,7 @@ def restart_vms(live):
 
 
 def monitor():
-    """A starting coordinator restarts nothing until every live host has enabled itself."""
+    """A starting coordinator restarts nothing until every live host has enabled itself, and then sleeps once more."""
     is_waiting = True
     while monitoring.wait():
         with tick_mutex:
@@ -118,9 +120,9 @@ def monitor():
                         raise Refused("exit code 14, although nobody disabled HA")
                     monitoring.clear()
                 elif coordinator == me:
-                    is_waiting = is_waiting and not set(answer["liveness"]) <= set(snapshot(lab)["enabled"])
                     if not is_waiting:
                         restart_vms(answer["liveness"])
+                    is_waiting = is_waiting and not set(answer["liveness"]) <= set(snapshot(lab)["enabled"])
                 elif answer["master"] != [coordinator]:
                     on_coordinator_failure()
             except Exception as error:
@@ -142,7 +144,8 @@ def on_server_restart():
             pause(10)
     with database(lab) as pool:
         if coordinator == me:
-            pool.update(coordinator=me, enabled=[me], ha=pool["ha"] and armed.exists())
+            # Hosts enable themselves about 10 s after the coordinator's start.
+            pool.update(coordinator=me, enabled=[], ha=pool["ha"] and armed.exists(), enabling_at=time.monotonic() + 10 / pool["speed"])
         for name, vm in pool["vms"].items():
             if vm["host"] == me and not (folder / "run/guests" / name).exists():
                 vm["host"] = None
@@ -276,8 +279,13 @@ class API:
     def session_login_with_password(_password, _version, _originator):
         return "session"
 
+    def session_slave_local_login_with_password(_password):
+        return "local"
+
     def session_logout():
         pass
+
+    session_local_logout = session_logout
 
     def pool_ha_prevent_restarts_for(seconds):
         note(folder, "wake", str(seconds))
@@ -292,9 +300,12 @@ class Handler(http.server.BaseHTTPRequestHandler):
         request = json.loads(self.rfile.read(int(self.headers["Content-Length"])))
         method, (session, *parameters) = request["method"], request["params"]
         try:
-            if session != ("root" if "login" in method else "session"):
+            is_local = self.server.server_address == LOCAL_PORT
+            if session != ("root" if "login" in method else "local" if is_local else "session"):
                 raise Refused("SESSION_INVALID")
-            if method.endswith(".get_all_records"):
+            if method == "pool.ha_prevent_restarts_for" and coordinator != me and not is_local:
+                reply = {"result": call(coordinator, method, *parameters, timeout=5)}
+            elif method.endswith(".get_all_records"):
                 reply = {"result": records.tables(snapshot(lab))[method.split(".")[0]]}
             else:
                 reply = {"result": getattr(API, method.replace(".", "_").replace("-", "_"))(*parameters)}
@@ -308,7 +319,8 @@ ctypes.CDLL(None).prctl(15, b"other" if (folder / "run/renamed").exists() else b
 (root / "var/lib/xcp/xapi").unlink(missing_ok=True)
 socketserver.TCPServer.allow_reuse_address = True
 for work in (socketserver.ThreadingUnixStreamServer(str(root / "var/lib/xcp/xapi"), Handler).serve_forever,
-             socketserver.ThreadingTCPServer((address_of(me), PORT), Handler).serve_forever, on_server_restart, monitor):
+             socketserver.ThreadingTCPServer((address_of(me), PORT), Handler).serve_forever,
+             socketserver.ThreadingTCPServer(LOCAL_PORT, Handler).serve_forever, on_server_restart, monitor):
     threading.Thread(target=work, daemon=True).start()
 while True:
     time.sleep(0.25)
@@ -316,4 +328,4 @@ while True:
         (folder / "run/ping").unlink(missing_ok=True)
     if ready.is_set() and (seen := snapshot(lab))["coordinator"] == coordinator and me not in seen["enabled"]:
         with database(lab) as changed:
-            changed["enabled"].append(me)
+            changed["enabled"] += [me] if time.monotonic() > changed.get("enabling_at", 0) else []

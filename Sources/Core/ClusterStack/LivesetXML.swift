@@ -11,8 +11,13 @@ package struct LivesetXML {
     package var checkTimeout = TimeSpan.seconds(120)
     package var isBondDegraded = false
 
-    /// In larger pools the lists of who hears whom are empty, because they grow with the square.
-    package static let largestListedPool = 36
+    /// Whether the lists of who hears whom are complete even if the answer then exceeds `sizeLimit`.
+    package var hasAllLists = false
+
+    /// The lists grow with the square of the pool.
+    ///
+    /// With 64 hosts they would take 600 kB.
+    private static let sizeLimit = 150_000
 
     package init(_ status: EngineStatus, uuids: [String]) { (self.status, self.uuids) = (status, uuids) }
 
@@ -60,8 +65,9 @@ package struct LivesetXML {
             xml.add("statefile_latency", statefile)
             xml.add("heartbeat_latency", heartbeat)
             xml.add("Xapi_healthcheck_latency", toolstack.latency)
+            let lists = lists
             for host in all {
-                xml.group("host_raw_data") { addRawData(host, isLive: live.contains(host), &$0) }
+                xml.group("host_raw_data") { addRawData(host, lists[host.row], &$0) }
             }
         }
         xml.group("timeout") { xml in
@@ -94,7 +100,35 @@ package struct LivesetXML {
         .milliseconds(status.view.members.reduce(0) { max($0, age(lastSign(status.peers[$1]))) })
     }
 
-    private func addRawData(_ host: HostIndex, isLive: Bool, _ xml: inout Writer) {
+    /// Whom a host hears, and whose slots it sees change.
+    private typealias Lists = (heartbeat: HostSet, statefile: HostSet)
+
+    /// The lists by row, as far as they fit; XAPI reads only those of heartbeats.
+    ///
+    /// This host comes first, and then the hosts that miss a peer.
+    private var lists: [Lists] {
+        let live = status.view.liveness
+        var lists = [Lists](repeating: (HostSet(), HostSet()), count: uuids.count)
+        var room = hasAllLists ? Int.max : LivesetXML.sizeLimit - 2000 - uuids.count * 1000
+        func fitting(_ hosts: HostSet) -> HostSet {
+            // Each list is written twice, with 37 bytes for a host.
+            room -= hosts.count * 2 * 37
+            return room < 0 ? HostSet() : hosts
+        }
+        func heard(by host: HostIndex) -> HostSet { status.peers[host].hears.union(HostSet(host)) }
+        func rank(_ host: HostIndex) -> Int {
+            host == status.own ? 0 : heard(by: host).intersection(live) == live ? 2 : 1
+        }
+        let order = live.sorted { rank($0) < rank($1) }
+        for host in order { lists[host.row].heartbeat = fitting(heard(by: host)) }
+        // A round reads every slot, so the hosts that write to the same statefile all see each other.
+        let writers = order.filter { hasStatefile($0) && !status.elsewhere.contains($0) }
+        let seen = writers.reduce(HostSet()) { $0.union(HostSet($1)) }
+        for host in writers { lists[host.row].statefile = fitting(seen) }
+        return lists
+    }
+
+    private func addRawData(_ host: HostIndex, _ lists: Lists, _ xml: inout Writer) {
         let (peer, isOwn) = (status.peers[host], host == status.own)
         identify(host, &xml)
         xml.add(
@@ -107,13 +141,11 @@ package struct LivesetXML {
             (32..<127).contains($0) && !"&<>".utf8.contains($0)
         }
         xml.add("xapi_error_string", String(decoding: trouble.prefix(100), as: UTF8.self))
-        let isListed = isLive && uuids.count <= LivesetXML.largestListedPool
-        let heard =
-            isListed ? peer.hears.union(HostSet(host)).map { uuids[$0.row] }.joined(separator: " ") : ""
-        xml.add("heartbeat_active_list_on_heartbeat", heard)
-        xml.add("heartbeat_active_list_on_statefile", heard)
-        // Hosts do not publish whose slots they see, and XAPI ignores these lists.
-        xml.text += "<statefile_active_list_on_heartbeat/>\n<statefile_active_list_on_statefile/>\n"
+        for (kind, hosts) in [("heartbeat", lists.heartbeat), ("statefile", lists.statefile)] {
+            let text = hosts.map { uuids[$0.row] }.joined(separator: " ")
+            xml.add(kind + "_active_list_on_heartbeat", text)
+            xml.add(kind + "_active_list_on_statefile", text)
+        }
     }
 
     private func addWarnings(_ xml: inout Writer) {

@@ -12,6 +12,7 @@ struct HoldfastLab: ParsableCommand {
             Examples:
               sudo holdfast-lab demo                        pull the power, storage and network cables
               sudo holdfast-lab up --hosts 3                a pool to play with
+              sudo holdfast-lab --xapi                      short for 'up --xapi': hosts below a stand-in for XAPI
               sudo holdfast-lab fault power-off lab1
               sudo holdfast-lab fault cut-storage lab2 --error
               sudo holdfast-lab fault heal
@@ -31,4 +32,9 @@ struct HoldfastLab: ParsableCommand {
             Crashes.self, Outages.self,
         ]
     )
+
+    static func main() {
+        let words = Array(CommandLine.arguments.dropFirst())
+        main(words.first == "--xapi" ? ["up"] + words : words)
+    }
 }

@@ -35,7 +35,12 @@ struct Daemon {
             let waker = try Waker()
             logWaker = waker
             let queue = LogQueue { waker.wake() }
-            log = DaemonLog(queue: queue, history: EventHistory(), host: settings.host.name)
+            log = DaemonLog(
+                queue: queue,
+                history: EventHistory(),
+                host: settings.host.name,
+                isUnderXAPI: settings.xapi != nil
+            )
             let environment = OwnProcess.environment
             let writer = LogWriter(queue: queue, destination: DaemonOutlets.log(environment))
             let end = try Waker()

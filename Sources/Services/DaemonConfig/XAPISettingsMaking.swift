@@ -39,6 +39,7 @@ extension DaemonSettings {
         keyFile = pool.path("key-file", default: paths.stateDirectory + "/pool.key")
         xapi.derivesKey = pool.value("key-file") == nil
         xapi.wakes = table.truth("wake", default: true)
+        xapi.hasAllPeerLists = table.truth("all-peer-lists", default: false)
         xapi.fencesOnFailure = table.word(
             "on-failure",
             default: false,

@@ -16,6 +16,8 @@ package struct XAPISettings: Sendable, Equatable {
     package var physicalInterface = ""
     /// Whether a change of the liveset wakes XAPI's monitor.
     package var wakes = true
+    /// Whether the liveset tells whom each host hears, however long that makes it.
+    package var hasAllPeerLists = false
     /// Whether a host fences itself when XAPI keeps failing, as under xhad.
     package var fencesOnFailure = false
     /// Whether the key is derived from the pool secret.

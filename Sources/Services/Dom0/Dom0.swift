@@ -34,11 +34,28 @@ package enum Dom0 {
         } catch { return "\(error)" }
     }
 
+    /// The numbers of Xen's domains other than dom0, and why the list cannot be trusted.
+    package static func guestDomains() -> (domains: Set<String>, trouble: String?) {
+        let (lines, trouble) = lines(of: "/usr/bin/xenstore-list", "/local/domain")
+        let lacksDom0 = lines.contains("0") ? nil : "xenstore-list does not list dom0"
+        return (Set(lines.map(String.init)).subtracting(["0"]), trouble ?? lacksDom0)
+    }
+
     /// Why VMs may run on this host; nil if Xen lists dom0 and no other domain.
     package static func signOfGuests() -> String? {
-        let (domains, trouble) = lines(of: "/usr/bin/xenstore-list", "/local/domain")
+        let (domains, trouble) = guestDomains()
         return trouble
-            ?? (domains == ["0"] ? nil : "Xen lists the domains [\(domains.joined(separator: ", "))]")
+            ?? (domains.isEmpty ? nil : "Xen lists the domains [\(domains.sorted().joined(separator: ", "))]")
+    }
+
+    /// Opens a UDP port in firewalld, if that runs, and returns why that failed; XAPI opens only xhad's.
+    package static func openFirewall(port: UInt16) -> String? {
+        let (program, limit) = ("/usr/bin/firewall-cmd", TimeSpan.seconds(30))
+        guard trouble(running: program, ["--state"], within: limit) == nil else { return nil }
+        // A reload of firewalld keeps only permanent rules.
+        let rule = "--add-port=\(port)/udp"
+        return trouble(running: program, [rule], within: limit)
+            ?? trouble(running: program, ["--permanent", rule], within: limit)
     }
 
     package static var isShuttingDown: Bool {

@@ -17,6 +17,24 @@ package enum StackSession {
     private static let start = OwnFile(directory: directory, name: "session", kind: "holdfast-session 1")
     private static let memory = OwnFile(directory: directory, name: "memory", kind: "holdfast-xapi-memory 1")
 
+    private static let domains = OwnFile(directory: directory, name: "domains", kind: "holdfast-domains 1")
+
+    /// It outlives a restart of the daemon; if it is lost, no domain counts as recorded.
+    package static var domainRecord: DomainRecord {
+        get {
+            let pairs = (try? domains.read()) ?? [:]
+            func set(_ key: String) -> Set<String> {
+                Set((pairs[key] ?? "").split(separator: ",").map(String.init))
+            }
+            return DomainRecord(seen: set("seen"), recorded: set("recorded"))
+        }
+        set {
+            guard newValue != domainRecord else { return }
+            let lists = [("seen", newValue.seen), ("recorded", newValue.recorded)]
+            try? domains.write(lists.map { ($0, $1.joined(separator: ",")) })
+        }
+    }
+
     /// Whether the daemon should run.
     package static var isOpen: Bool { SmallFile.exists(start.path) }
 

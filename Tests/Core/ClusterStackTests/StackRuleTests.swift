@@ -69,6 +69,60 @@ import Testing
         #expect(remedies == [.restart, .handOver, .report, .report, .restart])
     }
 
+    @Test func aDomainIsRecordedAfterTwoGoodChecksWithStorage() {
+        var record = DomainRecord()
+        let checks: [(Set<String>, Bool)] = [
+            (["1"], true), (["1", "2"], true), (["1", "2"], false), (["1", "2"], true), (["1", "2"], true),
+        ]
+        let unknown = checks.map { domains, hasStorage in
+            record.xapiAnswered(domains: domains, hasStorage: hasStorage)
+            return record.unknown(among: domains)
+        }
+        #expect(unknown == [["1"], ["2"], ["2"], ["2"], []])
+    }
+
+    @Test func xapiIsWokenAtEachChangeAndWhileItTakesOver() {
+        var rule = WakeRule()
+        let steps: [(second: Double, live: Int, master: Int?, call: WakeRule.Call?)] = [
+            (0, 4, nil, nil), (1, 4, 3, nil), (2, 4, 3, nil), (3, 3, nil, .supporter),
+            (4, 3, 0, .newCoordinator),
+            (5, 3, 0, nil), (6, 3, 0, .newCoordinator), (100, 3, 0, nil), (101, 2, 0, .coordinator),
+            (102, 2, 0, nil),
+        ]
+        for step in steps {
+            let now = MonotonicInstant(nanoseconds: 0) + .seconds(step.second)
+            let call = rule.call(
+                liveness: HostSet(first: step.live),
+                master: step.master.map { HostIndex($0) },
+                own: HostIndex(0),
+                now: now
+            )
+            #expect(call == step.call, "\(step)")
+        }
+    }
+
+    @Test(arguments: [(3, false, 12), (36, false, 72), (64, false, 4), (64, true, 256)])
+    func listsAreFilledAsFarAsTheyFit(hosts: Int, hasAll: Bool, leastFilled: Int) throws {
+        var status = try online()
+        let (all, deaf) = (HostSet(first: hosts), HostIndex(hosts - 1))
+        for host in all {
+            status.view.entries[host].standing = .member
+            (status.peers[host].hears, status.peers[host].isStorageLive) = (
+                host == deaf ? HostSet() : all, true
+            )
+        }
+        let uuids = (0..<hosts).map { PoolGeneration(UInt128($0)).uuid }
+        var xml = LivesetXML(status, uuids: uuids)
+        xml.hasAllLists = hasAll
+        let lists = xml.text.split(separator: "\n").filter { $0.contains("_active_list_") }
+        #expect(lists.count { !$0.contains("></") } >= leastFilled)
+        #expect(
+            lists[deaf.row * 4].contains(">\(uuids[deaf.row])<"),
+            "a host that misses peers is always listed"
+        )
+        #expect(hasAll || xml.text.utf8.count <= 150_000)
+    }
+
     private struct Sample: Encodable {
         let text: String
         let own: String

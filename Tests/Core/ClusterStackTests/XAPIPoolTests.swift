@@ -5,9 +5,11 @@ import Simulator
 import SimulatorScenarios
 import Testing
 
-func wholePool(hosts: Int, timeout: Double = 60, seed: UInt64 = 1) throws -> XAPIPool {
+func wholePool(hosts: Int, timeout: Double = 60, seed: UInt64 = 1, flaw: XAPIPool.Flaw? = nil) throws
+    -> XAPIPool
+{
     let timing = Timing(TimingChoice(xapiTimeout: .seconds(timeout), hostCount: hosts))
-    let pool = XAPIPool(WorldSettings(seed: seed, hosts: hosts, timing: timing))
+    let pool = XAPIPool(WorldSettings(seed: seed, hosts: hosts, timing: timing), flaw: flaw)
     let isWhole = pool.run(for: .seconds(300), until: \.isWhole)
     try #require(isWhole, "\(pool.world.report)")
     return pool
@@ -88,7 +90,45 @@ func wholePool(hosts: Int, timeout: Double = 60, seed: UInt64 = 1) throws -> XAP
         #expect(pool.violation == nil && pool.isWhole && pool.coordinator != 2 && pool.world.fenceCount == 0)
     }
 
-    @Test(arguments: XAPIPool.Flaw.allCases)
+    @Test(arguments: [0, 2])
+    func aHostThatShutsDownLeavesAtOnceAndJoinsAgain(host: Int) throws {
+        let pool = try wholePool(hosts: 3)
+        pool.disarm(host, evacuated: true, shuttingDown: true)
+        #expect(
+            pool.run(for: .seconds(8)) { $0.world.view(of: 1).liveness.count == 2 },
+            "\(pool.world.report)"
+        )
+        pool.world.reboot(host)
+        #expect(pool.run(for: .seconds(300), until: \.isWhole) && pool.world.fenceCount == 0)
+    }
+
+    @Test(
+        arguments: [(0, false, XAPIPool.Flaw.excludesGuests), (2, true, .excludesCoordinator)],
+        [false, true]
+    )
+    func anEmergencyDisableLeavesTheHostLive(
+        given: (host: Int, evacuated: Bool, flaw: XAPIPool.Flaw),
+        isFlawed: Bool
+    ) throws {
+        let pool = try wholePool(hosts: 3, flaw: isFlawed ? given.flaw : nil)
+        pool.disarm(given.host, evacuated: given.evacuated, shuttingDown: false)
+        pool.run(for: .seconds(200))
+        #expect((pool.violation != nil) == isFlawed, "\(pool.violation ?? "")")
+        #expect(isFlawed || pool.world.view(of: 1).liveness.count == 3 && pool.world.fenceCount == 0)
+    }
+
+    @Test(arguments: [[], [0], [2], [0, 1, 2]])
+    func aDisableDisarmsEveryHost(withoutStorage: [Int]) throws {
+        let pool = try wholePool(hosts: 3)
+        for host in withoutStorage { pool.world.failStorage(of: host) }
+        pool.run(for: .seconds(30))
+        pool.disable()
+        pool.run(for: .seconds(200))
+        #expect(pool.violation == nil && pool.world.fenceCount == 0, "\(pool.world.report)")
+        #expect((0..<3).allSatisfy { !pool.world.isArmed($0) && !pool.world.daemonRuns($0) })
+    }
+
+    @Test(arguments: XAPIPool.Flaw.allCases.filter { $0 != .excludesGuests && $0 != .excludesCoordinator })
     func theOraclesFind(_ flaw: XAPIPool.Flaw) {
         let isFound = (UInt64(1)...10).contains { seed in
             var storm = XAPIStorm(seed: seed, flaw: flaw)

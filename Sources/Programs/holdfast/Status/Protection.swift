@@ -1,4 +1,5 @@
 import AdminProtocol
+import ClusterStack
 
 /// Lists the reasons why one host's guests are not fully protected.
 struct Protection {
@@ -15,7 +16,8 @@ struct Protection {
         case .enabling:
             found.append("the pool is still enabling: no VM is restarted before every host has joined")
         case .disabled:
-            found.append("high availability is off for the pool; 'holdfast pool ha-enable' turns it on")
+            let sentence = "high availability is off for the pool; 'holdfast pool ha-enable' turns it on"
+            found.append(report.isUnderXAPI == true ? sentence.underXAPI : sentence)
         }
         if report.phase != .member {
             found.append(Protection.sentence(of: report.phase, report.joinObstacle))

@@ -92,5 +92,12 @@ struct XAPIWake: ParsableCommand {
             """
     )
 
-    func run() throws { try XAPIClient().call("pool.ha_prevent_restarts_for", [.number(0)]) }
+    @Flag(help: "Wake this host's own XAPI, which is a supporter, so that it notices a lost coordinator.")
+    var supporter = false
+
+    func run() throws {
+        // A supporter wakes at once, but its answer can wait for the lost coordinator.
+        let xapi = try supporter ? XAPIClient(timeout: .seconds(2), isLocal: true) : XAPIClient()
+        try xapi.call("pool.ha_prevent_restarts_for", [.number(0)])
+    }
 }

@@ -52,15 +52,20 @@ enum XAPIValue: Codable, Equatable {
 final class XAPIClient {
     private let timeout: TimeSpan
     private var session: [XAPIValue] = []
+    /// A local session needs no coordinator.
+    ///
+    /// XAPI serves it on its TCP port; the socket would forward it.
+    private let isLocal: Bool
 
-    init(timeout: TimeSpan = .seconds(30)) throws(CommandFailure) {
-        self.timeout = timeout
+    init(timeout: TimeSpan = .seconds(30), isLocal: Bool = false) throws(CommandFailure) {
+        (self.timeout, self.isLocal) = (timeout, isLocal)
+        let login = isLocal ? "session.slave_local_login_with_password" : "session.login_with_password"
         session = [
-            try call("session.login_with_password", ["root", "", "2.0", "holdfast"].map(XAPIValue.text))
+            try call(login, (["root", ""] + (isLocal ? [] : ["2.0", "holdfast"])).map(XAPIValue.text))
         ]
     }
 
-    deinit { if !session.isEmpty { _ = try? call("session.logout") } }
+    deinit { if !session.isEmpty { _ = try? call(isLocal ? "session.local_logout" : "session.logout") } }
 
     /// All objects of a class, by reference.
     func records(_ name: String) throws(CommandFailure) -> [String: XAPIValue] {
@@ -95,16 +100,20 @@ final class XAPIClient {
         let head =
             "POST /jsonrpc HTTP/1.0\r\nContent-Type: application/json\r\nContent-Length: \(text.utf8.count)"
         let deadline = BootClock().now() + timeout
+        let usesPort = isLocal && !session.isEmpty
+        let place = usesPort ? "127.0.0.1:80" : Dom0.xapiSocket
         var reason = "no whole answer within \(timeout)"
         do throws(LocalError) {
-            let stream = try UnixStream.connect(to: Dom0.xapiSocket)
+            let stream =
+                try usesPort
+                ? TCPPort.connect("127.0.0.1", 80, within: timeout) : UnixStream.connect(to: Dom0.xapiSocket)
             _ = try stream.send(Array((head + "\r\n\r\n" + text).utf8), until: deadline)
             let reply = try stream.receive(until: deadline) { XAPIClient.body(of: $0) != nil }
             if let body = reply.flatMap(XAPIClient.body) { return body }
         } catch { reason = "\(error)" }
         throw CommandFailure(
             .unreachable,
-            "XAPI does not answer at \(Dom0.xapiSocket) (\(reason)); check it with 'xe host-list'"
+            "XAPI does not answer at \(place) (\(reason)); check it with 'xe host-list'"
         )
     }
 

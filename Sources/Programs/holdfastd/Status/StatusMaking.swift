@@ -1,4 +1,5 @@
 import AdminProtocol
+import ClusterStack
 import DaemonConfig
 import DaemonRules
 import HeartbeatWire
@@ -38,6 +39,9 @@ extension StatusReport {
             return
         }
         take(engine, facts)
+        if isUnderXAPI == true, let sentence = joinObstacle?.sentence {
+            joinObstacle?.sentence = sentence.underXAPI
+        }
     }
 
     private mutating func take(_ engine: EngineStatus, _ facts: DaemonFacts) {

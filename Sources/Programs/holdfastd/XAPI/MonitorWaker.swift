@@ -6,28 +6,37 @@ import LinuxPlatform
 import LivesetEngine
 import PoolModel
 
-/// Wakes the coordinator's HA monitor when the liveset changes, so that it need not wait for its next poll.
+/// Wakes XAPI's monitor when `WakeRule` says so.
 ///
 /// The command line makes the call, because the daemon speaks no HTTP. Nothing here waits for it.
 struct MonitorWaker: ~Copyable {
     private let log: DaemonLog
-    private var told: HostSet?
+    private var wakes = WakeRule()
     private var call: ChildProcess?
+    private var mayFail = false
 
     init(log: DaemonLog) { self.log = log }
+
+    var isCalling: Bool { call != nil }
 
     mutating func follow(_ rule: StackRule) {
         if call != nil {
             guard let ending = call?.ending(deadline: rule.now) else { return }
             call = nil
-            if ending != .exited(status: 0) { complain("run 'holdfast xapi wake' to see why") }
+            if ending != .exited(status: 0), !mayFail { complain("run 'holdfast xapi wake' to see why") }
         }
         guard rule.isOnline, let status = rule.status,
-            let former = exchange(&told, with: status.view.liveness), former != told,
-            status.view.master == status.own
+            let due = wakes.call(
+                liveness: status.view.liveness,
+                master: status.view.master,
+                own: status.own,
+                now: rule.now
+            )
         else { return }
+        mayFail = due != .coordinator
         do throws(SystemError) {
-            call = try ChildProcess.start(OwnProgram.sibling("holdfast"), ["xapi", "wake"])
+            let options = due == .supporter ? ["--supporter"] : []
+            call = try ChildProcess.start(OwnProgram.sibling("holdfast"), ["xapi", "wake"] + options)
         } catch { complain("\(error)") }
     }
 

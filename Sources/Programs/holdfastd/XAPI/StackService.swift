@@ -96,6 +96,7 @@ final class StackService: Sendable {
             isSettled = rule.isOnline && rule.status?.view.removed.isEmpty == true
             follow(rule)
             if xapi.wakes { waker.follow(rule) }
+            if waker.isCalling || rule.status?.view.master == nil { isSettled = false }
             guard waits[0].isReady, let stream = try? listener.accept(),
                 let bytes = try? stream.receive(until: rule.now + .seconds(1), isWhole: { !$0.isEmpty }),
                 let request = StackRequest(rawValue: bytes[0]), let reply = answer(request)
@@ -126,7 +127,7 @@ final class StackService: Sendable {
     private func liveset(_ status: EngineStatus) -> String {
         var xml = LivesetXML(status, uuids: xapi.hosts)
         (xml.statefile, xml.toolstack) = (state.withLock { $0.statefile }, health.withLock { $0 })
-        xml.checkTimeout = xapi.checkTimeout
+        (xml.checkTimeout, xml.hasAllLists) = (xapi.checkTimeout, xapi.hasAllPeerLists)
         let carriers = shared.carriers[0]
         xml.isBondDegraded = carriers.count > 1 && carriers.values.contains(false)
         return xml.text

@@ -27,15 +27,23 @@ extension StackTool {
                 "this host's slot cannot be read; the host is not excluded; see 'dumpstatefile'"
             )
         }
-        if let sign = Dom0.signOfGuests() {
+        let sign = Dom0.signOfGuests()
+        let rule = ExclusionRule(
+            own: own,
+            view: look.newest,
+            mayRunGuests: sign != nil,
+            xapiMayAct: whileXAPIActs
+        )
+        if rule == .guestsMayRun {
             throw StackReply(
                 .invalidHostState,
-                "VMs may run on this host without a watchdog (\(sign)), so it can neither leave nor join; the pool"
-                    + " does not restart them; shut them down and try again, or disable and enable HA"
+                "VMs may run on this host without a watchdog (\(sign ?? "")), so it can neither leave nor join;"
+                    + " the pool does not restart them; shut them down and try again,"
+                    + " or disable and enable HA"
             )
         }
         guard slot.phase != .left else { return }
-        if whileXAPIActs, look.newest.master == own {
+        if rule == .stillCoordinator {
             // This is no error code, because XAPI would answer one during a shutdown with a reset.
             throw StackReply(.success, "this host stays live, because its XAPI is still the coordinator")
         }
@@ -50,10 +58,7 @@ extension StackTool {
         }
         record.mark = .spent
         try IncarnationFile(directory: directory, binding: binding).write(record)
-        (slot.phase, slot.hasGuests, slot.requests, slot.ballotInstance) = (
-            .left, false, PoolRequests(), .zero
-        )
-        slot.sequence += 1
+        slot = slot.excluded
         var authenticator = HMACAuthenticator(following: keys)
         var device = try settings.statefile.source.device(for: StatefileUse(.readWrite, .rounds))
         _ = try device.open(until: ToolPatience.deadline)

@@ -158,6 +158,13 @@ struct StackTool {
                 "the watchdog \(settings.fencing.watchdog): \(obstacle); try 'modprobe xen_wdt'"
             )
         }
+        if let trouble = Dom0.openFirewall(port: settings.heartbeat.port) {
+            throw StackReply(
+                .systemError,
+                "UDP port \(settings.heartbeat.port) cannot be opened in firewalld (\(trouble)); this host does not"
+                    + " join; see 'journalctl -u firewalld'"
+            )
+        }
         // The pool has removed a host that was disarmed. A daemon that resumed its number would fence it.
         if settings.holdsNumber { try exclude(whileXAPIActs: false) }
         for name in ["xhad.conf", Dom0.extrasName] {

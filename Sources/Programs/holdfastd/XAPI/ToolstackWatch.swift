@@ -25,7 +25,11 @@ struct ToolstackWatch {
         var remedies = ToolstackRule(attempts: xapi.restartAttempts, fences: xapi.fencesOnFailure)
         while true {
             pause(xapi.checkInterval)
-            guard service.rule().isOnline, let trouble = check() else { continue }
+            guard service.rule().isOnline else { continue }
+            guard let trouble = check() else {
+                noteDomains()
+                continue
+            }
             let rule = service.rule()
             guard rule.isOnline, let status = rule.status else { continue }
             let isMaster = status.view.master == status.own
@@ -70,6 +74,13 @@ struct ToolstackWatch {
         return trouble
     }
 
+    private func noteDomains() {
+        guard let status = service.rule().status, status.view.master == status.own,
+            case (let domains, nil) = Dom0.guestDomains()
+        else { return }
+        StackSession.domainRecord.xapiAnswered(domains: domains, hasStorage: status.isStorageLive)
+    }
+
     private func restart() {
         note(.warning, "this host restarts XAPI")
         service.health.withLock { $0.restartedAt = $0.restartedAt ?? clock.now() }
@@ -108,19 +119,34 @@ struct ToolstackWatch {
         awaitRecovery()
     }
 
-    /// Fences this host if XAPI does not recover from a recent handover.
+    /// Fences this host if XAPI does not recover from a recent handover, and may have left a VM unrecorded.
     ///
-    /// The killed XAPI may have started a VM without recording it. Only a working XAPI can report that VM.
+    /// Only a working XAPI can report such a VM.
     /// The new coordinator waits 30 minutes for that, and then starts the VM again.
     private func awaitRecovery() {
         let deadline = service.rule().memory.declinesUntil - StackRule.declineTime + xapi.restartTimeout
         guard clock.now() < deadline + .seconds(1800) else { return }
         while let trouble = check() {
             guard clock.now() < deadline else {
-                return fence("XAPI did not recover after the handover (\(trouble))")
+                return settle("XAPI did not recover after the handover (\(trouble))")
             }
             pause(.seconds(5))
         }
+    }
+
+    private func settle(_ failure: String) {
+        let (domains, trouble) = Dom0.guestDomains()
+        let unknown = StackSession.domainRecord.unknown(among: domains).joined(separator: ", ")
+        if let doubt = trouble
+            ?? (unknown.isEmpty ? nil : "it may not have recorded the domains [\(unknown)]")
+        {
+            return fence("\(failure), and the pool could start a VM of this host again: \(doubt)")
+        }
+        note(
+            .error,
+            "\(failure); the pool knows this host's VMs, so they keep running; repair XAPI, because the new"
+                + " coordinator waits up to 30 minutes for it before it restarts any VM"
+        )
     }
 
     /// Kills processes until a search finds none, because XAPI's own watchdog process starts new ones.

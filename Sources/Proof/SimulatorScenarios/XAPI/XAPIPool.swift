@@ -17,6 +17,10 @@ package final class XAPIPool {
         case answersAtOnce
         /// The lock is released while the former XAPI lives.
         case releasesFirst
+        /// A disarmed host is excluded although its VMs run.
+        case excludesGuests
+        /// A disarmed host is excluded although its XAPI still is the coordinator.
+        case excludesCoordinator
     }
 
     /// What a host loses when it is reset.
@@ -29,6 +33,7 @@ package final class XAPIPool {
         var dueAt = TimeSpan.zero
         var isCoordinator = false
         var vms: Set<Int> = []
+        var isShuttingDown = false
     }
 
     package let world: World
@@ -79,6 +84,7 @@ package final class XAPIPool {
     }
 
     package func restartToolstack(_ host: Int) {
+        guard boots[host].script != .disarm else { return }
         (boots[host].script, boots[host].isCoordinator) = (.join, false)
     }
     package func hangToolstack(_ host: Int, for span: TimeSpan) { boots[host].dueAt = world.now + span }
@@ -90,9 +96,47 @@ package final class XAPIPool {
 
     /// What the daemon does when XAPI keeps failing; a new XAPI starts at the worst moment.
     package func handOver(_ host: Int) {
-        guard boots[host].published?.view.master?.row == host else { return }
+        guard boots[host].published?.view.master?.row == host, boots[host].script != .disarm else { return }
         boots[host].memory.isHandingOver = true
         if flaw != .releasesFirst { restartToolstack(host) }
+    }
+
+    /// `xe host-emergency-ha-disable`, or with `shuttingDown` the end of a clean shutdown.
+    package func disarm(_ host: Int, evacuated: Bool, shuttingDown: Bool) {
+        guard boots[host].script == .query else { return }
+        (boots[host].script, boots[host].isShuttingDown) = (.disarm, shuttingDown)
+        guard evacuated || shuttingDown else { return }
+        for vm in boots[host].vms { residents[vm] = nil }
+        boots[host].vms = []
+    }
+
+    /// `xe pool-ha-disable`.
+    package func disable() {
+        if let coordinator, boots[coordinator].script == .query { boots[coordinator].script = .invalidate }
+    }
+
+    /// The daemon exits, so XAPI sees code 14 and may detach the statefile.
+    ///
+    /// After a disarming it excludes the host.
+    private func end(_ host: Int, _ status: EngineStatus) {
+        if world.isArmed(host) { fail("XAPI-1", "host \(host) says that HA is off while it is armed") }
+        world.stopDaemon(host)
+        if boots[host].vms.isEmpty { world.setGuests(host, running: false) }
+        if boots[host].isShuttingDown { boots[host].isCoordinator = false }
+        let views = boots.indices.map { world.ballotOnDisk(of: $0).decided }
+        guard let view = views.max(by: { $0.epoch < $1.epoch }), view.state == .active,
+            world.reachesStorage(host)
+        else { return }
+        let rule = ExclusionRule(
+            own: status.own,
+            view: view,
+            mayRunGuests: !boots[host].vms.isEmpty && flaw != .excludesGuests,
+            xapiMayAct: !boots[host].isShuttingDown && flaw != .excludesCoordinator
+        )
+        let slot = world.slotOnDisk(of: host)
+        if rule == .leave, slot.incarnation.number == status.incarnation.number {
+            world.leave(host, with: slot.excluded)
+        }
     }
 
     private func turn(_ host: Int) {
@@ -111,6 +155,10 @@ package final class XAPIPool {
             now: fresh.takenAt
         )
         boots[host].memory = rule.memory
+        let isNeeded = rule.isPoolDisabled && rule.isPeerBehind
+        if rule.memory.isDisarmed && !isNeeded {
+            return end(host, status)
+        }
         if rule.memory.isHandingOver { world.request(.releaseMaster, of: host) }
         guard world.now >= boots[host].dueAt else { return }
         let script = boots[host].script
@@ -118,6 +166,10 @@ package final class XAPIPool {
         case .wait: break
         case .ask(let request): world.request(request, of: host)
         case .liveset: monitor(status.view, on: host)
+        case .reply(let reply) where script == .invalidate && reply.code == .cannotAccessStatefile:
+            for other in boots.indices { (boots[other].script, boots[other].dueAt) = (.disarm, .zero) }
+        case .reply where script == .invalidate || script == .disarm: break
+        case .stop where script == .invalidate || script == .disarm: end(host, status)
         case .reply(let reply) where reply.code == .success:
             script == .join ? joined(host) : proposed(reply.text == "TRUE\n", status.view, on: host)
         case .reply, .stop, .restart:

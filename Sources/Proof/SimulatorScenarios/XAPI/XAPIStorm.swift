@@ -21,19 +21,13 @@ package struct XAPIStorm {
         pool = XAPIPool(settings, flaw: flaw)
     }
 
-    /// Plays 60 faults, and returns what went wrong.
+    /// Plays 60 faults, and then 12 more while HA is switched off on hosts; returns what went wrong.
     package mutating func play() -> String? {
         let world = pool.world
         for phase in 0...5 {
             for _ in 0..<(phase == 0 ? 0 : 12) {
-                strike(chance.oneIn(3) ? pool.coordinator ?? 0 : chance.below(world.settings.hostCount))
-                let timing = world.settings.timing
-                pool.run(
-                    for: chance.span(
-                        .zero,
-                        chance.oneIn(2) ? timing.roundInterval * 2 : timing.certainlyDead * 2
-                    )
-                )
+                strike(victim())
+                pause()
             }
             world.healEverything()
             let limit = world.convergenceBound + .seconds(300)
@@ -41,7 +35,28 @@ package struct XAPIStorm {
                 return pool.violation ?? "[LIVE-1] the pool is not whole \(limit) after the repair"
             }
         }
-        return nil
+        // Only an administrator brings such a pool back, so this part checks safety alone.
+        for turn in 0..<12 {
+            if turn % 4 == 0 { switchOff(victim()) } else { strike(victim()) }
+            pause()
+        }
+        return pool.violation
+    }
+
+    private mutating func victim() -> Int {
+        chance.oneIn(3) ? pool.coordinator ?? 0 : chance.below(pool.world.settings.hostCount)
+    }
+
+    private mutating func pause() {
+        let timing = pool.world.settings.timing
+        pool.run(
+            for: chance.span(.zero, chance.oneIn(2) ? timing.roundInterval * 2 : timing.certainlyDead * 2)
+        )
+    }
+
+    private mutating func switchOff(_ host: Int) {
+        let kind = chance.below(4)
+        kind == 0 ? pool.disable() : pool.disarm(host, evacuated: kind == 1, shuttingDown: kind == 2)
     }
 
     private mutating func strike(_ host: Int) {

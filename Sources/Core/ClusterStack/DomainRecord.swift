@@ -1,0 +1,22 @@
+/// Which of a coordinator's Xen domains the pool's database certainly knows ([XAPI-3]).
+///
+/// A failing XAPI can start a VM and never record it. The next coordinator would start that VM again.
+package struct DomainRecord: Equatable, Sendable {
+    /// The domains at the last good health check.
+    package var seen: Set<String>
+    /// The domains that XAPI had a whole interval to record.
+    package var recorded: Set<String>
+
+    package init(seen: Set<String> = [], recorded: Set<String> = []) {
+        (self.seen, self.recorded) = (seen, recorded)
+    }
+
+    /// Notes a good health check; without storage, XAPI cannot write its redo log.
+    package mutating func xapiAnswered(domains: Set<String>, hasStorage: Bool) {
+        recorded = domains.intersection(hasStorage ? seen : recorded)
+        seen = hasStorage ? domains : recorded
+    }
+
+    /// The domains that may be missing from the database.
+    package func unknown(among domains: Set<String>) -> [String] { domains.subtracting(recorded).sorted() }
+}
