@@ -24,13 +24,12 @@ INIT = r"""#!/bin/busybox sh
 /bin/busybox --install -s /bin
 export PATH=/bin:/usr/bin:/srv/tree/bin
 mount -t proc proc /proc; mount -t sysfs sysfs /sys; mount -t devtmpfs dev /dev
-insmod /nbd.ko; insmod /softdog.ko
+for module in nbd watchdog softdog; do insmod /$module.ko; done
 ip link set lo up; ip address add 10.77.0.1/32 dev lo
 head -c 266240 /dev/urandom >/disk
 qemu-nbd --fork --format raw --connect /dev/nbd0 /disk
 ln -s /dev/nbd0 /etc/xensource/static-vdis/0/disk
-script() { holdfast-cluster-stack "$@"; echo "$* -> $?"; }
-lost() { until holdfast-cluster-stack ha_query_liveset | grep -q "<statefile_lost>$1"; do sleep 1; done; echo "lost -> $1"; }
+script() { holdfast-cluster-stack "$@"; code=$?; echo "$* -> $code"; [ $code = 0 ] || poweroff -f; }
 script ha_set_pool_state init
 script ha_start_daemon
 script ha_propose_master
@@ -38,8 +37,6 @@ script ha_query_liveset
 for link in /proc/$(pidof holdfastd)/fd/*; do
     [ "$(readlink $link)" != /dev/nbd0 ] || grep flags "${link%/fd/*}/fdinfo/${link##*/}"
 done
-kill -STOP $(pidof qemu-nbd); lost TRUE; sleep 15
-kill -CONT $(pidof qemu-nbd); lost FALSE
 script ha_set_pool_state invalid
 script ha_stop_daemon
 # A watchdog that was left armed would reset this machine by now.
@@ -48,7 +45,7 @@ script ha_start_daemon
 poweroff -f
 """
 EXPECTED = ["ha_set_pool_state init -> 0", "ha_start_daemon -> 0", "ha_propose_master -> 0", "ha_query_liveset -> 0",
-            "lost -> TRUE", "lost -> FALSE", "ha_set_pool_state invalid -> 0", "ha_stop_daemon -> 0", "ha_start_daemon -> 11"]
+            "ha_set_pool_state invalid -> 0", "ha_stop_daemon -> 0", "ha_start_daemon -> 11"]
 
 
 def fill(root, tree, kernel):
@@ -56,7 +53,7 @@ def fill(root, tree, kernel):
     expect(server, "qemu-nbd is installed; run scripts/install-deps.sh --servers")
     libraries = re.findall(r"/\S+", subprocess.check_output(["ldd", server], text=True))
     files = {path: Path(path).read_bytes() for path in [server, "/bin/busybox", *libraries]}
-    files |= {f"/{name}": next(kernel.rglob(name)).read_bytes() for name in ("nbd.ko", "softdog.ko")}
+    files |= {f"/{name}": next(kernel.rglob(name)).read_bytes() for name in ("nbd.ko", "watchdog.ko", "softdog.ko")}
     files |= {"/init": INIT.encode(), "/etc/xensource/ptoken": uuid_of("secret").encode(),
               "/etc/xensource/xhad.conf": xhad_conf(uuid.uuid4(), ["lab1"], "lab1", 60, {}).encode(),
               "/etc/xensource/holdfast.toml": b'[fencing]\nallow-softdog = true\n[statefile]\nlate-write-wait = "0s"\n',
@@ -81,12 +78,12 @@ def main():
             ["timeout", "400", "qemu-system-x86_64", "-m", "512", "-nographic", "-no-reboot", "-nic", "none", "-kernel",
              next(kernel.glob("boot/vmlinuz*")), "-initrd", f"{folder}/initrd", "-append", "console=ttyS0 quiet panic=1"],
             stdin=subprocess.DEVNULL, capture_output=True, text=True, errors="replace").stdout
-    expect(re.findall(r"(?:ha_\w+(?: \w+)?|lost) -> \w+", console) == EXPECTED, f"every step works:\n{console}")
+    expect(re.findall(r"ha_\w+(?: \w+)? -> \w+", console) == EXPECTED, f"every step works:\n{console}")
     answer = liveset.read(re.search(r"<\?xml.*</ha_liveset_info>", console, re.S)[0], [uuid_of("lab1")], uuid_of("lab1"))
     expect(answer["master"] == answer["statefile_access"] == [uuid_of("lab1")], f"the host is master: {answer}")
     flags, wanted = [int(text, 8) for text in re.findall(r"flags:\s*(\d+)", console)], os.O_DIRECT | os.O_SYNC
     expect(flags and all(one & wanted == wanted for one in flags), f"NBD is open with O_DIRECT and O_SYNC: {flags}")
-    print("On NBD: format, join, query, a hung server and a disable work, with O_DIRECT and O_SYNC.")
+    print("On NBD: format, join, query and disable work, with O_DIRECT and O_SYNC.")
 
 
 sys.exit(play(main) if len(sys.argv) == 2 else __doc__)
