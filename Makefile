@@ -87,6 +87,7 @@ test-libvirt:  ## Test the libvirt driver on real libvirtds with QEMU guests, al
 	scripts/quick.sh test --no-parallel --filter HypervisorLibvirtTests
 	@scripts/install-vm-deps.sh --short
 	scripts/guests/cases.py $(SCRATCH)-quick/release
+	scripts/guests/storm.py $(SCRATCH)-quick/release
 
 test-recovery: build  ## Test fence agents, early starts and NFS locks, and print the table of recovery times (root)
 	@scripts/install-deps.sh --servers

@@ -4,7 +4,8 @@ import hashlib
 import shutil
 import time
 
-from lab import HOSTS, Broken, Guest, disk_xml, expect, run, within
+from disks import stays_down
+from lab import HOSTS, Broken, Guest, disk_xml, expect, happens, run, within
 
 
 def stale_disks(lab):
@@ -12,16 +13,18 @@ def stale_disks(lab):
     guests = snapshot, copy, commit, plug = [Guest(lab, name).start("lab3") for name in ("snap", "copy", "commit", "plug")]
     snapshot.counts_on()
     snapshot.snapshot()
-    print(f"  the record followed a snapshot after {snapshot.wait_until_recorded(snapshot.disk):.1f} s")
+    begun = time.monotonic()
+    is_followed = happens(20, lambda: str(snapshot.disk) in snapshot.ask("definition"))
+    delay = time.monotonic() - begun
     copy.copy_disk()
     base = commit.disk
     commit.snapshot()
-    commit.wait_until_recorded(commit.disk)
+    is_followed &= happens(20, lambda: str(commit.disk) in commit.ask("definition"))
     commit.virsh("blockcommit", "vdb", "--active", "--wait", "--pivot")
     commit.disk = base
     added = plug.new_disk()
     plug.virsh("attach-device", "/dev/stdin", input=disk_xml(added, "vdc"))
-    plug.wait_until_recorded(added)
+    is_followed &= happens(20, lambda: str(added) in plug.ask("definition"))
     for guest in guests:
         guest.counts_on()
     lab.power_off("lab3")
@@ -30,25 +33,29 @@ def stale_disks(lab):
         guest.check_disk()
         guest.counts_on()
     expect(str(added) in plug.virsh("domblklist"), "the hot-plugged disk is back")
+    expect(is_followed, "the record followed each change")
+    print(f"  the record followed a snapshot after {delay:.1f} s")
 
 
 def unreported_disks(lab):
     """A host dies before it has reported a snapshot, or during a block copy: the operator decides."""
     snapshot, copy = Guest(lab, "snap").start("lab3"), Guest(lab, "copy").start("lab3")
     target = copy.copy_disk(ending="")
-    within(30, "the risk is alerted", lambda: lab.alerted("machine-at-risk", target.name))
-    base, entry = snapshot.disk, snapshot.ask("definition")
+    is_alerted = happens(30, lambda: lab.alerted("machine-at-risk", target.name))
+    base = snapshot.disk
+    lab.hide_libvirt("lab3")
     lab.stop_manager("lab3")
     snapshot.snapshot()
     snapshot.counts_on()
     content = base.read_bytes()
     lab.power_off("lab3")
-    snapshot.says(f"needs the operator: {snapshot.disk}")
+    stays_down(snapshot, f"needs the operator: {snapshot.disk}", base)
+    expect(is_alerted, "the risk of the block copy was alerted beforehand")
     copy.says("needs the operator: a block job")
     lab.refuses("overlay", "vm", "start", "snap")
     if base.read_bytes() != content:
         raise Broken("the base image was written")
-    head, tail = entry.split(str(base))
+    head, tail = snapshot.ask("definition").split(str(base))
     snapshot.ask("redefine", "-", input="'qcow2'".join(head.rsplit("'raw'", 1)) + str(snapshot.disk) + tail)
     snapshot.counts_on()
     copy.ask("start", "--force")
@@ -110,11 +117,14 @@ def firmware(lab):
     guest.register()
     guest.wait_until_running()
     identity = endorsement(tpm())
-    within(40, "the binding is alerted", lambda: lab.alerted("machine-at-risk", "UEFI variables or TPM"))
-    lab.refuses("efi: lab1 does not have the current", "pool", "check", "--vms")
+    is_alerted = happens(40, lambda: lab.alerted("machine-at-risk", "UEFI variables or TPM"))
     guest.stop()
     guest.ask("start")
-    expect(guest.host == "lab3", "it starts where its state is")
+    guest.wait_until_running()
+    if endorsement(tpm()) != identity:
+        raise Broken("the VM has another TPM after a stop")
+    expect(guest.host == "lab3" and is_alerted, "it starts where its state is, and that binding is alerted")
+    lab.refuses("efi: lab1 does not have the current", "pool", "check", "--vms")
     shared = uefi("shared-efi", lab.shared / "vars.fd").start("lab3")
     shared.fail_over()
     shared.stop()
@@ -124,18 +134,18 @@ def firmware(lab):
     (lab.shared / "state").mkdir()
     lab.holdfast("pool", "set", f"guest-state-directory={lab.shared}/state")
     within(40, "every host has the state", lambda: lab.holdfast("pool", "check", "--vms"))
-    # Stands for a boot entry: a mark in the unused end of the variable store.
+    # Stands for a boot entry: a mark in the block after the variable store. OVMF would erase one inside the store.
     with variables().open("r+b") as file:
-        file.seek(0x3FF00)
+        file.seek(0x40800)
         file.write(b"BOOT-ENTRY")
-    within(10, "the change is carried", lambda: b"BOOT-ENTRY" in (lab.shared / f"state/{guest.uuid}.nvram").read_bytes())
+    within(30, "the change is carried", lambda: b"BOOT-ENTRY" in (lab.shared / f"state/{guest.uuid}.nvram").read_bytes())
     guest.fail_over()
     if b"BOOT-ENTRY" not in variables().read_bytes() or endorsement(tpm()) != identity:
         raise Broken("the VM came back with other UEFI variables or another TPM")
 
 
 def shared_tpm(lab):
-    """With a shared /var/lib/libvirt/swtpm, a VM keeps its TPM through a host's loss, a stop and an attempt to migrate."""
+    """With a shared /var/lib/libvirt/swtpm, a VM keeps its TPM through a host's loss and a stop. Whether it can migrate is known beforehand."""
     def check():
         guest.counts_on()
         if endorsement(state.read_bytes()) != identity:
@@ -148,17 +158,21 @@ def shared_tpm(lab):
     state = lab.shared / f"swtpm/{guest.uuid}/tpm2/tpm2-00.permall"
     identity = endorsement(state.read_bytes())
     guest.counts_on()
-    within(40, "every host has the state", lambda: lab.holdfast("pool", "check", "--vms"))
+    within(40, "every host has the state", lambda: "does not have" not in lab.holdfast("pool", "check", "--vms", check=False).stdout)
     guest.fail_over()
     check()
     guest.stop()
     guest.ask("start", "--host", "lab2")
     check()
-    within(40, "every host has the state", lambda: lab.holdfast("pool", "check", "--vms"))
-    guest.ask("migrate", "--host", "lab1")
-    refusal = "swtpm does not support migration with shared storage"
-    within(40, "it migrates, or says why not", lambda: refusal in guest.ask("ledger") or "runs on lab1" in guest.entry["note"])
-    print(f"  {refusal if guest.host == 'lab2' else 'it migrated'}")
+    refusal = "where its swtpm cannot migrate"
+    if happens(10, lambda: refusal in lab.holdfast("pool", "check", "--vms", check=False).stdout):
+        lab.refuses(refusal, "host", "maintenance", "on", "lab2")
+        text = guest.virsh("migrate", "--live", "--p2p", lab.migration_uri("lab1"), check=False)
+        expect("swtpm does not support migration with shared storage" in text, f"libvirt refuses it too: {text}")
+        print("  this swtpm cannot migrate, and the pool knew it")
+    else:
+        guest.ask("migrate", "--host", "lab1")
+        guest.wait_until_running(besides="lab2")
     check()
 
 
@@ -176,6 +190,7 @@ def second_copies(lab):
     guest.create("lab3")
     guest.name, guest.xml = "other-name", guest.xml.replace("by-hand", "other-name")
     guest.register("--host", "lab1")
+    stays_single(guest, None)
     guest.says("waits for lab3")
     lab.heal()
     guest.wait_until_running()

@@ -1,5 +1,6 @@
 """Cases in which disks are not what their paths say: changed while no manager watched, linked, or local to one host."""
 
+import subprocess
 import time
 
 from lab import Broken, Guest, disk_xml, expect, run, within
@@ -23,7 +24,7 @@ def name_disk(guest, stale, kind):
 
 
 def unwatched_moves(lab):
-    """Disks move while the manager hangs, and then the host dies. No VM starts from the disk that it has left."""
+    """Disks move while no manager can watch, and then the host dies. No VM starts from the disk that it has left."""
     for name in ("vms", "snapshots", "new-array/vms"):
         (lab.shared / name).mkdir(parents=True)
 
@@ -42,6 +43,7 @@ def unwatched_moves(lab):
     commit.wait_until_recorded(commit.disk)
     commit.counts_on()
     stale = {guest: guest.disk for guest in (copy, snapshot, commit)}
+    lab.hide_libvirt("lab3")
     lab.stop_manager("lab3")
     copy.copy_disk(path=lab.shared / "new-array/vms/copy")
     snapshot.snapshot(lab.shared / "snapshots/snap")
@@ -58,9 +60,10 @@ def unwatched_moves(lab):
 
 
 def unwatched_end(lab):
-    """A disk moves and its guest crashes while the manager hangs. The host lives on."""
+    """A disk moves and its guest crashes while no manager can watch. The host lives on."""
     guest = Guest(lab, "db").start("lab3")
     stale = guest.disk
+    lab.hide_libvirt("lab3")
     lab.stop_manager("lab3")
     guest.copy_disk()
     guest.counts_on()
@@ -69,6 +72,53 @@ def unwatched_end(lab):
     lab.heal()
     stays_down(guest, f"needs the operator: {guest.disk}", stale)
     name_disk(guest, stale, "raw")
+
+
+def stand_in(lab):
+    """The manager hangs, a disk is plugged in, another moves to a network server, and the host dies at once."""
+    plug, copy = Guest(lab, "plug").start("lab3"), Guest(lab, "copy").start("lab3")
+    added, served, address = plug.new_disk(), lab.work / "server/disk", lab.address("lab2")
+    served.parent.mkdir()
+    served.write_bytes(bytes(512 * 1024))
+    lab.spawn(*lab.on_network("lab2"), "qemu-nbd", "--persistent", "--shared=0", "-f", "raw", "-x", "disk", "-b", address, served,
+              stderr=subprocess.DEVNULL)
+    copy.counts_on()
+    lab.stop_manager("lab3")
+    plug.virsh("attach-device", "/dev/stdin", input=disk_xml(added, "vdc"))
+    target = (f"<disk type='network'><driver type='raw'/><source protocol='nbd' name='disk'><host name='{address}'/></source>"
+              "</disk>")
+    copy.virsh("blockcopy", "vdb", "--xml", "/dev/stdin", "--reuse-external", "--transient-job", "--wait", "--pivot", input=target)
+    copy.disk = served
+    copy.counts_on()
+    time.sleep(2)
+    lab.power_off("lab3")
+    for guest in (plug, copy):
+        guest.wait_until_running(besides="lab3")
+    if str(added) not in plug.virsh("domblklist") or "protocol='nbd'" not in copy.virsh("dumpxml"):
+        raise Broken("a VM came back with the disks that it had before its manager hung")
+    copy.counts_on()
+
+
+def late_manager(lab):
+    """Another host records a snapshot and a copy behind a hung manager. That one goes on, and undoes neither."""
+    crashed, running = Guest(lab, "crashed").start("lab3"), Guest(lab, "running").start("lab3")
+    lab.stop_manager("lab3")
+    crashed.copy_disk()
+    crashed.wait_until_recorded(crashed.disk)
+    # A snapshot sends no event.
+    time.sleep(4)
+    running.snapshot()
+    running.wait_until_recorded(running.disk)
+    crashed.counts_on()
+    run("kill", "-KILL", *crashed.emulators())
+    order = crashed.entry["orderID"]
+    lab.heal()
+    within(60, "it is restarted", lambda: crashed.entry.get("orderID", order) != order)
+    for guest in (crashed, running):
+        guest.wait_until_running()
+        guest.check_disk()
+        guest.counts_on()
+        expect(str(guest.disk) in guest.ask("definition"), f"the record keeps the disk of {guest.name}")
 
 
 def backups(lab):
@@ -174,4 +224,4 @@ def persistent_domain(lab):
     expect(all(name in used for name in (f"{disks[0]}.night", str(disks[1]), f"{disks[2]}.night")), f"it has all disks: {used}")
 
 
-CASES = [persistent_domain, unwatched_moves, unwatched_end, backups, second_writers, local_disks, managed_save]
+CASES = [persistent_domain, unwatched_moves, unwatched_end, stand_in, late_manager, backups, second_writers, local_disks, managed_save]

@@ -78,6 +78,29 @@ def host_needs(lab):
     console.wait_until_running()
 
 
+def host_model(lab):
+    """A host-model guest has a CPU feature that the other hosts lack. Maintenance knows it, and a restart works."""
+    for host, options in (("lab1", "-global max-x86_64-cpu.aes=off"), ("lab2", "-global max-x86_64-cpu.aes=off"), ("lab3", "")):
+        emulator = lab.root / host / "state/libvirt/lib/qemu-system-x86_64"
+        emulator.write_text(f'#!/bin/sh\nexec qemu-system-x86_64 "$@" {options}\n')
+        emulator.chmod(0o755)
+        # The hosts share libvirt's cache of capabilities, which tells emulators apart by their time in seconds.
+        time.sleep(1.1)
+    guest = Guest(lab, "modern", "<emulator>/var/lib/libvirt/qemu-system-x86_64</emulator>")
+    guest.xml = guest.xml.replace("<vcpu>", "<cpu mode='host-model'/><vcpu>")
+    guest.start("lab3").counts_on()
+    within(40, "both hosts have checked it",
+           lambda: lab.holdfast("pool", "check", "--vms", check=False).stdout.count("required features: aes") == 2)
+    lab.refuses("does not have the processor that the VM runs with", "host", "maintenance", "on", "lab3")
+    guest.fail_over()
+    lab.heal()
+    guest.ask("migrate", "--host", "lab3")
+    within(60, "it migrates to the better host", lambda: guest.entry["note"] == "runs on lab3")
+    guest.ask("migrate", "--host", "lab2")
+    guest.wait_until_running(besides="lab3")
+    guest.counts_on()
+
+
 def dead_media(lab):
     """An ISO that one host alone has stops no migration. One on a dead or hung server keeps no VM down."""
     local = lab.work / "local"
@@ -115,4 +138,4 @@ def watchdog_pause(lab):
     within(60, "the pause is alerted", lambda: lab.alerted("machine-down", "hung is protected and is paused by its hypervisor"))
 
 
-CASES = [hung_creation, crash_behind_silence, host_needs, dead_media, watchdog_pause]
+CASES = [hung_creation, crash_behind_silence, host_needs, host_model, dead_media, watchdog_pause]

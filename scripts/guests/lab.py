@@ -53,6 +53,15 @@ def within(seconds, sentence, condition):
     raise Failed(f"not within {seconds} s: {sentence}{problem}")
 
 
+def happens(seconds, condition):
+    """Whether the condition comes to hold. A case notes its messages in this way, and judges behaviour first."""
+    try:
+        within(seconds, "", condition)
+    except Failed:
+        return False
+    return True
+
+
 def play_cases(known, play, usage):
     """Plays the cases that the command line names, and returns the exit status."""
     cases = {case.__name__: case for case in known}
@@ -177,6 +186,12 @@ class Lab:
     def stop_manager(self, host):
         run("kill", "-STOP", self.pid(host, "holdfast-manager"))
         self.away.add(host)
+
+    def hide_libvirt(self, host, peers="0.0.0.0/0"):
+        """Keeps other hosts from this host's libvirtd."""
+        port = re.search(r":(\d+)/", self.migration_uri(host))[1]
+        run(*self.on_network(host), "nft", "add table ip hide; add chain ip hide in { type filter hook input priority 0; };"
+            f"add rule ip hide in ip saddr {peers} tcp dport {port} drop")
 
     def heal(self):
         self.control("fault", "heal")

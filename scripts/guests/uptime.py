@@ -8,7 +8,7 @@ import subprocess
 import time
 from pathlib import Path
 
-from lab import HOSTS, PROFILE, Guest, expect, run, within
+from lab import HOSTS, PROFILE, Guest, expect, happens, run, within
 from linux import linux_kernel, make_initrd
 
 
@@ -16,9 +16,9 @@ def hung_manager(lab):
     """The master's manager hangs: another host says so, becomes master, and restarts VMs."""
     guest = Guest(lab, "db").start("lab3")
     lab.stop_manager("lab1")
-    lab.refuses("manager of this host does not answer", "status", on="lab1")
     lab.power_off("lab3")
     print(f"  restarted after {guest.wait_until_running(besides='lab3'):.0f} s")
+    lab.refuses("manager of this host does not answer", "status", on="lab1")
     lab.refuses("the manager of lab1 is silent", "status")
     within(20, "it is alerted", lambda: lab.alerted("manager-silent", "lab1"))
     script = 'mount -t tmpfs -o ro none "$1/run/guests" && exec "$2" --config "$1/holdfast.toml"'
@@ -30,6 +30,9 @@ def failed_starts(lab):
     """A start that fails waits before the next, and an order leaves a host whose libvirtd hangs."""
     bad = Guest(lab, "bad", machine="pc-q35-99.0")
     bad.register(check=False)
+    time.sleep(20)
+    orders = bad.ask("ledger").count("is to start it")
+    expect(0 < orders < 10, f"a failing start is ordered a few times in 20 s, not {orders} times")
     bad.says("does not support machine type")
     guest = Guest(lab, "good").start("lab2")
     guest.ask("set", "affinity=lab3")
@@ -53,9 +56,11 @@ def dead_hosts_lock(lab):
     guest.counts_on()
     lab.power_off("lab3")
     holder = lab.spawn("qemu-io", "-f", "raw", guest.disk, stdin=subprocess.PIPE)
-    guest.says("still locked for lab3, which is certified dead; an NFSv4 server lets go by")
+    is_told = happens(60, lambda: "still locked for lab3, which is certified dead; an NFSv4 server lets go by" in guest.entry["note"])
     time.sleep(15)
-    expect(guest.entry["failures"] == 0, "no failure is counted")
+    tries = guest.ask("ledger").count("is to start it") - 1
+    expect(tries == 1 and guest.entry["failures"] == 0, f"one order waits for the lock, not {tries}, and no failure is counted")
+    expect(is_told, "the VM says whose lock it is, and until when")
     holder.kill()
     print(f"  it wrote {guest.counts_on():.1f} s after the lock was gone")
 
@@ -161,10 +166,10 @@ def large_requests(lab):
     lab.refuses("at most 65536", "vm", "register", "large", "--definition", "-", input=large)
     backup = lab.work / "backup.json"
     lab.holdfast("pool", "export", backup)
-    expect(backup.stat().st_mode & 0o777 == 0o600, "only root reads the export")
     lab.stop_manager("lab3")
     lab.holdfast("pool", "import", backup)
     guest.fail_over()
+    expect(backup.stat().st_mode & 0o777 == 0o600, "only root reads the export")
 
 
 def new_format(lab):
@@ -293,9 +298,7 @@ def audit(lab):
         for host in hosts:
             lab.virsh(host, "define", "/dev/stdin", input=guest.xml)
             lab.virsh(host, "autostart", name)
-    port = re.search(r":(\d+)/", lab.migration_uri("lab3"))[1]
-    run(*lab.on_network("lab3"), "nft", "add table ip audit; add chain ip audit in { type filter hook input priority 0; };"
-        f"add rule ip audit in ip saddr {lab.address('lab1')} tcp dport {port} drop")
+    lab.hide_libvirt("lab3", lab.address("lab1"))
     lab.inside("lab2", "mount", "-t", "tmpfs", "none", lab.shared)
     Guest(lab, "web").start("lab1")
     within(40, "lab2 lacks the disk", lambda: any("lab2" in text for _, text in found("vm-obstacle")))

@@ -10,6 +10,14 @@ package protocol GuestTracker: AnyObject {
     ///
     /// `recorded` is the one in the pool record. The answer stays available after the guest has ended.
     func liveDefinition(orderID: String, recorded: String) -> LiveDefinition?
+    /// Watches the hypervisors of other hosts at these addresses, and no others.
+    ///
+    /// Those in `polling` are also asked for changes that send no event.
+    func watchPeers(_ addresses: Set<String>, polling: Set<String>)
+    /// The definition that a guest of a watched host needs at its next start.
+    ///
+    /// It is nil unless this host has seen the guest after `guest.reportedAt`.
+    func liveDefinition(of guest: PeerGuest, recorded: String) -> LiveDefinition?
     /// Why the hypervisor or this host's files rule out an operator's definition; nil if they do not.
     ///
     /// This call alone may wait, for at most 2 s in 10 s.
@@ -19,6 +27,8 @@ package protocol GuestTracker: AnyObject {
     ///
     /// The driver checks in the background whether this host could start each one.
     func track(_ vms: [TrackedVM], disks: PoolDisks)
+    /// Names, by UUID, what other hosts report as `Inspection.processors`.
+    func track(processors: [String: String])
     /// The results of those checks so far.
     var inspection: Inspection { get }
     /// The definitions of VMs at rest that somebody has edited in the hypervisor, by the text that they
@@ -47,6 +57,21 @@ package struct LiveDefinition: Hashable, Sendable {
     package var doubt: String?
 
     package init() {}
+}
+
+/// A guest on another host.
+package struct PeerGuest: Sendable {
+    /// Where its host's hypervisor answers.
+    package var address: String
+    package var uuid: String
+    /// When its host's last report was read.
+    package var reportedAt: MonotonicInstant
+    /// It was started early, so its links may still be down.
+    package var isEarly = false
+
+    package init(address: String, uuid: String, reportedAt: MonotonicInstant) {
+        (self.address, self.uuid, self.reportedAt) = (address, uuid, reportedAt)
+    }
 }
 
 /// A VM that this host may have to start.
@@ -100,6 +125,10 @@ package struct Inspection: Codable, Hashable, Sendable {
     package var saved: [String]?
     /// By UUID: why a guest of this host cannot migrate for the time being.
     package var unmovable: [String: String]?
+    /// The processors that the hypervisor has chosen for this host's guests, each with their UUIDs.
+    package var processors: [String: [String]]?
+    /// By UUID: why a guest of another host cannot migrate here, although it could start here.
+    package var unreceivable: [String: String]?
 
     package init() {}
 }

@@ -12,6 +12,8 @@ final class FirmwareCarrier: Sendable {
     private struct Progress {
         var serial: Int
         var modified: Int64?
+        /// The last pass has found a new file time, which a write in the same tick of the clock keeps.
+        var isFresh = false
         var hasFailed = false
     }
 
@@ -88,7 +90,8 @@ final class FirmwareCarrier: Sendable {
     func takeSentences() -> [String] { shared.withLock { exchange(&$0.sentences, with: []) } }
 
     private func carry(_ file: FirmwareFile, _ former: Progress?, recorded: Int) -> Progress? {
-        guard let modified = try? FileStatus.of(file.path).modified, modified != former?.modified,
+        guard let modified = try? FileStatus.of(file.path).modified,
+            modified != former?.modified || former?.isFresh == true,
             let content = try? FirmwareFile.read(file.path), (try? FirmwareFile.read(file.path)) == content
         else { return former }
         var progress =
@@ -108,6 +111,7 @@ final class FirmwareCarrier: Sendable {
             }
         }
         if file.ownSerial < progress.serial, (try? file.stamp(progress.serial)) != nil { stamped(file.uuid) }
+        progress.isFresh = modified != former?.modified
         progress.hasFailed = failure != nil
         progress.modified = progress.hasFailed ? nil : modified
         return progress

@@ -17,6 +17,8 @@ final class Inspector: Sendable {
         var inspection = Inspection()
         var edits: [String: LiveDefinition] = [:]
         var volumes: [String: VolumePlace] = [:]
+        /// By UUID: the processors with which other hosts run the VMs.
+        var processors: [String: String] = [:]
         var isClosed = false
     }
 
@@ -24,13 +26,14 @@ final class Inspector: Sendable {
     private let waker: Waker
     private let watch: LibvirtWatch
     private let ownStore: String
+    private let runDirectory: String?
 
     private static let interval = TimeSpan.seconds(300)
     /// For a VM that this host cannot start, so that a repair is noticed soon.
     private static let retryInterval = TimeSpan.seconds(5)
 
-    init(watch: LibvirtWatch, ownStore: String) throws(SystemError) {
-        (self.watch, self.ownStore) = (watch, ownStore)
+    init(watch: LibvirtWatch, ownStore: String, runDirectory: String?) throws(SystemError) {
+        (self.watch, self.ownStore, self.runDirectory) = (watch, ownStore, runDirectory)
         waker = try Waker()
         _ = try PlatformThread.start(name: "hf-inspect") { [self] in
             while !shared.withLock({ $0.isClosed }) {
@@ -64,6 +67,7 @@ final class Inspector: Sendable {
                 shared.knowledge.rawDisks[uuid] = nil
                 shared.knowledge.register.set([], of: uuid)
                 shared.inspection.note(uuid, homes: nil, isSaved: false)
+                shared.inspection.note(uuid, Mobility())
                 (shared.due[uuid], shared.inspection.obstacles[uuid]) = (nil, nil)
                 shared.changed.remove(uuid)
                 for path in shared.files.removeValue(forKey: uuid) ?? [] {
@@ -72,6 +76,13 @@ final class Inspector: Sendable {
             }
         }
         waker.wake()
+    }
+
+    func track(processors: [String: String]) {
+        let former = shared.withLock { exchange(&$0.processors, with: processors) }
+        for uuid in Set(former.keys).union(processors.keys) where former[uuid] != processors[uuid] {
+            checkAgain(uuid)
+        }
     }
 
     func checkAgain(_ uuid: String) {
@@ -116,6 +127,17 @@ final class Inspector: Sendable {
         }
     }
 
+    private func mobility(of uuid: String, _ checks: StartChecks) -> Mobility {
+        guard let sight = watch.sight, let name = sight.domain(uuid)?.name else {
+            let processor = shared.withLock { $0.processors[uuid] }
+            return Mobility(refusal: processor.flatMap(checks.refusal(ofProcessor:)))
+        }
+        return Mobility(
+            hindrance: runDirectory.flatMap { checks.tpmHindrance(statusFile: "\($0)/\(name).xml") },
+            processor: checks.chosenProcessor(state: sight.texts[uuid]?.state)
+        )
+    }
+
     private func inspect(_ vm: TrackedVM, _ connection: LibvirtConnection) {
         let domain = try? DomainXML(vm.definition)
         let runsHere = watch.sight?.domain(vm.uuid) != nil
@@ -131,6 +153,7 @@ final class Inspector: Sendable {
         let serials =
             domain?.firmwareFiles(vm.firmware, ownStore: ownStore).map { ($0.path, $0.bestSerial) } ?? []
         let edit = runsHere ? nil : edit(of: vm, connection)
+        let mobility = checks.flatMap { runsHere || obstacle == nil ? self.mobility(of: vm.uuid, $0) : nil }
         let isFit =
             obstacle == nil && !isSaved && volumes.values.allSatisfy(\.isListed)
             && serials.allSatisfy { $1 >= vm.firmware.serials[$0] ?? 0 }
@@ -141,6 +164,7 @@ final class Inspector: Sendable {
             shared.edits[vm.definition] = edit
             shared.knowledge.register.set(files, of: vm.uuid)
             shared.inspection.note(vm.uuid, homes: homes, isSaved: isSaved)
+            shared.inspection.note(vm.uuid, mobility ?? Mobility())
             shared.knowledge.rawDisks[vm.uuid] = domain?.disks.filter { $0.format == "raw" }.compactMap {
                 $0.path ?? $0.identity.flatMap { volumes[$0]?.target }
             }
@@ -155,7 +179,30 @@ final class Inspector: Sendable {
     }
 }
 
+/// What this host knows about the migration of one VM.
+private struct Mobility {
+    /// Why it cannot leave this host.
+    var hindrance: String?
+    /// The processor that libvirt has chosen for it here.
+    var processor: String?
+    /// Why it cannot come to this host.
+    var refusal: String?
+}
+
 extension Inspection {
+    fileprivate mutating func note(_ uuid: String, _ mobility: Mobility) {
+        func setting(_ reason: String?, in reasons: [String: String]?) -> [String: String]? {
+            var all = reasons ?? [:]
+            all[uuid] = reason.map { String($0.prefix(300)) }
+            return all.isEmpty ? nil : all
+        }
+        unmovable = setting(mobility.hindrance, in: unmovable)
+        unreceivable = setting(mobility.refusal, in: unreceivable)
+        var all = (processors ?? [:]).mapValues { $0.filter { $0 != uuid } }.filter { !$0.value.isEmpty }
+        if let text = mobility.processor { all[text] = ((all[text] ?? []) + [uuid]).sorted() }
+        processors = all.isEmpty ? nil : all
+    }
+
     fileprivate mutating func note(_ uuid: String, homes own: DiskHomes?, isSaved: Bool) {
         var all = homes ?? [:]
         all[uuid] = own

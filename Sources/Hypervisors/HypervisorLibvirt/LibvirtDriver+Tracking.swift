@@ -65,13 +65,14 @@ extension LibvirtDriver: GuestTracker {
 
     package func liveDefinition(orderID: String, recorded: String) -> LiveDefinition? {
         lives[orderID]?.askedAt = clock.now()
-        return lives[orderID]?.definition(recorded: recorded)
+        return lives[orderID]?.currentDefinition(recorded: recorded, now: clock.now())
     }
 
     package func track(_ vms: [TrackedVM], disks: PoolDisks) {
         inspector.track(vms, disks: disks)
         trackUnits(of: vms)
     }
+    package func track(processors: [String: String]) { inspector.track(processors: processors) }
     package var edits: [String: LiveDefinition] { inspector.edits }
     package var inspection: Inspection {
         var inspection = inspector.inspection
@@ -80,7 +81,9 @@ extension LibvirtDriver: GuestTracker {
         if !unmanaged.isEmpty {
             inspection.unmanaged = unmanaged.values.map(\.guest).sorted { $0.uuid < $1.uuid }
         }
-        let unmovable = runs.compactMapValues(\.hindrance)
+        let unmovable = runs.compactMapValues(\.hindrance).merging(inspection.unmovable ?? [:]) { own, _ in
+            own
+        }
         if !unmovable.isEmpty { inspection.unmovable = unmovable }
         return inspection
     }
@@ -153,6 +156,7 @@ extension LibvirtDriver: GuestTracker {
                     try? files.write(run.record)
                 }
             }
+            live.note(seenAt: sight?.texts[uuid] == nil ? nil : sight?.confirmed, now: now)
             surveyDisks(of: run, live.state, now)
             guard let plan = inspector.plan(of: uuid) else { continue }
             for file in live.state?.firmwareFiles(plan, ownStore: settings.directory) ?? [] {

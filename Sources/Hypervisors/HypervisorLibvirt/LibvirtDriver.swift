@@ -32,6 +32,10 @@ package final class LibvirtDriver: HypervisorDriver {
     let carrier: FirmwareCarrier
     /// By start order.
     var lives: [String: LiveDomain] = [:]
+    /// By the other host's address.
+    var peers: [String: PeerWatch] = [:]
+    /// The guests of other hosts that this host reports, by UUID.
+    var peerLives: [String: LiveDomain] = [:]
     /// When the list that `runs` reflects was asked for.
     var listedAt = MonotonicInstant.distantPast
     /// By UUID.
@@ -84,7 +88,11 @@ package final class LibvirtDriver: HypervisorDriver {
             desk = try CallDesk(threadCount: 8)
             sideDesk = try CallDesk(threadCount: 4)
             diskDesk = try CallDesk(threadCount: 1)
-            inspector = try Inspector(watch: watch, ownStore: settings.directory)
+            inspector = try Inspector(
+                watch: watch,
+                ownStore: settings.directory,
+                runDirectory: address.runDirectory
+            )
             carrier = try FirmwareCarrier { [inspector] in inspector.checkAgain($0) }
         } catch {
             throw .unusable("no threads for libvirt: \(error)")
@@ -98,6 +106,7 @@ package final class LibvirtDriver: HypervisorDriver {
         diskDesk.close()
         inspector.close()
         carrier.close()
+        for peer in peers.values { peer.close() }
     }
 
     /// A description for log and status.

@@ -22,13 +22,19 @@ final class LiveDomain {
     /// libvirt's stored definition when the record last agreed; a difference from it is a `virsh edit`.
     private(set) var baseline: String?
     private var answer: (recorded: String, definition: LiveDefinition)?
-    private let directory: String
+    /// When libvirt was last known to show the domain as `texts` do.
+    private var seenAt = MonotonicInstant.distantPast
+    /// Whether it was watched until its end; nil while it runs.
+    private var isFinal: Bool?
+    private let directory: String?
     private let fileName: String
 
     /// The baseline is also kept in a file, so that an edit during a restart of the manager is not missed.
-    init(uuid: String, directory: String, now: MonotonicInstant) {
+    ///
+    /// A domain of another host has no `directory`.
+    init(uuid: String, directory: String?, now: MonotonicInstant) {
         (askedAt, self.directory, fileName) = (now, directory, uuid + ".baseline")
-        baseline = (try? SmallFile.read(directory + "/" + fileName)).map {
+        baseline = directory.flatMap { try? SmallFile.read($0 + "/" + fileName) }.map {
             String(decoding: $0, as: UTF8.self)
         }
     }
@@ -40,6 +46,27 @@ final class LiveDomain {
         (self.texts, state, answer) = (texts, try? DomainXML(texts.state), nil)
         if baseline == nil || texts.stored == nil { keep(texts.stored ?? texts.live) }
         return true
+    }
+
+    /// A manager that has not seen the domain for longer may have missed a change.
+    private static let gap = TimeSpan.seconds(4)
+
+    /// Notes until when libvirt is known to have shown the domain; nil if it no longer does.
+    func note(seenAt instant: MonotonicInstant?, now: MonotonicInstant) {
+        if let instant { return (seenAt, isFinal) = (instant, nil) }
+        isFinal = isFinal ?? (now - seenAt < LiveDomain.gap)
+    }
+
+    /// The definition, unless the record may be newer than what this manager has seen.
+    ///
+    /// Manager A hangs, a disk moves, and host B records that. The guest ends. When A goes on, it must not
+    /// report the old disk as a change.
+    func currentDefinition(recorded: String, now: MonotonicInstant) -> LiveDefinition? {
+        if isFinal ?? (now - seenAt < LiveDomain.gap) { return definition(recorded: recorded) }
+        guard let answer, answer.recorded == recorded, answer.definition != LiveDefinition() else {
+            return nil
+        }
+        return answer.definition
     }
 
     func definition(recorded: String) -> LiveDefinition? {
@@ -80,7 +107,7 @@ final class LiveDomain {
     }
 
     private func keep(_ text: String) {
-        guard text != baseline else { return }
+        guard text != baseline, let directory else { return }
         baseline = text
         try? WholeFile.write([Array(text.utf8)], as: fileName, in: directory)
     }

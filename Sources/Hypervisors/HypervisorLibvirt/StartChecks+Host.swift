@@ -39,8 +39,8 @@ extension StartChecks {
     }
 
     /// Why this host's emulator refuses the definition; nil if it does not.
-    func emulatorRefusal() -> String? {
-        var tree = domain.tree
+    func emulatorRefusal(of definition: XMLTree) -> String? {
+        var tree = definition
         // Only a running emulator does the full check. The partial one finds missing features beforehand.
         if tree["cpu"]?.attributes["check"] == "full" { tree["cpu"]?.attributes["check"] = "partial" }
         do throws(LibvirtError) { try connection.validate(tree.document) } catch {
@@ -50,7 +50,7 @@ extension StartChecks {
                 || ["Unknown CPU model", "Cannot check QEMU binary"].contains {
                     error.description.contains($0)
                 }
-            if isSure { return "cannot run its definition: \(error)" }
+            if isSure { return error.description }
         }
         return nil
     }

@@ -34,7 +34,7 @@ struct StartChecks {
         {
             return "has \(free) MiB in free huge pages, \(domain.memoryMiB) are needed"
         }
-        return hostLack() ?? emulatorRefusal()
+        return hostLack() ?? emulatorRefusal(of: domain.tree).map { "cannot run its definition: \($0)" }
     }
 
     /// Where this host has the domain's volumes, by their identities.

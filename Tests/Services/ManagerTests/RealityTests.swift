@@ -91,6 +91,43 @@ struct RealityTests {
         #expect(pool.startOrder("db")?.cause == .hostLost)
     }
 
+    @Test(
+        "what another host has seen outranks the last report of a silent manager, until that one goes on",
+        arguments: [(UInt64(7), "seen"), (8, "own")]
+    )
+    mutating func standIn(beat: UInt64, recorded: String) throws {
+        run()
+        try reportDrift("seen")
+        var seen = pool.reports[1]?.hypervisor
+        seen?.drifts[0].ownersBeat = 7
+        pool.reports[2]?.hypervisor = seen
+        try reportDrift("own")
+        pool.reports[1]?.beat = beat
+        loseHost()
+        #expect(Array(pool.record.definitions.values) == [recorded] && pool.record.vm("db")?.doubt == nil)
+    }
+
+    @Test("the next member with a working manager watches a host, also after that host has failed")
+    func wards() {
+        var liveset = LivesetSnapshot(hosts: ["a", "b", "", "d", "e"], own: 1, boot: "boot")
+        (liveset.members, liveset.storageLive) = ([0: 1, 1: 1, 3: 1, 4: 1], [0, 1, 3, 4])
+        #expect(liveset.wards(among: [0, 1, 3, 4], late: []) == [0])
+        #expect(liveset.wards(among: [1, 3, 4], late: []) == [])
+        #expect(liveset.wards(among: [0, 1, 3, 4], late: [0]) == [0, 4])
+        liveset.members[4] = nil
+        #expect(liveset.wards(among: [0, 1, 3, 4], late: [0]) == [0, 4, 3])
+    }
+
+    @Test("a VM does not migrate to a host that lacks its processor, but is restarted there")
+    mutating func unreceivable() {
+        run()
+        for host in [0, 2] { pool.reports[host]?.hypervisor?.inspection.unreceivable = ["u1": "lacks aes"] }
+        let answer = pool.ask(.maintenance(MaintenanceRequest(host: 1, isOn: true)), with: &decider)
+        #expect(answer?.isAccepted == false && answer?.text.contains("lacks aes") == true)
+        loseHost()
+        #expect(pool.startOrder("db")?.cause == .hostLost)
+    }
+
     @Test("a definition that cannot be stored keeps the VM down until the operator decides")
     mutating func doubt() throws {
         run()

@@ -303,8 +303,12 @@ package struct ManagerState: Sendable {
     package func lastSign(of host: Int) -> MonotonicInstant? { changedAt[host] }
 
     /// Hosts whose area has not changed for long, although this host has kept reading.
-    package var silentHosts: Set<Int> {
-        Set(watchedSince.filter { $0.key != agent.host && readAt - $0.value > ManagerState.silence }.keys)
+    package var silentHosts: Set<Int> { hosts(silentFor: ManagerState.silence) }
+    /// Hosts that have missed one sign of life.
+    var lateHosts: Set<Int> { hosts(silentFor: ManagerState.beatInterval + .seconds(3)) }
+
+    private func hosts(silentFor span: TimeSpan) -> Set<Int> {
+        Set(watchedSince.filter { $0.key != agent.host && readAt - $0.value > span }.keys)
     }
 
     /// The next write of this host's area, if there is anything to say and none is in flight.

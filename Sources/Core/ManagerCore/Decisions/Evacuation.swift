@@ -27,7 +27,7 @@ package struct Evacuation: Codable, Hashable, Sendable {
         var reasons: [String: String] = [:]
         for vm in vms { reasons[vm.name] = transaction.hindrance(of: vm) }
         let needs = vms.filter { reasons[$0.name] == nil }.map {
-            transaction.need(of: $0, barred: [host: "is the host that it leaves"])
+            transaction.migrationNeed(of: $0, barred: [host: "is the host that it leaves"])
         }
         let plan = Placement(transaction).plan(needs)
         for missing in plan.unplaced { reasons[missing.name] = missing.sentence }

@@ -64,6 +64,12 @@ struct HostFitness {
         vm.uuid.flatMap { inspections[host]?.obstacles[$0] }
     }
 
+    /// Why the driver of `host` expects a migration of the running VM to fail.
+    func arrivalWarning(_ vm: VMEntry, on host: Int) -> String? {
+        guard vm.startOrders.first?.isRunning == true else { return nil }
+        return vm.uuid.flatMap { inspections[host]?.unreceivable?[$0] }
+    }
+
     /// The objection, or else the warning.
     func obstacle(_ vm: VMEntry, on host: Int) -> String? {
         objection(to: vm, on: host) ?? warning(vm, on: host)

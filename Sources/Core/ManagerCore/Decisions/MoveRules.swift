@@ -35,7 +35,7 @@ enum MoveRules {
                 barred[other] = "was not asked for"
             }
         }
-        let plan = Placement(transaction).plan([transaction.need(of: entry, barred: barred)])
+        let plan = Placement(transaction).plan([transaction.migrationNeed(of: entry, barred: barred)])
         return plan.unplaced.first.map { "no host can take '\(name)': it \($0.sentence)" }
     }
 

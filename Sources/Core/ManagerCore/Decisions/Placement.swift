@@ -160,6 +160,15 @@ extension RecordTransaction {
         )
     }
 
+    /// What a running VM needs of a host to migrate there.
+    func migrationNeed(of vm: VMEntry, barred: [Int: String]) -> PlannerVM {
+        var barred = barred
+        for host in input.liveset.rows where barred[host] == nil {
+            barred[host] = fitness.arrivalWarning(vm, on: host)
+        }
+        return need(of: vm, barred: barred)
+    }
+
     /// Why a running VM cannot leave its host, according to the operator or the driver; nil if it can.
     func migrationBlocker(of vm: VMEntry) -> String? {
         vm.agileObstacle ?? evidence.guest(of: vm)?.migrationBlocker

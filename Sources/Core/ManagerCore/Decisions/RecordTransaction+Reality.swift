@@ -7,24 +7,39 @@ extension RecordTransaction {
     ///
     /// The last report of a dead host counts too.
     mutating func followDefinitions() {
-        for (host, report) in input.reports.sorted(by: { $0.key < $1.key }) {
+        let reports = input.reports.sorted { $0.key < $1.key }
+        for (_, report) in reports {
             for edit in report.hypervisor?.edits ?? [] {
                 guard let vm = edit.needs?.uuid.flatMap(record.vm(uuid:)), vm.isAtRest,
                     edit.basedOn == vm.definitionHash
                 else { continue }
                 if let doubt = follow(edit, for: vm) { amend(vm.name) { $0.doubt = doubt } }
             }
-            for drift in report.hypervisor?.drifts ?? [] {
-                let owner = record.vms.first {
-                    $0.startOrders.first.map { $0.orderID == drift.orderID && $0.host == host } == true
-                }
-                guard let vm = owner else { continue }
-                let doubt = drift.definition.flatMap { follow($0, for: vm) } ?? drift.doubt
-                amend(vm.name, doubt.map { "it is not restarted without the operator: \($0)" }) {
-                    $0.doubt = doubt
-                }
+        }
+        let drifts = reports.flatMap { host, report in (report.hypervisor?.drifts ?? []).map { (host, $0) } }
+        guard !drifts.isEmpty else { return }
+        let byOrder = Dictionary(grouping: drifts, by: \.1.orderID)
+        for vm in record.vms {
+            guard let order = vm.startOrders.first,
+                let drift = newest(byOrder[order.orderID] ?? [], of: order)
+            else { continue }
+            let doubt = drift.definition.flatMap { follow($0, for: vm) } ?? drift.doubt
+            amend(vm.name, doubt.map { "it is not restarted without the operator: \($0)" }) {
+                $0.doubt = doubt
             }
         }
+    }
+
+    /// Chooses among the hosts' reports about one guest.
+    ///
+    /// What another host has seen counts until the guest's own host gives its next sign of life.
+    private func newest(_ drifts: [(host: Int, drift: HypervisorReport.Drift)], of order: StartOrder)
+        -> HypervisorReport.Drift?
+    {
+        let beat = input.reports[order.host]?.beat
+        let others = drifts.filter { $0.drift.ownersBeat != nil && $0.drift.ownersBeat == beat }
+        let working = others.first { input.liveset.canReport($0.host) && !input.silent.contains($0.host) }
+        return (working ?? others.first ?? drifts.first { $0.host == order.host })?.drift
     }
 
     /// Applies a live definition; returns why that is impossible.

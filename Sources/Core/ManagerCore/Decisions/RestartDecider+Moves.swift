@@ -78,7 +78,7 @@ extension RestartDecider {
             barred[host] = "the last move to it failed, the next one waits"
         }
         if let source { barred[source] = "is the host that it leaves" }
-        return transaction.need(of: vm, barred: barred)
+        return transaction.migrationNeed(of: vm, barred: barred)
     }
 
     private mutating func begin(_ vm: VMEntry, to host: Int, _ transaction: inout RecordTransaction) -> Bool {

@@ -39,11 +39,10 @@ extension ManagerLoop {
                 }
             }
             guard live.text != nil || live.doubt != vm.doubt else { return nil }
-            let definition = live.text.map {
-                NewDefinition(text: $0, basedOn: vm.definitionHash, needs: live.needs)
-            }
-            return HypervisorReport.Drift(orderID: order.orderID, definition: definition, doubt: live.doubt)
+            return HypervisorReport.Drift(live, of: vm, order)
         }
+        hypervisor.drifts += standIn(tracker)
+        followProcessors(tracker)
     }
 
     private func take(_ record: PoolRecord, host: Int) {

@@ -44,6 +44,8 @@ package final class ManagerLoop {
     var hypervisor = HypervisorReport()
     /// The `checkedFrom` that this host works on, and since when.
     var checking: (version: RecordVersion, since: MonotonicInstant)?
+    /// The `newsCount` at which the driver was last told the processors of other hosts' guests.
+    var processorsNews: Int?
     /// Since when the master's manager is silent, or when this host last asked to replace it.
     var masterSilentSince: MonotonicInstant?
     private var rest = RestWatch()

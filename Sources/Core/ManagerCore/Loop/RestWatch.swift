@@ -43,6 +43,8 @@ struct RecordDigest {
     private(set) var checkedFrom = RecordVersion.zero
     /// The hosts of the VMs that start early.
     private(set) var earlyHosts: Set<Int> = []
+    /// The hosts that have an order.
+    private(set) var busyHosts: Set<Int> = []
     /// Every VM is where it should be.
     private(set) var isSettled = false
 
@@ -53,6 +55,7 @@ struct RecordDigest {
         own = record.vms.flatMap { vm in vm.startOrders.filter { $0.host == host }.map { (vm, $0) } }
         checkedFrom = record.vms.compactMap(\.checkedFrom).max() ?? .zero
         earlyHosts = Set(record.vms.filter(\.startsEarly).compactMap(\.startOrders.first?.host))
+        busyHosts = Set(record.vms.compactMap(\.startOrders.first?.host))
         isSettled =
             record.maintenance(of: host) == nil
             && record.vms.allSatisfy { vm in

@@ -106,11 +106,13 @@ package struct AgentReport: Codable, Hashable, Sendable {
 
 /// What a host has learned from its hypervisor, besides what runs.
 package struct HypervisorReport: Codable, Hashable, Sendable {
-    /// A guest that differs from its entry in the pool record.
+    /// A guest that differs from its entry in the pool record, or whose host's manager is silent.
     package struct Drift: Codable, Hashable, Sendable {
         package var orderID: StartOrderID
         package var definition: NewDefinition?
         package var doubt: String?
+        /// Set if another host than the guest's own reports this: the last `beat` of the guest's host.
+        package var ownersBeat: UInt64?
 
         /// Keeps the fact and drops the text, where the record area has no room for it now.
         package mutating func shed() {

@@ -32,6 +32,10 @@ extension ReportBuilder {
             if let reason = transaction.migrationBlocker(of: vm) ?? transaction.migrationRefusal(of: vm) {
                 add(.migration, "it cannot migrate: \(reason)")
             }
+            for row in hosts {
+                guard let reason = transaction.fitness.arrivalWarning(vm, on: row) else { continue }
+                add(.migration, "it cannot migrate to \(self.name(row)), which \(reason)")
+            }
             if let reason = self.vm(vm).earlyStartObstacle {
                 add(.earlyStart, "it cannot start early: \(reason)")
             }
@@ -41,8 +45,8 @@ extension ReportBuilder {
     }
 
     static func silence(of host: String) -> String {
-        "the manager of \(host) is silent: nothing is started or restarted there, and changes of its VMs are not"
-            + " followed; see 'systemctl status holdfast-manager' on \(host)"
+        "the manager of \(host) is silent: nothing is started or restarted there, and changes of its VMs may be"
+            + " missed; see 'systemctl status holdfast-manager' on \(host)"
     }
 
     /// What keeps this manager or another member's from restarting VMs.
