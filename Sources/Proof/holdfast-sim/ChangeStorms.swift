@@ -20,7 +20,7 @@ struct ChangeStorms: ParsableCommand {
             var storm = ChangeStorm(seed: seed)
             if let problem = storm.play() {
                 failed += 1
-                let story = storm.pool.log.suffix(30) + [storm.pool.world.report]
+                let story = storm.pool.log.suffix(30) + [storm.pool.world.reportTail(400)]
                 print((["seed \(seed): \(problem)"] + (count == 1 ? story : [])).joined(separator: "\n"))
             }
             decided += storm.decidedCount

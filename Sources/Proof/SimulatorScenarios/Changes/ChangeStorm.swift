@@ -39,6 +39,8 @@ package struct ChangeStorm {
             let victim = strike()
             world.healAllStorage()
             world.healAllNetwork()
+            // A removal that is under way still belongs to this fault, although the pool looks whole.
+            pool.run(for: slowest.roundInterval * 2)
             // A removed host that comes back must stay out.
             for host in pool.configured.union(gone) where chance.oneIn(2) { world.powerOn(host.row) }
             let isSettled = pool.run(for: .seconds(1500)) { pool in
