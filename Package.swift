@@ -33,6 +33,7 @@ func settings(_ path: String) -> [SwiftSetting] {
     var optimised = ["-cross-module-optimization"]
     // These checks cost a sixth of a swarm's time.
     if name(path) == "Simulator" { optimised.append("-enforce-exclusivity=unchecked") }
+    if name(path) == "holdfastd" { optimised.append("-Osize") }
     // The frontend's own option wins over the -Onone of the quick build.
     if alwaysOptimised.contains(name(path)) { optimised += ["-Xfrontend", "-O"] }
     return strict + [.unsafeFlags(optimised, .when(configuration: .release))]
@@ -57,6 +58,19 @@ func tests(_ path: String, _ needs: [Target.Dependency]) -> Target {
 
 func cLibrary(_ path: String, _ needs: [Target.Dependency] = []) -> Target {
     .target(name: name(path), dependencies: needs, path: "Sources/" + path)
+}
+
+func linked(_ target: Target, with options: [String]) -> Target {
+    target.linkerSettings = [.unsafeFlags(options)]
+    return target
+}
+
+/// The daemon locks its program into memory, so it is linked to keep that small (decision 0150).
+func daemon(_ path: String, _ needs: [Target.Dependency]) -> Target {
+    let (target, folder) = (program(path, needs), "\(Context.packageDirectory)/Sources/\(path)/Linking")
+    target.exclude = ["Linking"]
+    let options = ["--script=\(folder)/layout.ld", "--no-export-dynamic"].flatMap { ["-Xlinker", $0] }
+    return linked(target, with: ["-use-ld=lld", "-L", folder] + options)
 }
 
 func system(_ path: String, pkgConfig: String, apt: String) -> Target {
@@ -217,7 +231,7 @@ let package = Package(
                 "AlertDelivery", "Incidents", "Metrics", "SmallHTTP", "StorageAccess", "StorageFencing",
             ]
         ),
-        program(
+        daemon(
             "Programs/holdfastd",
             [
                 "PoolChange", "PoolStore",
@@ -272,7 +286,8 @@ let package = Package(
 
         system("Lab/CFuse", pkgConfig: "fuse3", apt: "libfuse3-dev"),
         cLibrary("Lab/CLab"),
-        cLibrary("Lab/CLabClock", ["CLab"]),
+        // Without these options, the library would load the Swift runtime into every program.
+        linked(cLibrary("Lab/CLabClock", ["CLab"]), with: ["-static-stdlib", "-nostartfiles"]),
         library("Lab/LabPlatform", ["CFuse", "CLab"]),
         library("Lab/LabWorld", ["LabPlatform"]),
         program(

@@ -18,11 +18,11 @@ done
 sleep "$seconds"
 echo "Idle, pool of three (netns, profile $profile${4:+, statefile on $4}), $seconds s. $(machine)"
 echo
-echo "| host | resident | locked | CPU of one core | CPU seconds a minute |"
+echo "| host | resident | anonymous part | CPU of one core | CPU seconds a minute |"
 echo "|---|---|---|---|---|"
 for host in "${hosts[@]}"; do
     used=$(($(cpu_nanoseconds "${pid[$host]}") - before[$host]))
-    awk -v host="$host" -v rss="$(resident_kib "${pid[$host]}")" -v locked="$(locked_kib "${pid[$host]}")" \
+    awk -v host="$host" -v rss="$(resident_kib "${pid[$host]}")" -v anonymous="$(anonymous_kib "${pid[$host]}")" \
         -v used="$used" -v seconds="$seconds" 'BEGIN {
-            printf "| %s | %.1f MiB | %.1f MiB | %.2f %% | %.3f |\n", host, rss/1024, locked/1024, used/1e7/seconds, 60*used/1e9/seconds }'
+            printf "| %s | %.1f MiB | %.1f MiB | %.2f %% | %.3f |\n", host, rss/1024, anonymous/1024, used/1e7/seconds, 60*used/1e9/seconds }'
 done

@@ -39,9 +39,9 @@ daemon_pid() {
     return 1
 }
 
-# resident_kib PID, locked_kib PID: from /proc/PID/status.
+# resident_kib PID, anonymous_kib PID: from /proc/PID/status.
 resident_kib() { awk '/^VmRSS:/ {print $2}' "/proc/$1/status"; }
-locked_kib() { awk '/^VmLck:/ {print $2}' "/proc/$1/status"; }
+anonymous_kib() { awk '/^RssAnon:/ {print $2}' "/proc/$1/status"; }
 
 # cpu_ticks PID: user and system time of all threads so far. The program's name has no blanks.
 cpu_ticks() { awk '{print $14 + $15}' "/proc/$1/stat"; }

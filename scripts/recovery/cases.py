@@ -28,6 +28,7 @@ from nfs_pool import NFSPool
 from pool import Pool
 
 PROFILES = dict(kernels.CASES + locks.CASES + notices.CASES + agents.CASES + early.CASES + servers.CASES + storm.CASES)
+POOLS = {case: NFSPool for case, _ in early.CASES} | servers.POOLS | {storm.storm: NFSPool, storm.reservation_storm: servers.LIOPool}
 
 
 def play(case, programs):
@@ -35,8 +36,7 @@ def play(case, programs):
         with Bench(Pool(programs, os.environ.get("HOLDFAST_LAB_ID", "recovery"), None)) as lab:
             return case(lab)
     profile = os.environ.get("HOLDFAST_LAB_PROFILE", PROFILES[case])
-    kind = NFSPool if case in dict(early.CASES + storm.CASES) else servers.POOLS.get(case, Pool)
-    with kind(programs, os.environ.get("HOLDFAST_LAB_ID", "recovery"), profile) as pool:
+    with POOLS.get(case, Pool)(programs, os.environ.get("HOLDFAST_LAB_ID", "recovery"), profile) as pool:
         try:
             case(pool)
         finally:

@@ -24,6 +24,8 @@ ALL_FRAMES = 3
 class NFSPool(Pool):
     options = ("--driver", "libvirt", "--no-guests")
     storage, server = "NFSv4.2 on nfs-ganesha", ADDRESS
+    # Whether the master can see that the server has forgotten a host.
+    knows_of_losses = False
 
     def before_boot(self):
         self.guests, self.frames, self.is_over = [], [], False
@@ -61,6 +63,11 @@ class NFSPool(Pool):
         ganesha(self, ("ip", "netns", "exec", self.switch), self.export, grace_seconds=10)
         self.server_process = self.children[-1]
         within(60, "the server listens", lambda: ":2049 " in run("ip", "netns", "exec", self.switch, "ss", "-lnt").stdout)
+
+    def restart_server(self):
+        self.server_process.kill()
+        self.server_process.wait()
+        self.start_server()
 
     def equip_hosts(self):
         """Gives each new boot a bridge to the guests' network, and each new manager its mount table."""

@@ -29,7 +29,7 @@ class LIOPool(NFSPool):
     The guest's writes do not go there, so no case here may leave an old copy running. `kernel_scsi` shows that they fail.
     """
 
-    storage = "reservations on LIO"
+    storage, knows_of_losses = "reservations on LIO", True
 
     def before_boot(self):
         super().before_boot()
@@ -58,6 +58,16 @@ class LIOPool(NFSPool):
     def start_server(self):
         self.machine = Server(self)
         self.machine.serve_iscsi()
+        self.server_process = self.machine.process
+
+    def restart_server(self):
+        """Ends all sessions and refuses new ones for a while. The machine stays up."""
+        self.machine.shell("echo 0 >$group/enable && sleep 3 && echo 1 >$group/enable")
+
+    def drop_client(self, host):
+        """The host's manager is stopped first, or it would reserve the unit again."""
+        self.stop_manager(host)
+        self.clear()
 
     def add_guest(self, name):
         guest = Guest(self, name, "<interface type='bridge'><source bridge='guests'/><mac address='52:54:00:00:00:01'/>"
@@ -117,8 +127,7 @@ def reservation_troubles(pool):
     guest, host = pool.add_guest("vm-db"), other(pool.master())
 
     def clear_and_power_off(host):
-        pool.stop_manager(host)
-        pool.clear()
+        pool.drop_client(host)
         pool.power_off(host)
         guest.says("the failed host does not hold its reservation")
 

@@ -1,4 +1,4 @@
-"""The storm of docs/RECOVERY.md: hosts fail while their boards and the NFS server misbehave."""
+"""The storms of docs/RECOVERY.md: hosts fail while their boards and the storage server misbehave."""
 
 import os
 import random
@@ -19,20 +19,16 @@ def disturb_server(pool, manner, chance):
     if manner in ("restarts", "stalls"):
         time.sleep(chance.uniform(3, 8))
     if manner == "restarts":
-        pool.server_process.kill()
-        pool.server_process.wait()
-        pool.start_server()
+        pool.restart_server()
     elif manner == "stalls":
         pool.server_process.send_signal(signal.SIGSTOP)
         time.sleep(chance.uniform(1, 8))
         pool.server_process.send_signal(signal.SIGCONT)
 
 
-def storm(pool):
-    """Boards lie, hang, answer late or switch the wrong host; the server restarts, stalls or loses a host's locks."""
+def play(pool, guests, fault_names):
     count, seed = int(os.environ.get("HOLDFAST_FAULTS", 12)), int(os.environ.get("HOLDFAST_SEED", 1))
     chance, boards, early_count = random.Random(seed), pool.boards(IPMI), 0
-    guests = {name: pool.add_guest(name, is_early=name != "vm-plain") for name in ("vm-db", "vm-web", "vm-plain")}
     for name, host in zip(guests, HOSTS):
         pool.move(name, host)
     pool.configure(board.agent(ON) for board in boards.values())
@@ -41,7 +37,7 @@ def storm(pool):
     for number in range(1, count + 1):
         host, manner, server = chance.choice(HOSTS), chance.choice(BOARD_MANNERS), chance.choice(SERVER_MANNERS)
         # Nothing can refute a false "off" about a host that is cut off from everything (docs/RECOVERY.md).
-        fault = chance.choice(["power-off", "cut-network"] if manner in ("lies", "wrong") else list(faults))
+        fault = chance.choice([name for name in fault_names if manner not in ("lies", "wrong") or name in ("power-off", "cut-network")])
         guest = guests[pool.place(host)]
         boards[host].behave(manner, switches=other(host) if manner == "wrong" else None)
         if server == "loses locks":
@@ -60,6 +56,8 @@ def storm(pool):
                 raise Broken(f"{guest.name} was on the network before the certificate")
         is_early = any(at > begun and "is started here with its links down" in text for at, text in pool.manager_log())
         early_count += is_early
+        if is_early and server == "loses locks" and pool.knows_of_losses:
+            raise Broken(f"{guest.name} started early, although {host} had lost its reservation")
         print(f"  {number}: {fault} {host}, its board: {manner}, the server: {server}; {time.time() - begun:.0f} s"
               + (", with an early start" if is_early else ""))
         boards[host].behave("honest")
@@ -75,4 +73,15 @@ def storm(pool):
     print(f"  {count} faults, {early_count} with early starts; no two writers, and no two copies on the network")
 
 
-CASES = [(storm, "default")]
+def storm(pool):
+    """Boards lie, hang, answer late or switch the wrong host; the NFS server restarts, stalls or loses a host's locks."""
+    guests = {name: pool.add_guest(name, is_early=name != "vm-plain") for name in ("vm-db", "vm-web", "vm-plain")}
+    play(pool, guests, ["power-off", "isolate", "cut-network", "freeze"])
+
+
+def reservation_storm(pool):
+    """The same boards; LIO restarts its service, stalls or loses the reservation. No old copy runs on: see LIOPool."""
+    play(pool, {"vm-db": pool.add_guest("vm-db")}, ["power-off", "freeze"])
+
+
+CASES = [(storm, "default"), (reservation_storm, "default")]

@@ -133,6 +133,7 @@ struct start {
 static __attribute__((noinline)) void touch_stack(size_t stack_size) {
     if (stack_size <= 128 * 1024) return;
     size_t size = stack_size - 96 * 1024;
+    if (size > 384 * 1024) size = 384 * 1024; /* The engine uses about 230 KiB, the other threads less. */
     volatile char *stack = alloca(size);
     for (size_t offset = 0; offset < size; offset += 1024) stack[offset] = 0;
 }
@@ -196,7 +197,7 @@ int hf_thread_start(hf_thread_body body, void *context, const char *name, int pr
 
 int hf_thread_join(uint64_t handle) { return -pthread_join((pthread_t)handle, NULL); }
 
-/* The link of the XCP-ng bundle puts code between these marks that no real-time thread executes. */
+/* layout.ld puts what no real-time thread uses between these marks. */
 extern const char hf_cold_start[] __attribute__((weak)), hf_cold_end[] __attribute__((weak));
 
 static int lock_range(uintptr_t start, uintptr_t end) {
@@ -214,7 +215,8 @@ static int lock_object(struct dl_phdr_info *object, size_t size, void *context) 
     for (int index = 0; index < object->dlpi_phnum && !result; index++) {
         const ElfW(Phdr) *segment = &object->dlpi_phdr[index];
         if (segment->p_type != PT_LOAD) continue;
-        uintptr_t start = object->dlpi_addr + segment->p_vaddr, end = start + segment->p_memsz;
+        /* The rest of a segment is zeros, which need no disk. */
+        uintptr_t start = object->dlpi_addr + segment->p_vaddr, end = start + segment->p_filesz;
         result = lock_range(start, end < cold_start ? end : cold_start);
         if (!result) result = lock_range(start > cold_end ? start : cold_end, end);
     }

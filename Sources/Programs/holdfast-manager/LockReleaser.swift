@@ -54,9 +54,7 @@ struct LockReleaser {
     /// Returns what went wrong; nil if the server has dropped the client.
     private func takeOver(_ target: LockReleaseDecider.Target) -> String? {
         func objection() -> String? {
-            guard let lives = try? daemon.call(LivesCommand()) else { return "the daemon does not answer" }
-            let isDue = LockReleaseDecider.targets(lives, reports, now: clock.now()).contains(target)
-            return isDue ? nil : "the host is back, or this host is no longer master"
+            daemon.objection { LockReleaseDecider.targets($0, reports, now: clock.now()).contains(target) }
         }
         let server = NFSServer(target.server, port: target.port, minorVersion: target.minorVersion)
         do throws(FencingError) {

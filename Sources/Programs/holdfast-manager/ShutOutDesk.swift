@@ -49,9 +49,9 @@ final class ShutOutDesk: ShutOutPort, Sendable {
     /// Returns what went wrong; nil if the storage has confirmed it.
     private func carryOut(_ shutOut: ShutOut) -> String? {
         let objection: @Sendable () -> String? = { [daemonSocket] in
-            let lives = try? AdminClient(path: daemonSocket, timeout: .seconds(2)).call(LivesCommand())
-            let isDue = lives?.mayShutOut(shutOut.life, at: BootClock().now()) == true
-            return isDue ? nil : "the host is back, or this host is no longer master"
+            AdminClient(path: daemonSocket, timeout: .seconds(2)).objection {
+                $0.mayShutOut(shutOut.life, at: BootClock().now())
+            }
         }
         do throws(FencingError) {
             switch shutOut.fence {

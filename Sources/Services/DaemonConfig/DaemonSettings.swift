@@ -172,10 +172,24 @@ package struct PathSettings: Sendable, Equatable {
 
 /// The limits of the flight recorder.
 package struct FlightSettings: Sendable, Equatable {
-    /// Locked memory for it; nil to record nothing.
-    package var memoryBytes: Int? = 4 << 20
+    /// How much locked memory the recorder gets.
+    package enum Memory: Sendable, Equatable {
+        case automatic, off
+        case bytes(Int)
+    }
+
+    package var memory = Memory.automatic
     /// How many recordings of each reason stay on the disk.
     package var fileLimit = 8
+
+    /// The size of the recorder in a pool with room for `rowCount` hosts; nil to record nothing.
+    package func byteCount(forRows rowCount: Int) -> Int? {
+        switch memory {
+        case .automatic: rowCount <= 16 ? 1 << 20 : 4 << 20
+        case .off: nil
+        case .bytes(let count): count
+        }
+    }
 }
 
 /// The settings of `holdfast-manager`.

@@ -252,11 +252,11 @@ extension FlightSettings {
 
     init(reading table: ConfigReader) {
         if case .text("off")? = table.value("memory") {
-            memoryBytes = nil
+            memory = .off
         } else if let text = table.text("memory") {
             let bytes = UnitText.bytes(text)
             if let bytes, (1 << 20)...FlightSettings.largestBytes ~= bytes {
-                memoryBytes = bytes
+                memory = .bytes(bytes)
             } else {
                 table.complain(
                     "memory",

@@ -63,9 +63,7 @@ extension DaemonSettings {
         }
         policy = PolicySettings(reading: root.table("policy"))
         if policy.onStorageLoss == .stay { policy.onStorageLoss = .stayThroughStall }
-        let recorder = root.table("flight-recorder")
-        flight = FlightSettings(reading: recorder)
-        if recorder.value("memory") == nil, xapi.hosts.count <= 16 { flight.memoryBytes = 1 << 20 }
+        flight = FlightSettings(reading: root.table("flight-recorder"))
         for reader in [pool, table, root] { reader.close() }
         self.xapi = xapi
     }

@@ -197,8 +197,9 @@ struct Assembly {
         _ wakers: Wakers,
         _ own: HostIndex
     ) throws(SystemError) -> FlightParts? {
-        guard let bytes = shared.settings.flight.memoryBytes else { return nil }
-        let ring = FlightRing(byteCount: bytes, hostCount: header.hostNames.count)
+        let rowCount = header.hostNames.count
+        guard let bytes = shared.settings.flight.byteCount(forRows: rowCount) else { return nil }
+        let ring = FlightRing(byteCount: bytes, hostCount: rowCount)
         let folder = FlightFolder(
             directory: shared.settings.paths.flightDirectory,
             limit: shared.settings.flight.fileLimit
