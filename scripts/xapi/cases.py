@@ -272,6 +272,68 @@ def emergency(pool):
     expect(pool.boots() == boots, "no host was reset")
 
 
+def emergency_without_storage(pool):
+    """One host is disarmed while all lack storage. Its daemon stays for the others until the storage is back."""
+    pool.enable()
+    boots, starts = pool.boots(), pool.events("start")
+    pool.fault("cut-storage", "all", "--error")
+    within(30, "the statefile is lost", lambda: "statefile_lost" in pool.query("lab2")["warnings"])
+    pool.xe("host-emergency-ha-disable", on="lab2")
+    ran(pool, "lab2", "ha_stop_daemon -> 17")
+    pool.script("lab2", "ha_query_liveset", code=14)
+    pool.script("lab2", "ha_start_daemon", code=8, says="stops by itself")
+    time.sleep(LONGER_THAN_D)
+    pool.fault("heal")
+    within(60, "the disarmed daemon stops", lambda: not pool.daemon("lab2"))
+    time.sleep(LONGER_THAN_D)
+    expect("lab2" in pool.query("lab1")["liveness"], "the disarmed host stays live")
+    expect((pool.boots(), pool.events("start")) == (boots, starts), "no host was reset, and no VM restarted")
+
+
+def proposal_without_storage(pool):
+    """The lock is free and no host has storage. Proposals end, so HA can be disabled."""
+    pool.enable()
+    toolstacks = [pid for host in ("lab2", "lab3") for pid in pool.pids(host, r"xapi\.py")]
+    pool.signal("STOP", toolstacks)
+    pool.fault("power-off", "lab1")
+    within(60, "the lock is free", lambda: not any(pool.query(host)["master"] for host in ("lab2", "lab3")))
+    boots = pool.boots()
+    pool.fault("cut-storage", "all", "--error")
+    pool.signal("CONT", toolstacks)
+    for host in "lab2", "lab3":
+        ran(pool, host, "ha_propose_master -> 0 FALSE")
+    for host in "lab2", "lab3":
+        pool.xe("disarm", on=host)
+    time.sleep(LONGER_THAN_D)
+    expect(pool.boots() == boots, "no host was reset")
+
+
+def short_cut(pool):
+    """With XAPI's default timeout, a host outlasts 17 s without its network."""
+    pool.enable(60)
+    pool.wait_until_whole()
+    pool.survives(17, "cut-network", "lab1")
+
+
+def invalid_from_outside(pool):
+    """`ha_set_pool_state invalid` disables the pool from a host without a daemon, with a configuration that -C names."""
+    pool.enable()
+    boots = pool.boots()
+    pool.evacuate("lab3")
+    pool.xe("host-emergency-ha-disable", on="lab3")
+    pool.file("lab3", CONFIGURATION).rename(pool.file("lab3", "/etc/xensource/saved.xml"))
+    pool.script("lab3", "ha_set_pool_state", "invalid", code=6, says="xhad.conf")
+    pool.script("lab3", "ha_start_daemon", "-C", EXTRAS, code=7)
+    pool.script("lab3", "dumpstatefile", "-C", "/etc/xensource/saved.xml", says="active")
+    pool.expect_disable()
+    pool.script("lab3", "ha_set_pool_state", "invalid", "-C", "/etc/xensource/saved.xml")
+    within(60, "every daemon stops", lambda: not any(map(pool.daemon, pool.hosts)))
+    pool.script("lab2", "ha_start_daemon", code=11)
+    pool.script("lab2", "ha_set_pool_state", "invalid")
+    time.sleep(6)
+    expect(pool.boots() == boots, "no host was reset")
+
+
 def toolstack(pool):
     """A hung XAPI is restarted. If it hangs again, mastership moves, or the host is fenced where that is configured."""
     with pool.file("lab3", EXTRAS).open("a") as extras:
@@ -406,7 +468,9 @@ def mistakes(pool):
 def main():
     cases = {case.__name__: case for case in (failover, restarts, disable, hung_disable, rolling_update, emergency, toolstack,
                                               dead_toolstack, unrecorded_vm, lasting_toolstack, busy_toolstack, waking, not_waking,
-                                              forged_datagram, wild_index, corrupt_slot, sigterm, invalid_race, mistakes)}
+                                              forged_datagram, wild_index, corrupt_slot, sigterm, invalid_race, mistakes,
+                                              emergency_without_storage, proposal_without_storage, short_cut,
+                                              invalid_from_outside)}
     if len(sys.argv) < 2 or not set(sys.argv[2:]) <= set(cases):
         print(f"{__doc__}Cases: {' '.join(cases)}", file=sys.stderr)
         return 64

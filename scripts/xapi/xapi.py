@@ -76,7 +76,9 @@ def propose():
 
 def on_coordinator_failure():
     while not propose():
-        if masters := query()["master"]:
+        if not (answer := query()):
+            return
+        if masters := answer["master"]:
             if masters == [me]:
                 note(folder, "BROKEN", "this host would become its own supporter")
             return change_role(masters[0])
@@ -206,7 +208,7 @@ class API:
             everywhere("wait_for_shutdown")
         else:
             everywhere("disarm")
-            everywhere("stop")
+            everywhere("stop", True)
         everywhere("release")
         with database(lab) as pool:
             pool["ha"] = False
@@ -219,10 +221,10 @@ class API:
         (folder / "run/disarming").touch()
         script("ha_disarm_fencing", allowed=(0, 14))
 
-    def stop():
+    def stop(may_fail=False):
         with tick_mutex:
             monitoring.clear()
-        script("ha_stop_daemon")
+        script("ha_stop_daemon", allowed=range(20) if may_fail else (0,))
 
     def release():
         with tick_mutex:
@@ -242,7 +244,7 @@ class API:
 
     def host_emergency_ha_disable(soft=False):
         API.disarm()
-        API.stop()
+        API.stop(may_fail=True)
         script("ha_set_excluded", allowed=range(20))
         if not soft:
             armed.unlink(missing_ok=True)

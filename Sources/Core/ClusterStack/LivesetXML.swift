@@ -10,6 +10,8 @@ package struct LivesetXML {
     /// T3: the time limit of XAPI's health check.
     package var checkTimeout = TimeSpan.seconds(120)
     package var isBondDegraded = false
+    /// The host that is shown as master; see `StackRule.shownMaster`.
+    package var master: HostIndex?
 
     /// Whether the lists of who hears whom are complete even if the answer then exceeds `sizeLimit`.
     package var hasAllLists = false
@@ -19,7 +21,9 @@ package struct LivesetXML {
     /// With 64 hosts they would take 600 kB.
     private static let sizeLimit = 150_000
 
-    package init(_ status: EngineStatus, uuids: [String]) { (self.status, self.uuids) = (status, uuids) }
+    package init(_ status: EngineStatus, uuids: [String]) {
+        (self.status, self.uuids, master) = (status, uuids, status.view.master)
+    }
 
     private struct Writer {
         var text = ""
@@ -53,7 +57,7 @@ package struct LivesetXML {
                 let peer = status.peers[host]
                 identify(host, &xml)
                 xml.add("liveness", live.contains(host))
-                xml.add("master", status.view.master == host)
+                xml.add("master", master == host)
                 xml.add("statefile_access", live.contains(host) && hasStatefile(host))
                 xml.add("statefile_corrupted", live.contains(host) && status.elsewhere.contains(host))
                 xml.add("excluded", !live.contains(host) && peer.phase == .left)

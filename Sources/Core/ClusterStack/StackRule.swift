@@ -11,6 +11,10 @@ package struct StackMemory: Equatable, Sendable {
     package var isHandingOver = false
     /// After a handover, this host leaves the lock to the others until then.
     package var declinesUntil = MonotonicInstant.distantPast
+    /// XAPI may have been told FALSE while this host claimed or held the lock; its next proposal clears this.
+    package var wasRefused = false
+    /// A disarmed daemon keeps running until then, because armed hosts needed its heartbeats.
+    package var staysUntil = MonotonicInstant.distantPast
 
     package init() {}
 }
@@ -58,13 +62,45 @@ package struct StackRule {
         if status.phase == .unguarded || isPoolDisabled, status.watchdog == nil, !isWatchdogOpen {
             self.memory.isDisarmed = true
         }
+        if isNeededByPeers, memory.staysUntil < now + status.timing.grace {
+            self.memory.staysUntil = now + status.timing.grace + status.timing.heartbeatInterval
+        }
         guard isOnline else { return }
         self.memory.epoch = status.view.epoch
         if memory.isHandingOver, status.view.master != status.own {
             self.memory.isHandingOver = false
             self.memory.declinesUntil = now + StackRule.declineTime
         }
+        if isLockStuck { self.memory.wasRefused = true }
     }
+
+    /// Whether the lock should move, but this host has no statefile to move it with.
+    private var isLockStuck: Bool {
+        guard let status else { return false }
+        return !status.isStorageLive && (status.view.master == nil || memory.isHandingOver)
+    }
+
+    /// The master that the liveset shows.
+    ///
+    /// After FALSE, XAPI follows the master that it finds there. It must never find itself.
+    package var shownMaster: HostIndex? {
+        memory.wasRefused && status?.view.master == status?.own ? nil : status?.view.master
+    }
+
+    /// Whether this host was disarmed without the statefile, and an armed host needs its heartbeats.
+    ///
+    /// Only they say that this host is disarmed. A peer without storage also needs them for its lease.
+    private var isNeededByPeers: Bool {
+        guard let status, memory.isDisarmed, status.phase == .unguarded, !status.isStorageLive else {
+            return false
+        }
+        return status.view.members.without(status.own).contains {
+            status.peers[$0].isHeard && ![.unguarded, .disabled, .left].contains(status.peers[$0].phase)
+        }
+    }
+
+    /// Whether a disarmed daemon must not exit yet; the last peer to disarm still waits for its echo.
+    package var isStaying: Bool { now < memory.staysUntil }
 
     private var isArmedMember: Bool {
         guard let status else { return false }
@@ -127,16 +163,26 @@ package struct StackRule {
     private func stepWhileDisarmed(_ request: StackRequest) -> Step {
         switch request {
         case .disarm, .restart: .reply(StackReply(.success))
-        case .stop, .join: .stop
+        case .stop where isNeededByPeers, .join where isNeededByPeers:
+            .reply(
+                StackReply(
+                    request == .join ? .cannotAccessStatefile : .invalidHostState,
+                    "fencing is disarmed, but the statefile was lost and armed hosts need this daemon's"
+                        + " heartbeats; it stops by itself when the statefile is back or all hosts are disarmed"
+                )
+            )
+        case .stop, .join: isStaying ? .wait : .stop
         case .query, .propose, .invalidate:
             .reply(StackReply(.daemonAbsent, "fencing is disarmed on this host"))
         }
     }
 
     private func propose() -> Step {
-        guard let status, isOnline, !memory.isHandingOver else { return .wait }
+        guard let status, isOnline else { return .wait }
+        // A wait would block XAPI's other scripts for as long as the storage is away.
+        if isLockStuck { return .reply(StackReply(.success, "FALSE\n")) }
+        if memory.isHandingOver { return .wait }
         let declines = now < memory.declinesUntil && status.view.members.count > 1
-        // A claim is never followed by FALSE while it may still succeed: XAPI would become its own supporter.
         if status.view.master == nil, !declines { return .ask(.claimMaster) }
         return .reply(StackReply(.success, status.view.master == status.own ? "TRUE\n" : "FALSE\n"))
     }

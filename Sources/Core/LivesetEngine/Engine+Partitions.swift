@@ -8,6 +8,8 @@ extension Engine {
         var picture = PartitionRule.Picture()
         picture.members = members
         picture.master = adopted.master
+        // XAPI's administrators expect a host to outlast a short network outage.
+        if settings.hasMasterLock { picture.patience = timing.grace }
         for host in members {
             if host == own {
                 picture.hosts[own] = PartitionHost(netOK: health.isPublishedOK, weight: settings.weight)

@@ -32,6 +32,8 @@ struct PartitionRule: BitwiseCopyable {
         var oldestRow = MonotonicInstant.distantFuture
         /// The master of the adopted view.
         var master: HostIndex?
+        /// No partition is decided before its first loss is this old, even if lost links explain it.
+        var patience = TimeSpan.zero
     }
 
     /// A hold is in force.
@@ -80,10 +82,10 @@ struct PartitionRule: BitwiseCopyable {
             firstLossAt = nil
             return .nothing
         }
-        guard
-            isSettled(picture, timing: timing, now: now) || isExplained(picture, mutation)
-                || mutation.unsettledPartition
-        else { return .nothing }
+        let isClear = isSettled(picture, timing: timing, now: now) || isExplained(picture, mutation)
+        guard isClear && now - (firstLossAt ?? now) >= picture.patience || mutation.unsettledPartition else {
+            return .nothing
+        }
         let best = CliqueSearch.best(among: picture.members, hosts: picture.hosts, master: picture.master)
         if best.size <= 1 && mustHold(picture, policy: policy) {
             isHolding = true

@@ -30,19 +30,24 @@ enum HoldfastClusterStack {
     private static func run(_ name: String, _ words: [String]) -> StackReply {
         if name == "--help" || words == ["--help"] { return StackReply(.success, usage + "\n") }
         guard OwnProcess.user == 0 else { return StackReply(.invalidEnvironment, "only root may run this") }
+        var (words, scripts) = (words, Scripts())
+        if let index = words.dropLast().firstIndex(of: "-C") {
+            scripts.configuration = words[index + 1]
+            words.removeSubrange(index...index + 1)
+        }
         switch (StackScript(rawValue: name), words) {
         case (.queryLiveset, []): return DaemonCall.ask(.query) ?? Scripts.absent
         case (.proposeMaster, []): return DaemonCall.ask(.propose) ?? Scripts.absent
         case (.disarmFencing, []): return DaemonCall.ask(.disarm) ?? Scripts.absent
         case (.stopDaemon, []): return DaemonCall.ask(.stop) ?? StackReply(.success)
-        case (.startDaemon, []): return Scripts.start()
-        case (.setPoolState, ["init"]): return Scripts.run(.format)
+        case (.startDaemon, []): return scripts.start()
+        case (.setPoolState, ["init"]): return scripts.run(.format)
         case (.setPoolState, ["active"]): return DaemonCall.ask(.join) ?? Scripts.absent
-        case (.setPoolState, ["invalid"]): return DaemonCall.ask(.invalidate) ?? Scripts.run(.checkDisabled)
-        case (.setExcluded, []): return Scripts.run(.exclude)
-        case (.clearExcluded, []): return Scripts.clear()
+        case (.setPoolState, ["invalid"]): return scripts.invalidate()
+        case (.setExcluded, []): return scripts.run(.exclude)
+        case (.clearExcluded, []): return scripts.clear()
         case (.setHostWeight, _) where words.count == 2: return Scripts.setWeight(words[1], of: words[0])
-        case (.dumpStatefile, _): return Scripts.dump(words)
+        case (.dumpStatefile, _): return scripts.dump(words)
         case (nil, []) where name == "restart": return Scripts.restart()
         case (nil, []) where name == "supervise": return DaemonSupervisor.run()
         default: return StackReply(.invalidParameter, usage)
@@ -61,6 +66,7 @@ enum HoldfastClusterStack {
           ha_set_host_weight CLASS WEIGHT         add 0 to 65535 to this host's weight, until it reboots
           dumpstatefile [--json]                  print the statefile
           restart                                 restart the daemon gracefully, after an upgrade
+        -C FILE names another configuration than \(Dom0.configuration). A running daemon keeps its own.
         XAPI calls the first seven. XCP-NG.md explains the exit codes.
         """
 }

@@ -5,32 +5,54 @@ import LinuxPlatform
 import PoolModel
 
 /// The scripts that need more than one request to the daemon.
-enum Scripts {
+struct Scripts {
+    /// The file that `-C` names.
+    var configuration = Dom0.configuration
+
     static let absent = StackReply(.daemonAbsent, "HA is not running on this host")
     /// How long a program may wait for the statefile.
     private static let patience = TimeSpan.seconds(120)
 
     /// XAPI takes code 15 for success too, so both codes wait until this host is online.
-    static func start() -> StackReply {
+    func start() -> StackReply {
         let wasOnline = StackSession.isRunning && StackSession.recall()?.epoch != .zero
         if !StackSession.isRunning, case let prepared = run(.prepare), prepared.code != .success {
             guard prepared.code == .daemonPresent else { return prepared }
         }
-        guard DaemonCall.ask(.join) != nil else {
+        guard let joined = DaemonCall.ask(.join) else {
             return StackSession.outcome
                 ?? StackReply(.systemError, "the daemon ended; see 'journalctl -t holdfastd'")
         }
-        return wasOnline ? StackReply(.daemonPresent, "the daemon is already running") : StackReply(.success)
+        guard joined.code == .success, wasOnline else { return joined }
+        return StackReply(.daemonPresent, "the daemon is already running")
+    }
+
+    /// Only a member can disable the pool, so any other host joins it first.
+    func invalidate() -> StackReply {
+        if let reply = DaemonCall.ask(.invalidate) {
+            guard reply.code == .daemonAbsent else { return reply }
+            if let refusal = DaemonCall.ask(.stop) { return refusal }
+        }
+        let check = run(.checkDisabled)
+        guard check.code == .daemonAbsent else { return check }
+        let started = start()
+        switch started.code {
+        case .success, .daemonPresent: return DaemonCall.ask(.invalidate) ?? run(.checkDisabled)
+        case .invalidPoolState: return StackReply(.success)
+        default:
+            let end = "this host could not join, so the pool stays active; run this on a member"
+            return StackReply(started.code, started.text.isEmpty ? end : "\(started.text); \(end)")
+        }
     }
 
     static func restart() -> StackReply { DaemonCall.ask(.restart) ?? StackReply(.success) }
 
-    static func clear() -> StackReply {
+    func clear() -> StackReply {
         StackSession.isRunning ? run("holdfast", ["host", "clear-hold-out"]) : run(.clear)
     }
 
-    static func dump(_ options: [String]) -> StackReply {
-        let file = StackSession.isOpen ? StackSession.configuration : Dom0.configuration
+    func dump(_ options: [String]) -> StackReply {
+        let file = StackSession.isOpen ? StackSession.configuration : configuration
         return run("holdfast", ["statefile", "dump", "--config", file] + options)
     }
 
@@ -57,10 +79,12 @@ enum Scripts {
         return restart()
     }
 
-    static func run(_ task: StackTask) -> StackReply { run("holdfastd", ["--xapi", task.rawValue]) }
+    func run(_ task: StackTask) -> StackReply {
+        run("holdfastd", ["--xapi", task.rawValue, "--config", configuration])
+    }
 
     /// Runs another program of Holdfast, and turns its end into a code that XAPI knows.
-    private static func run(_ program: String, _ arguments: [String]) -> StackReply {
+    private func run(_ program: String, _ arguments: [String]) -> StackReply {
         do throws(SystemError) {
             let child = try ChildProcess.start(
                 OwnProgram.sibling(program),
@@ -69,7 +93,7 @@ enum Scripts {
                 errors: STDERR_FILENO,
                 inNewSession: false
             )
-            switch child.ending(deadline: BootClock().now() + patience) {
+            switch child.ending(deadline: BootClock().now() + Scripts.patience) {
             case .exited(let status): return StackReply(StackCode(rawValue: UInt8(status)) ?? .systemError)
             case .signalled(let signal):
                 return StackReply(.systemError, "\(program) was ended by signal \(signal)")
@@ -77,7 +101,7 @@ enum Scripts {
                 child.signal(SIGKILL)
                 return StackReply(
                     .cannotAccessStatefile,
-                    "the statefile did not answer within \(patience); check the heartbeat SR"
+                    "the statefile did not answer within \(Scripts.patience); check the heartbeat SR"
                 )
             }
         } catch { return StackReply(.systemError, "\(error); install the package again") }

@@ -25,7 +25,7 @@ enum Holdfastd {
         case .feedWatchdog:
             do { try WatchdogFeeding.run() } catch { throw StartFailure(.system, "\(error)") }
         case .xapi(let task):
-            let reply = StackTool.run(task)
+            let reply = StackTool.run(task, configuration: options.config)
             if !reply.text.isEmpty { StandardError.write("holdfastd: \(reply.text)\n") }
             return Int32(reply.code.rawValue)
         case .checkConfig:

@@ -5,13 +5,16 @@ extension DaemonSettings {
     /// Where the file is unless the command line says otherwise.
     package static let defaultFile = "/etc/holdfast/holdfast.toml"
 
-    /// Reads the configuration file at `path`; one named `xhad.conf` is XAPI's.
+    /// Reads the configuration file at `path`; one that is XML or is named `xhad.conf` is XAPI's.
     ///
     /// It includes this host's copy of the pool configuration, if the pool has one. Only the daemon can fetch
     /// a missing copy, so only it passes `mayLackPool`. Blocks on the disk; ordinary threads only.
     package init(contentsOf path: String, mayLackPool: Bool = false) throws(ConfigError) {
         let text = try DaemonSettings.text(of: path)
-        guard path.split(separator: "/").last == "xhad.conf" else {
+        guard
+            path.split(separator: "/").last == "xhad.conf" || text.hasPrefix("<?xml")
+                || text.hasPrefix("<xhad-config")
+        else {
             try self.init(toml: text, file: path)
             guard hostKeyFile != nil else { return }
             do throws(ConfigError) { self = try with(try configurations.current()) } catch {
@@ -19,9 +22,9 @@ extension DaemonSettings {
             }
             return
         }
-        let extras = path.dropLast("xhad.conf".count) + Dom0.extrasName
-        let toml = SmallFile.exists(String(extras)) ? try DaemonSettings.text(of: String(extras)) : ""
-        try self.init(try XHAConfiguration(text, file: path), extras: toml, extrasFile: String(extras))
+        let extras = Dom0.extras(beside: path)
+        let toml = SmallFile.exists(extras) ? try DaemonSettings.text(of: extras) : ""
+        try self.init(try XHAConfiguration(text, file: path), extras: toml, extrasFile: extras)
         file = path
         adaptToDom0()
     }

@@ -14,6 +14,11 @@ package enum Dom0 {
     /// Holds one state directory for each generation.
     package static let stateDirectory = "/var/lib/holdfast/xapi"
 
+    /// The path of the optional settings that belong to this `xhad.conf`.
+    package static func extras(beside configuration: String) -> String {
+        (configuration.lastIndex(of: "/").map { configuration[...$0] } ?? "") + extrasName
+    }
+
     /// Runs a program, and returns why it failed; nil if it succeeded.
     package static func trouble(
         running program: String,

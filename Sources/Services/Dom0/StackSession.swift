@@ -77,6 +77,7 @@ package enum StackSession {
         (memory.isDisarmed, memory.isHandingOver) = (
             pairs["disarmed"] == "true", pairs["handing-over"] == "true"
         )
+        memory.wasRefused = pairs["refused"] == "true"
         return memory
     }
 
@@ -86,6 +87,7 @@ package enum StackSession {
             try memory.write([
                 ("epoch", "\(value.epoch)"), ("declines-until", "\(value.declinesUntil.nanoseconds)"),
                 ("disarmed", "\(value.isDisarmed)"), ("handing-over", "\(value.isHandingOver)"),
+                ("refused", "\(value.wasRefused)"),
             ])
         } catch {
             try? SmallFile.remove(memory.path)

@@ -128,7 +128,7 @@ func wholePool(hosts: Int, timeout: Double = 60, seed: UInt64 = 1, flaw: XAPIPoo
         #expect((0..<3).allSatisfy { !pool.world.isArmed($0) && !pool.world.daemonRuns($0) })
     }
 
-    @Test(arguments: XAPIPool.Flaw.allCases.filter { $0 != .excludesGuests && $0 != .excludesCoordinator })
+    @Test(arguments: [XAPIPool.Flaw.electedMaster, .deadWhenRemoved, .answersAtOnce, .releasesFirst])
     func theOraclesFind(_ flaw: XAPIPool.Flaw) {
         let isFound = (UInt64(1)...10).contains { seed in
             var storm = XAPIStorm(seed: seed, flaw: flaw)

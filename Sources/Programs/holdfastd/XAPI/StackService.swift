@@ -17,6 +17,8 @@ final class StackService: Sendable {
         var memory: StackMemory
         var statefile = LatencyRange()
         var disabledAt: MonotonicInstant?
+        /// A script asked the disarmed daemon to stop.
+        var isStopWanted = false
         /// Set once the daemon was asked to exit for good.
         var outcome: StackReply?
     }
@@ -34,7 +36,7 @@ final class StackService: Sendable {
         (self.xapi, self.shared, self.log) = (xapi, shared, log)
         // A lost memory may have recorded a handover, which must then be finished.
         var lost = StackMemory()
-        lost.isHandingOver = xapi.hosts.count > 1
+        (lost.isHandingOver, lost.wasRefused) = (xapi.hosts.count > 1, xapi.hosts.count > 1)
         state = Mutex(State(memory: StackSession.recall() ?? lost))
         if StackSession.beganWithGuests { shared.withGuests { $0.managerReported(running: true) } }
     }
@@ -106,12 +108,15 @@ final class StackService: Sendable {
     }
 
     private func answer(_ request: StackRequest) -> StackReply? {
-        let rule = rule()
+        let rule = rule { if request == .propose { $0.wasRefused = false } }
+        if rule.memory.isDisarmed, request == .stop || request == .join {
+            state.withLock { $0.isStopWanted = true }
+        }
         switch rule.step(request) {
         // The engine publishes some changes only at its next interval.
         case .wait: _ = shared.parts?.engineClient.refreshStatus()
         case .reply(let reply): return reply
-        case .liveset: return rule.status.map { StackReply(.success, liveset($0)) }
+        case .liveset: return rule.status.map { StackReply(.success, liveset($0, rule.shownMaster)) }
         case .ask(let request): _ = shared.parts?.engineClient.ask(request)
         case .stop: end(StackService.stopped)
         case .restart:
@@ -124,8 +129,9 @@ final class StackService: Sendable {
         return nil
     }
 
-    private func liveset(_ status: EngineStatus) -> String {
+    private func liveset(_ status: EngineStatus, _ master: HostIndex?) -> String {
         var xml = LivesetXML(status, uuids: xapi.hosts)
+        xml.master = master
         (xml.statefile, xml.toolstack) = (state.withLock { $0.statefile }, health.withLock { $0 })
         (xml.checkTimeout, xml.hasAllLists) = (xapi.checkTimeout, xapi.hasAllPeerLists)
         let carriers = shared.carriers[0]
@@ -146,6 +152,8 @@ final class StackService: Sendable {
             guard rule.memory.isDisarmed, !rule.isPeerBehind || isOverdue else { return }
             let hasFailedToEnable = !wasOnline && rule.status?.view.state == .disabled
             end(hasFailedToEnable ? joinFailure(rule.status) : StackService.poolDisabled)
+        } else if state.withLock({ $0.isStopWanted }) {
+            if !rule.isStaying { end(StackService.stopped) }
         } else if rule.status?.phase == .member {
             guard !shared.guests.mayRun else { return }
             shared.withGuests { $0.managerReported(running: true) }

@@ -16,7 +16,7 @@ struct StackTool {
     let keys: LiveKeys
     let boot: BootID
 
-    static func run(_ task: StackTask) -> StackReply {
+    static func run(_ task: StackTask, configuration: String) -> StackReply {
         do {
             guard let lock = try? StackSession.lock("tool") else {
                 return StackReply(
@@ -33,7 +33,7 @@ struct StackTool {
             }
             // A host leaves with the settings that it joined with, whatever was edited since.
             let hasJoined = task == .exclude && SmallFile.exists(StackSession.configuration)
-            let tool = try StackTool(hasJoined ? StackSession.configuration : Dom0.configuration)
+            let tool = try StackTool(hasJoined ? StackSession.configuration : configuration)
             switch task {
             case .format: try tool.format()
             case .prepare: try tool.prepare()
@@ -59,7 +59,12 @@ struct StackTool {
             throw StackReply(.cannotReadConfiguration, "\(error); 'xe pool-ha-enable' writes this file")
         }
         settings = try DaemonSettings(contentsOf: file)
-        guard let xapi = settings.xapi else { preconditionFailure("xhad.conf always gives XAPI's settings") }
+        guard let xapi = settings.xapi else {
+            throw StackReply(
+                .invalidConfiguration,
+                "\(file) has no element <xhad-config>; name XAPI's xhad.conf"
+            )
+        }
         try OwnDirectories.make(settings.paths)
         if xapi.derivesKey {
             try StackTool.deriveKey(for: xapi.generation, in: settings.paths.stateDirectory)
@@ -122,14 +127,11 @@ struct StackTool {
         return (header, try MoveLook.read(&device, header, authenticator: &authenticator))
     }
 
-    /// Only a member can disable the pool, because that takes a view.
+    /// Code 14 tells the script that it must join first, because disabling takes a view.
     private func checkDisabled() throws {
         let view = try read().look.newest
         guard view.state == .disabled || view.epoch == .zero else {
-            throw StackReply(
-                .daemonAbsent,
-                "this host is not in the liveset; the pool stays active; run this on a member"
-            )
+            throw StackReply(.daemonAbsent, "the pool is active; this host joins it in order to disable it")
         }
     }
 
@@ -167,8 +169,9 @@ struct StackTool {
         }
         // The pool has removed a host that was disarmed. A daemon that resumed its number would fence it.
         if settings.holdsNumber { try exclude(whileXAPIActs: false) }
-        for name in ["xhad.conf", Dom0.extrasName] {
-            let path = "/etc/xensource/" + name
+        for (name, path) in [
+            ("xhad.conf", settings.file), (Dom0.extrasName, Dom0.extras(beside: settings.file)),
+        ] {
             try WholeFile.write(
                 [SmallFile.exists(path) ? SmallFile.read(path) : []],
                 as: name,

@@ -21,6 +21,8 @@ package final class XAPIPool {
         case excludesGuests
         /// A disarmed host is excluded although its XAPI still is the coordinator.
         case excludesCoordinator
+        /// The liveset shows this host as master although its last proposal was refused.
+        case showsRefusedLock
     }
 
     /// What a host loses when it is reset.
@@ -34,6 +36,8 @@ package final class XAPIPool {
         var isCoordinator = false
         var vms: Set<Int> = []
         var isShuttingDown = false
+        /// The last proposal got FALSE, so XAPI looks for the master in the next liveset.
+        var seeksMaster = false
     }
 
     package let world: World
@@ -65,9 +69,14 @@ package final class XAPIPool {
     package var violation: String? { broken ?? world.violation }
     package var coordinator: Int? { boots.firstIndex(where: \.isCoordinator) }
 
+    /// Whether this host's XAPI has a proposal open, which blocks its other scripts.
+    package func isProposing(_ host: Int) -> Bool {
+        boots[host].script == .propose && world.now >= boots[host].dueAt
+    }
+
     /// Every host is online, one is the coordinator, and every VM runs.
     package var isWhole: Bool {
-        coordinator != nil && world.isWhole && boots.allSatisfy { $0.script == .query }
+        coordinator != nil && world.isWhole && boots.allSatisfy { $0.script == .query && !$0.seeksMaster }
             && boots.reduce(0) { $0 + $1.vms.count } == residents.count
     }
 
@@ -85,7 +94,7 @@ package final class XAPIPool {
 
     package func restartToolstack(_ host: Int) {
         guard boots[host].script != .disarm else { return }
-        (boots[host].script, boots[host].isCoordinator) = (.join, false)
+        (boots[host].script, boots[host].isCoordinator, boots[host].seeksMaster) = (.join, false, false)
     }
     package func hangToolstack(_ host: Int, for span: TimeSpan) { boots[host].dueAt = world.now + span }
 
@@ -147,6 +156,7 @@ package final class XAPIPool {
         if status.phase == .member, !status.peers[status.own].hasGuests {
             world.setGuests(host, running: true)
         }
+        if isProposing(host) { boots[host].memory.wasRefused = false }
         let rule = StackRule(
             status,
             memory: boots[host].memory,
@@ -155,7 +165,7 @@ package final class XAPIPool {
             now: fresh.takenAt
         )
         boots[host].memory = rule.memory
-        let isNeeded = rule.isPoolDisabled && rule.isPeerBehind
+        let isNeeded = rule.isPoolDisabled && rule.isPeerBehind || rule.isStaying
         if rule.memory.isDisarmed && !isNeeded {
             return end(host, status)
         }
@@ -165,13 +175,15 @@ package final class XAPIPool {
         switch flaw == .answersAtOnce && script == .query ? .liveset : rule.step(script) {
         case .wait: break
         case .ask(let request): world.request(request, of: host)
-        case .liveset: monitor(status.view, on: host)
+        case .liveset where boots[host].seeksMaster:
+            follow(flaw == .showsRefusedLock ? status.view.master : rule.shownMaster, on: host)
+        case .liveset: monitor(status.view, master: rule.shownMaster, on: host)
         case .reply(let reply) where script == .invalidate && reply.code == .cannotAccessStatefile:
             for other in boots.indices { (boots[other].script, boots[other].dueAt) = (.disarm, .zero) }
         case .reply where script == .invalidate || script == .disarm: break
         case .stop where script == .invalidate || script == .disarm: end(host, status)
         case .reply(let reply) where reply.code == .success:
-            script == .join ? joined(host) : proposed(reply.text == "TRUE\n", status.view, on: host)
+            script == .join ? joined(host) : proposed(reply.text == "TRUE\n", on: host)
         case .reply, .stop, .restart:
             fail("XAPI-1", "\(script) failed on host \(host), which stops XAPI's monitor")
         }
@@ -185,20 +197,27 @@ package final class XAPIPool {
         boots[host].script = believed[host] == host ? .propose : .query
     }
 
-    private func proposed(_ isGranted: Bool, _ view: View, on host: Int) {
-        if isGranted {
-            if let other = coordinator { fail("XAPI-2", "hosts \(other) and \(host) are both coordinators") }
-            if believed[host] != host { promotionCount += 1 }
-            boots[host].isCoordinator = true
-        }
-        guard let master = view.master else { return boots[host].dueAt = world.now + .seconds(5) }
-        (believed[host], boots[host].script) = (master.row, .query)
+    private func proposed(_ isGranted: Bool, on host: Int) {
+        (boots[host].script, boots[host].seeksMaster) = (.query, !isGranted)
+        guard isGranted else { return }
+        if let other = coordinator { fail("XAPI-2", "hosts \(other) and \(host) are both coordinators") }
+        if believed[host] != host { promotionCount += 1 }
+        (believed[host], boots[host].isCoordinator) = (host, true)
     }
 
-    private func monitor(_ view: View, on host: Int) {
+    private func follow(_ master: HostIndex?, on host: Int) {
+        boots[host].seeksMaster = false
+        guard let master else {
+            return (boots[host].script, boots[host].dueAt) = (.propose, world.now + .seconds(5))
+        }
+        if master.row == host { fail("XAPI-2", "host \(host) becomes its own supporter") }
+        believed[host] = master.row
+    }
+
+    private func monitor(_ view: View, master: HostIndex?, on host: Int) {
         guard boots[host].isCoordinator else {
             // While HA is being enabled, the supporters wait for the coordinator.
-            if view.master?.row != believed[host], startCount > 0 || view.master != nil {
+            if master?.row != believed[host], startCount > 0 || master != nil {
                 boots[host].script = .propose
             }
             return boots[host].dueAt = world.now + .seconds(host % 2 == 0 ? 5 : 20)

@@ -1,0 +1,83 @@
+import ClusterStack
+import LivesetEngine
+import PoolModel
+import Simulator
+import SimulatorScenarios
+import Testing
+
+/// Network cuts, and storage outages of all hosts, under the model of XAPI.
+@Suite struct XAPIOutageTests {
+    /// A pool whose links have been up for long enough to count.
+    private func settledPool(hosts: Int = 3, timeout: Double = 60, seed: UInt64 = 1) throws -> XAPIPool {
+        let pool = try wholePool(hosts: hosts, timeout: timeout, seed: seed)
+        pool.run(for: .seconds(timeout + Double(seed) * 0.37))
+        return pool
+    }
+
+    @Test(arguments: [(2, 60.0), (3, 20), (3, 60), (5, 120)], UInt64(1)...6)
+    func aCutOfThreeTenthsOfTFencesNobody(given: (hosts: Int, timeout: Double), seed: UInt64) throws {
+        let pool = try settledPool(hosts: given.hosts, timeout: given.timeout, seed: seed)
+        pool.world.cutNetwork(of: Int(seed) % given.hosts)
+        pool.run(for: .seconds(given.timeout * 0.3))
+        pool.world.healEverything()
+        pool.run(for: .seconds(given.timeout * 2))
+        #expect(pool.violation == nil && pool.isWhole && pool.world.fenceCount == 0)
+    }
+
+    @Test(arguments: [0, 2], UInt64(1)...6)
+    func aLastingCutIsReportedWithinT(host: Int, seed: UInt64) throws {
+        let pool = try settledPool(seed: seed)
+        pool.world.cutNetwork(of: host)
+        #expect(pool.run(for: .seconds(59.5)) { $0.world.view(of: 1).liveness.count == 2 })
+    }
+
+    /// Host 0 is disarmed first; the others follow, or their storage returns after its own.
+    @Test(arguments: [2, 3], [false, true])
+    func anEmergencyDisableWithoutStorageResetsNoOtherHost(hosts: Int, othersFollow: Bool) throws {
+        let pool = try settledPool(hosts: hosts)
+        pool.world.cutAllStorage()
+        pool.run(for: .seconds(30))
+        pool.disarm(0, evacuated: false, shuttingDown: false)
+        pool.run(for: .seconds(200))
+        #expect(!pool.world.isArmed(0) && pool.world.daemonRuns(0) && pool.world.isArmed(1))
+        for host in 0..<hosts {
+            othersFollow
+                ? pool.disarm(host, evacuated: false, shuttingDown: false) : pool.world.healStorage(of: host)
+            pool.run(for: .seconds(othersFollow ? 60 : 3))
+        }
+        pool.run(for: .seconds(200))
+        #expect(pool.violation == nil && pool.world.fenceCount == 0, "\(pool.world.report)")
+        #expect(!pool.world.daemonRuns(0) && pool.world.daemonRuns(1) != othersFollow)
+    }
+
+    /// Peers forget a heartbeat when their daemons restart, so the slot must say that the host is disarmed.
+    @Test func aHostThatWasDisarmedWithoutStorageStaysLiveAfterItsPeersRestart() throws {
+        let pool = try settledPool()
+        pool.world.failStorage(of: 0)
+        pool.run(for: .seconds(30))
+        pool.disarm(0, evacuated: false, shuttingDown: false)
+        for _ in 0..<2 {
+            for host in 1...2 {
+                pool.run(for: .seconds(60))
+                pool.world.crashDaemon(host)
+            }
+            pool.run(for: .seconds(120))
+            pool.world.healAllStorage()
+        }
+        #expect(pool.violation == nil && !pool.world.daemonRuns(0), "\(pool.violation ?? "")")
+    }
+
+    @Test(arguments: [false, true])
+    func aProposalEndsWhileNoHostHasStorage(isFlawed: Bool) throws {
+        let pool = try wholePool(hosts: 3, flaw: isFlawed ? .showsRefusedLock : nil)
+        pool.world.cutAllStorage()
+        pool.run(for: .seconds(20))
+        pool.handOver(2)
+        pool.run(for: .seconds(20))
+        #expect((pool.violation?.hasPrefix("[XAPI-2]") == true) == isFlawed)
+        guard !isFlawed else { return }
+        #expect(pool.run(for: .seconds(1)) { !$0.isProposing(2) } && pool.coordinator == nil)
+        pool.world.healAllStorage()
+        #expect(pool.run(for: .seconds(200), until: \.isWhole) && pool.world.fenceCount == 0)
+    }
+}
