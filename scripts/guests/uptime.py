@@ -61,6 +61,7 @@ def dead_hosts_lock(lab):
     tries = guest.ask("ledger").count("is to start it") - 1
     expect(tries == 1 and guest.entry["failures"] == 0, f"one order waits for the lock, not {tries}, and no failure is counted")
     expect(is_told, "the VM says whose lock it is, and until when")
+    expect("its disk is still locked for lab3" in " ".join(lab.holdfast("status", check=False).stdout.split()), "status says so too")
     holder.kill()
     print(f"  it wrote {guest.counts_on():.1f} s after the lock was gone")
 

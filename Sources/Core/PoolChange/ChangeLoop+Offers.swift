@@ -153,6 +153,11 @@ extension ChangeLoop {
         }
         self.offer?.basis = nil
         guard let standing else { return withdraw("this host is no longer a member", now: now) }
+        if case .join? = offer.request?.wish, let ticket = offer.request?.ticket {
+            // A new leader takes the request up itself, and the joining host believes its refusal.
+            let isRefused = notes.values.contains { $0.isAuthentic && $0.note.refusals[ticket] != nil }
+            guard standing.leader == own, !isRefused else { return self.offer = nil }
+        }
         let answers = standing.voters.subtracting(status.isMember ? HostSet() : gone(in: next)).map {
             ($0, answer(of: $0, to: next.id, notes))
         }

@@ -95,6 +95,26 @@ struct ChangeStormTests {
         #expect(pool.world.fenceCount == 0)
     }
 
+    @Test("a former master does not decide a join that its successor has refused", arguments: 1...8)
+    func refusedJoin(tenths: Int) throws {
+        let pool = ChangingPool(seed: 4, hosts: 3, profile: "default")
+        try #require(pool.run(for: .seconds(300), until: \.isSettled))
+        let master = try #require(pool.world.status(of: 0)?.view.master).row
+        let host = PoolHost(row: 0, name: "lab4", publicKey: "new", machine: 0)
+        let addresses = ["net1": "new"]
+        pool.ask(
+            .join(JoinRequest(host: host, boot: "", addresses: addresses, token: "token", replaces: false)),
+            on: 0
+        )
+        pool.run(for: .milliseconds(100) * tenths)
+        pool.world.cutStorage(of: master)
+        pool.run(for: .seconds(50))
+        pool.world.healAllStorage()
+        pool.run(for: .seconds(30))
+        let isRefused = pool.log.contains { $0.contains("is refused") }
+        #expect(isRefused != pool.newest.names.contains("lab4"))
+    }
+
     @Test("of two changes of the settings at once, one is made and the other is refused")
     func rivals() throws {
         let pool = ChangingPool(seed: 3, hosts: 3, profile: "fast")

@@ -135,8 +135,10 @@ package struct ChangeStorm {
         let absent = pool.hosts.filter { !world.isUp($0.row) }.compactMap { $0.running?.settings.times.grace }
         let grace = absent.reduce(slowest.grace, max)
         let limit = slowest.certainlyDead + grace + slowest.roundInterval * 3 + .seconds(3)
+        // A host that boots later has to watch the silence for itself, so the limit is not for it.
+        let watchers = pool.configured.filter { world.isUp($0.row) }
         let isCertified = pool.run(for: limit) { pool in
-            pool.configured.allSatisfy { host in
+            watchers.allSatisfy { host in
                 pool.world.status(of: host.row)?.liveset.contains(HostIndex(row)) != true
             }
         }

@@ -98,7 +98,7 @@ final class ChangingHost: ChangePort {
     var wallSeconds: Int64 { world.now.nanoseconds / 1_000_000_000 }
     func newID() -> UInt32 { UInt32(truncatingIfNeeded: pool.chance.next()) | 2 }
     func newKey() -> String { "\(pool.chance.next())" }
-    func tell(_ text: String) { pool.log.append("\(world.now) lab row \(row): \(text.prefix(160))") }
+    func tell(_ text: String) { pool.log.append("\(world.now) lab row \(row): \(text)") }
 
     func readNotes(rowCount: Int) -> [Int: FoundNote]? {
         guard world.reachesStorage(row) else { return nil }

@@ -100,7 +100,12 @@ package final class ChangingPool {
 
     /// An operator asks for a change on a host.
     package func ask(_ wish: PoolWish, on host: Int) {
-        let request = ChangeRequest(wish, ticket: "\(chance.next())", by: "simulator", text: "\(wish)")
+        let request = ChangeRequest(
+            wish,
+            ticket: "\(chance.next())",
+            by: "simulator",
+            text: "\("\(wish)".prefix(60))"
+        )
         guard case .join = wish else { return hosts[host].submit(request) }
         joining = ChangeNote()
         joining?.join = request
