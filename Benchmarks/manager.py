@@ -1,10 +1,11 @@
 #!/usr/bin/env python3
 """Measures the idle cost of holdfast-manager with 3 and with 1,000 VMs, for several builds side by side.
 
-usage: Benchmarks/manager.py [--libvirt] PROGRAMS [PROGRAMS...]      (root; about four minutes)
+usage: Benchmarks/manager.py [--libvirt] PROGRAMS [PROGRAMS...]      (root; about six minutes)
 
 Each build gets a lab of three hosts with the process driver, or with libvirt. Three VMs run, and the others are off. The
-figures are medians over the three managers, and the ratios refer to the first build.
+figures are medians over the three managers, and the ratios refer to the first build. The last build then gets a larger
+statefile and 2,000 VMs.
 """
 
 import json
@@ -44,13 +45,19 @@ def definition(number):
             f"<description>{'--option ' * 130}</description><memory unit='MiB'>64</memory><os><type>hvm</type></os></domain>")
 
 
-def fill(lab, programs):
+def fill(lab, programs, numbers):
     vms = [{"name": f"off-{number}", "memoryMiB": 64, "priority": "restart", "order": 0, "startDelaySeconds": 0, "isStarted": False,
-            "definition": definition(number)} for number in range(997)]
+            "definition": definition(number)} for number in numbers]
     root = Path("/run/holdfast-lab", lab)
     # Every version reads the former key.
     (root / "backup.json").write_text(json.dumps({"settings": {}, "machines": vms}))
     run(programs / "holdfast", "pool", "import", root / "backup.json", "--wait", 120, "--run-directory", root / "lab1/run")
+
+
+def enlarge(lab, programs):
+    root = Path("/run/holdfast-lab", lab)
+    run("ip", "netns", "exec", f"hfl-{lab}-lab1", programs / "holdfast", "statefile", "move", root / "disks/large-statefile",
+        "--record-size", "4MiB", "--yes", "--config", root / "lab1/holdfast.toml", "--run-directory", root / "lab1/run")
 
 
 def measure(labs, count):
@@ -74,8 +81,12 @@ def main():
             run(programs / "holdfast-lab", "up", "--id", lab, "--driver", DRIVER)
         measure(labs, 3)
         for lab, programs in labs.items():
-            fill(lab, programs)
+            fill(lab, programs, range(997))
         measure(labs, 1000)
+        lab, programs = list(labs.items())[-1]
+        enlarge(lab, programs)
+        fill(lab, programs, range(997, 1997))
+        measure({lab: programs}, 2000)
     finally:
         for lab, programs in labs.items():
             subprocess.run([programs / "holdfast-lab", "down", "--id", lab], stdout=subprocess.DEVNULL)

@@ -123,7 +123,8 @@ final class RunningProcess {
         switch child.process.ending(deadline: .distantPast) {
         case nil:
             // Somebody else may have reaped it.
-            return record.identity.isRunning || ProcessIdentity.state(of: record.identity.pid) != nil
+            return Glibc.kill(record.identity.pid, 0) == 0
+                || ProcessIdentity.state(of: record.identity.pid) != nil
                 ? nil : Ending(text: "ended; its status was lost", isClean: false)
         case .exited(let status):
             return Ending(text: "ended with exit status \(status)", isClean: status == 0)

@@ -162,6 +162,15 @@ package final class AdminClient {
         _ line: [UInt8],
         of: Command.Type
     ) throws(AdminClientError) -> Command.Reply {
+        let reply = AdminFraming.ResultReply<Command.Reply>.self
+        // A good reply is parsed once. Translating keys is slow for thousands of VMs; an older manager's list
+        // has no key `vms`, so it fails here and is translated below.
+        let translates = Command.Reply.self != VMListReport.self
+        if let good = try? coding.decode(reply, from: line, formerKeys: translates), good.ok,
+            good.id == lastID
+        {
+            return good.result
+        }
         do {
             let head = try coding.decode(AdminFraming.ReplyHead.self, from: line, formerKeys: false)
             if let failure = head.error { throw AdminClientError.refused(failure) }
@@ -171,14 +180,6 @@ package final class AdminClient {
                     command: Command.name,
                     reason: "id \(head.id) instead of \(lastID)"
                 )
-            }
-            let reply = AdminFraming.ResultReply<Command.Reply>.self
-            // Translating keys is slow for thousands of VMs. An older manager's list has no key `vms`, so it
-            // fails here and is translated.
-            if Command.Reply.self == VMListReport.self,
-                let list = try? coding.decode(reply, from: line, formerKeys: false)
-            {
-                return list.result
             }
             return try coding.decode(reply, from: line, formerKeys: true).result
         } catch let error as AdminClientError {

@@ -19,7 +19,9 @@ package enum OwnMounts {
 
     /// Nil if it has none.
     package static func read() -> [NFSMount]? {
-        guard let own = rule() else { return nil }
+        // An idle manager asks again and again, and most hosts have no such mount to parse.
+        let words = Array(table("mountinfo").utf8).lazy.split(separator: UInt8(ascii: " "))
+        guard words.contains(where: { $0.starts(with: "nfs".utf8) }), let own = rule() else { return nil }
         let mounts = MountTable.nfsMounts(
             in: own.mountTable,
             hostName: own.hostName,
