@@ -125,6 +125,8 @@ def firmware(lab):
         raise Broken("the VM has another TPM after a stop")
     expect(guest.host == "lab3" and is_alerted, "it starts where its state is, and that binding is alerted")
     lab.refuses("efi: lab1 does not have the current", "pool", "check", "--vms")
+    text = uefi("unstarted", "/var/lib/libvirt/qemu/nvram/unstarted.fd").register("--no-start").stdout
+    expect("will bind it to the host of its first start" in text, f"the registration warns: {text}")
     shared = uefi("shared-efi", lab.shared / "vars.fd").start("lab3")
     shared.fail_over()
     shared.stop()

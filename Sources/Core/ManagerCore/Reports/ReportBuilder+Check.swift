@@ -28,6 +28,7 @@ extension ReportBuilder {
             if !hosts.isEmpty, obstacles.count == hosts.count { report.unstartable.append(vm.name) }
             for text in obstacles { add(.obstacle, text) }
             if let doubt = vm.doubt { add(.doubt, "it is not started without the operator: \(doubt)") }
+            if let text = transaction.comingBinding(of: vm) { add(.obstacle, text) }
             if let rival = users.rival(of: vm) { add(.obstacle, rival) }
             if let reason = transaction.migrationBlocker(of: vm) ?? transaction.migrationRefusal(of: vm) {
                 add(.migration, "it cannot migrate: \(reason)")
@@ -80,6 +81,18 @@ extension RecordTransaction {
     /// One sentence for each of `hosts` that could not start the VM.
     fileprivate func obstacles(to vm: VMEntry, on hosts: [Int]) -> [String] {
         hosts.compactMap { row in fitness.obstacle(vm, on: row).map { "\(name(row)) \($0)" } }
+    }
+
+    /// Warns before a first start that keeps firmware state in libvirt's own folders.
+    ///
+    /// Afterwards the hosts' reports show who has the state.
+    fileprivate func comingBinding(of vm: VMEntry) -> String? {
+        guard record.settings.guestStateDirectory == nil, vm.firmwareSerials == nil,
+            input.liveset.rows.count > 1,
+            let path = vm.needs?.firmware?.first(where: { $0.hasPrefix("/var/lib/libvirt/") })
+        else { return nil }
+        return "its UEFI variables or TPM state (\(path)) will bind it to the host of its first start, unless"
+            + " that place is shared or the pool has a guest-state-directory"
     }
 
     /// Why the loss of `host` would keep the VM down, whatever memory is free; nil if it would not.
