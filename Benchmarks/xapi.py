@@ -78,11 +78,17 @@ def damaged_slot(pool):
 
 
 def query(pool):
-    """The script and its daemon get priority, because the other hosts share their processors only in the lab."""
+    """The script and its daemon get priority, and the stand-ins pause. Only in the lab do all hosts share two cores."""
     *enter, _, root = "nice", "-n", -15, *pool.entry("lab1")
     run("renice", "-n", -15, "-p", *[task.name for task in Path("/proc", pool.daemon("lab1")[0], "task").iterdir()])
     peak = run(*enter, "time", "-f", "%M", "chroot", root, f"{STACKS}/holdfast/ha_query_liveset").stdout.split()[-1]
-    return f"{run(*enter, sys.executable, '-c', TIMER, root).stdout}, {int(peak) / 1024:.1f} MiB"
+    stand_ins = [pid for host in pool.hosts for pid in pool.pids(host, r"xapi\.py|dom0\.py")]
+    pool.signal("STOP", stand_ins)
+    try:
+        time.sleep(1)
+        return f"{run(*enter, sys.executable, '-c', TIMER, root).stdout}, {int(peak) / 1024:.1f} MiB"
+    finally:
+        pool.signal("CONT", stand_ins)
 
 
 def idle(pool):
