@@ -170,7 +170,9 @@ class Lab:
             run("nsenter", "-m", "-p", "-t", self.pid(host, program), *words)
 
     def vms(self):
-        return json.loads(self.holdfast("vm", "list", "--json").stdout)["vms"]
+        report = json.loads(self.holdfast("vm", "list", "--json").stdout)
+        # With the former key, the cases can also show how an old build fails.
+        return report["vms"] if "vms" in report else report["machines"]
 
     def alerted(self, name, phrase):
         lines = self.holdfast("events", "--last", "1000", "--json").stdout.splitlines()

@@ -102,7 +102,7 @@ def early_troubles(pool):
 
 def print_row(title, role, runs):
     medians = [statistics.median(column) for column in zip(*runs)]
-    print(f"  {title:<32}{role:<8}" + "".join(f"{seconds:>7.2f} s" for seconds in medians)
+    print(f"  {title:<34}{role:<8}" + "".join(f"{seconds:>7.2f} s" for seconds in medians)
           + "   " + " ".join(f"{seconds[-1]:.2f}" for seconds in runs))
     return medians
 
@@ -110,7 +110,7 @@ def print_row(title, role, runs):
 def storage_table(pool):
     """Pulls plugs below a VM that starts early; the order must come at most 1 s after the view."""
     guest, late = pool.add_guest("vm-db"), []
-    print(f"  {'':<32}{'lost':<8}{'view':>9}{'proof':>9}{'order':>9}{'new copy':>9}{'order after the view':>22}, each run")
+    print(f"  {'':<34}{'lost':<8}{'view':>9}{'proof':>9}{'order':>9}{'new copy':>9}{'order after the view':>22}, each run")
     for role in ("member", "master"):
         runs = []
         for _ in range(RUNS):
@@ -146,7 +146,7 @@ def boot_table(pool):
             except OSError:
                 time.sleep(0.05)
 
-    print(f"  {'a guest that boots for 20 s':<32}{'lost':<8}{'started':>9}{'answers':>9}   each run")
+    print(f"  {'a guest that boots for 20 s':<34}{'lost':<8}{'started':>9}{'answers':>9}   each run")
     for setting in ("off", "links-down"):
         guest.ask("set", f"early-start={setting}")
         runs = []

@@ -25,7 +25,12 @@ import Testing
         let directory = TemporaryDirectory()
         let feeder = WatchdogFeeder(directory: directory.path)
         let process = try start(feeder, "exec sleep 100")
-        #expect(isRunning(process))
+        // The command line is also empty for a moment during exec.
+        let end = deadline()
+        while !isRunning(process) {
+            try #require(BootClock().now() < end, "the feeder runs")
+            BootClock().sleep(until: BootClock().now() + .milliseconds(10))
+        }
         #expect(try feeder.end(deadline: deadline()))
         #expect(!isRunning(process))
         #expect(try !feeder.end(deadline: deadline()))

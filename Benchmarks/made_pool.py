@@ -1,0 +1,39 @@
+#!/usr/bin/env python3
+"""Measures an idle holdfastd in a pool of three that `holdfast pool create` has made, with room for 4, 16 and 64 hosts.
+
+usage: Benchmarks/made_pool.py PROGRAMS      (root)
+"""
+
+import os
+import re
+import sys
+import time
+from pathlib import Path
+
+sys.dont_write_bytecode = True
+sys.path += [str(Path(__file__).resolve().parents[1] / "scripts" / name) for name in ("changes", "guests")]
+from pool import Pool
+
+
+def cpu_seconds(process):
+    return sum(int(path.read_text().split()[0]) for path in process.glob("task/*/schedstat")) / 1e9
+
+
+def mebibytes(process, field):
+    return int(re.search(rf"^{field}: +(\d+)", (process / "smaps_rollup").read_text(), re.M)[1]) / 1024
+
+
+print("| room | resident | used in the minute | CPU seconds a minute |\n|---|---|---|---|")
+for room in (4, 16, 64):
+    with Pool(sys.argv[1], os.environ.get("HOLDFAST_LAB_ID", "bench"), "file", "conservative", 3, 3) as pool:
+        token = pool.create("--hosts", room).split("--token ")[1].strip()
+        for host in pool.machines[1:]:
+            pool.join(host, token)
+        pool.start_vms()
+        time.sleep(20)
+        daemon = Path(f"/proc/{pool.pid('lab2', 'holdfastd')}")
+        (daemon / "clear_refs").write_text("1")
+        before = cpu_seconds(daemon)
+        time.sleep(60)
+        print(f"| {room} | {mebibytes(daemon, 'Rss'):.1f} MiB | {mebibytes(daemon, 'Referenced'):.1f} MiB"
+              f" | {cpu_seconds(daemon) - before:.3f} |", flush=True)
