@@ -69,6 +69,8 @@ struct DiskRegister: Sendable {
 
     var all: [DiskFile] { Array(files.values.joined()) }
 
+    func contains(_ uuid: String) -> Bool { files[uuid] != nil }
+
     mutating func set(_ list: [DiskFile], of uuid: String) {
         for file in files[uuid] ?? [] {
             users[file.key]?.remove(uuid)

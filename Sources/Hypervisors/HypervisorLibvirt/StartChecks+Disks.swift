@@ -61,6 +61,10 @@ extension StartChecks {
         guard let unwatched = history?.unwatched else { return nil }
         var search = SuccessorSearch(unwatched: unwatched, listings: knowledge.listings)
         (search.known, search.foreign) = (knowledge.register.all + diskFiles, knowledge.pool.foreign)
+        // A manager that has just started has not yet registered the disks of every VM.
+        for vm in knowledge.vms.values where !knowledge.register.contains(vm.uuid) {
+            search.foreign.formUnion((try? DomainXML(vm.definition))?.disks.compactMap(\.path) ?? [])
+        }
         for other in knowledge.pool.histories.values {
             search.left.merge(other.left ?? [:], uniquingKeysWith: max)
         }

@@ -207,7 +207,17 @@ final class GaneshaBench: Sendable {
     }
 
     /// Stops the server where it is (SIGSTOP).
-    func freeze() { signal(19) }
+    ///
+    /// On a busy machine its threads go on answering until one of them has taken the signal, so this waits.
+    func freeze() {
+        signal(19)
+        guard let pid = pids.withLock({ $0.ganesha }) else { return }
+        let clock = BootClock()
+        let end = clock.now() + .seconds(10)
+        while SmallFile.firstLine(of: "/proc/\(pid)/stat")?.contains(") T ") == false, clock.now() < end {
+            clock.sleep(until: clock.now() + .milliseconds(5))
+        }
+    }
     /// Lets it go on (SIGCONT).
     func thaw() { signal(18) }
 
