@@ -14,7 +14,7 @@
 #include <linux/close_range.h>
 #include <unistd.h>
 
-int hf_pidfd_open(int32_t pid) {
+static int open_pidfd(int32_t pid) {
     long fd = syscall(SYS_pidfd_open, pid, 0);
     return fd < 0 ? -errno : (int)fd;
 }
@@ -137,6 +137,6 @@ int32_t hf_spawn_process(const struct hf_spawn *spawn, int *pidfd) {
         while (waitpid(child, NULL, 0) < 0 && errno == EINTR) {}
         return -error;
     }
-    *pidfd = hf_pidfd_open(child);
+    *pidfd = open_pidfd(child);
     return child;
 }

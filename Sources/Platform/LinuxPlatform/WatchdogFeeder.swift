@@ -1,4 +1,5 @@
 import CLinux
+import Glibc
 package import PoolModel
 
 /// A small process that feeds a watchdog which cannot be stopped (*nowayout*) while no daemon runs
@@ -56,12 +57,9 @@ package struct WatchdogFeeder: Sendable {
         }
     }
 
-    /// Signals the feeder, unless the file holds no PID yet.
+    /// Signals the feeder, unless the file holds no PID yet; its lock has just shown that it lives.
     private func signal(_ number: Int32) {
         guard let process = SmallFile.firstLine(of: path).flatMap({ Int32($0) }), process > 1 else { return }
-        let handle = hf_pidfd_open(process)
-        guard handle >= 0 else { return }
-        _ = hf_pidfd_signal(handle, number)
-        _ = hf_close(handle)
+        kill(process, number)
     }
 }

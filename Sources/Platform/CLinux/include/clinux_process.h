@@ -4,8 +4,6 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* pidfd_open(2). */
-int hf_pidfd_open(int32_t pid);
 /* pidfd_send_signal(2). */
 int hf_pidfd_signal(int pidfd, int signal);
 /* waitpid with WNOHANG: 1 = ended (status in `status`), 0 = still runs. */

@@ -1,0 +1,181 @@
+#!/usr/bin/env python3
+"""Runs the bundle in the dom0 of a real Xen, in an emulated machine. The statefile is on NBD, as XOSTOR serves it.
+
+usage: scripts/xapi/xen.py TREE [TRIAL...]      (without trials: all)
+It needs 'make xcp-bundle', 'scripts/install-deps.sh --servers' and 'scripts/install-vm-deps.sh --xen'.
+Exit status: 0 passed; 2 failed. The pool has one host, and the tree lies in /srv, not in /opt. No XAPI runs.
+"""
+
+import gzip
+import os
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+import time
+import uuid
+from pathlib import Path
+
+sys.dont_write_bytecode = True
+import liveset
+from pool import expect, play, run
+from records import xhad_conf
+from shared import uuid_of
+
+CACHE = Path(os.environ.get("HOLDFAST_LAB_CACHE", "/var/cache/holdfast-lab"))
+KERNEL, XEN = CACHE / "kernels/full", CACHE / "xen"
+# softdog takes /dev/watchdog, as a board's own watchdog can. Holdfast must find xen_wdt by itself.
+MODULES = "nbd watchdog softdog xen_wdt xen-privcmd xenfs xen-evtchn xen-gntdev"
+INIT = f"""#!/bin/busybox sh
+/bin/busybox --install -s /bin
+export PATH=/bin:/usr/bin:/srv/tree/bin
+mount -t proc proc /proc; mount -t sysfs sysfs /sys; mount -t devtmpfs dev /dev
+for module in {MODULES}; do insmod /$module.ko; done
+mount -t xenfs xenfs /proc/xen
+ip link set lo up; ip address add 10.77.0.1/32 dev lo
+xenstored --internal-db; xen-init-dom0
+head -c 266240 /dev/urandom >/disk
+qemu-nbd --fork --format raw --connect /dev/nbd0 /disk
+ln -s /dev/nbd0 /etc/xensource/static-vdis/0/disk
+tail -F /var/log/holdfastd.log 2>/dev/null &
+script() {{ holdfast-cluster-stack "$@"; echo "$* -> $?"; }}
+script ha_set_pool_state init
+script ha_start_daemon
+script ha_propose_master
+. /trial
+echo "the trial is over"
+poweroff -f
+"""
+JOINED = ["ha_set_pool_state init -> 0", "ha_start_daemon -> 0", "ha_propose_master -> 0"]
+# The watchdog's timeout in seconds, with XAPI's default timeout.
+W = 5
+
+
+def fill(root, tree, trial, settings, changes):
+    programs = [shutil.which("qemu-nbd"), XEN / "usr/bin/xenstore-list",
+                *[next(XEN.glob(f"usr/lib/xen-*/bin/{name}")) for name in ("xenstored", "xen-init-dom0", "xl")]]
+    folders = {"LD_LIBRARY_PATH": str(XEN / "usr/lib/x86_64-linux-gnu")}
+    libraries = re.findall(r"(/\S+) \(0x", subprocess.check_output(["ldd", *programs], text=True, env=os.environ | folders))
+    files = {f"/usr/bin/{Path(path).name}": Path(path).read_bytes() for path in programs}
+    files |= {path.removeprefix(str(XEN)): Path(path).read_bytes() for path in ["/bin/busybox", *libraries]}
+    files |= {f"/{name}.ko": next(KERNEL.rglob(f"{name}.ko")).read_bytes() for name in MODULES.split()}
+    files |= {"/vmlinuz": next(KERNEL.glob("boot/vmlinuz*")).read_bytes()}
+    files |= {path: text.encode() for path, text in {
+        "/init": INIT, "/trial": trial, "/etc/xensource/ptoken": uuid_of("secret"), "/etc/xen/xl.conf": "",
+        "/etc/xensource/xhad.conf": xhad_conf(uuid.uuid4(), ["lab1"], "lab1", 60, changes),
+        "/etc/xensource/holdfast.toml": f'[statefile]\nlate-write-wait = "0s"\n{settings}',
+        "/opt/xensource/libexec/xapi-health-check": "#!/bin/sh\n[ ! -e /sick ]\n"}.items()}
+    for path, content in files.items():
+        file = root / path[1:]
+        file.parent.mkdir(parents=True, exist_ok=True)
+        file.write_bytes(content)
+        file.chmod(0o700)
+    for folder in "proc sys dev run var/lock var/log/xen var/run/xen var/lib/xen etc/xensource/static-vdis/0".split():
+        (root / folder).mkdir(parents=True)
+    shutil.copytree(tree, root / "srv/tree", symlinks=True)
+
+
+class Console:
+    """Boots a host, enables HA, and plays the shell commands of `trial`. A reset ends the emulator."""
+
+    def __init__(self, trial, settings="", **changes):
+        with tempfile.TemporaryDirectory() as folder:
+            fill(Path(folder, "root"), sys.argv[1], trial, settings, changes)
+            run("sh", "-c", "find . | busybox cpio -o -H newc >../initrd", cwd=f"{folder}/root")
+            Path(folder, "xen").write_bytes(gzip.decompress(next(XEN.glob("boot/xen-*.gz")).read_bytes()))
+            with subprocess.Popen(
+                    ["timeout", "600", "qemu-system-x86_64", "-m", "1024", "-nographic", "-no-reboot", "-nic", "none",
+                     "-kernel", "xen", "-append", "console=com1 dom0_mem=700M,max:700M",
+                     "-initrd", "root/vmlinuz console=hvc0 loglevel=7,initrd"],
+                    cwd=folder, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True, errors="replace") as machine:
+                self.lines = [(time.monotonic(), line) for line in machine.stdout]
+        self.text = "".join(line for _, line in self.lines)
+        if os.environ.get("V"): print(self.text)
+
+    def shows(self, phrase):
+        """Returns the time at which the phrase first appeared."""
+        times = [at for at, line in self.lines if phrase in line]
+        expect(times, f"the console shows '{phrase}':\n{self.text}")
+        return times[0]
+
+    def scripts_ended(self, *results):
+        found = re.findall(r"ha_\w+(?: \w+)? -> \w+", self.text)
+        expect(found == [*JOINED, *results], f"the scripts end with {results}, not {found}:\n{self.text}")
+
+
+def disable():
+    """The host outlasts a crash of its daemon, and is not reset after a disable."""
+    console = Console(rf"""
+        kill -KILL $(pidof holdfastd)
+        sleep {2 * W}
+        script ha_query_liveset
+        for link in /proc/$(pidof holdfastd)/fd/*; do
+            [ "$(readlink $link)" != /dev/nbd0 ] || grep flags "${{link%/fd/*}}/fdinfo/${{link##*/}}"
+        done
+        for device in /sys/class/watchdog/*; do echo "$(cat $device/identity) is $(cat $device/state)"; done
+        script ha_set_pool_state invalid
+        script ha_stop_daemon
+        sleep {2 * W}
+        script ha_start_daemon""")
+    console.scripts_ended("ha_query_liveset -> 0", "ha_set_pool_state invalid -> 0", "ha_stop_daemon -> 0", "ha_start_daemon -> 11")
+    console.shows("xen_wdt is active")
+    console.shows("Software Watchdog is inactive")
+    answer = liveset.read(re.search(r"<\?xml.*</ha_liveset_info>", console.text, re.S)[0], [uuid_of("lab1")], uuid_of("lab1"))
+    expect(answer["master"] == answer["statefile_access"] == [uuid_of("lab1")], f"the host is master: {answer}")
+    flags, wanted = [int(text, 8) for text in re.findall(r"flags:\s*(\d+)", console.text)], os.O_DIRECT | os.O_SYNC
+    expect(flags and all(one & wanted == wanted for one in flags), f"NBD is open with O_DIRECT and O_SYNC: {flags}")
+
+
+def reset_by_xen(fault):
+    console = Console(f"echo the fault begins; {fault}; sleep {3 * W}")
+    console.scripts_ended()
+    delay = console.shows("watchdog rebooting machine") - console.shows("the fault begins")
+    expect(delay < W + 1, f"Xen resets the host within {W + 1} s, not after {delay:.1f} s")
+    print(f"  Xen reset the host after {delay:.1f} s; W is {W} s")
+
+
+def frozen_daemon():
+    """Xen resets a host whose daemon is stopped."""
+    reset_by_xen("kill -STOP $(pidof holdfastd)")
+
+
+def dead_kernel():
+    """Xen resets a host whose dom0 runs nothing any more. softdog could not do that."""
+    reset_by_xen("xl debug-keys q; xl pause 0")
+
+
+def sysrq():
+    """A host that fences itself does not wait for the watchdog."""
+    console = Console("touch /sick; sleep 60", '[xapi]\non-failure = "fence"\n', XapiHealthCheckInterval=2, XapiRestartAttempts=0)
+    console.scripts_ended()
+    console.shows("sysrq: Resetting")
+    console.shows("Dom0 shutdown: rebooting machine")
+
+
+def guest():
+    """A disarmed host can leave only when Xen has no guest on it."""
+    console = Console("""
+        xl create -p -e /dev/null 'name="guest"' 'type="pv"' 'kernel="/vmlinuz"' memory=128
+        script ha_disarm_fencing
+        script ha_stop_daemon
+        script ha_set_excluded
+        xl destroy guest
+        script ha_set_excluded""")
+    console.scripts_ended("ha_disarm_fencing -> 0", "ha_stop_daemon -> 0", "ha_set_excluded -> 17", "ha_set_excluded -> 0")
+    console.shows("Xen lists the domains [1]")
+
+
+def one(trial):
+    print(f"== {trial.__name__}: {trial.__doc__}")
+    expect(shutil.which("qemu-nbd"), "qemu-nbd is installed; run scripts/install-deps.sh --servers")
+    expect((XEN / "ready").exists(), "Xen is there; run scripts/install-vm-deps.sh --xen")
+    begun = time.monotonic()
+    trial()
+    print(f"  passed in {time.monotonic() - begun:.0f} s")
+
+
+TRIALS = {trial.__name__: trial for trial in (disable, frozen_daemon, dead_kernel, sysrq, guest)}
+if len(sys.argv) < 2 or not set(sys.argv[2:]) <= set(TRIALS):
+    sys.exit(f"{__doc__}Trials: {' '.join(TRIALS)}")
+sys.exit(max([play(lambda: one(TRIALS[name])) for name in sys.argv[2:] or TRIALS]))
