@@ -59,11 +59,11 @@ xcp-bundle: build  ## Build the RPM for XCP-ng and XenServer, in SCRATCH/xcp
 	@scripts/install-deps.sh --xapi
 	@xcp/build.sh $(binaries) $(SCRATCH)/xcp
 
-test-xapi: xcp-bundle  ## Test that bundle below a stand-in for XAPI: all cases, then FAULTS random faults (root)
+test-xapi: xcp-bundle  ## Test that bundle on Xen, and below a stand-in for XAPI: all cases, then FAULTS random faults (root)
 	xcp/test.sh $(SCRATCH)/xcp
-	scripts/install-vm-deps.sh --short
+	scripts/install-vm-deps.sh --xen
 	scripts/install-deps.sh --servers
-	scripts/xapi/nbd.py $(SCRATCH)/xcp/tree
+	scripts/xapi/xen.py $(SCRATCH)/xcp/tree
 	HOLDFAST_BUNDLE=$(SCRATCH)/xcp/tree scripts/xapi/cases.py $(binaries)
 	HOLDFAST_BUNDLE=$(SCRATCH)/xcp/tree scripts/xapi/storm.py $(binaries) --faults $(FAULTS) --seed $(or $(SEED),1)
 

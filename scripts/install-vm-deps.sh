@@ -2,25 +2,26 @@
 # Fetches the dependencies of the VM lab and the systemd test. Programs are installed with apt. Debian's
 # kernels are only unpacked into a cache folder, never installed on this machine.
 #
-# usage: scripts/install-vm-deps.sh [--short] [--check]      (root, for apt)
+# usage: scripts/install-vm-deps.sh [--short | --xen] [--check]      (root, for apt)
 #   --short   only what 'scripts/test-vm.sh BINARIES --short' needs: QEMU and the cloud kernel
+#   --xen     only what scripts/xapi/xen.py needs: QEMU, both kernels and Xen, which is only unpacked too
 #   --check   say what is missing and install nothing; exit status 1 when something is
 #
-# The cache is $HOLDFAST_LAB_CACHE, or /var/cache/holdfast-lab. Below it: kernels/cloud and kernels/full.
+# The cache is $HOLDFAST_LAB_CACHE, or /var/cache/holdfast-lab. Below it: kernels/cloud, kernels/full and xen.
 set -euo pipefail
 
 cache=${HOLDFAST_LAB_CACHE:-/var/cache/holdfast-lab}
 packages=(qemu-system-x86 busybox-static kmod binutils e2fsprogs util-linux)
 check_only=
-is_short=
+purpose=all
 for word in "$@"; do
     case $word in
         --check) check_only=--check ;;
-        --short) is_short=yes ;;
-        *) printf '%s\n' "vm-deps: '$word' is none of --short, --check" >&2; exit 64 ;;
+        --short | --xen) purpose=${word#--} ;;
+        *) printf '%s\n' "vm-deps: '$word' is none of --short, --xen, --check" >&2; exit 64 ;;
     esac
 done
-[ -n "$is_short" ] || packages+=(debootstrap systemd-container bc)
+[ "$purpose" != all ] || packages+=(debootstrap systemd-container bc)
 
 say() { printf '%s\n' "vm-deps: $*"; }
 fail() { printf '%s\n' "vm-deps: $1" >&2; exit 1; }
@@ -59,6 +60,23 @@ fetch_kernel() {
     printf '%s\n' "$version" >"$folder/modules.ready"
 }
 
+# fetch_xen: unpacks Xen 4.17, the version of XCP-ng 8.3, with its tools and their libraries.
+fetch_xen() {
+    local folder=$cache/xen archive
+    local wanted=(xen-hypervisor-4.17-amd64 xen-utils-4.17 xenstore-utils libxenmisc4.17 libxenstore4 libyajl2
+        libxen{call,devicemodel,evtchn,foreignmemory,gnttab,hypfs,toolcore,toollog}1 libnl-3-200 libnl-route-3-200 liblzo2-2)
+    if [ -f "$folder/ready" ]; then return 0; fi
+    [ "$check_only" != --check ] || { say "missing: Xen in $folder"; return 1; }
+    say "fetching Xen"
+    rm -rf "$folder"
+    install -d "$folder"
+    (cd "$folder" && { apt-get download -qq "${wanted[@]}" 2>/dev/null ||
+        { apt-get update -qq; apt-get download -qq "${wanted[@]}"; }; }) || fail "apt-get could not download ${wanted[*]}"
+    for archive in "$folder"/*.deb; do dpkg-deb -x "$archive" "$folder" || fail "$archive cannot be unpacked"; done
+    rm "$folder"/*.deb
+    touch "$folder/ready"
+}
+
 main() {
     local missing=() package failed=0
     for package in "${packages[@]}"; do is_installed "$package" || missing+=("$package"); done
@@ -74,7 +92,8 @@ main() {
     fi
     [ "$check_only" = --check ] || install -d "$cache/kernels"
     fetch_kernel cloud -cloud-amd64 || failed=1
-    [ -n "$is_short" ] || fetch_kernel full -amd64 || failed=1
+    [ "$purpose" = short ] || fetch_kernel full -amd64 || failed=1
+    [ "$purpose" != xen ] || fetch_xen || failed=1
     [ "$failed" -eq 0 ] || exit 1
     say "everything is there, in $cache"
 }

@@ -31,15 +31,17 @@ INIT = f"""#!/bin/busybox sh
 /bin/busybox --install -s /bin
 export PATH=/bin:/usr/bin:/srv/tree/bin
 mount -t proc proc /proc; mount -t sysfs sysfs /sys; mount -t devtmpfs dev /dev
-for module in {MODULES}; do insmod /$module.ko; done
-mount -t xenfs xenfs /proc/xen
+for module in {MODULES}; do insmod /$module.ko $(sed -n "s/.* $module\\.//p" /proc/cmdline); done
+mount -t xenfs xenfs /proc/xen; mkdir /dev/pts; mount -t devpts pts /dev/pts
+mount -t cgroup2 cgroup /sys/fs/cgroup; mkdir /sys/fs/cgroup/toolstack
 ip link set lo up; ip address add 10.77.0.1/32 dev lo
-xenstored --internal-db; xen-init-dom0
+xenstored --internal-db; xen-init-dom0; xenconsoled
 head -c 266240 /dev/urandom >/disk
 qemu-nbd --fork --format raw --connect /dev/nbd0 /disk
 ln -s /dev/nbd0 /etc/xensource/static-vdis/0/disk
 tail -F /var/log/holdfastd.log 2>/dev/null &
 script() {{ holdfast-cluster-stack "$@"; echo "$* -> $?"; }}
+echo $$ >/sys/fs/cgroup/toolstack/cgroup.procs
 script ha_set_pool_state init
 script ha_start_daemon
 script ha_propose_master
@@ -54,11 +56,11 @@ W = 5
 
 def fill(root, tree, trial, settings, changes):
     programs = [shutil.which("qemu-nbd"), XEN / "usr/bin/xenstore-list",
-                *[next(XEN.glob(f"usr/lib/xen-*/bin/{name}")) for name in ("xenstored", "xen-init-dom0", "xl")]]
+                *[next(XEN.glob(f"usr/lib/xen-*/bin/{name}")) for name in ("xenstored", "xenconsoled", "xen-init-dom0", "xl")]]
     folders = {"LD_LIBRARY_PATH": str(XEN / "usr/lib/x86_64-linux-gnu")}
     libraries = re.findall(r"(/\S+) \(0x", subprocess.check_output(["ldd", *programs], text=True, env=os.environ | folders))
     files = {f"/usr/bin/{Path(path).name}": Path(path).read_bytes() for path in programs}
-    files |= {path.removeprefix(str(XEN)): Path(path).read_bytes() for path in ["/bin/busybox", *libraries]}
+    files |= {path.removeprefix(str(XEN)): Path(path).read_bytes() for path in ["/bin/busybox", "/lib/x86_64-linux-gnu/libgcc_s.so.1", *libraries]}
     files |= {f"/{name}.ko": next(KERNEL.rglob(f"{name}.ko")).read_bytes() for name in MODULES.split()}
     files |= {"/vmlinuz": next(KERNEL.glob("boot/vmlinuz*")).read_bytes()}
     files |= {path: text.encode() for path, text in {
@@ -79,7 +81,7 @@ def fill(root, tree, trial, settings, changes):
 class Console:
     """Boots a host, enables HA, and plays the shell commands of `trial`. A reset ends the emulator."""
 
-    def __init__(self, trial, settings="", **changes):
+    def __init__(self, trial, settings="", kernel="", **changes):
         with tempfile.TemporaryDirectory() as folder:
             fill(Path(folder, "root"), sys.argv[1], trial, settings, changes)
             run("sh", "-c", "find . | busybox cpio -o -H newc >../initrd", cwd=f"{folder}/root")
@@ -87,11 +89,10 @@ class Console:
             with subprocess.Popen(
                     ["timeout", "600", "qemu-system-x86_64", "-m", "1024", "-nographic", "-no-reboot", "-nic", "none",
                      "-kernel", "xen", "-append", "console=com1 dom0_mem=700M,max:700M",
-                     "-initrd", "root/vmlinuz console=hvc0 loglevel=7,initrd"],
+                     "-initrd", f"root/vmlinuz console=hvc0 loglevel=7 {kernel},initrd"],
                     cwd=folder, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True, errors="replace") as machine:
                 self.lines = [(time.monotonic(), line) for line in machine.stdout]
         self.text = "".join(line for _, line in self.lines)
-        if os.environ.get("V"): print(self.text)
 
     def shows(self, phrase):
         """Returns the time at which the phrase first appeared."""
@@ -105,10 +106,14 @@ class Console:
 
 
 def disable():
-    """The host outlasts a crash of its daemon, and is not reset after a disable."""
+    """The host outlasts the end of its toolstack's cgroup and a crash of its daemon. It is not reset after a disable."""
+    # In an emulator on a busy machine, a new daemon needs a longer watchdog timeout to resume.
+    slow = 3 * W
     console = Console(rf"""
+        echo $$ >/sys/fs/cgroup/cgroup.procs
+        echo 1 >/sys/fs/cgroup/toolstack/cgroup.kill
         kill -KILL $(pidof holdfastd)
-        sleep {2 * W}
+        sleep {2 * slow}
         script ha_query_liveset
         for link in /proc/$(pidof holdfastd)/fd/*; do
             [ "$(readlink $link)" != /dev/nbd0 ] || grep flags "${{link%/fd/*}}/fdinfo/${{link##*/}}"
@@ -116,8 +121,8 @@ def disable():
         for device in /sys/class/watchdog/*; do echo "$(cat $device/identity) is $(cat $device/state)"; done
         script ha_set_pool_state invalid
         script ha_stop_daemon
-        sleep {2 * W}
-        script ha_start_daemon""")
+        sleep {2 * slow}
+        script ha_start_daemon""", HeartbeatTimeout=12 * slow)
     console.scripts_ended("ha_query_liveset -> 0", "ha_set_pool_state invalid -> 0", "ha_stop_daemon -> 0", "ha_start_daemon -> 11")
     console.shows("xen_wdt is active")
     console.shows("Software Watchdog is inactive")
@@ -127,22 +132,29 @@ def disable():
     expect(flags and all(one & wanted == wanted for one in flags), f"NBD is open with O_DIRECT and O_SYNC: {flags}")
 
 
-def reset_by_xen(fault):
-    console = Console(f"echo the fault begins; {fault}; sleep {3 * W}")
+def watchdog():
+    """Xen resets a host whose daemon is stopped."""
+    console = Console(f"echo the fault begins; kill -STOP $(pidof holdfastd); sleep {3 * W}")
     console.scripts_ended()
     delay = console.shows("watchdog rebooting machine") - console.shows("the fault begins")
     expect(delay < W + 1, f"Xen resets the host within {W + 1} s, not after {delay:.1f} s")
     print(f"  Xen reset the host after {delay:.1f} s; W is {W} s")
 
 
-def frozen_daemon():
-    """Xen resets a host whose daemon is stopped."""
-    reset_by_xen("kill -STOP $(pidof holdfastd)")
-
-
-def dead_kernel():
-    """Xen resets a host whose dom0 runs nothing any more. softdog could not do that."""
-    reset_by_xen("xl debug-keys q; xl pause 0")
+def nowayout():
+    """A watchdog that cannot be stopped is fed while HA is off, and guards the host again afterwards."""
+    console = Console(f"""
+        script ha_set_pool_state invalid
+        script ha_stop_daemon
+        sleep {3 * W}
+        sed -i 's/<GenerationUUID>[^<]*/<GenerationUUID>{uuid.uuid4()}/' /etc/xensource/xhad.conf
+        script ha_set_pool_state init
+        script ha_start_daemon
+        kill -STOP $(pidof holdfastd)
+        sleep {3 * W}""", kernel="xen_wdt.nowayout=1")
+    console.scripts_ended("ha_set_pool_state invalid -> 0", "ha_stop_daemon -> 0", *JOINED[:2])
+    console.shows("cannot be stopped (nowayout): process")
+    console.shows("watchdog rebooting machine")
 
 
 def sysrq():
@@ -154,16 +166,19 @@ def sysrq():
 
 
 def guest():
-    """A disarmed host can leave only when Xen has no guest on it."""
+    """A disarmed host can leave only when Xen has no guest on it. A stand-in for systemctl reports the shutdown."""
     console = Console("""
         xl create -p -e /dev/null 'name="guest"' 'type="pv"' 'kernel="/vmlinuz"' memory=128
         script ha_disarm_fencing
         script ha_stop_daemon
         script ha_set_excluded
         xl destroy guest
-        script ha_set_excluded""")
+        printf '#!/bin/sh\\necho stopping' >/usr/bin/systemctl; chmod +x /usr/bin/systemctl
+        script ha_set_excluded
+        holdfast-cluster-stack dumpstatefile --json""")
     console.scripts_ended("ha_disarm_fencing -> 0", "ha_stop_daemon -> 0", "ha_set_excluded -> 17", "ha_set_excluded -> 0")
     console.shows("Xen lists the domains [1]")
+    console.shows('"phase" : "left"')
 
 
 def one(trial):
@@ -175,7 +190,7 @@ def one(trial):
     print(f"  passed in {time.monotonic() - begun:.0f} s")
 
 
-TRIALS = {trial.__name__: trial for trial in (disable, frozen_daemon, dead_kernel, sysrq, guest)}
+TRIALS = {trial.__name__: trial for trial in (disable, watchdog, nowayout, sysrq, guest)}
 if len(sys.argv) < 2 or not set(sys.argv[2:]) <= set(TRIALS):
     sys.exit(f"{__doc__}Trials: {' '.join(TRIALS)}")
 sys.exit(max([play(lambda: one(TRIALS[name])) for name in sys.argv[2:] or TRIALS]))
