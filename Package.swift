@@ -430,7 +430,8 @@ let package = Package(
         tests(
             "Programs/HoldfastTests",
             [
-                "AdminProtocol", "AdminSocket", "MessageAuthentication", "PoolModel", "StatefileBlock",
+                "AdminProtocol", "AdminSocket", "FailoverPlanner", "MessageAuthentication", "PoolModel",
+                "StatefileBlock",
                 "PoolChange", "PoolStore", "StatefileLayout", "StatefileMedium", "holdfast", argumentParser,
             ]
         ),

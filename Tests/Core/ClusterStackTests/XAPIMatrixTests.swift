@@ -1,3 +1,4 @@
+import LivesetEngine
 import PoolModel
 import Simulator
 import SimulatorScenarios
@@ -8,7 +9,7 @@ import Testing
     /// Each fault is a letter and hosts: p power, n network cable, s storage, l the link between two hosts,
     /// x a clean shutdown, h heal the storage.
     ///
-    /// `w` waits two minutes.
+    /// `w` waits two minutes. `W` at the start names a host that weighs more.
     private static let cases: [(hosts: Int, faults: String, staying: String)] = [
         (2, "p1", "0"), (2, "n0", "1"), (2, "n1", "0"), (2, "l01", "01"), (2, "s0", "1"), (2, "s1", "0"),
         (2, "s01", "01"), (2, "s01 w h01", "01"), (2, "s01 w p1", ""), (2, "s01 l01", ""), (2, "l01 s0", "1"),
@@ -16,7 +17,8 @@ import Testing
         (3, "n0", "12"), (3, "n012", "012"), (3, "s0", "012"), (3, "s01", "012"), (3, "s012", "012"),
         (3, "s012 w p2", ""), (3, "s012 n0", ""), (3, "s01 n2", "2"), (3, "l01", "02"), (3, "l02", "12"),
         (3, "l12", "02"), (3, "p0", "12"), (3, "p01", "2"),
-        (4, "l02 l03 l12 l13", "23"), (4, "l01 l02 l13 l23", "03"), (4, "l03 l13 l23", "012"),
+        (4, "l02 l03 l12 l13", "23"), (4, "l01 l02 l13 l23", "03"), (4, "W3 l03 l13 l23", "012"),
+        (4, "W0 l02 l03 l12 l13", "01"),
         (4, "s01", "0123"),
         (4, "s012", "0123"), (4, "l02 l03 l12 l13 s0", "23"), (4, "l02 l03 l12 l13 s0123", ""),
         (4, "l02 l13", "03"),
@@ -24,7 +26,7 @@ import Testing
 
     @Test(arguments: cases)
     func theseHostsStay(hosts: Int, faults: String, staying: String) throws {
-        let pool = try wholePool(hosts: hosts)
+        let pool = try wholePool(hosts: hosts) { if faults.hasPrefix("W\($0)") { $1.weight = 1000 } }
         let world = pool.world
         // A link counts only once it has been up for a while.
         pool.run(for: .seconds(120))

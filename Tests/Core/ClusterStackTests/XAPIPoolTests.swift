@@ -5,11 +5,16 @@ import Simulator
 import SimulatorScenarios
 import Testing
 
-func wholePool(hosts: Int, timeout: Double = 60, seed: UInt64 = 1, flaw: XAPIPool.Flaw? = nil) throws
-    -> XAPIPool
-{
+func wholePool(
+    hosts: Int,
+    timeout: Double = 60,
+    seed: UInt64 = 1,
+    flaw: XAPIPool.Flaw? = nil,
+    configure: (Int, inout EngineSettings) -> Void = { _, _ in }
+) throws -> XAPIPool {
     let timing = Timing(TimingChoice(xapiTimeout: .seconds(timeout), hostCount: hosts))
     let pool = XAPIPool(WorldSettings(seed: seed, hosts: hosts, timing: timing), flaw: flaw)
+    for host in 0..<hosts { pool.world.configure(host) { configure(host, &$0) } }
     let isWhole = pool.run(for: .seconds(300), until: \.isWhole)
     try #require(isWhole, "\(pool.world.report)")
     return pool
@@ -38,10 +43,19 @@ func wholePool(hosts: Int, timeout: Double = 60, seed: UInt64 = 1, flaw: XAPIPoo
     }
 
     /// The table in docs/XCP-NG.md.
-    @Test(arguments: [(10.0, 11.0...14), (30, 17...20), (60, 30...36), (120, 59...69)], UInt64(1)...3)
-    func aPowerLossIsReportedInTime(row: (timeout: Double, seconds: ClosedRange<Double>), seed: UInt64) throws
-    {
-        let pool = try wholePool(hosts: 3, timeout: row.timeout, seed: seed)
+    private static let reportTimes: [(timeout: Double, isMultipath: Bool, seconds: ClosedRange<Double>)] = [
+        (10, false, 11...14), (30, false, 17...20), (60, false, 30...36), (120, false, 59...69),
+        (10, true, 14...16), (30, true, 21...23), (60, true, 39...42), (120, true, 78...83),
+    ]
+
+    @Test(arguments: reportTimes, UInt64(1)...3)
+    func aPowerLossIsReportedInTime(
+        row: (timeout: Double, isMultipath: Bool, seconds: ClosedRange<Double>),
+        seed: UInt64
+    ) throws {
+        let pool = try wholePool(hosts: 3, timeout: row.timeout, seed: seed) {
+            $1.pathMayRepeatWrites = row.isMultipath
+        }
         let begun = pool.world.now
         pool.world.powerOff(0)
         pool.run(for: .seconds(200)) { $0.world.view(of: 2).liveness.count == 2 }
