@@ -14,10 +14,9 @@ import uuid
 from concurrent.futures import ThreadPoolExecutor
 
 sys.dont_write_bytecode = True
-from pool import Pool, expect, play, run, within
+from pool import CONFIGURATION, EXTRAS, Pool, expect, play, run, within
 from shared import uuid_of
 
-CONFIGURATION, EXTRAS = "/etc/xensource/xhad.conf", "/etc/xensource/holdfast.toml"
 # With T = 10, D is 12.2 s.
 LONGER_THAN_D = 15
 
@@ -146,6 +145,26 @@ def dead_toolstack(pool):
     (pool.root / "lab1/run/sick").unlink()
     pool.wait_until_whole()
     expect(pool.coordinator != "lab1" and (pool.boots(), pool.events("start")) == (boots, starts), "only mastership has moved")
+    # The handover is over. A later failure with a young VM is a supporter's failure, also for the next daemon.
+    (pool.root / "lab1/run/sick").touch()
+    pool.evacuate("lab2")
+    pool.upgrade("lab1")
+    time.sleep(LONGER_THAN_D)
+    expect(pool.boots() == boots, "no host was reset")
+
+
+def failed_promotion(pool):
+    """XAPI fails on a host from its promotion on. The host keeps the VMs that it ran as a supporter."""
+    pool.enable(XapiHealthCheckInterval=2, XapiHealthCheckTimeout=8, XapiRestartAttempts=0, XapiRestartTimeout=15)
+    pool.evacuate("lab1")
+    time.sleep(8)
+    for host in "lab2", "lab3":
+        (pool.root / host / "run/sick").touch()
+    pool.fault("power-off", "lab1")
+    boots = pool.boots()
+    within(120, "a handover ends", lambda: "after the handover" in pool.log("lab2") + pool.log("lab3"))
+    time.sleep(6)
+    expect(pool.boots() == boots, "no host was reset")
 
 
 def unrecorded_vm(pool):
@@ -205,9 +224,7 @@ def waking(pool):
 
 def not_waking(pool):
     """With `wake = false`, XAPI finds a death by its own poll."""
-    for host in pool.hosts:
-        with pool.file(host, EXTRAS).open("a") as extras:
-            extras.write("[xapi]\nwake = false\n")
+    pool.configure("[xapi]\nwake = false")
     pool.enable()
     pool.fault("power-off", "lab1")
     pool.wait_for_vms(besides="lab1")
@@ -272,9 +289,50 @@ def emergency(pool):
     expect(pool.boots() == boots, "no host was reset")
 
 
-def emergency_without_storage(pool):
-    """One host is disarmed while all lack storage. Its daemon stays for the others until the storage is back."""
+def disarmed_coordinator(pool):
+    """Only a starting XAPI may join a disarmed coordinator again. By hand, that would make a second coordinator."""
     pool.enable()
+    pool.evacuate("lab1")
+    pool.xe("host-emergency-ha-disable", True, on="lab1")
+    for words in ["ha_start_daemon"], ["ha_set_pool_state", "invalid"]:
+        pool.script("lab1", *words, code=17, says="second coordinator")
+    expect(pool.query("lab2")["master"] == ["lab1"], "the lock stays")
+    pool.xe("toolstack-restart", on="lab1")
+    pool.wait_until_whole()
+
+
+def other_domain(pool):
+    """Xen lists a domain while its host shuts down. The host stays live. An error would make XAPI reset it."""
+    pool.enable()
+    pool.evacuate("lab3")
+    (pool.root / "lab3/run/other-domains").write_text("7\n")
+    pool.xe("host-prepare-for-poweroff", on="lab3")
+    ran(pool, "lab3", "Xen lists the domains [7]")
+    time.sleep(LONGER_THAN_D)
+    expect("lab3" in pool.query("lab1")["liveness"], "lab3 stays live")
+    (pool.root / "lab3/run/other-domains").unlink()
+    pool.fault("reset", "lab3")
+    pool.wait_until_whole()
+
+
+def hold_out(pool):
+    """A host that was removed three times stays out, until `ha_clear_excluded` lets it in."""
+    pool.enable(BootJoinTimeout=25)
+    for _ in range(3):
+        pool.wait_until_whole()
+        pool.fault("power-off", "lab3")
+        within(60, "lab3 is certified dead", lambda: "lab3" not in pool.query("lab1")["liveness"])
+        pool.fault("heal")
+    ran(pool, "lab3", "ha_start_daemon -> 13")
+    ran(pool, "lab3", "stays out by itself")
+    pool.script("lab3", "ha_clear_excluded")
+    pool.wait_until_whole()
+
+
+def emergency_without_storage(pool):
+    """One host is disarmed while all lack storage. Its daemon stays for the others, even after an earlier SIGTERM."""
+    pool.enable()
+    pool.signal("TERM", pool.daemon("lab2"))
     boots, starts = pool.boots(), pool.events("start")
     pool.fault("cut-storage", "all", "--error")
     within(30, "the statefile is lost", lambda: "statefile_lost" in pool.query("lab2")["warnings"])
@@ -336,8 +394,7 @@ def invalid_from_outside(pool):
 
 def toolstack(pool):
     """A hung XAPI is restarted. If it hangs again, mastership moves, or the host is fenced where that is configured."""
-    with pool.file("lab3", EXTRAS).open("a") as extras:
-        extras.write('[xapi]\non-failure = "fence"\n')
+    pool.configure('[xapi]\non-failure = "fence"', "lab3")
     pool.enable(XapiHealthCheckInterval=2, XapiHealthCheckTimeout=8)
     boots = pool.boots()
     for stays in True, False:
@@ -470,7 +527,7 @@ def main():
                                               dead_toolstack, unrecorded_vm, lasting_toolstack, busy_toolstack, waking, not_waking,
                                               forged_datagram, wild_index, corrupt_slot, sigterm, invalid_race, mistakes,
                                               emergency_without_storage, proposal_without_storage, short_cut,
-                                              invalid_from_outside)}
+                                              invalid_from_outside, failed_promotion, disarmed_coordinator, other_domain, hold_out)}
     if len(sys.argv) < 2 or not set(sys.argv[2:]) <= set(cases):
         print(f"{__doc__}Cases: {' '.join(cases)}", file=sys.stderr)
         return 64

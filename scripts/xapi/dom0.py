@@ -27,9 +27,9 @@ programs = Path(json.loads((folder.parent / "lab.json").read_text())["binaries"]
 FILES = {
     "/etc/xensource/ptoken": uuid_of(str(folder.parent)),
     "/etc/xensource/holdfast.toml": """[host]\nboot-id-file = "/lab/boot_id"\nhardware-id-file = "/lab/hardware_id"
-[statefile]\nlate-write-wait = "0s"\n[fencing]\nsysrq = "/lab/sysrq"
-[policy]\nremoval-limit = 0\nself-fence-limit = 0\ncrash-limit = 0""",
-    "/usr/bin/xenstore-list": "#!/bin/sh\necho 0; grep -sl holdfast-lab-gu /proc/[0-9]*/comm | cut -d/ -f3",
+[fencing]\nsysrq = "/lab/sysrq\"""",
+    "/usr/bin/xenstore-list":
+        "#!/bin/sh\necho 0; grep -s . /run/holdfast/other-domains; grep -sl holdfast-lab-gu /proc/[0-9]*/comm | cut -d/ -f3",
     "/opt/xensource/libexec/xapi-health-check":
         "#!/bin/sh\n: >/run/holdfast/ping; while [ -e /run/holdfast/ping ]; do sleep 0.2; done",
     "/usr/bin/systemctl": '#!/bin/sh\n[ "$*" = is-system-running ] && [ -e /run/holdfast/stopping ] && echo stopping; exit 1',

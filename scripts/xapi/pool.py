@@ -15,6 +15,7 @@ TREE = Path(__file__).resolve().parents[2]
 sys.path.append(str(TREE / "scripts/guests"))
 from lab import Broken, Failed, expect, run, within
 
+CONFIGURATION, EXTRAS = "/etc/xensource/xhad.conf", "/etc/xensource/holdfast.toml"
 VMS = ["vm-db", "vm-web", "vm-batch"]
 
 
@@ -115,6 +116,12 @@ class Pool:
 
     def file(self, host, path):
         return self.root / host / "root" / path[1:]
+
+    def configure(self, text, *hosts):
+        """Adds to Holdfast's optional settings; without `hosts`, on all. Every other setting has its default."""
+        for host in hosts or self.hosts:
+            with self.file(host, EXTRAS).open("a") as extras:
+                extras.write(text + "\n")
 
     def query(self, host):
         names = {uuid_of(name): name for name in self.hosts}

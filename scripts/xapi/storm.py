@@ -57,6 +57,8 @@ FATAL = {"power": lose("power-off"), "reset": lose("reset"), "network": lose("cu
 def storm(options):
     random.seed(options.seed)
     with Pool(options.programs) as pool:
+        # No host may stay out because it has failed so often.
+        pool.configure("[policy]\nremoval-limit = 0\nself-fence-limit = 0\ncrash-limit = 0")
         pool.enable(XapiHealthCheckInterval=3, XapiHealthCheckTimeout=8)
         pool.wait_until_whole()
         for number in range(1, options.faults + 1):

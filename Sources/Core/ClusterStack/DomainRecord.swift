@@ -1,4 +1,4 @@
-/// Which of a coordinator's Xen domains the pool's database certainly knows ([XAPI-3]).
+/// Which of a host's Xen domains the pool's database certainly knows ([XAPI-3]).
 ///
 /// A failing XAPI can start a VM and never record it. The next coordinator would start that VM again.
 package struct DomainRecord: Equatable, Sendable {
@@ -11,7 +11,7 @@ package struct DomainRecord: Equatable, Sendable {
         (self.seen, self.recorded) = (seen, recorded)
     }
 
-    /// Notes a good health check; without storage, XAPI cannot write its redo log.
+    /// Notes a good health check; without storage, the coordinator cannot write its redo log.
     package mutating func xapiAnswered(domains: Set<String>, hasStorage: Bool) {
         recorded = domains.intersection(hasStorage ? seen : recorded)
         seen = hasStorage ? domains : recorded

@@ -9,6 +9,8 @@ package struct LivesetXML {
     package var toolstack = ToolstackHealth()
     /// T3: the time limit of XAPI's health check.
     package var checkTimeout = TimeSpan.seconds(120)
+    /// XAPI subtracts this from the heartbeat latency, and draws the rest as the network's latency.
+    package var expectedInterval = TimeSpan.zero
     package var isBondDegraded = false
     /// The host that is shown as master; see `StackRule.shownMaster`.
     package var master: HostIndex?
@@ -65,7 +67,8 @@ package struct LivesetXML {
         }
         xml.group("raw_status_on_local_host") { xml in
             var heartbeat = LatencyRange()
-            heartbeat.note(longestSilence(\.lastHeartbeat))
+            let delay = longestSilence(\.lastHeartbeat) - status.timing.heartbeatInterval
+            heartbeat.note(expectedInterval + max(delay, .zero))
             xml.add("statefile_latency", statefile)
             xml.add("heartbeat_latency", heartbeat)
             xml.add("Xapi_healthcheck_latency", toolstack.latency)

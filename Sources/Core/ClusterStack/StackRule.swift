@@ -9,6 +9,8 @@ package struct StackMemory: Equatable, Sendable {
     package var isDisarmed = false
     /// XAPI has failed here, and the master lock is being released.
     package var isHandingOver = false
+    /// After a handover, XAPI has not answered yet, and it is still open whether this host may stay.
+    package var isRecovering = false
     /// After a handover, this host leaves the lock to the others until then.
     package var declinesUntil = MonotonicInstant.distantPast
     /// XAPI may have been told FALSE while this host claimed or held the lock; its next proposal clears this.
@@ -68,7 +70,7 @@ package struct StackRule {
         guard isOnline else { return }
         self.memory.epoch = status.view.epoch
         if memory.isHandingOver, status.view.master != status.own {
-            self.memory.isHandingOver = false
+            (self.memory.isHandingOver, self.memory.isRecovering) = (false, true)
             self.memory.declinesUntil = now + StackRule.declineTime
         }
         if isLockStuck { self.memory.wasRefused = true }

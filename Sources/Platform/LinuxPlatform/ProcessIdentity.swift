@@ -14,6 +14,8 @@ package struct ProcessIdentity: Hashable, Sendable {
         package let startTicks: UInt64
         /// `R`, `S`, `D`, `T` for stopped, `Z` for ended and not yet reaped.
         package let letter: Character
+        /// The parent's PID; 0 if it has none in this PID namespace.
+        package let parent: Int32
     }
 
     /// The state of `pid`; nil if there is no such process.
@@ -26,7 +28,7 @@ package struct ProcessIdentity: Hashable, Sendable {
         guard fields.count > 19, let letter = fields[0].first, let ticks = UInt64(fields[19]) else {
             return nil
         }
-        return State(startTicks: ticks, letter: letter)
+        return State(startTicks: ticks, letter: letter, parent: Int32(fields[1]) ?? 0)
     }
 
     /// The running processes with this command name.

@@ -23,7 +23,7 @@ enum DaemonSupervisor {
         guard let lock = try? StackSession.lock("supervisor") else { return StackReply(.daemonPresent) }
         defer { lock.unlock() }
         // The daemon inherits both. It works without them, and reports a refused real-time priority itself.
-        for hierarchy in ["cpu", "systemd"] { try? Dom0.enterRootCgroup(hierarchy) }
+        Dom0.enterRootCgroups()
         try? SmallFile.set("/proc/self/oom_score_adj", to: "-1000")
         let clock = BootClock()
         var failedStarts = 0

@@ -35,12 +35,7 @@ struct Daemon {
             let waker = try Waker()
             logWaker = waker
             let queue = LogQueue { waker.wake() }
-            log = DaemonLog(
-                queue: queue,
-                history: EventHistory(),
-                host: settings.host.name,
-                isUnderXAPI: settings.xapi != nil
-            )
+            log = DaemonLog(queue: queue, history: EventHistory(), host: settings.host.name)
             let environment = OwnProcess.environment
             let writer = LogWriter(queue: queue, destination: DaemonOutlets.log(environment))
             let end = try Waker()

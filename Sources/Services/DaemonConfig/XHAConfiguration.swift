@@ -6,6 +6,8 @@ package struct XAPISettings: Sendable, Equatable {
     package var generation = PoolGeneration(0)
     /// The UUIDs of the pool's hosts, in the order of their rows.
     package var hosts: [String] = []
+    /// The interval that XAPI expects between heartbeats.
+    package var heartbeatInterval = TimeSpan.zero
     package var bootTimeout = TimeSpan.zero
     package var enableTimeout = TimeSpan.zero
     package var checkInterval = TimeSpan.zero
@@ -112,13 +114,14 @@ struct XHAConfiguration {
         (xapi.bootTimeout, xapi.enableTimeout) = (
             seconds("BootJoinTimeout", 90), seconds("EnableJoinTimeout", 90)
         )
+        xapi.heartbeatInterval = seconds("HeartbeatInterval", 4)
         xapi.checkInterval = seconds("XapiHealthCheckInterval", 60)
         xapi.checkTimeout = seconds("XapiHealthCheckTimeout", 10)
         xapi.restartTimeout = seconds("XapiRestartTimeout", 30)
         xapi.restartAttempts = number(root, place + "XapiRestartAttempts", default: 1, in: 0...1000)
         // These are only checked. Holdfast derives its own intervals and watchdog timeout from T.
         let unused = [
-            "HeartbeatInterval", "StateFileInterval", "HeartbeatWatchdogTimeout", "StateFileWatchdogTimeout",
+            "StateFileInterval", "HeartbeatWatchdogTimeout", "StateFileWatchdogTimeout",
             "XapiLicenseCheckTimeout",
         ]
         for name in unused { _ = seconds(name, 1) }

@@ -1,5 +1,5 @@
 import Glibc
-package import LinuxPlatform
+import LinuxPlatform
 package import PoolModel
 
 /// XAPI's files and programs in Xen's control domain.
@@ -63,6 +63,17 @@ package enum Dom0 {
             ?? trouble(running: program, ["--permanent", rule], within: limit)
     }
 
+    /// Whether XAPI runs, and somebody else has started this process.
+    ///
+    /// XAPI before 25.14 runs its scripts through forkexecd.
+    package static var isXAPIBypassed: Bool {
+        guard (try? ProcessIdentity.all(named: "xapi"))?.isEmpty != true else { return false }
+        let ancestors = sequence(first: OwnProcess.number) { ProcessIdentity.state(of: $0)?.parent }
+        return !ancestors.contains {
+            ["xapi", "forkexecd"].contains(SmallFile.firstLine(of: "/proc/\($0)/comm"))
+        }
+    }
+
     package static var isShuttingDown: Bool {
         lines(of: "/usr/bin/systemctl", "is-system-running").lines == ["stopping"]
     }
@@ -82,13 +93,15 @@ package enum Dom0 {
         } catch { return ([], "\(error)") }
     }
 
-    /// Moves this process to the root of a cgroup v1 hierarchy, if the host has that hierarchy.
+    /// Moves this process to the root of each cgroup hierarchy that matters; a failure is ignored.
     ///
-    /// With RT_GROUP_SCHED, only the root of `cpu` grants real-time priority. At the root of `systemd`, a
-    /// restart of the toolstack does not kill the process.
-    package static func enterRootCgroup(_ hierarchy: String) throws(SystemError) {
-        let path = "/sys/fs/cgroup/\(hierarchy)/cgroup.procs"
-        if SmallFile.exists(path) { try SmallFile.set(path, to: "\(OwnProcess.number)\n") }
+    /// With RT_GROUP_SCHED, only the root of `cpu` grants real-time priority. At the root of `systemd`
+    /// or of cgroup v2, a restart of the toolstack does not kill the process.
+    package static func enterRootCgroups() {
+        for hierarchy in ["cpu", "systemd", "unified", "."] {
+            let path = "/sys/fs/cgroup/\(hierarchy)/cgroup.procs"
+            if SmallFile.exists(path) { try? SmallFile.set(path, to: "\(OwnProcess.number)\n") }
+        }
     }
 
     /// The device of `xen_wdt`, if it is loaded; a hardware watchdog may have taken /dev/watchdog.

@@ -77,7 +77,7 @@ package enum StackSession {
         (memory.isDisarmed, memory.isHandingOver) = (
             pairs["disarmed"] == "true", pairs["handing-over"] == "true"
         )
-        memory.wasRefused = pairs["refused"] == "true"
+        (memory.wasRefused, memory.isRecovering) = (pairs["refused"] == "true", pairs["recovering"] == "true")
         return memory
     }
 
@@ -87,7 +87,7 @@ package enum StackSession {
             try memory.write([
                 ("epoch", "\(value.epoch)"), ("declines-until", "\(value.declinesUntil.nanoseconds)"),
                 ("disarmed", "\(value.isDisarmed)"), ("handing-over", "\(value.isHandingOver)"),
-                ("refused", "\(value.wasRefused)"),
+                ("refused", "\(value.wasRefused)"), ("recovering", "\(value.isRecovering)"),
             ])
         } catch {
             try? SmallFile.remove(memory.path)

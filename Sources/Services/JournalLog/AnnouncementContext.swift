@@ -15,6 +15,8 @@ package struct AnnouncementContext: Sendable {
     package var status: EngineStatus?
     /// The members of the view that was announced last; nil before the first.
     package var members: HostSet?
+    /// Whether advice names the commands of `xe`.
+    package var isUnderXAPI = false
 
     package init(
         hosts: [String],

@@ -14,7 +14,8 @@ extension EventRecord {
         case .waitingToJoin(let obstacle, let hosts):
             let names = context.names(hosts)
             let fields = context.fields(["REASON": ProtocolWords.word(obstacle)])
-            self.init(.waitingToJoin, .warning, JoinSentence.of(obstacle, names: names), fields: fields)
+            let sentence = JoinSentence.of(obstacle, names: names, isUnderXAPI: context.isUnderXAPI)
+            self.init(.waitingToJoin, .warning, sentence, fields: fields)
         case .selfFence(let reason, let figures):
             self = EventRecord.selfFence(reason, figures, context)
         case .otherLife(let other):

@@ -19,7 +19,7 @@ package enum JoinSentence {
     }
 
     /// The sentence for `obstacle`, which is about the hosts `names` (`none` when about nobody).
-    package static func of(_ obstacle: JoinObstacle, names: String) -> String {
+    package static func of(_ obstacle: JoinObstacle, names: String, isUnderXAPI: Bool = false) -> String {
         switch obstacle {
         case .noStatefile:
             names == "none"
@@ -43,7 +43,8 @@ package enum JoinSentence {
             "The host stays out by itself, with fencing disarmed, because it flapped or fenced itself too"
                 + " often in a row; find the cause, then run 'holdfast host clear-hold-out'."
         case .poolDisabled:
-            "The pool is disabled; run 'holdfast pool ha-enable' when every host is back."
+            "The pool is disabled; run '\(isUnderXAPI ? "xe pool-" : "holdfast pool ")ha-enable'"
+                + " when every host is back."
         case .olderVersion:
             "The host cannot join: its version of Holdfast is too old for the pool's protocol. Upgrade it to"
                 + " the version of the other hosts ('holdfast --version')."

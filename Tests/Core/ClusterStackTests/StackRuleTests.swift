@@ -49,6 +49,15 @@ import Testing
         )
     }
 
+    @Test(arguments: [(0.0, 3000), (2, 3000), (2.5, 3500)])
+    func theHeartbeatLatencyIsXAPIsIntervalPlusTheDelay(silence: Double, latency: Int) throws {
+        var status = try online()
+        status.peers[HostIndex(0)].lastHeartbeat = status.takenAt - .seconds(silence)
+        var xml = LivesetXML(status, uuids: ["a", "b"])
+        xml.expectedInterval = .seconds(3)
+        #expect(xml.text.contains("<heartbeat_latency>\(latency)<"))
+    }
+
     @Test func aReplyThatIsCutShortIsNone() {
         let reply = StackReply(.success, "TRUE\n")
         #expect(StackReply(bytes: reply.bytes) == reply)

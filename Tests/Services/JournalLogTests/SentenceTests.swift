@@ -134,6 +134,19 @@ private func freshStatus() -> EngineStatus {
         #expect(record.sentence.contains("newest good round 3 s ago (Ts = 3 s, grace G = 8 s)"))
     }
 
+    @Test func underXAPITheAdviceNamesXE() {
+        var context = AnnouncementContext(
+            hosts: hosts,
+            own: HostIndex(0),
+            now: instant(100),
+            timing: Timing(.standard)
+        )
+        let announcement = Announcement.waitingToJoin(.poolDisabled, HostSet())
+        #expect(EventRecord(announcement, in: context).sentence.contains("'holdfast pool ha-enable'"))
+        context.isUnderXAPI = true
+        #expect(EventRecord(announcement, in: context).sentence.contains("'xe pool-ha-enable'"))
+    }
+
     @Test func noStatefileIsToldInTheWordsOfTheProtocol() {
         let record = record(.waitingToJoin(.noStatefile, HostSet()))
         #expect(

@@ -1,5 +1,4 @@
 import AdminProtocol
-import ClusterStack
 
 /// Lists the reasons why one host's guests are not fully protected.
 struct Protection {
@@ -16,8 +15,8 @@ struct Protection {
         case .enabling:
             found.append("the pool is still enabling: no VM is restarted before every host has joined")
         case .disabled:
-            let sentence = "high availability is off for the pool; 'holdfast pool ha-enable' turns it on"
-            found.append(report.isUnderXAPI == true ? sentence.underXAPI : sentence)
+            let command = report.isUnderXAPI == true ? "xe pool-ha-enable" : "holdfast pool ha-enable"
+            found.append("high availability is off for the pool; '\(command)' turns it on")
         }
         if report.phase != .member {
             found.append(Protection.sentence(of: report.phase, report.joinObstacle))

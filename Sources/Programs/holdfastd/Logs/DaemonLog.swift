@@ -1,6 +1,5 @@
 import AdminProtocol
 import AdminSocket
-import ClusterStack
 import JournalLog
 import LinuxPlatform
 import PoolModel
@@ -15,11 +14,9 @@ struct DaemonLog: Sendable {
     let history: EventHistory
     /// This host's name, for the HOST field.
     let host: String
-    var isUnderXAPI = false
 
     func record(_ record: EventRecord) {
         var record = record
-        if isUnderXAPI { record.sentence = record.sentence.underXAPI }
         if record.fields["HOST"] == nil { record.fields["HOST"] = host }
         let wall = WallClock.nanosecondsSince1970
         queue.push(LogLine(record, wallNanoseconds: wall))

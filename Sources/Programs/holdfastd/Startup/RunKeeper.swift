@@ -61,7 +61,7 @@ final class RunKeeper: Sendable {
             .daemonCrashed,
             crashes > 1 ? .error : .warning,
             "the previous daemon exited unexpectedly (crashes of a member in a row:"
-                + " \(crashes))\(consequence); look at 'journalctl -u holdfastd' and 'coredumpctl list holdfastd'",
+                + " \(crashes))\(consequence); look at 'journalctl -t holdfastd' and 'coredumpctl list holdfastd'",
             ["CRASHES": "\(crashes)"]
         )
     }

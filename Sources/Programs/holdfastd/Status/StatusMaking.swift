@@ -1,5 +1,4 @@
 import AdminProtocol
-import ClusterStack
 import DaemonConfig
 import DaemonRules
 import HeartbeatWire
@@ -39,9 +38,6 @@ extension StatusReport {
             return
         }
         take(engine, facts)
-        if isUnderXAPI == true, let sentence = joinObstacle?.sentence {
-            joinObstacle?.sentence = sentence.underXAPI
-        }
     }
 
     private mutating func take(_ engine: EngineStatus, _ facts: DaemonFacts) {
@@ -72,11 +68,12 @@ extension StatusReport {
         }
         guard let obstacle = engine.joinObstacle else { return }
         let about = facts.names(engine.joinObstacleHosts)
+        let names = about.isEmpty ? "none" : about.joined(separator: ", ")
         joinObstacle = JoinObstacleReport(
             obstacle: JoinObstacleWord(obstacle),
             hosts: about,
             sentence: engine.otherLife.map { JoinSentence.otherLife($0) }
-                ?? JoinSentence.of(obstacle, names: about.isEmpty ? "none" : about.joined(separator: ", "))
+                ?? JoinSentence.of(obstacle, names: names, isUnderXAPI: isUnderXAPI == true)
         )
     }
 }

@@ -85,6 +85,7 @@ struct Bridge {
             now: BootClock().now(),
             timing: shared.settings.timing.derived
         )
+        context.isUnderXAPI = shared.settings.xapi != nil
     }
 
     /// The names of the hosts by row, which change while the daemon runs.
@@ -369,6 +370,8 @@ struct Bridge {
                         + " stop them, or run 'holdfast pool ha-disable'; the daemon then stops by itself",
                 ["REASON": "guests-run"]
             )
+            // The scripts decide when a disarmed daemon may exit, because other hosts can still need it.
+            if shared.settings.xapi != nil { stop = StopRequest() }
         }
         return false
     }

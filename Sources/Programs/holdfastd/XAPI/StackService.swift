@@ -57,7 +57,7 @@ final class StackService: Sendable {
 
     /// Closes the session as the daemon exits, unless this host may be armed.
     func finish(_ failure: StartFailure?) {
-        let (memory, outcome) = state.withLock { ($0.memory, $0.outcome) }
+        let (memory, outcome) = (rule().memory, state.withLock { $0.outcome })
         guard memory.isDisarmed || memory.epoch == .zero && !shared.settings.holdsNumber else { return }
         if outcome == StackService.poolDisabled { try? ProtectionMark.clear() }
         StackSession.close(
@@ -131,7 +131,7 @@ final class StackService: Sendable {
 
     private func liveset(_ status: EngineStatus, _ master: HostIndex?) -> String {
         var xml = LivesetXML(status, uuids: xapi.hosts)
-        xml.master = master
+        (xml.master, xml.expectedInterval) = (master, xapi.heartbeatInterval)
         (xml.statefile, xml.toolstack) = (state.withLock { $0.statefile }, health.withLock { $0 })
         (xml.checkTimeout, xml.hasAllLists) = (xapi.checkTimeout, xapi.hasAllPeerLists)
         let carriers = shared.carriers[0]
@@ -143,6 +143,8 @@ final class StackService: Sendable {
         let (disabledAt, isEnding) = state.withLock { state in
             if let rounds = shared.parts?.storage.read() { state.statefile.note(rounds.lastDuration) }
             if rule.isPoolDisabled, state.disabledAt == nil { state.disabledAt = rule.now }
+            // A host that joined just as it gave up has refused to stop.
+            if rule.isOnline { state.outcome = nil }
             return (state.disabledAt, state.outcome != nil)
         }
         guard !isEnding else { return }

@@ -12,6 +12,19 @@ import StatefileMedium
 import StatefileTransports
 
 extension StackTool {
+    /// `ha_set_excluded`.
+    ///
+    /// During a shutdown, XAPI answers an error code with a reset. A host that may not leave just stays live.
+    func leave() throws -> StackReply {
+        let isShuttingDown = Dom0.isShuttingDown
+        do { try exclude(whileXAPIActs: !isShuttingDown) } catch let refusal as StackReply
+            where isShuttingDown && refusal.code == .invalidHostState
+        {
+            return StackReply(.success, refusal.text)
+        }
+        return StackReply(.success)
+    }
+
     /// Issues the tombstone of a host that was disarmed and has stopped its daemon ([DEAD-2], [XAPI-4]).
     ///
     /// XAPI also asks for this in an emergency disable, with VMs running. The coordinator would start them a
@@ -44,7 +57,7 @@ extension StackTool {
         }
         guard slot.phase != .left else { return }
         if rule == .stillCoordinator {
-            // This is no error code, because XAPI would answer one during a shutdown with a reset.
+            // This is no error code, in case systemd did not tell of a shutdown.
             throw StackReply(.success, "this host stays live, because its XAPI is still the coordinator")
         }
         let directory = settings.paths.stateDirectory

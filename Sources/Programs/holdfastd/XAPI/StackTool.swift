@@ -37,7 +37,7 @@ struct StackTool {
             switch task {
             case .format: try tool.format()
             case .prepare: try tool.prepare()
-            case .exclude: try tool.exclude(whileXAPIActs: !Dom0.isShuttingDown)
+            case .exclude: return try tool.leave()
             case .clear: try SmallFile.remove(tool.settings.paths.stateDirectory + "/returns")
             case .checkDisabled: try tool.checkDisabled()
             }
@@ -147,6 +147,17 @@ struct StackTool {
         guard look.newest.state != .disabled else {
             try ProtectionMark.clear()
             throw StackService.poolDisabled
+        }
+        // Joining frees the lock of this host's former life. Only a starting XAPI asks for the lock again.
+        if let master = look.newest.master, master == header.host(named: settings.host.name),
+            Dom0.isXAPIBypassed
+        {
+            throw StackReply(
+                .invalidHostState,
+                "this host holds the master lock, and its XAPI runs; if it joined now, another host could become a"
+                    + " second coordinator; nothing was changed; after a soft emergency disable, run"
+                    + " 'xe-toolstack-restart'"
+            )
         }
         _ = try settings.engineSettings(
             header: HeaderFacts(hosts: header.hostNames, largestD: header.largestD)

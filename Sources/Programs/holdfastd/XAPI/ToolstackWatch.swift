@@ -74,11 +74,14 @@ struct ToolstackWatch {
         return trouble
     }
 
+    /// Supporters keep the record too, because each can become the coordinator.
     private func noteDomains() {
-        guard let status = service.rule().status, status.view.master == status.own,
-            case (let domains, nil) = Dom0.guestDomains()
-        else { return }
-        StackSession.domainRecord.xapiAnswered(domains: domains, hasStorage: status.isStorageLive)
+        guard let status = service.rule().status, case (let domains, nil) = Dom0.guestDomains() else {
+            return
+        }
+        let hasStorage =
+            status.isStorageLive && status.view.master.map { status.peers[$0].isStorageLive } == true
+        StackSession.domainRecord.xapiAnswered(domains: domains, hasStorage: hasStorage)
     }
 
     private func restart() {
@@ -119,13 +122,15 @@ struct ToolstackWatch {
         awaitRecovery()
     }
 
-    /// Fences this host if XAPI does not recover from a recent handover, and may have left a VM unrecorded.
+    /// Fences this host if XAPI does not recover from a handover, and may have left a VM unrecorded.
     ///
     /// Only a working XAPI can report such a VM.
     /// The new coordinator waits 30 minutes for that, and then starts the VM again.
     private func awaitRecovery() {
-        let deadline = service.rule().memory.declinesUntil - StackRule.declineTime + xapi.restartTimeout
-        guard clock.now() < deadline + .seconds(1800) else { return }
+        let memory = service.rule().memory
+        guard memory.isRecovering else { return }
+        defer { _ = service.rule { $0.isRecovering = false } }
+        let deadline = memory.declinesUntil - StackRule.declineTime + xapi.restartTimeout
         while let trouble = check() {
             guard clock.now() < deadline else {
                 return settle("XAPI did not recover after the handover (\(trouble))")
