@@ -78,17 +78,10 @@ def damaged_slot(pool):
 
 
 def query(pool):
-    """The script and its daemon get priority, and the stand-ins pause. Only in the lab do all hosts share two cores."""
-    *enter, _, root = "nice", "-n", -15, *pool.entry("lab1")
-    run("renice", "-n", -15, "-p", *[task.name for task in Path("/proc", pool.daemon("lab1")[0], "task").iterdir()])
+    """The whole process. All hosts and their stand-ins share this machine's cores meanwhile."""
+    *enter, _, root = pool.entry("lab1")
     peak = run(*enter, "time", "-f", "%M", "chroot", root, f"{STACKS}/holdfast/ha_query_liveset").stdout.split()[-1]
-    stand_ins = [pid for host in pool.hosts for pid in pool.pids(host, r"xapi\.py|dom0\.py")]
-    pool.signal("STOP", stand_ins)
-    try:
-        time.sleep(1)
-        return f"{run(*enter, sys.executable, '-c', TIMER, root).stdout}, {int(peak) / 1024:.1f} MiB"
-    finally:
-        pool.signal("CONT", stand_ins)
+    return f"{run(*enter, sys.executable, '-c', TIMER, root).stdout}, {int(peak) / 1024:.1f} MiB"
 
 
 def idle(pool):

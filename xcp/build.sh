@@ -40,9 +40,7 @@ loader=$(readelf -l "$binaries/holdfastd" | sed -n 's/.*interpreter: \(.*\)]/\1/
 echo '{ local: *; };' >"$work/exports"
 # FoundationEssentials comes first. Otherwise lld takes one shared function from the full Foundation, and 40 MiB with it.
 runtime=$(swiftc -print-target-info -static-stdlib | sed -n 's/.*"runtimeResourcePath": "\(.*\)"/\1/p')
-# The Swift runtime needs only a small part of the C++ library, so the linker finds its archive first.
-ln -s "$(clang -print-file-name=libstdc++.a)" "$work/"
-link -static-stdlib "@$work/daemon" "$runtime/linux/libFoundationEssentials.a" -L "$work" \
+link -static-stdlib "@$work/daemon" "$runtime/linux/libFoundationEssentials.a" -L Sources/Programs/holdfastd/Linking \
     -Xlinker --script=xcp/layout.ld -lcrypto -liscsi -lnfs -lexpat -ljson-c -o "$tree/libexec/holdfastd" \
     -Xlinker --version-script="$work/exports" -Xlinker -zpack-relative-relocs -Xlinker -znow \
     -Xlinker --disable-new-dtags -Xlinker -rpath='$ORIGIN/../lib'

@@ -1,4 +1,5 @@
-/* Additions to the linker's default layout. */
+/* Additions to the linker's default layout of the bundle. It differs from the daemon's own layout.ld, because here the
+   command line is in the same file, and the statefile is never on iSCSI or NFS. */
 SECTIONS {
     /* Code that the daemon's real-time threads never execute. It is locked into memory only once it is used. */
     .text.cold : {
