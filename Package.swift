@@ -383,7 +383,10 @@ let package = Package(
             ]
         ),
         tests("Hypervisors/DomainXMLTests", ["DomainXML"]),
-        tests("Hypervisors/GuestFilesTests", ["HypervisorAPI", "HypervisorLibvirt", "PoolModel"]),
+        tests(
+            "Hypervisors/GuestFilesTests",
+            ["DomainXML", "HypervisorAPI", "HypervisorLibvirt", "LibvirtClient", "PoolModel"]
+        ),
         tests(
             "Hypervisors/HypervisorLibvirtTests",
             [

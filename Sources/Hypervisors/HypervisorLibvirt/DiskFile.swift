@@ -64,12 +64,15 @@ struct DiskFile: Hashable, Sendable {
 
 /// The files of all VMs of the pool, as this host sees them.
 struct DiskRegister: Sendable {
+    /// By UUID: the paths of the disks, whether or not this host reaches them.
+    var paths: [String: [(path: String, isRaw: Bool)]] = [:]
     private var files: [String: [DiskFile]] = [:]
     private var users: [DiskFile.Key: Set<String>] = [:]
 
     var all: [DiskFile] { Array(files.values.joined()) }
-
-    func contains(_ uuid: String) -> Bool { files[uuid] != nil }
+    var allPaths: Set<String> { Set(paths.values.joined().map(\.path)) }
+    /// The disks whose content their guests decide.
+    var rawDisks: Set<String> { Set(paths.values.joined().filter(\.isRaw).map(\.path)) }
 
     mutating func set(_ list: [DiskFile], of uuid: String) {
         for file in files[uuid] ?? [] {

@@ -13,6 +13,8 @@ final class Inspector: Sendable {
         /// When each VM is checked next; `distantPast` for one that has changed.
         var due: [String: MonotonicInstant] = [:]
         var changed: Set<String> = []
+        /// The VMs whose present definition the register does not know.
+        var unregistered: Set<String> = []
         var files: [String: [String]] = [:]
         var inspection = Inspection()
         var edits: [String: LiveDefinition] = [:]
@@ -20,9 +22,18 @@ final class Inspector: Sendable {
         /// By UUID: the processors with which other hosts run the VMs.
         var processors: [String: String] = [:]
         var isClosed = false
+
+        /// `files` is nil while they have not been looked at.
+        mutating func register(_ vm: TrackedVM, paths: [(path: String, isRaw: Bool)], files: [DiskFile]?) {
+            guard vms[vm.uuid]?.definition == vm.definition else { return }
+            knowledge.register.paths[vm.uuid] = paths
+            if let files { knowledge.register.set(files, of: vm.uuid) }
+        }
     }
 
     private let shared = Mutex(SharedState())
+    /// Held while new VMs are registered, so that a second caller waits for them too.
+    private let registering = Mutex(())
     private let waker: Waker
     private let watch: LibvirtWatch
     private let ownStore: String
@@ -31,6 +42,8 @@ final class Inspector: Sendable {
     private static let interval = TimeSpan.seconds(300)
     /// For a VM that this host cannot start, so that a repair is noticed soon.
     private static let retryInterval = TimeSpan.seconds(5)
+    /// One VM's dead file server must not keep the others from starting.
+    private static let registerPatience = TimeSpan.seconds(3)
 
     init(watch: LibvirtWatch, ownStore: String, runDirectory: String?) throws(SystemError) {
         (self.watch, self.ownStore, self.runDirectory) = (watch, ownStore, runDirectory)
@@ -47,7 +60,6 @@ final class Inspector: Sendable {
 
     var inspection: Inspection { shared.withLock { $0.inspection } }
     var edits: [String: LiveDefinition] { shared.withLock { $0.edits } }
-    var knowledge: DiskKnowledge { shared.withLock { $0.knowledge } }
     var volumes: [String: VolumePlace] { shared.withLock { $0.volumes } }
     var hasInspectedAll: Bool { shared.withLock { $0.changed.isEmpty } }
     func plan(of uuid: String) -> FirmwarePlan? { shared.withLock { $0.vms[uuid]?.firmware } }
@@ -61,10 +73,11 @@ final class Inspector: Sendable {
             for vm in vms where former[vm.uuid] != vm {
                 shared.due[vm.uuid] = .distantPast
                 shared.changed.insert(vm.uuid)
+                if former[vm.uuid]?.definition != vm.definition { shared.unregistered.insert(vm.uuid) }
             }
             shared.edits = shared.edits.filter { text, _ in vms.contains { $0.definition == text } }
             for uuid in former.keys where shared.vms[uuid] == nil {
-                shared.knowledge.rawDisks[uuid] = nil
+                shared.knowledge.register.paths[uuid] = nil
                 shared.knowledge.register.set([], of: uuid)
                 shared.inspection.note(uuid, homes: nil, isSaved: false)
                 shared.inspection.note(uuid, Mobility())
@@ -88,6 +101,37 @@ final class Inspector: Sendable {
     func checkAgain(_ uuid: String) {
         shared.withLock { if $0.vms[uuid] != nil { $0.due[uuid] = .distantPast } }
         waker.wake()
+    }
+
+    /// What this host knows about the disks of every tracked VM, inspected or not.
+    ///
+    /// It may block for some seconds. If storage hangs, some VMs are known by their paths only.
+    func knowledge(_ connection: LibvirtConnection) -> DiskKnowledge {
+        registering.withLock { _ in
+            let new = shared.withLock { shared in
+                let uuids = exchange(&shared.unregistered, with: [])
+                // The VMs that may be writing come first.
+                let first = uuids.intersection(shared.knowledge.pool.ordered)
+                return (Array(first) + uuids.subtracting(first)).compactMap { shared.vms[$0] }
+            }
+            if !new.isEmpty { register(new, connection) }
+        }
+        return shared.withLock { $0.knowledge }
+    }
+
+    private func register(_ vms: [TrackedVM], _ connection: LibvirtConnection) {
+        for vm in vms {
+            let paths = (try? DomainXML(vm.definition))?.diskPaths(volumes: [:]) ?? []
+            shared.withLock { $0.register(vm, paths: paths, files: nil) }
+        }
+        _ = BoundedCall.within(Inspector.registerPatience) { [self] in
+            for vm in vms {
+                guard let domain = try? DomainXML(vm.definition) else { continue }
+                let checks = StartChecks(domain: domain, connection: connection)
+                let (paths, files) = (domain.diskPaths(volumes: checks.volumes()), checks.diskFiles)
+                shared.withLock { $0.register(vm, paths: paths, files: files) }
+            }
+        }
     }
 
     /// VMs that should run come first.
@@ -145,7 +189,7 @@ final class Inspector: Sendable {
         let volumes = checks?.volumes() ?? [:]
         // Noted first, because the other checks read the disks and may hang.
         note(volumes)
-        let obstacle = checks?.obstacle(runsHere: runsHere, knowledge)
+        let obstacle = checks?.obstacle(runsHere: runsHere, knowledge(connection))
         let files = checks?.diskFiles ?? []
         var homes = runsHere ? vm.ownRun : nil
         if homes != nil { homes?.files = checks?.diskHomes ?? [:] }
@@ -162,12 +206,9 @@ final class Inspector: Sendable {
         shared.withLock { shared in
             guard shared.vms[vm.uuid] == vm else { return }
             shared.edits[vm.definition] = edit
-            shared.knowledge.register.set(files, of: vm.uuid)
+            shared.register(vm, paths: domain?.diskPaths(volumes: volumes) ?? [], files: files)
             shared.inspection.note(vm.uuid, homes: homes, isSaved: isSaved)
             shared.inspection.note(vm.uuid, mobility ?? Mobility())
-            shared.knowledge.rawDisks[vm.uuid] = domain?.disks.filter { $0.format == "raw" }.compactMap {
-                $0.path ?? $0.identity.flatMap { volumes[$0]?.target }
-            }
             shared.inspection.obstacles[vm.uuid] = obstacle.map { String($0.prefix(300)) }
             for path in shared.files.updateValue(serials.map(\.0), forKey: vm.uuid) ?? [] {
                 shared.inspection.firmware[path] = nil
@@ -175,6 +216,14 @@ final class Inspector: Sendable {
             for (path, serial) in serials where serial > 0 { shared.inspection.firmware[path] = serial }
             shared.changed.remove(vm.uuid)
             if vm.isWantedOn || !isFit, shared.due[vm.uuid] == nil { shared.due[vm.uuid] = next }
+        }
+    }
+}
+
+extension DomainXML {
+    fileprivate func diskPaths(volumes: [String: VolumePlace]) -> [(path: String, isRaw: Bool)] {
+        disks.compactMap { disk in
+            (disk.path ?? disk.identity.flatMap { volumes[$0]?.target }).map { ($0, disk.format == "raw") }
         }
     }
 }

@@ -90,12 +90,13 @@ extension LibvirtDriver {
         (run.isAwaited, run.isNeverResumed) = (true, true)
         (runs[definition.uuid], run.units) = (run, definition.units)
         followUnits()
-        let (answers, watch, gate, knowledge) = (answers, watch, run.gate, inspector.knowledge)
+        let (answers, watch, gate, inspector) = (answers, watch, run.gate, inspector)
         let firmware = definition.firmwareFiles(order.firmware, ownStore: settings.directory)
         let (emulator, findFence, keeper) = (emulator, findFence, keeper)
         desk.add {
             let checks = StartChecks(domain: definition, connection: connection)
             let result = Result { () throws(HypervisorError) in
+                let knowledge = inspector.knowledge(connection)
                 let xml = try checks.prepare(order, firmware: firmware, knowledge: knowledge)
                 guard connection.isAlive, gate.pass() else {
                     let reason =

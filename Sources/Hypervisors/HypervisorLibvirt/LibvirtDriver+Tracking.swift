@@ -40,13 +40,14 @@ extension LibvirtDriver: GuestTracker {
     ///
     /// Every start checks again.
     package func objection(to definition: String) -> String? {
-        let (knowledge, begun) = (inspector.knowledge, clock.now())
+        let (inspector, begun) = (inspector, clock.now())
         if begun - looking.since > .seconds(10) { looking = (begun, .zero) }
         guard looking.spent < .seconds(1), let connection = watch.connection,
             let domain = try? DomainXML(definition)
         else { return nil }
         defer { looking.spent = looking.spent + (clock.now() - begun) }
         let reason = BoundedCall.within(.seconds(1)) { () -> String? in
+            let knowledge = inspector.knowledge(connection)
             let files = StartChecks(domain: domain, connection: connection).diskFiles
             let clash = knowledge.register.clash(files, of: domain.uuid) { knowledge.vms[$0]?.name }
             guard clash == nil else { return clash }

@@ -9,8 +9,6 @@ struct DiskKnowledge: Sendable {
     var vms: [String: TrackedVM] = [:]
     var register = DiskRegister()
     var pool = PoolDisks()
-    /// The disks whose content their guests decide.
-    var rawDisks: [String: [String]] = [:]
     let listings = SuccessorSearch.Listings()
 }
 
@@ -52,7 +50,7 @@ extension StartChecks {
     func doubt(_ knowledge: DiskKnowledge) -> String? {
         let history = knowledge.pool.histories[domain.uuid]
         let written = placedDisks.filter(\.disk.isWritable)
-        let rawDisks = Set(knowledge.rawDisks.values.joined())
+        let rawDisks = knowledge.register.rawDisks
         for (_, path) in written {
             guard let overlay = DiskImages.overlay(of: path, besides: rawDisks, left: history?.left ?? [:])
             else { continue }
@@ -60,11 +58,8 @@ extension StartChecks {
         }
         guard let unwatched = history?.unwatched else { return nil }
         var search = SuccessorSearch(unwatched: unwatched, listings: knowledge.listings)
-        (search.known, search.foreign) = (knowledge.register.all + diskFiles, knowledge.pool.foreign)
-        // A manager that has just started has not yet registered the disks of every VM.
-        for vm in knowledge.vms.values where !knowledge.register.contains(vm.uuid) {
-            search.foreign.formUnion((try? DomainXML(vm.definition))?.disks.compactMap(\.path) ?? [])
-        }
+        search.known = knowledge.register.all + diskFiles
+        search.foreign = knowledge.pool.foreign.union(knowledge.register.allPaths)
         for other in knowledge.pool.histories.values {
             search.left.merge(other.left ?? [:], uniquingKeysWith: max)
         }

@@ -13,7 +13,7 @@ struct SuccessorSearch: Sendable {
     var folders: [String] = []
     /// The files of the pool's VMs.
     var known: [DiskFile] = []
-    /// The disks of unmanaged guests, and of VMs whose files are not in `known` yet.
+    /// The paths of all guests' disks, also of those that are not in `known`.
     var foreign: Set<String> = []
     /// The disks that VMs were seen to leave, and when.
     var left: [String: Int64] = [:]
