@@ -13,10 +13,7 @@ from pathlib import Path
 sys.dont_write_bytecode = True
 sys.path += [str(Path(__file__).resolve().parents[1] / "scripts" / name) for name in ("changes", "guests")]
 from pool import Pool
-
-
-def cpu_seconds(process):
-    return sum(int(path.read_text().split()[0]) for path in process.glob("task/*/schedstat")) / 1e9
+from processor import processor_seconds
 
 
 def mebibytes(process, field):
@@ -26,14 +23,11 @@ def mebibytes(process, field):
 print("| room | resident | used in the minute | CPU seconds a minute |\n|---|---|---|---|")
 for room in (4, 16, 64):
     with Pool(sys.argv[1], os.environ.get("HOLDFAST_LAB_ID", "bench"), "file", "conservative", 3, 3) as pool:
-        token = pool.create("--hosts", room).split("--token ")[1].strip()
-        for host in pool.machines[1:]:
-            pool.join(host, token)
-        pool.start_vms()
+        pool.form(3, "--hosts", room)
         time.sleep(20)
         daemon = Path(f"/proc/{pool.pid('lab2', 'holdfastd')}")
         (daemon / "clear_refs").write_text("1")
-        before = cpu_seconds(daemon)
+        before = processor_seconds(daemon)
         time.sleep(60)
         print(f"| {room} | {mebibytes(daemon, 'Rss'):.1f} MiB | {mebibytes(daemon, 'Referenced'):.1f} MiB"
-              f" | {cpu_seconds(daemon) - before:.3f} |", flush=True)
+              f" | {processor_seconds(daemon) - before:.3f} |", flush=True)

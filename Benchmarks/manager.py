@@ -17,6 +17,9 @@ import uuid
 from pathlib import Path
 from statistics import median
 
+sys.dont_write_bytecode = True
+from processor import processor_seconds
+
 SECONDS = 60
 DRIVER = "libvirt" if "--libvirt" in sys.argv else "process"
 
@@ -27,10 +30,6 @@ def run(*words):
 
 def managers(lab):
     return [Path("/proc", pid) for pid in run("pgrep", "-f", f"holdfast-manager --config /run/holdfast-lab/{lab}/").split()]
-
-
-def processor_seconds(process):
-    return sum(int(task.read_text().split()[0]) for task in process.glob("task/*/schedstat")) / 1e9
 
 
 def resident_mebibytes(process):

@@ -15,6 +15,9 @@ import time
 from pathlib import Path
 from statistics import median
 
+sys.dont_write_bytecode = True
+from processor import processor_seconds
+
 PROGRAMS = Path(sys.argv[1] if len(sys.argv) > 1 else sys.exit(__doc__)).resolve()
 SOCKETS = {"daemon": "holdfastd.sock", "manager": "manager.sock"}
 RUNS = 21
@@ -27,7 +30,7 @@ def command_seconds(*words):
 
 
 def server_seconds(server):
-    return sum(int(task.read_text().split()[0]) for task in Path(f"/proc/{server.pid}").glob("task/*/schedstat")) / 1e9
+    return processor_seconds(Path(f"/proc/{server.pid}"))
 
 
 def measure(folder, servers):

@@ -80,9 +80,9 @@ class Pool(Lab):
         self.hosts.append(host)
         return text
 
-    def form(self, count):
-        """Makes a pool of `count` hosts, and starts the VMs."""
-        token = self.create().split("--token ")[1].strip()
+    def form(self, count, *words):
+        """Makes a pool of `count` hosts, and starts the VMs. `words` are further options of `pool create`."""
+        token = self.create(*words).split("--token ")[1].strip()
         for host in self.machines[1:count]:
             self.join(host, token)
         self.start_vms()

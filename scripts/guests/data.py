@@ -14,17 +14,17 @@ def stale_disks(lab):
     snapshot.counts_on()
     snapshot.snapshot()
     begun = time.monotonic()
-    is_followed = happens(20, lambda: str(snapshot.disk) in snapshot.ask("definition"))
+    is_followed = happens(20, lambda: snapshot.is_recorded(snapshot.disk))
     delay = time.monotonic() - begun
     copy.copy_disk()
     base = commit.disk
     commit.snapshot()
-    is_followed &= happens(20, lambda: str(commit.disk) in commit.ask("definition"))
+    is_followed &= happens(20, lambda: commit.is_recorded(commit.disk))
     commit.virsh("blockcommit", "vdb", "--active", "--wait", "--pivot")
     commit.disk = base
     added = plug.new_disk()
     plug.virsh("attach-device", "/dev/stdin", input=disk_xml(added, "vdc"))
-    is_followed &= happens(20, lambda: str(added) in plug.ask("definition"))
+    is_followed &= happens(20, lambda: plug.is_recorded(added))
     for guest in guests:
         guest.counts_on()
     lab.power_off("lab3")
@@ -83,8 +83,8 @@ def edits(lab):
     live = guest.virsh("dumpxml")
     expect("24576" in live and "<on_crash>restart" in live and guest.entry["memoryMiB"] == 24, f"the edits apply: {live}")
     guest.counts_on()
-    within(20, "no edit is pending", lambda: "holdfast:part" not in guest.ask("definition"))
-    expect(str(guest.disk) in guest.ask("definition"), "the old definition is not followed")
+    within(20, "no edit is pending", lambda: not guest.is_recorded("holdfast:part"))
+    expect(guest.is_recorded(guest.disk), "the old definition is not followed")
     guest.stop()
     guest.disk = shutil.copy(guest.disk, guest.new_path())
     editor = f"sed -i \"/boot.img/!s,source file=.*,source file='{guest.disk}'/>,;s/qcow2/raw/;/<backingStore /,/<.backingStore>/d\""

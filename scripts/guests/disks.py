@@ -118,7 +118,7 @@ def late_manager(lab):
         guest.wait_until_running()
         guest.check_disk()
         guest.counts_on()
-        expect(str(guest.disk) in guest.ask("definition"), f"the record keeps the disk of {guest.name}")
+        expect(guest.is_recorded(guest.disk), f"the record keeps the disk of {guest.name}")
 
 
 def backups(lab):
@@ -132,7 +132,7 @@ def backups(lab):
     idle.virsh("snapshot-create-as", "--disk-only", "--no-metadata", "--diskspec", "vdb,snapshot=no", "--diskspec", f"vdc,file={overlay}")
     idle.wait_until_recorded(overlay)
     idle.virsh("blockcommit", "vdc", "--active", "--wait", "--pivot")
-    within(20, "the record has the base again", lambda: str(overlay) not in idle.ask("definition"))
+    within(20, "the record has the base again", lambda: not idle.is_recorded(overlay))
     backup = busy.new_disk()
     time.sleep(9)
     lab.power_off("lab3")

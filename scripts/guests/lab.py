@@ -296,8 +296,11 @@ class Guest:
             return entry["state"] == "running" and entry["host"] != besides and entry["note"].startswith("runs")
         return within(seconds, f"{self.name} runs", runs)
 
+    def is_recorded(self, text):
+        return str(text) in self.ask("definition")
+
     def wait_until_recorded(self, text):
-        return within(20, f"the pool record has {text}", lambda: str(text) in self.ask("definition"))
+        return within(20, f"the pool record has {text}", lambda: self.is_recorded(text))
 
     def stop(self):
         self.ask("stop", "--force")
