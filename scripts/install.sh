@@ -41,7 +41,7 @@ install_programs() {
     # The lab looks for the programs of its hosts next to itself.
     install -d "$root/lib/holdfast"
     for program in "${lab_programs[@]}"; do "${install_program[@]}" "$binaries/$program" "$root/lib/holdfast/"; done
-    # SwiftPM links this C library against the toolchain's Swift runtime, which other hosts do not have.
+    # SwiftPM's copy of this C library would load libstdc++ into every program of a lab host. This one needs only libc.
     "${CC:-cc}" -shared -Wl,--build-id -o "$root/lib/holdfast/libholdfast-lab-clock.so" "$binaries"/CLab{,Clock}.build/*.o
     chmod 644 "$root/lib/holdfast/libholdfast-lab-clock.so"
     for program in "${system_programs[@]}"; do ln -sfn "../../sbin/$program" "$root/lib/holdfast/$program"; done
