@@ -14,10 +14,50 @@ struct ChangeStormTests {
         #expect(storm.decidedCount > 0)
     }
 
-    @Test("a host that has just booted may wait for the slower G of a host that was removed long ago")
-    func graceOfRemovedHost() {
-        var storm = ChangeStorm(seed: 109)
-        #expect(storm.play() == nil)
+    @Test("a daemon that has just started may wait for the slower G of a host that was removed long ago")
+    func graceOfRemovedHost() throws {
+        let (slow, fast) = (Timing(.conservative), Timing(.fast))
+        let pool = ChangingPool(seed: 1, hosts: 4, profile: "conservative")
+        try #require(pool.run(for: .seconds(300), until: \.isSettled))
+        pool.world.powerOff(3)
+        pool.awaitCertificate(of: 3, slowest: slow)
+        pool.ask(.remove(host: "lab4"), on: 0)
+        try #require(pool.run(for: .seconds(300), until: \.isSettled))
+        var faster = pool.newest.settings
+        faster.profile = "fast"
+        pool.ask(.settings(faster), on: 0)
+        try #require(
+            pool.run(for: .seconds(600)) { $0.isSettled && $0.newest.largestD == fast.certainlyDead }
+        )
+        pool.world.restartDaemon(0)
+        pool.world.powerOff(2)
+        let span = pool.awaitCertificate(of: 2, slowest: fast)
+        #expect(span > ChangingPool.certificateLimit(fast, grace: fast.grace))
+        #expect(pool.violation == nil)
+    }
+
+    @Test("a host that boots after a failure has a later deadline of its own", arguments: [false, true])
+    func lateHost(stalls: Bool) throws {
+        let times = Timing(.standard)
+        let pool = ChangingPool(seed: 1, hosts: 3, profile: "default")
+        try #require(pool.run(for: .seconds(300), until: \.isSettled))
+        pool.world.powerOff(1)
+        pool.awaitCertificate(of: 1, slowest: times)
+        pool.world.powerOff(2)
+        pool.world.powerOn(1)
+        if stalls {
+            // After a gap in its rounds it begins to watch anew ([DEAD-1] (a)), and misses the deadline.
+            pool.world.at(pool.world.now + .seconds(27)) { $0.cutStorage(of: 1) }
+            pool.world.at(pool.world.now + .seconds(31)) { $0.healStorage(of: 1) }
+        }
+        let span = pool.awaitCertificate(of: 2, slowest: times)
+        if stalls {
+            #expect(pool.violation?.contains("row 1 has not certified row 2") == true)
+            #expect(span > ChangingPool.certificateLimit(times, grace: times.grace) + .seconds(5))
+        } else {
+            #expect(pool.violation == nil)
+            #expect(span > times.certainlyDead + times.grace)
+        }
     }
 
     @Test("the oracles find a planted bug", arguments: ChangingPool.Flaw.allCases)

@@ -74,7 +74,7 @@ package struct ChangeStorm {
             let host = anyHost()
             let gone = HostSet(HostIndex(host.row))
             world.powerOff(host.row)
-            awaitCertificate(of: host.row)
+            pool.awaitCertificate(of: host.row, slowest: slowest)
             guard chance.oneIn(2) else {
                 join(host.name, replaces: true)
                 return (.seconds(2), HostSet())
@@ -117,7 +117,7 @@ package struct ChangeStorm {
         switch chance.below(7) {
         case 0, 1:
             world.powerOff(row)
-            awaitCertificate(of: row)
+            pool.awaitCertificate(of: row, slowest: slowest)
         case 2: world.crashDaemon(row)
         case 3: world.cutStorage(of: row)
         case 4: world.cutNetwork(of: row)
@@ -126,24 +126,5 @@ package struct ChangeStorm {
         }
         pool.run(for: chance.span(.zero, .seconds(60)))
         return row
-    }
-
-    /// Runs until no member counts the host as alive; a change may delay that by three seconds.
-    private func awaitCertificate(of row: Int) {
-        // A daemon that has just started waits for the G of every host that is off ([DEAD-1] (c)). That is
-        // the G in its last slot, also if the host was removed and the pool has had faster times since.
-        let absent = pool.hosts.filter { !world.isUp($0.row) }.compactMap { $0.running?.settings.times.grace }
-        let grace = absent.reduce(slowest.grace, max)
-        let limit = slowest.certainlyDead + grace + slowest.roundInterval * 3 + .seconds(3)
-        // A host that boots later has to watch the silence for itself, so the limit is not for it.
-        let watchers = pool.configured.filter { world.isUp($0.row) }
-        let isCertified = pool.run(for: limit) { pool in
-            watchers.allSatisfy { host in
-                pool.world.status(of: host.row)?.liveset.contains(HostIndex(row)) != true
-            }
-        }
-        if !isCertified {
-            pool.fail("LIVE-1", "row \(row) is not certified dead \(limit) after it lost its power")
-        }
     }
 }
