@@ -12,6 +12,7 @@ from pathlib import Path
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "scripts/xapi"))
 from pool import Pool, expect, play, run
+from processor import processor_seconds
 from shared import STACKS
 
 TIMER = f"""import os, statistics, sys, time
@@ -87,13 +88,10 @@ def query(pool):
 def idle(pool):
     """CPU time and resident memory of the daemon and its supervisor together."""
     processes = [Path("/proc", pid) for pid in pool.pids("lab1", "holdfastd --config|stack supervise")]
-
-    def seconds():
-        return sum(int(task.read_text().split()[0]) for one in processes for task in one.glob("task/*/schedstat")) / 1e9
-
-    before = seconds()
+    before = sum(map(processor_seconds, processes))
     time.sleep(60)
-    used, statuses = seconds() - before, [(one / "status").read_text() for one in processes]
+    used = sum(map(processor_seconds, processes)) - before
+    statuses = [(one / "status").read_text() for one in processes]
     resident, peak = ([int(re.search(rf"{key}:\s*(\d+)", text)[1]) * 1024 / 1e6 for text in statuses] for key in ("VmRSS", "VmHWM"))
     return f"{used:.3f} CPU s a minute, {sum(resident):.1f} MB (supervisor {min(resident):.1f}, the daemon's peak {max(peak):.1f})"
 
