@@ -168,15 +168,31 @@ def failed_promotion(pool):
 
 
 def unrecorded_vm(pool):
-    """A former coordinator is fenced if its XAPI started a VM while it was failing, and never recovers."""
-    pool.enable(XapiHealthCheckInterval=2, XapiHealthCheckTimeout=8, XapiRestartAttempts=0, XapiRestartTimeout=15)
+    """A former coordinator is fenced if its XAPI started a VM while it was failing, and never recovers. Its daemon restarts meanwhile."""
+    pool.enable(XapiHealthCheckInterval=2, XapiHealthCheckTimeout=8, XapiRestartAttempts=0, XapiRestartTimeout=25)
     time.sleep(8)
     boots = pool.boots()
     (pool.root / "lab1/run/sick").touch()
     pool.evacuate("lab2")
+    within(60, "mastership moves", lambda: pool.coordinator != "lab1")
+    pool.upgrade("lab1")
     within(90, "lab1 is fenced", lambda: pool.boots()["lab1"] != boots["lab1"])
     expect("may not have recorded the domains" in pool.log("lab1"), "the log has the reason")
     pool.wait_until_whole()
+
+
+def unrecorded_promotion(pool):
+    """A supporter's good health checks do not show that a failing coordinator has recorded its VM."""
+    pool.enable(XapiHealthCheckInterval=1, XapiHealthCheckTimeout=12, XapiRestartAttempts=0, XapiRestartTimeout=15)
+    pool.evacuate("lab1")
+    (pool.root / "lab1/run/sick").touch()
+    for name, host in pool.homes().items():
+        pool.xe("vm-shutdown", name, on=host)
+        pool.xe("vm-start", name, on=host)
+    time.sleep(5)
+    for host in "lab2", "lab3":
+        (pool.root / host / "run/sick").touch()
+    within(120, "the promoted host is fenced", lambda: "may not have recorded" in pool.log("lab2") + pool.log("lab3"))
 
 
 def busy_toolstack(pool):
@@ -527,7 +543,8 @@ def main():
                                               dead_toolstack, unrecorded_vm, lasting_toolstack, busy_toolstack, waking, not_waking,
                                               forged_datagram, wild_index, corrupt_slot, sigterm, invalid_race, mistakes,
                                               emergency_without_storage, proposal_without_storage, short_cut,
-                                              invalid_from_outside, failed_promotion, disarmed_coordinator, other_domain, hold_out)}
+                                              invalid_from_outside, failed_promotion, unrecorded_promotion, disarmed_coordinator,
+                                              other_domain, hold_out)}
     if len(sys.argv) < 2 or not set(sys.argv[2:]) <= set(cases):
         print(f"{__doc__}Cases: {' '.join(cases)}", file=sys.stderr)
         return 64

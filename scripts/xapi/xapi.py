@@ -308,6 +308,8 @@ class Handler(http.server.BaseHTTPRequestHandler):
             if method == "pool.ha_prevent_restarts_for" and coordinator != me and not is_local:
                 reply = {"result": call(coordinator, method, *parameters, timeout=5)}
             elif method.endswith(".get_all_records"):
+                if coordinator != me and (lab / coordinator / "run/sick").exists():
+                    raise Refused("the coordinator does not answer")
                 reply = {"result": records.tables(snapshot(lab))[method.split(".")[0]]}
             else:
                 reply = {"result": getattr(API, method.replace(".", "_").replace("-", "_"))(*parameters)}

@@ -11,10 +11,10 @@ package struct DomainRecord: Equatable, Sendable {
         (self.seen, self.recorded) = (seen, recorded)
     }
 
-    /// Notes a good health check; without storage, the coordinator cannot write its redo log.
-    package mutating func xapiAnswered(domains: Set<String>, hasStorage: Bool) {
-        recorded = domains.intersection(hasStorage ? seen : recorded)
-        seen = hasStorage ? domains : recorded
+    /// Notes a good health check; `canRecord` means that the coordinator could record a VM at that time.
+    package mutating func xapiAnswered(domains: Set<String>, canRecord: Bool) {
+        recorded = domains.intersection(canRecord ? seen : recorded)
+        seen = canRecord ? domains : recorded
     }
 
     /// The domains that may be missing from the database.

@@ -63,13 +63,12 @@ package enum Dom0 {
             ?? trouble(running: program, ["--permanent", rule], within: limit)
     }
 
-    /// Whether XAPI runs, and somebody else has started this process.
+    /// Whether XAPI has started this process.
     ///
     /// XAPI before 25.14 runs its scripts through forkexecd.
-    package static var isXAPIBypassed: Bool {
-        guard (try? ProcessIdentity.all(named: "xapi"))?.isEmpty != true else { return false }
+    package static var isCalledByXAPI: Bool {
         let ancestors = sequence(first: OwnProcess.number) { ProcessIdentity.state(of: $0)?.parent }
-        return !ancestors.contains {
+        return ancestors.contains {
             ["xapi", "forkexecd"].contains(SmallFile.firstLine(of: "/proc/\($0)/comm"))
         }
     }

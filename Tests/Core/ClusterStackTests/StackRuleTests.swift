@@ -78,13 +78,13 @@ import Testing
         #expect(remedies == [.restart, .handOver, .report, .report, .restart])
     }
 
-    @Test func aDomainIsRecordedAfterTwoGoodChecksWithStorage() {
+    @Test func aDomainIsRecordedAfterTwoGoodChecksWithAWorkingCoordinator() {
         var record = DomainRecord()
         let checks: [(Set<String>, Bool)] = [
             (["1"], true), (["1", "2"], true), (["1", "2"], false), (["1", "2"], true), (["1", "2"], true),
         ]
-        let unknown = checks.map { domains, hasStorage in
-            record.xapiAnswered(domains: domains, hasStorage: hasStorage)
+        let unknown = checks.map { domains, canRecord in
+            record.xapiAnswered(domains: domains, canRecord: canRecord)
             return record.unknown(among: domains)
         }
         #expect(unknown == [["1"], ["2"], ["2"], ["2"], []])

@@ -370,7 +370,7 @@ struct Bridge {
                         + " stop them, or run 'holdfast pool ha-disable'; the daemon then stops by itself",
                 ["REASON": "guests-run"]
             )
-            // The scripts decide when a disarmed daemon may exit, because other hosts can still need it.
+            // A pending stop would follow the next disarming at once, when other hosts can still need the daemon.
             if shared.settings.xapi != nil { stop = StopRequest() }
         }
         return false

@@ -140,14 +140,13 @@ final class StackService: Sendable {
     }
 
     private func follow(_ rule: StackRule) {
-        let (disabledAt, isEnding) = state.withLock { state in
+        let disabledAt = state.withLock { state in
             if let rounds = shared.parts?.storage.read() { state.statefile.note(rounds.lastDuration) }
             if rule.isPoolDisabled, state.disabledAt == nil { state.disabledAt = rule.now }
             // A host that joined just as it gave up has refused to stop.
             if rule.isOnline { state.outcome = nil }
-            return (state.disabledAt, state.outcome != nil)
+            return state.disabledAt
         }
-        guard !isEnding else { return }
         let wasOnline = rule.memory.epoch != .zero
         if let disabledAt {
             let isOverdue = rule.now - disabledAt > shared.settings.timing.derived.certainlyDead
@@ -179,9 +178,11 @@ final class StackService: Sendable {
         return StackReply(code, "this host did not join the liveset: \(reason)")
     }
 
+    /// Signals each time, because the daemon forgets a stop that it has refused; the first outcome counts.
     private func end(_ outcome: StackReply) {
-        guard state.withLock({ exchange(&$0.outcome, with: outcome) }) == nil else { return }
-        log.note(.daemonStopping, .notice, "HA ends on this host: \(outcome.text)")
+        if state.withLock({ exchange(&$0.outcome, with: $0.outcome ?? outcome) }) == nil {
+            log.note(.daemonStopping, .notice, "HA ends on this host: \(outcome.text)")
+        }
         kill(getpid(), SIGTERM)
     }
 }

@@ -150,13 +150,12 @@ struct StackTool {
         }
         // Joining frees the lock of this host's former life. Only a starting XAPI asks for the lock again.
         if let master = look.newest.master, master == header.host(named: settings.host.name),
-            Dom0.isXAPIBypassed
+            !Dom0.isCalledByXAPI
         {
             throw StackReply(
                 .invalidHostState,
-                "this host holds the master lock, and its XAPI runs; if it joined now, another host could become a"
-                    + " second coordinator; nothing was changed; after a soft emergency disable, run"
-                    + " 'xe-toolstack-restart'"
+                "this host holds the master lock, so only XAPI may start its daemon; otherwise another host could"
+                    + " become a second coordinator; nothing was changed; see 'Emergency disable' in XCP-NG.md"
             )
         }
         _ = try settings.engineSettings(

@@ -79,9 +79,24 @@ struct ToolstackWatch {
         guard let status = service.rule().status, case (let domains, nil) = Dom0.guestDomains() else {
             return
         }
-        let hasStorage =
-            status.isStorageLive && status.view.master.map { status.peers[$0].isStorageLive } == true
-        StackSession.domainRecord.xapiAnswered(domains: domains, hasStorage: hasStorage)
+        var record = StackSession.domainRecord
+        record.xapiAnswered(
+            domains: domains,
+            canRecord: !record.unknown(among: domains).isEmpty && canRecord(status)
+        )
+        StackSession.domainRecord = record
+    }
+
+    /// Whether the coordinator's XAPI answers, and its host has storage for the redo log.
+    private func canRecord(_ status: EngineStatus) -> Bool {
+        guard let master = status.view.master, status.peers[master].isStorageLive else { return false }
+        // A supporter passes its health check alone. This command needs the coordinator's database.
+        return master == status.own
+            || Dom0.trouble(
+                running: OwnProgram.sibling("holdfast"),
+                ["xapi", "status"],
+                within: .seconds(20)
+            ) == nil
     }
 
     private func restart() {
