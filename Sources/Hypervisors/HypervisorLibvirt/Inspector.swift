@@ -108,15 +108,21 @@ final class Inspector: Sendable {
     /// It may block for some seconds. If storage hangs, some VMs are known by their paths only.
     func knowledge(_ connection: LibvirtConnection) -> DiskKnowledge {
         registering.withLock { _ in
-            let new = shared.withLock { shared in
-                let uuids = exchange(&shared.unregistered, with: [])
-                // The VMs that may be writing come first.
-                let first = uuids.intersection(shared.knowledge.pool.ordered)
-                return (Array(first) + uuids.subtracting(first)).compactMap { shared.vms[$0] }
+            // More VMs can be tracked while some are being registered.
+            while true {
+                let (knowledge, new) = shared.withLock { shared in
+                    let uuids = exchange(&shared.unregistered, with: [])
+                    // The VMs that may be writing come first.
+                    let first = uuids.intersection(shared.knowledge.pool.ordered)
+                    return (
+                        shared.knowledge,
+                        (Array(first) + uuids.subtracting(first)).compactMap { shared.vms[$0] }
+                    )
+                }
+                guard !new.isEmpty else { return knowledge }
+                register(new, connection)
             }
-            if !new.isEmpty { register(new, connection) }
         }
-        return shared.withLock { $0.knowledge }
     }
 
     private func register(_ vms: [TrackedVM], _ connection: LibvirtConnection) {
