@@ -59,7 +59,8 @@ lab_step 10 "lab: disks, firmware and identity of libvirt guests" scripts/guests
 step 4 "the XCP-ng bundle" xcp/build.sh "$programs" "$scratch/xcp"
 lab_step 4 "its RPM in an empty root folder" xcp/test.sh "$scratch/xcp"
 lab_step 14 "lab: the bundle below a stand-in for XAPI" \
-    env HOLDFAST_BUNDLE="$scratch/xcp/tree" scripts/xapi/cases.py "$programs" failover restarts disable emergency
+    env HOLDFAST_BUNDLE="$scratch/xcp/tree" scripts/xapi/cases.py "$programs" failover restarts disable emergency \
+    disarmed_coordinator
 if [ ! -c /dev/fuse ]; then
     skip "lab: loopback, without root" "the lab needs /dev/fuse, and this machine has none"
 elif ! scripts/without-root.sh test -x "$PWD/scripts/test.sh"; then
@@ -77,7 +78,7 @@ skip "the Cockpit page in a browser, and the support bundle" "they do not fit in
 skip "a rehearsal under 20 faults, and the drills" "they do not fit into CI's time; run 'make test-rehearsal'"
 skip "alerts across a change of the master, and without the statefile" "they do not fit into CI's time; run 'make test-monitoring'"
 skip "the other changes of a pool, and their storm" "they do not fit into CI's time; run 'make test-changes'"
-skip "the other XAPI cases, and their storm" "they do not fit into CI's time; run 'make test-xapi'"
+skip "the other XAPI cases, their storm, and the bundle on Xen" "they do not fit into CI's time; run 'make test-xapi'"
 skip "the packages on three container hosts" "they do not fit into CI's time; run 'make test-packages'"
 skip "all trials on real kernels, and the systemd units" "they do not fit into CI's time; run 'make test-vm'"
 finish
