@@ -53,7 +53,8 @@ def demo():
         print("$ holdfast xapi status\n" + pool.holdfast("lab1", "xapi", "status"), end="")
         scene(pool, "The coordinator, lab1, loses power", "power-off", "lab1")
         scene(pool, "lab1 loses its storage", "cut-storage", "lab1")
-        scene(pool, "lab1 loses its network", "cut-network", "lab1")
+        # After a third failure within an hour, lab1 would stay out of the pool.
+        scene(pool, "The new coordinator, lab2, loses its network", "cut-network", "lab2")
         print("\n$ xe pool-ha-disable")
         pool.xe("pool-ha-disable")
         print(pool.control("check").stdout, end="")
