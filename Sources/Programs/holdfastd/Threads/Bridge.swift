@@ -370,7 +370,7 @@ struct Bridge {
                         + " stop them, or run 'holdfast pool ha-disable'; the daemon then stops by itself",
                 ["REASON": "guests-run"]
             )
-            // A pending stop would follow the next disarming at once, when other hosts can still need the daemon.
+            // A pending stop would take effect at the next disarming, when other hosts can need the daemon.
             if shared.settings.xapi != nil { stop = StopRequest() }
         }
         return false
