@@ -126,13 +126,13 @@ final class Inspector: Sendable {
     }
 
     private func register(_ vms: [TrackedVM], _ connection: LibvirtConnection) {
-        for vm in vms {
-            let paths = (try? DomainXML(vm.definition))?.diskPaths(volumes: [:]) ?? []
+        let parsed = vms.map { ($0, try? DomainXML($0.definition)) }
+        for (vm, domain) in parsed {
+            let paths = domain?.diskPaths(volumes: [:]) ?? []
             shared.withLock { $0.register(vm, paths: paths, files: nil) }
         }
         _ = BoundedCall.within(Inspector.registerPatience) { [self] in
-            for vm in vms {
-                guard let domain = try? DomainXML(vm.definition) else { continue }
+            for case (let vm, let domain?) in parsed {
                 let checks = StartChecks(domain: domain, connection: connection)
                 let (paths, files) = (domain.diskPaths(volumes: checks.volumes()), checks.diskFiles)
                 shared.withLock { $0.register(vm, paths: paths, files: files) }
