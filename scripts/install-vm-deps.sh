@@ -4,7 +4,7 @@
 #
 # usage: scripts/install-vm-deps.sh [--short | --xen] [--check]      (root, for apt)
 #   --short   only what 'scripts/test-vm.sh BINARIES --short' needs: QEMU and the cloud kernel
-#   --xen     only what scripts/xapi/xen.py needs: QEMU, both kernels and Xen, which is only unpacked too
+#   --xen     only what scripts/xapi/xen.py needs: QEMU, the full kernel and Xen; Xen is only unpacked
 #   --check   say what is missing and install nothing; exit status 1 when something is
 #
 # The cache is $HOLDFAST_LAB_CACHE, or /var/cache/holdfast-lab. Below it: kernels/cloud, kernels/full and xen.
@@ -91,7 +91,7 @@ main() {
         fi
     fi
     [ "$check_only" = --check ] || install -d "$cache/kernels"
-    fetch_kernel cloud -cloud-amd64 || failed=1
+    [ "$purpose" = xen ] || fetch_kernel cloud -cloud-amd64 || failed=1
     [ "$purpose" = short ] || fetch_kernel full -amd64 || failed=1
     [ "$purpose" != xen ] || fetch_xen || failed=1
     [ "$failed" -eq 0 ] || exit 1

@@ -19,7 +19,7 @@ from pathlib import Path
 
 sys.dont_write_bytecode = True
 import liveset
-from pool import expect, play, run
+from pool import CONFIGURATION, EXTRAS, expect, play, run
 from records import xhad_conf
 from shared import uuid_of
 
@@ -65,8 +65,8 @@ def fill(root, tree, trial, settings, changes):
     files |= {"/vmlinuz": next(KERNEL.glob("boot/vmlinuz*")).read_bytes()}
     files |= {path: text.encode() for path, text in {
         "/init": INIT, "/trial": trial, "/etc/xensource/ptoken": uuid_of("secret"), "/etc/xen/xl.conf": "",
-        "/etc/xensource/xhad.conf": xhad_conf(uuid.uuid4(), ["lab1"], "lab1", 60, changes),
-        "/etc/xensource/holdfast.toml": f'[statefile]\nlate-write-wait = "0s"\n{settings}',
+        CONFIGURATION: xhad_conf(uuid.uuid4(), ["lab1"], "lab1", 60, changes),
+        EXTRAS: f'[statefile]\nlate-write-wait = "0s"\n{settings}',
         "/opt/xensource/libexec/xapi-health-check": "#!/bin/sh\n[ ! -e /sick ]\n"}.items()}
     for path, content in files.items():
         file = root / path[1:]
@@ -147,7 +147,7 @@ def nowayout():
         script ha_set_pool_state invalid
         script ha_stop_daemon
         sleep {3 * W}
-        sed -i 's/<GenerationUUID>[^<]*/<GenerationUUID>{uuid.uuid4()}/' /etc/xensource/xhad.conf
+        sed -i 's/<GenerationUUID>[^<]*/<GenerationUUID>{uuid.uuid4()}/' {CONFIGURATION}
         script ha_set_pool_state init
         script ha_start_daemon
         kill -STOP $(pidof holdfastd)
