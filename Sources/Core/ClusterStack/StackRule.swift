@@ -9,7 +9,7 @@ package struct StackMemory: Equatable, Sendable {
     package var isDisarmed = false
     /// XAPI has failed here, and the master lock is being released.
     package var isHandingOver = false
-    /// After a handover, XAPI has not answered yet, and it is still open whether this host may stay.
+    /// The lock was handed over, and this host still waits for its own XAPI to answer again.
     package var isRecovering = false
     /// After a handover, this host leaves the lock to the others until then.
     package var declinesUntil = MonotonicInstant.distantPast

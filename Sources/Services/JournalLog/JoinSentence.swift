@@ -43,7 +43,7 @@ package enum JoinSentence {
             "The host stays out by itself, with fencing disarmed, because it flapped or fenced itself too"
                 + " often in a row; find the cause, then run 'holdfast host clear-hold-out'."
         case .poolDisabled:
-            "The pool is disabled; run '\(isUnderXAPI ? "xe pool-" : "holdfast pool ")ha-enable'"
+            "The pool is disabled; run '\(isUnderXAPI ? "xe pool-ha-enable" : "holdfast pool ha-enable")'"
                 + " when every host is back."
         case .olderVersion:
             "The host cannot join: its version of Holdfast is too old for the pool's protocol. Upgrade it to"
