@@ -52,7 +52,8 @@ FAULTS = [
     (["power-off lab1"], "lab1", None),
 ]
 # The events by which an armed host shows that it was kept.
-KEPT = {"living-on-vouches": "vouched", "living-on-all-lost": "all-lost", "hold-changed": "hold"}
+KEPT = {"living-on-vouches": "vouched", "living-on-all-lost": "all-lost", "living-on-majority": "majority",
+        "hold-changed": "hold"}
 
 
 class Failure(Exception):

@@ -81,7 +81,11 @@ function vmCard(unsure) {
 
 function ownCard(report) {
     const { lease, fencing, statefile, timing, warnings } = report;
-    const grounds = { storage: "", vouched: ", vouched for by peers", "all-lost": ", all hosts lost the storage" };
+    const grounds = {
+        storage: "", vouched: ", vouched for by peers", "all-lost": ", all hosts lost the storage",
+        majority: `; storage is away, and it lives on with ${lease.partners?.join(", ")} for another `
+            + `${Math.floor(lease.majorityLeftMilliseconds / 1000)} s`,
+    };
     const row = (name, ...value) => [h("dt", null, name), h("dd", null, value)];
     const isArmed = fencing.isArmed && !fencing.isUnstoppable;
     return card("own", `This host, ${report.host}`, null,

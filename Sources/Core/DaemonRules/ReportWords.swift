@@ -10,6 +10,7 @@ extension LeaseGroundWord {
         case .storage: self = .storage
         case .vouched: self = .vouched
         case .allLost: self = .allLost
+        case .majority: self = .majority
         }
     }
 }

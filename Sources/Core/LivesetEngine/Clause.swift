@@ -1,7 +1,4 @@
 /// A branch of a clause of docs/PROTOCOL.md, sections 2 and 4 to 9, that a run can reach.
-///
-/// The engine marks each one that it passes (`Engine.reached`); the simulator must reach all of them.
-/// A name is the clause followed by the branch: `view2aRead` is the branch *read* of VIEW-2a.
 public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     /// A host proposed although it was not first in turn ([VIEW-1]).
     case view1Turn
@@ -131,6 +128,8 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case leaseASaid
     /// All others sent all-lost echoes, but this run may not use them.
     case leaseARefused
+    /// Only the promises of a majority kept the host alive.
+    case leaseQTaken
     /// The W that was read back differs from the requested one and is in force.
     case leaseGReadBack
     /// An inherited watchdog's W differed from the current timing: it is set again.
@@ -241,6 +240,8 @@ public enum Clause: UInt8, BitwiseCopyable, CaseIterable, Sendable {
     case dead1Unarmed
     /// A later view no longer carries a removed host.
     case dead1Carried
+    /// The host may have lived on in a majority, so its certificate came later.
+    case dead1Majority
     /// A tombstone in a slot.
     case dead2Slot
     /// A tombstone in a heartbeat.

@@ -1,4 +1,7 @@
 /// A set of clauses as bits: marking one is an OR, and nothing allocates.
+///
+/// The engine marks each clause that it passes (`Engine.reached`); the simulator must reach all of them.
+/// A name is the clause followed by the branch: `view2aRead` is the branch *read* of VIEW-2a.
 public struct ClauseSet: BitwiseCopyable, Equatable, Sendable {
     private var words = InlineArray<4, UInt64>(repeating: 0)
 

@@ -16,21 +16,34 @@ package struct CoreDeciders {
 
     private let timing: Timing
     private let bound: TimeSpan
+    private let majorityLease: TimeSpan
     private let pathMayRepeatWrites: Bool
+    private var majority = MajorityRule()
+    /// The view that removes the victim.
+    private var removal = View(epoch: CoreDeciders.newEpoch, state: .active)
     private var peers: [PeerRecord]
     private var departures = DepartureBook(hostCount: 3)
     private var reading: SlotReading
 
     /// Creates deciders with this timing; the victim publishes `bound` as its D.
-    package init(timing: Timing, bound: TimeSpan, pathMayRepeatWrites: Bool) {
+    package init(timing: Timing, bound: TimeSpan, majorityLease: TimeSpan, pathMayRepeatWrites: Bool) {
         self.timing = timing
         self.bound = bound
+        self.majorityLease = majorityLease
+        majority.remember(CoreDeciders.oldEpoch, members: HostSet(first: 3))
+        removal.entries[CoreDeciders.victim] = ViewEntry(
+            number: CoreDeciders.number,
+            standing: .removed,
+            reason: .silent,
+            removedIn: CoreDeciders.newEpoch
+        )
         self.pathMayRepeatWrites = pathMayRepeatWrites
         peers = (0..<3).map { PeerRecord(host: HostIndex($0)) }
         let life = Incarnation(number: CoreDeciders.number, boot: BootID(1), nonce: RunNonce(1))
         var slot = Slot(emptyFor: CoreDeciders.voucher)
         slot.incarnation = life
         slot.phase = .member
+        slot.epoch = CoreDeciders.oldEpoch
         slot.grace = timing.grace
         slot.certainlyDead = bound
         slot.watchdog = timing.watchdog
@@ -47,62 +60,66 @@ package struct CoreDeciders {
 
     // MARK: The victim
 
-    /// The new end of the victim's lease, previously `until`, after a good round issued at `issue`.
-    package func leaseEnd(
-        _ until: MonotonicInstant,
-        roundIssuedAt issue: MonotonicInstant,
-        now: MonotonicInstant
-    )
-        -> MonotonicInstant
-    {
-        var rule = lease(until: until)
-        if !rule.hasEnded(at: now) { rule.takeRound(issuedAt: issue, grace: timing.grace) }
-        return rule.until
-    }
-
-    /// The new end of the victim's lease, previously `until`, after a grant for its heartbeat of `issue`.
+    /// Extends the victim's lease by a proof that was issued at `issue`.
     ///
     /// The majority of [LEASE-M] (a) is policy: here it always holds.
-    package mutating func leaseEnd(
-        _ until: MonotonicInstant,
-        grantedFor issue: MonotonicInstant,
+    package mutating func extend(
+        _ lease: inout VictimLease,
+        by proof: VictimLease.Proof,
+        issuedAt issue: MonotonicInstant,
         now: MonotonicInstant
-    ) -> MonotonicInstant {
-        var rule = lease(until: until)
-        guard !rule.hasEnded(at: now) else { return until }
+    ) {
+        var rule = LeaseRule(until: lease.until, baseEnd: lease.baseEnd)
+        guard !rule.hasEnded(at: now) else { return }
         let members = HostSet(first: 3)
-        rule.follow(members: members, isStorageLost: true)
-        peers[CoreDeciders.voucher.row].newestEcho = now
-        peers[CoreDeciders.certifier.row].newestEcho = now
-        rule.takeVouches(
-            peers: peers,
-            members: members,
-            granted: issue,
-            policy: .stay,
-            timing: timing,
-            now: now
-        )
-        return rule.until
-    }
-
-    private func lease(until: MonotonicInstant) -> LeaseRule {
-        var rule = LeaseRule()
-        rule.takeRound(issuedAt: until - timing.grace, grace: timing.grace)
-        return rule
+        switch proof {
+        case .round: rule.takeRound(issuedAt: issue, grace: timing.grace)
+        case .grant:
+            rule.follow(members: members, isStorageLost: true)
+            peers[CoreDeciders.voucher.row].newestEcho = now
+            peers[CoreDeciders.certifier.row].newestEcho = now
+            rule.takeVouches(
+                peers: peers,
+                members: members,
+                granted: issue,
+                policy: .stay,
+                timing: timing,
+                now: now
+            )
+        case .allLost:
+            peers[CoreDeciders.voucher.row].newestAllLost = issue
+            let others = members.without(CoreDeciders.victim)
+            rule.takeMajority(
+                peers: peers,
+                others: others,
+                limit: majorityLease,
+                grace: timing.grace,
+                now: now
+            )
+        }
+        (lease.until, lease.baseEnd) = (rule.until, rule.baseEnd)
     }
 
     // MARK: The voucher
 
-    /// Whether a voucher in this state grants the victim a lease when it composes a heartbeat.
-    package mutating func grants(_ voucher: VoucherState) -> Bool {
-        let giver = GrantRule.Giver(
+    private func giver(_ voucher: VoucherState) -> GrantRule.Giver {
+        GrantRule.Giver(
             isMember: true,
             isStorageLive: voucher.isStorageLive,
             hasNewestView: true,
             isQuarantineOver: voucher.isQuarantineOver,
             hadGoodAfterQuarantine: voucher.isQuarantineOver
         )
-        guard giver.mayGrant, !voucher.hasAdoptedRemoval else { return false }
+    }
+
+    /// Whether a voucher in this state echoes the victim's heartbeats with all-lost.
+    package func saysAllLost(_ voucher: VoucherState) -> Bool {
+        giver(voucher).maySayAllLost && !voucher.hasAdoptedRemoval
+    }
+
+    /// Whether a voucher in this state grants the victim a lease when it composes a heartbeat.
+    package mutating func grants(_ voucher: VoucherState) -> Bool {
+        guard giver(voucher).mayGrant, !voucher.hasAdoptedRemoval else { return false }
         peers[CoreDeciders.victim.row].isRoundOld = true
         peers[CoreDeciders.victim.row].wantsGrant = true
         peers[CoreDeciders.victim.row].heartbeatEpoch = CoreDeciders.oldEpoch
@@ -119,7 +136,12 @@ package struct CoreDeciders {
 
     /// The age stated in the voucher's slot: that of its newest promise, or of its start if that is later.
     package func statedAge(promisedAt: MonotonicInstant, now: MonotonicInstant) -> GrantAge {
-        GrantRule.statedAge(promisedAt: promisedAt, startedAt: .distantPast, largestD: bound, now: now)
+        GrantRule.statedAge(
+            promisedAt: promisedAt,
+            startedAt: .distantPast,
+            horizon: bound + majorityLease,
+            now: now
+        )
     }
 
     // MARK: The certifier
@@ -163,6 +185,31 @@ package struct CoreDeciders {
             pathMayRepeatWrites: pathMayRepeatWrites,
             largestD: bound
         )
+    }
+
+    /// M of [DEAD-1] (d), which was `before`; `isHeard` if a heartbeat of the voucher has shown the removal.
+    package mutating func majorityEnd(
+        _ memory: CertifierMemory,
+        before: MonotonicInstant,
+        isHeard: Bool,
+        now: MonotonicInstant
+    ) -> MonotonicInstant {
+        load(memory)
+        let alone = HostSet(CoreDeciders.certifier)
+        let both = alone.union(HostSet(CoreDeciders.voucher))
+        let dated = departures.isNoted(CoreDeciders.voucher, removed: CoreDeciders.victim) ? both : alone
+        var slot = reading.slot
+        slot.epoch = CoreDeciders.oldEpoch
+        return MajorityRule.end(before: before, dated: dated, stopped: isHeard ? both : dated, now: now) {
+            majority.mayHaveMajority(CoreDeciders.victim, slot: slot, newest: removal, stopped: $0)
+        }
+    }
+
+    /// The instant from which D counts, for a certifier that takes `limit` for the largest Tm.
+    package func waitStart(evidence: MonotonicInstant, majorityEndedAt: MonotonicInstant, limit: TimeSpan)
+        -> MonotonicInstant
+    {
+        MajorityRule.waitStart(evidence: evidence, majorityEndedAt: majorityEndedAt, limit: limit)
     }
 
     /// Whether a read issued at `readIssuedAt` proves the victim dead.
@@ -212,97 +259,5 @@ package struct CoreDeciders {
         slot.sequence = content.sequence
         slot.epoch = content.showsRemoval ? CoreDeciders.newEpoch : CoreDeciders.oldEpoch
         slot.grantAges[CoreDeciders.victim] = content.age
-    }
-}
-
-/// What decides whether a voucher grants.
-package struct VoucherState: BitwiseCopyable {
-    /// Its newest good round is younger than Ts.
-    package var isStorageLive: Bool
-    /// Writes of its former lives can no longer land.
-    package var isQuarantineOver: Bool
-    /// It has adopted the view that leaves the victim out.
-    package var hasAdoptedRemoval: Bool
-    /// It granted the newest sequence that it received.
-    package var hasGrantedSequence: Bool
-    /// Its newest acknowledged slot vouches for the victim.
-    package var isVouchAcknowledged: Bool
-    /// Whether the slot that it is writing vouches for the victim; nil when it is writing none.
-    package var slotUnderWayVouches: Bool?
-
-    package init(
-        isStorageLive: Bool,
-        isQuarantineOver: Bool,
-        hasAdoptedRemoval: Bool,
-        hasGrantedSequence: Bool,
-        isVouchAcknowledged: Bool,
-        slotUnderWayVouches: Bool?
-    ) {
-        self.isStorageLive = isStorageLive
-        self.isQuarantineOver = isQuarantineOver
-        self.hasAdoptedRemoval = hasAdoptedRemoval
-        self.hasGrantedSequence = hasGrantedSequence
-        self.isVouchAcknowledged = isVouchAcknowledged
-        self.slotUnderWayVouches = slotUnderWayVouches
-    }
-}
-
-/// The relevant fields of one version of the voucher's slot.
-package struct VoucherSlot: BitwiseCopyable {
-    /// The version of the slot, also used as the fingerprint of its bytes.
-    package var sequence: UInt64
-    /// It shows the epoch that leaves the victim out.
-    package var showsRemoval: Bool
-    /// The stated age of the newest promise to the victim.
-    package var age: GrantAge
-
-    package init(sequence: UInt64, showsRemoval: Bool, age: GrantAge) {
-        self.sequence = sequence
-        self.showsRemoval = showsRemoval
-        self.age = age
-    }
-}
-
-/// The part of the certifier's state that affects its decision about the victim.
-package struct CertifierMemory: BitwiseCopyable {
-    /// When it first saw the current version of the victim's slot.
-    package var victimSeenAt: MonotonicInstant
-    /// That version of the victim's slot.
-    package var victimContent: UInt64
-    /// When it first saw the current version of the voucher's slot.
-    package var voucherSeenAt: MonotonicInstant
-    /// That version of the voucher's slot.
-    package var voucherContent: UInt64
-    /// The newest version of the voucher's slot that it saw.
-    package var voucherSlot: VoucherSlot
-    /// The voucher's term of E once it is known; `distantFuture` before.
-    package var departure: MonotonicInstant
-    /// When it last composed a promise to the victim itself.
-    package var promisedAt: MonotonicInstant
-    /// When it adopted the view that leaves the victim out; nil before.
-    package var removalLearntAt: MonotonicInstant?
-    /// The end of the last gap over Ts between its good rounds.
-    package var gapEndedAt: MonotonicInstant
-
-    package init(
-        victimSeenAt: MonotonicInstant,
-        victimContent: UInt64,
-        voucherSeenAt: MonotonicInstant,
-        voucherContent: UInt64,
-        voucherSlot: VoucherSlot,
-        departure: MonotonicInstant,
-        promisedAt: MonotonicInstant,
-        removalLearntAt: MonotonicInstant?,
-        gapEndedAt: MonotonicInstant
-    ) {
-        self.victimSeenAt = victimSeenAt
-        self.victimContent = victimContent
-        self.voucherSeenAt = voucherSeenAt
-        self.voucherContent = voucherContent
-        self.voucherSlot = voucherSlot
-        self.departure = departure
-        self.promisedAt = promisedAt
-        self.removalLearntAt = removalLearntAt
-        self.gapEndedAt = gapEndedAt
     }
 }

@@ -7,6 +7,11 @@ extension Engine {
         if let lost = book.read(result.ballots[own.row], mutation) {
             noteWentBack(found: lost.found, expected: lost.expected, now: now, into: &orders)
         }
+        // A silent host's block holds the view that it lived in, which this run may have missed.
+        for row in result.ballots.indices where majority.lacks(result.ballots[row].newest.decided.epoch) {
+            let view = result.ballots[row].newest.decided
+            majority.remember(view.epoch, members: view.members)
+        }
         var newest = 0
         for row in result.ballots.indices
         where result.ballots[row].newest.decided.epoch > result.ballots[newest].newest.decided.epoch {

@@ -70,6 +70,7 @@ extension Engine {
             record.newest.number == proof.number && record.largestD > .zero && record.verdict == .valid
         if !isOwnD { mark(.dead1LargestD) }
         let evidence = proof.evidenceFrom
+        if evidence > self.evidence(against: proof.host) { mark(.dead1Majority) }
         if evidence == record.seenAt { mark(.dead1Sight) }
         if evidence == round.gapEndedAt { mark(.dead1Gap) }
         if evidence == record.promisedAt { mark(.dead1Promise) }

@@ -13,6 +13,7 @@ extension Engine {
         codeHost(in: &coder)
         for row in peers.indices { coder.code(&peers[row]) }
         coder.code(&departures)
+        coder.code(&majority)
         codeViews(in: &coder)
         coder.code(&round)
         coder.code(&lease)

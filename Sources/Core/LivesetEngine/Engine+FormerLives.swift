@@ -44,8 +44,13 @@ extension Engine {
         if standing.mayBeElsewhere, mayLiveWithoutStorage(former, newest, now: now) {
             watch.startAgain(at: now)
         }
+        if standing.mayBeElsewhere, mayLiveInMajority(former, newest, now: now) { watch.majorityAt = now }
         guard isOver(standing, former, now: now) else { return }
         round.isWanted = true
+        if standing.mayBeElsewhere, !mutation.formerPromisesForgotten {
+            // That life may have made promises long after this run's start ([DEAD-1] (b) and (c)).
+            for host in others { peers[host.row].promisedAt = now }
+        }
         if standing.mayBeElsewhere, !mutation.quarantineOnlyOnce {
             // That life may have issued writes after this run's quarantine ended ([VIEW-3]).
             (round.isQuarantineOver, round.hadGoodAfterQuarantine) = (false, false)
@@ -164,7 +169,10 @@ extension Engine {
             span = settings.largestD
         }
         if mutation.formerLifeUnwatched { return true }
-        guard now - max(watch.quietSince, watch.doubtedAt) >= span else { return false }
+        let quietSince = max(watch.quietSince, watch.doubtedAt)
+        guard now - waitStart(evidence: quietSince, majorityEndedAt: watch.majorityAt) >= span else {
+            return false
+        }
         guard !isHeardByOthers(now: now) else { return false }
         mark(.inc2Over)
         return true
@@ -177,14 +185,32 @@ extension Engine {
     private func mayLiveWithoutStorage(_ former: Slot, _ newest: IncarnationNumber, now: MonotonicInstant)
         -> Bool
     {
-        guard !isFormerLifeCleared, known.entries[own].standing != .absent else { return false }
-        if former.phase.isTombstone, former.incarnation.number >= newest { return false }
+        guard mayHoldLease(former, newest) else { return false }
         if isHeardByOthers(now: now), !mutation.hearingForgotten { return true }
         if mutation.silenceUnwitnessed { return false }
+        return witnesses(at: now).intersection(known.members).isEmpty
+    }
+
+    /// Whether the earlier life may live on [LEASE-Q], with hosts that do not write their slots ([INC-2]).
+    private func mayLiveInMajority(_ former: Slot, _ newest: IncarnationNumber, now: MonotonicInstant) -> Bool
+    {
+        mayHoldLease(former, newest) && !mutation.cloneIgnoresMajority
+            && majority.mayHaveMajority(own, slot: former, newest: known, stopped: witnesses(at: now))
+    }
+
+    private func mayHoldLease(_ former: Slot, _ newest: IncarnationNumber) -> Bool {
+        !isFormerLifeCleared && known.entries[own].standing != .absent
+            && !(former.phase.isTombstone && former.incarnation.number >= newest)
+    }
+
+    /// The hosts whose slots show whom they hear.
+    private func witnesses(at now: MonotonicInstant) -> HostSet {
+        var hosts = HostSet()
         // A slot that is fresh only since this read follows a gap, in which anything may have happened.
-        return !known.members.without(own).contains {
-            isStorageLive($0, at: now) && peers[$0.row].freshSince < now
+        for host in others where isStorageLive(host, at: now) && peers[host.row].freshSince < now {
+            hosts.insert(host)
         }
+        return hosts
     }
 
     /// Whether a live peer hears or vouches for a host of this name, although this run has sent nothing.

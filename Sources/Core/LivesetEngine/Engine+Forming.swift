@@ -157,7 +157,7 @@ extension Engine {
 
     /// Whether the member in the last view is this host itself, not the host that it was cloned from
     /// ([INC-2]).
-    private var isInLastView: Bool { known.entries[own].standing == .member && isPlaceProved }
+    var isInLastView: Bool { known.entries[own].standing == .member && isPlaceProved }
 
     private func isReadyToForm(_ host: HostIndex, now: MonotonicInstant) -> Bool {
         isJoining(host, now: now) || isWaitingToComeBack(host, now: now)

@@ -194,12 +194,13 @@ extension Engine {
     ///
     /// A disarmed host keeps giving promises. Otherwise its peers could lose their leases ([LEAVE-2]).
     private func giver(at now: MonotonicInstant) -> GrantRule.Giver {
-        let isLoose =
-            (mutation.allLostUnpublished || mutation.allLostSaidUnpublished) && !isStorageLive(at: now)
+        let isLoose = mutation.allLostUnpublished || mutation.allLostSaidUnpublished
+        let isBound =
+            isStorageLive(at: now) ? proposer.isDecidedUnpublished : isUnpublishedAdmission && !isLoose
         return GrantRule.Giver(
             isMember: life == .member || life == .disabled || life == .unguarded,
             isStorageLive: isStorageLive(at: now),
-            hasNewestView: known.epoch == adopted.epoch && (!proposer.isDecidedUnpublished || isLoose),
+            hasNewestView: known.epoch == adopted.epoch && !isBound,
             isQuarantineOver: round.isQuarantineOver,
             hadGoodAfterQuarantine: round.hadGoodAfterQuarantine || mutation.allLostInFreshRun
         )

@@ -63,7 +63,7 @@ extension Engine {
         // ([VIEW-2a], [LEASE-A]).
         let isLoose = mutation.allLostTakenUnpublished || mutation.allLostUnpublished
         guard round.hadGoodAfterQuarantine || mutation.allLostInFreshRun,
-            !proposer.isDecidedUnpublished || isLoose, known.epoch == adopted.epoch
+            !isUnpublishedAdmission || isLoose, known.epoch == adopted.epoch
         else {
             let isOffered = oldestAllLost != .distantPast && oldestAllLost != .distantFuture
             if isOffered && oldestAllLost + timing.grace > now { mark(.leaseARefused) }
@@ -76,6 +76,25 @@ extension Engine {
             now: now,
             grace: timing.grace
         )
+        // A fresh round outlasts any promise.
+        guard now - round.lastGood > timing.freshRoundAge else { return }
+        lease.takeMajority(
+            peers: peers,
+            others: members.without(own),
+            limit: settings.majorityLease,
+            grace: timing.grace,
+            now: now,
+            mutation
+        )
+    }
+
+    /// Whether this host has decided a view that admits somebody, and does not know if it is published.
+    ///
+    /// The new member could then certify the old ones, and none of them would have stopped its echoes. Any
+    /// other view has only members whose all-lost echoes end when they adopt it ([VIEW-2a]).
+    var isUnpublishedAdmission: Bool {
+        proposer.isDecidedUnpublished
+            && proposer.value.members.contains { !adopted.includes($0, proposer.value.entries[$0].number) }
     }
 
     /// Checks whether the lease has expired; the fence loop also checks this independently.

@@ -104,12 +104,12 @@ extension Engine {
         adopted.includes(host, peers[host.row].newest.number) && known.epoch == adopted.epoch
     }
 
-    /// [DEAD-1] (c): a run counts its own start as a grant to every host, for the largest D of the pool.
+    /// [DEAD-1] (c): a run counts its own start as a grant to every host.
     private func grantAge(_ host: HostIndex, now: MonotonicInstant) -> GrantAge {
         GrantRule.statedAge(
             promisedAt: peers[host.row].promisedAt,
             startedAt: mutation.ownStartNoGrant ? .distantPast : startedAt,
-            largestD: settings.largestD,
+            horizon: settings.largestD + (mutation.agesEndAfterD ? .zero : settings.largestMajorityLease),
             now: now
         )
     }
@@ -169,7 +169,7 @@ extension Engine {
             let hadTombstone = peers[host.row].tombstone
             markRow(result.slots[host.row], of: host)
             let isNewer = peers[host.row].observe(result.slots[host.row], at: now, timing, mutation)
-            peers[host.row].judgeEarlierLives(at: now, timing, largestD: settings.largestD)
+            judgeEarlierLives(of: host, now: now)
             let slot = peers[host.row].slot
             if isNewer {
                 if peers[host.row].tombstone != hadTombstone { round.isWanted = true }
@@ -193,6 +193,18 @@ extension Engine {
         }
         if round.sawFlag && !result.ballotsRead { round.isWanted = true }
         judgeCopies(now: now)
+    }
+
+    /// Checks whether the newest life of `host` proves that its earlier ones are over ([DEAD-3]).
+    private mutating func judgeEarlierLives(of host: HostIndex, now: MonotonicInstant) {
+        guard peers[host.row].onlyLife < peers[host.row].newest.number else { return }
+        let entry = known.entries[host]
+        var silentSince = peers[host.row].olderLifeAt
+        let isOpen = entry.standing != .absent && !peers[host.row].isCertified(entry.number)
+        if isOpen, entry.number < peers[host.row].newest.number {
+            silentSince = waitStart(evidence: silentSince, majorityEndedAt: majorityEnd(of: host, now: now))
+        }
+        peers[host.row].judgeEarlierLives(at: now, timing, unprovedEnd: silentSince + settings.largestD)
     }
 
     /// Withdraws each vouch that the new slot omits, even if the rest of the round fails ([LEASE-M]).

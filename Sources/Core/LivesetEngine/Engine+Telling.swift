@@ -22,6 +22,9 @@ extension Engine {
             switch lease.ground {
             case .vouched: orders.append(.announce(.livingOnVouches))
             case .allLost: orders.append(.announce(.livingOnAllLost))
+            case .majority:
+                let end = lease.baseEnd + settings.majorityLease
+                orders.append(.announce(.livingOnMajority(partners(at: now), until: end)))
             case .storage, .none: break
             }
         }
@@ -153,6 +156,8 @@ extension Engine {
             liveset: members.union(uncertified),
             leaseUntil: lease.until,
             leaseGround: lease.until > now ? lease.ground : .none,
+            partners: partners(at: now),
+            majorityLeaseEnd: lease.baseEnd + settings.majorityLease,
             isActingMaster: mastership.isActing,
             isStorageLive: isStorageLive(at: now),
             elsewhere: elsewhere(at: now),
@@ -212,6 +217,7 @@ extension Engine {
         (row.notice, row.hasNoLinks) = (record.notice, record.slot.hears[host] != .none)
         row.slotVerdict = record.verdict
         row.certificate = record.certificate
+        if !row.isHeard && !row.isStorageLive { row.majorityWaitEnd = endOfMajorityWait(for: host, now: now) }
         row.recentRemovals = record.slot.recentRemovals
         row.selfFences = record.slot.selfFences
         row.lastFence = record.slot.lastFence

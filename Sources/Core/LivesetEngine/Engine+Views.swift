@@ -30,6 +30,8 @@ extension Engine {
     /// Processes a decided view from the disk or from a heartbeat.
     mutating func learn(_ view: View, now: MonotonicInstant, into orders: inout Orders) {
         guard view.epoch > known.epoch else { return }
+        majority.remember(view.epoch, members: view.members)
+        forgetMajorityEnds(for: view)
         known = view
         wantsHeartbeat = true
         round.isWanted = true
@@ -267,21 +269,8 @@ extension Engine {
             mark(.dead1Unarmed)
             return nil
         }
-        let certifier = CertificateRule.Certifier(
-            startedAt: startedAt,
-            adoptedFirstAt: firstAdoptedAt,
-            gapEndedAt: round.gapEndedAt
-        )
-        let evidence = CertificateRule.evidence(
-            against: host,
-            peers: peers,
-            own: own,
-            departures: departures,
-            certifier: certifier,
-            pathMayRepeatWrites: settings.pathMayRepeatWrites,
-            largestD: settings.largestD,
-            mutation
-        )
+        let majorityEndedAt = majorityEnd(of: host, now: now)
+        let evidence = waitStart(evidence: evidence(against: host), majorityEndedAt: majorityEndedAt)
         let whole = CertificateRule.bound(record, number: entry.number, largestD: settings.largestD)
         let bound = shortened(whole)
         let readAt = mutation.readIssuedTooEarly ? now : readIssuedAt
@@ -297,6 +286,25 @@ extension Engine {
             evidenceFrom: evidence,
             bound: bound,
             removedIn: entry.removedIn
+        )
+    }
+
+    /// E of [DEAD-1]: the leases of `host`, except for [LEASE-Q], end by E + G.
+    func evidence(against host: HostIndex) -> MonotonicInstant {
+        let certifier = CertificateRule.Certifier(
+            startedAt: startedAt,
+            adoptedFirstAt: firstAdoptedAt,
+            gapEndedAt: round.gapEndedAt
+        )
+        return CertificateRule.evidence(
+            against: host,
+            peers: peers,
+            own: own,
+            departures: departures,
+            certifier: certifier,
+            pathMayRepeatWrites: settings.pathMayRepeatWrites,
+            largestD: settings.largestD,
+            mutation
         )
     }
 

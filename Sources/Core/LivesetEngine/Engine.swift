@@ -58,6 +58,7 @@ public struct Engine: ~Copyable {
     // Others
     var peers: [PeerRecord]
     var departures: DepartureBook
+    var majority = MajorityRule()
 
     // Views
     var adopted = View.zero

@@ -28,6 +28,10 @@ public struct EngineSettings: BitwiseCopyable, Sendable {
     public var timing: Timing
     /// The header's largest D of the pool.
     public var largestD: TimeSpan
+    /// Tm: how long this host may outlive its other leases as part of a majority; 0 for off ([LEASE-Q]).
+    public var majorityLease = TimeSpan.zero
+    /// The largest Tm that any host of the pool may use; certificates wait for it ([DEAD-1] (d)).
+    public var largestMajorityLease = TimeSpan.zero
     /// This host's weight in partitions and elections.
     public var weight: UInt16 = 100
     /// What to do when this host alone has lost its storage.

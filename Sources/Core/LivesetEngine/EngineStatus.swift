@@ -10,6 +10,8 @@ public enum LeaseGround: UInt8, BitwiseCopyable, Sendable {
     case vouched = 2
     /// [LEASE-A].
     case allLost = 3
+    /// [LEASE-Q].
+    case majority = 4
 }
 
 /// What this host knows about one host of the table, for display.
@@ -46,6 +48,8 @@ public struct PeerStatus: BitwiseCopyable, Sendable {
     public var slotVerdict = SlotReading.Verdict.torn
     /// This host's death certificate for its current removal, if any.
     public var certificate: DeathCertificate?
+    /// When it can be certified at the latest; nil unless it may live on in a majority ([DEAD-1] (d)).
+    public var majorityWaitEnd: MonotonicInstant?
     /// Removals within the last hour, as its slot says.
     public var recentRemovals: UInt8 = 0
     /// Self-fences in a row, as its slot says.
@@ -93,6 +97,10 @@ public struct EngineStatus: BitwiseCopyable, Sendable {
     public var leaseUntil: MonotonicInstant
     /// The rule that the lease is based on.
     public var leaseGround: LeaseGround
+    /// The other members whose promises count for [LEASE-Q] now.
+    public var partners: HostSet
+    /// When [LEASE-Q] ends at the latest, unless another lease is renewed.
+    public var majorityLeaseEnd: MonotonicInstant
     /// This host acts as master ([VIEW-6]).
     public var isActingMaster: Bool
     /// A good round within Ts.

@@ -24,6 +24,8 @@ struct FormerLifeWatch: BitwiseCopyable {
     private var fingerprint: UInt64 = 0
     /// When the earlier life could last have had a lease without writing the row.
     private(set) var doubtedAt = MonotonicInstant.distantPast
+    /// When the earlier life could last have had a majority ([LEASE-Q]).
+    var majorityAt = MonotonicInstant.distantPast
     /// Since when the row has not changed.
     private(set) var quietSince = MonotonicInstant.distantPast
     /// How often it changed, up to 255.
@@ -74,6 +76,7 @@ extension FormerLifeWatch: StateCodable {
         coder.code(&fingerprint, .slots)
         coder.code(&quietSince)
         coder.code(&doubtedAt)
+        coder.code(&majorityAt)
         coder.code(&endedAt)
         coder.code(&changeCount)
         coder.code(&metOther)

@@ -10,7 +10,7 @@ struct GrantRule {
         var isMember: Bool
         /// Its newest good round is younger than Ts.
         var isStorageLive: Bool
-        /// It knows no view newer than its own, and has decided none that is not published.
+        /// It knows no view newer than its own, and has decided none that is not published and binds it.
         var hasNewestView: Bool
         /// Writes of its former lives can no longer land ([VIEW-3]).
         var isQuarantineOver: Bool
@@ -64,15 +64,16 @@ struct GrantRule {
 
     /// The age that a slot states for the newest promise to a host that left the view.
     ///
-    /// A run counts its own start as a promise to every host, for the largest D of the pool.
+    /// A run counts its own start as a promise to every host. A promise that is older than `horizon`, the
+    /// pool's largest D plus its largest Tm, keeps nobody alive and is not stated.
     static func statedAge(
         promisedAt: MonotonicInstant,
         startedAt: MonotonicInstant,
-        largestD: TimeSpan,
+        horizon: TimeSpan,
         now: MonotonicInstant
     ) -> GrantAge {
         let age = now - max(promisedAt, startedAt)
-        guard age <= largestD * Timing.clockStretch else { return .none }
+        guard age <= horizon * Timing.clockStretch else { return .none }
         return GrantAge(milliseconds: UInt32(max(0, age.inMilliseconds)))
     }
 }

@@ -9,6 +9,8 @@ extension EngineSettings: StateCodable {
         coder.code(&hostCount)
         coder.code(&timing)
         coder.code(&largestD)
+        coder.code(&majorityLease)
+        coder.code(&largestMajorityLease)
         coder.code(&weight)
         coder.code(&onStorageLoss)
         coder.code(&onEvenPartition)

@@ -9,6 +9,8 @@ struct LeaseRule: BitwiseCopyable {
     private(set) var until = MonotonicInstant.distantPast
     /// What the newest lease rests on.
     private(set) var ground = LeaseGround.none
+    /// The latest end that LEASE-S, LEASE-M or LEASE-A gave; [LEASE-Q] counts from it.
+    private(set) var baseEnd = MonotonicInstant.distantPast
     /// When LEASE-A last gave a lease.
     private var allLostHeldAt = MonotonicInstant.distantPast
     /// The largest view size, and all members seen, since storage was lost.
@@ -16,6 +18,11 @@ struct LeaseRule: BitwiseCopyable {
     private var seenMembers = HostSet()
     /// The clauses reached so far.
     private(set) var reached = ClauseSet()
+
+    /// A lease with these ends; by default none.
+    init(until: MonotonicInstant = .distantPast, baseEnd: MonotonicInstant = .distantPast) {
+        (self.until, self.baseEnd) = (until, baseEnd)
+    }
 
     /// Whether any lease was ever given to this run.
     var hasStarted: Bool { until != .distantPast }
@@ -84,23 +91,26 @@ struct LeaseRule: BitwiseCopyable {
         let needed = needed(members)
         if policy == .stayThroughStall || isWaived(at: now, timing) || needed <= 0 {
             take(granted + timing.grace, .vouched, needed <= 0 ? .leaseMDeparted : .leaseMWaived)
-        } else if let echoed = kthNewestEcho(needed, peers: peers) {
+        } else if let echoed = kthNewest(needed, of: HostSet(first: peers.count), { peers[$0].newestEcho }) {
             take(min(echoed, granted) + timing.grace, .vouched, .leaseMEchoes)
         } else {
             reached.insert(.leaseMTooFew)
         }
     }
 
-    /// The k-th newest issue time that peers echoed; nil if fewer than k peers echoed.
-    private func kthNewestEcho(_ k: Int, peers: [PeerRecord]) -> MonotonicInstant? {
+    /// The k-th newest of the instants that `instant` gives for the rows of `hosts`; nil if fewer have one.
+    private func kthNewest(_ k: Int, of hosts: HostSet, _ instant: (Int) -> MonotonicInstant)
+        -> MonotonicInstant?
+    {
         var ceiling = MonotonicInstant.distantFuture
         var found = 0
         while true {
             var best = MonotonicInstant.distantPast
             var count = 0
-            for index in peers.indices where peers[index].newestEcho < ceiling {
-                let echo = peers[index].newestEcho
-                if echo > best { (best, count) = (echo, 1) } else if echo == best { count += 1 }
+            for host in hosts {
+                let next = instant(host.row)
+                guard next < ceiling else { continue }
+                if next > best { (best, count) = (next, 1) } else if next == best { count += 1 }
             }
             if best == .distantPast { return nil }
             found += count
@@ -119,10 +129,37 @@ struct LeaseRule: BitwiseCopyable {
         take(oldest + grace, .allLost, isAlone ? .leaseAAlone : .leaseAAll)
     }
 
+    /// Extends the lease while this host and those that promise are a majority of the view ([LEASE-Q]).
+    ///
+    /// `others` are the other members. The lease ends at most `limit`, which is Tm, after the other leases.
+    mutating func takeMajority(
+        peers: [PeerRecord],
+        others: HostSet,
+        limit: TimeSpan,
+        grace: TimeSpan,
+        now: MonotonicInstant,
+        _ mutation: Mutation = Mutation()
+    ) {
+        guard hasStarted, limit > .zero, var needed = MajorityRule.partnersNeeded(inViewOf: others.count + 1)
+        else { return }
+        if mutation.halfIsMajority { needed = others.count / 2 }
+        let promised = kthNewest(needed, of: others) {
+            mutation.onlyAllLostCounts ? peers[$0].newestAllLost : peers[$0].newestPromise
+        }
+        guard let promised else { return }
+        until = max(
+            until,
+            min(promised + grace, mutation.majorityUnlimited ? .distantFuture : baseEnd + limit)
+        )
+        guard now >= baseEnd, now < until else { return }
+        reached.insert(.leaseQTaken)
+        ground = .majority
+    }
+
     private mutating func take(_ instant: MonotonicInstant, _ ground: LeaseGround, _ clause: Clause) {
-        guard instant > until else { return }
+        guard instant > baseEnd else { return }
         reached.insert(clause)
-        until = instant
+        (baseEnd, until) = (instant, max(until, instant))
         self.ground = ground
     }
 }
@@ -131,6 +168,7 @@ extension LeaseRule: StateCodable {
     mutating func code(in coder: inout StateCoder) {
         coder.code(&until)
         coder.code(&ground)
+        coder.code(&baseEnd)
         coder.code(&allLostHeldAt)
         coder.code(&largestView)
         coder.code(&seenMembers)

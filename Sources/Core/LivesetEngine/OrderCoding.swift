@@ -48,7 +48,8 @@ extension Announcement {
             takeOutView(in: &coder)
         case .peerUnheard, .peerHeard, .peerSlotStale, .peerSlotFresh, .holdChanged, .netOKChanged:
             takeOutSight(in: &coder)
-        case .storageLost, .storageBack, .livingOnVouches, .livingOnAllLost, .waitingToJoin, .selfFence,
+        case .storageLost, .storageBack, .livingOnVouches, .livingOnAllLost, .livingOnMajority,
+            .waitingToJoin, .selfFence,
             .readBackMismatch, .watchdogRefused, .otherLife, .formerEndForgiven, .holdOutGaveWay:
             takeOutOwn(in: &coder)
         }
@@ -83,7 +84,8 @@ extension Announcement {
             coder.takeOut(acting ? 1 : 0)
             coder.takeOut(epoch)
         case .peerUnheard, .peerHeard, .peerSlotStale, .peerSlotFresh, .holdChanged, .netOKChanged,
-            .storageLost, .storageBack, .livingOnVouches, .livingOnAllLost, .waitingToJoin, .selfFence,
+            .storageLost, .storageBack, .livingOnVouches, .livingOnAllLost, .livingOnMajority, .waitingToJoin,
+            .selfFence,
             .readBackMismatch, .watchdogRefused, .otherLife, .formerEndForgiven, .holdOutGaveWay:
             preconditionFailure("only announcements about views come here")
         }
@@ -112,7 +114,8 @@ extension Announcement {
             coder.takeOut(13)
             coder.takeOut(isOK ? 1 : 0)
         case .started, .phaseChanged, .viewAdopted, .proposing, .ballotLost, .certified, .mastershipChanged,
-            .storageLost, .storageBack, .livingOnVouches, .livingOnAllLost, .waitingToJoin, .selfFence,
+            .storageLost, .storageBack, .livingOnVouches, .livingOnAllLost, .livingOnMajority, .waitingToJoin,
+            .selfFence,
             .readBackMismatch, .watchdogRefused, .otherLife, .formerEndForgiven, .holdOutGaveWay:
             preconditionFailure("only announcements about peers and the network come here")
         }
@@ -126,6 +129,10 @@ extension Announcement {
         case .storageBack: coder.takeOut(15)
         case .livingOnVouches: coder.takeOut(16)
         case .livingOnAllLost: coder.takeOut(17)
+        case .livingOnMajority(let partners, let end):
+            coder.takeOut(25)
+            coder.takeOut(partners)
+            coder.takeOut(end)
         case .waitingToJoin(let obstacle, let hosts):
             coder.takeOut(18)
             coder.takeOut(UInt64(obstacle.rawValue))

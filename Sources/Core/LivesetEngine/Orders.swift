@@ -79,6 +79,8 @@ public enum Announcement: BitwiseCopyable, Sendable {
     case livingOnVouches
     /// This host keeps its lease because every member has lost its storage.
     case livingOnAllLost
+    /// This host lives on with these members, at most until that instant ([LEASE-Q]).
+    case livingOnMajority(HostSet, until: MonotonicInstant)
     /// A hold of [FAULT-3] began or ended.
     case holdChanged(Bool)
     /// The published netOK changed.

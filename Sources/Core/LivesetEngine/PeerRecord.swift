@@ -92,6 +92,8 @@ struct PeerRecord: BitwiseCopyable {
     var certificate: DeathCertificate?
     /// When this host learnt of its current removal.
     var removalLearntAt = MonotonicInstant.distantPast
+    /// M of [DEAD-1] (d) for the life that the newest view names; `distantFuture` while it is not known.
+    var majorityEndedAt = MonotonicInstant.distantFuture
 
     init(host: HostIndex) {
         slot = Slot(emptyFor: host)
@@ -102,6 +104,9 @@ struct PeerRecord: BitwiseCopyable {
     func isHeard(at now: MonotonicInstant, _ timing: Timing) -> Bool {
         now - heardAt < silenceLimit(at: now, timing)
     }
+
+    /// The issue time of this host's newest heartbeat that came back as a grant or as all-lost.
+    var newestPromise: MonotonicInstant { max(newestGrant, newestAllLost) }
 
     /// The epoch that it shows in slot or heartbeat of its current life.
     var shownEpoch: Epoch {
@@ -201,16 +206,16 @@ struct PeerRecord: BitwiseCopyable {
     /// Checks whether the newest life proves that the earlier ones are over ([DEAD-3]).
     ///
     /// It does if it watched for them before it took its number ([INC-2]) and this host has heard none of
-    /// them since. An older version does not watch. Its earlier lives count as over after the pool's largest
-    /// D.
-    mutating func judgeEarlierLives(at now: MonotonicInstant, _ timing: Timing, largestD: TimeSpan) {
+    /// them since. If its slot does not say so, the earlier lives count as over at `unprovedEnd`.
+    mutating func judgeEarlierLives(at now: MonotonicInstant, _ timing: Timing, unprovedEnd: MonotonicInstant)
+    {
         guard onlyLife < newest.number, verdict == .valid, slot.incarnation.number == newest.number else {
             return
         }
         // No silence proves that a life without a watchdog is over.
         if !slot.isOnlyLife, mayEarlierLifeRunUnguarded { return }
-        let silence = slot.isOnlyLife ? timing.networkTimeout : largestD
-        if now - olderLifeAt >= silence { onlyLife = newest.number }
+        let end = slot.isOnlyLife ? olderLifeAt + timing.networkTimeout : unprovedEnd
+        if now >= end { onlyLife = newest.number }
     }
 }
 
@@ -245,6 +250,7 @@ extension PeerRecord: StateCodable {
         coder.code(&confirmedBy)
         coder.code(&certificate, blank: .blank)
         coder.code(&removalLearntAt)
+        coder.code(&majorityEndedAt)
     }
 
     private mutating func codeStatefile(in coder: inout StateCoder) {

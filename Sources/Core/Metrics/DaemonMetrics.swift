@@ -58,6 +58,7 @@ extension MetricsText {
             ("network-timeout", timing.networkTimeoutMilliseconds),
             ("storage-timeout", timing.storageTimeoutMilliseconds), ("grace", timing.graceMilliseconds),
             ("watchdog", timing.watchdogMilliseconds), ("certainly-dead", timing.certainlyDeadMilliseconds),
+            ("majority-lease", timing.majorityLeaseMilliseconds ?? 0),
         ] { add(["time": name], Double(milliseconds: milliseconds)) }
     }
 

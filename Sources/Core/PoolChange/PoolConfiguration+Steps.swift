@@ -12,17 +12,23 @@ extension PoolConfiguration {
     /// Makes one step towards `goal`, and records what is left.
     ///
     /// No host may have a D above any other host's largest D. So the largest D rises before the times get
-    /// slower, and falls after they got faster.
+    /// slower, and falls after they got faster. The same holds for Tm.
     mutating func approach(_ goal: PoolSettings, former: PoolSettings?) {
         var step = goal
         // The slower host's heartbeats would look like silence to the faster one.
         let (from, to) = (settings.times.heartbeatInterval, goal.times.heartbeatInterval)
         if max(from, to) > min(from, to) * 2 { (step.profile, step.stallNanoseconds) = ("default", nil) }
-        if step.times.certainlyDead > largestD {
-            largestDNanoseconds = max(step.times.certainlyDead, goal.times.certainlyDead).nanoseconds
+        let largestLease = largestMajorityLease
+        if step.times.certainlyDead > largestD || goal.majorityLease > largestLease {
+            largestDNanoseconds =
+                max(largestD, step.times.certainlyDead, goal.times.certainlyDead).nanoseconds
+            changingMajorityLeaseNanoseconds = max(largestLease, goal.majorityLease).nanoseconds
         } else if settings != goal {
             settings = step
+            changingMajorityLeaseNanoseconds =
+                largestLease > step.majorityLease ? largestLease.nanoseconds : nil
         } else {
+            changingMajorityLeaseNanoseconds = nil
             largestDNanoseconds = goal.times.certainlyDead.nanoseconds
         }
         work = .settings(goal: goal, former: former)
@@ -43,7 +49,8 @@ extension PoolConfiguration {
             (next.keys.other, next.keys.kept) = (nil, kept)
         case .settings(let goal, let former):
             // The change stays open until the last step is in force everywhere, so that it can be undone.
-            guard settings != goal || largestD != goal.times.certainlyDead else { break }
+            let isLoose = largestD != goal.times.certainlyDead || largestMajorityLease != goal.majorityLease
+            guard settings != goal || isLoose else { break }
             next.approach(goal, former: former)
         }
         return next

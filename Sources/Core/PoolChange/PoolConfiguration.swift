@@ -14,6 +14,8 @@ package struct PoolConfiguration: Codable, Equatable, Sendable {
     package var settings: PoolSettings
     /// The largest D that any host may have, in nanoseconds.
     package var largestDNanoseconds: Int64
+    /// The largest Tm that any host may have during a change of it; otherwise nil.
+    var changingMajorityLeaseNanoseconds: Int64?
     /// How many rows the statefile has.
     package var room: Int
     /// How many rows hosts have had so far; they are the first ones.
@@ -36,6 +38,11 @@ package struct PoolConfiguration: Codable, Equatable, Sendable {
     }
 
     package var largestD: TimeSpan { TimeSpan(nanoseconds: largestDNanoseconds) }
+
+    /// The largest Tm that any host may have.
+    package var largestMajorityLease: TimeSpan {
+        max(settings.majorityLease, TimeSpan(nanoseconds: changingMajorityLeaseNanoseconds ?? 0))
+    }
 
     /// The rows that no host has.
     package var vacant: HostSet {

@@ -19,6 +19,8 @@ package struct PoolSettings: Codable, Equatable, Sendable {
     package var profile = "default"
     /// The storage stall tolerance.
     package var stallNanoseconds: Int64?
+    /// nil for the standard Tm.
+    private var majorityLeaseNanoseconds: Int64?
     /// The UDP port of the heartbeats.
     package var port: UInt16 = 7694
     package var networks: [Network]
@@ -33,4 +35,12 @@ package struct PoolSettings: Codable, Equatable, Sendable {
     }
 
     package var times: Timing { Timing(choice) }
+
+    /// Tm of [LEASE-Q].
+    package var majorityLease: TimeSpan {
+        get { majorityLeaseNanoseconds.map(TimeSpan.init(nanoseconds:)) ?? Timing.standardMajorityLease }
+        set {
+            majorityLeaseNanoseconds = newValue == Timing.standardMajorityLease ? nil : newValue.nanoseconds
+        }
+    }
 }

@@ -112,6 +112,39 @@ public struct Mutation: BitwiseCopyable, Sendable {
         /// [TIME-1] A lease that ended long ago still gives the guests their time to stop.
         case longOverUnnoticed
 
+        // MARK: Majorities
+
+        /// [DEAD-1] (d) is dropped: a silent majority is certified as fast as one host.
+        case majorityIgnored
+        /// [DEAD-1] (d) ignores when a host stopped promising, although its last promise lasts G.
+        case stopsUndated
+        /// [DEAD-1] (d) takes any certificate as the end of a host's promises.
+        case anyCertificateStops
+        /// [DEAD-1] A slot stops stating a promise after D, although the host may live on for Tm.
+        case agesEndAfterD
+        /// [DEAD-1] (d) looks only at the last view with the host.
+        case onlyLastView
+        /// [DEAD-1] (d) looks only at the view in the host's slot.
+        case onlyViewOfSlot
+        /// [DEAD-1] (d) skips the views that the certifier does not know.
+        case unknownViewsSkipped
+        /// [DEAD-1] (d) takes a joining slot as the end of a host's promises.
+        case joiningSlotStops
+        /// [DEAD-1] (d) ignores the epochs in heartbeats, and so waits for Tm without need.
+        case onlySlotsStop
+        /// [JOIN-4] A host forms the pool without (d) of DEAD-1.
+        case formingIgnoresMajority
+        /// [LEASE-Q] Half of the view counts as a majority.
+        case halfIsMajority
+        /// [LEASE-Q] The lease does not end after Tm.
+        case majorityUnlimited
+        /// [LEASE-Q] Grants do not count, so a stall that ends unevenly resets hosts.
+        case onlyAllLostCounts
+        /// [INC-2] A clone waits only for D, although its original may live in a majority.
+        case cloneIgnoresMajority
+        /// [INC-2] A run that takes over from another machine dates that life's promises by its own start.
+        case formerPromisesForgotten
+
         // MARK: Views
 
         /// [VIEW-1] A phase succeeds without reading the ballots.

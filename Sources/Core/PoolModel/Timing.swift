@@ -17,6 +17,12 @@ public enum TimingChoice: Hashable, Sendable {
     public init(xapiTimeout: TimeSpan, hostCount: Int) {
         self = .xapi(max(xapiTimeout, .seconds(Double(max(20, hostCount)))))
     }
+
+    /// Tm under XAPI, which is T, so that a death with a stall of up to T resets nobody; else nil.
+    public var xapiMajorityLease: TimeSpan? {
+        guard case .xapi(let timeout) = self else { return nil }
+        return min(timeout, Timing.longestMajorityLease)
+    }
 }
 
 /// All protocol times, derived from one `TimingChoice` and never set individually (section 3).
@@ -41,6 +47,12 @@ public struct Timing: BitwiseCopyable, Hashable, Sendable {
 
     /// The factor (1 + 2 rho) by which one host's time is stretched on another's clock.
     public static let clockStretch = 1 + 2 * clockRateError
+
+    /// Tm, unless the operator sets another: how long a majority outlives its other leases ([LEASE-Q]).
+    public static let standardMajorityLease = TimeSpan.seconds(120)
+
+    /// The largest Tm that can be set.
+    public static let longestMajorityLease = TimeSpan.seconds(3600)
 
     /// Derives the times from the operator's choice; they are not checked yet.
     public init(_ choice: TimingChoice) {

@@ -22,7 +22,9 @@ import PoolModel
 ///     88      1     pool copies         per host; 4
 ///     89      1     configuration       1 if the pool configuration is on the statefile; then the format
 ///                                       version is 2, and the host table is empty
-///     90      6     reserved            0
+///     90      2     reserved            0
+///     92      4     majority lease      Tm in ms; above 0 the format version is 3, which keeps out
+///                                       programs that would certify a living majority dead
 ///     96      64 n  host table          for each row: 1 byte length, 63 bytes UTF-8 padded with zeros
 enum HeaderFormat {
     /// The progress of formatting.
@@ -55,7 +57,9 @@ enum HeaderFormat {
             .header,
             generation: header.generation,
             recordBytes: length,
-            version: geometry.hasConfiguration ? RecordEnvelope.configuredVersion : RecordEnvelope.version,
+            version: header.allowsMajorityLease
+                ? RecordEnvelope.majorityVersion
+                : geometry.hasConfiguration ? RecordEnvelope.configuredVersion : RecordEnvelope.version,
             in: &record
         )
         writer.write(state.rawValue, to: &record)
@@ -73,7 +77,8 @@ enum HeaderFormat {
         writer.write(UInt32(geometry.poolCopyBytes), to: &record)
         writer.write(UInt8(StatefileGeometry.poolCopies), to: &record)
         writer.write(UInt8(geometry.hasConfiguration ? 1 : 0), to: &record)
-        writer.writeZeros(6, to: &record)
+        writer.writeZeros(2, to: &record)
+        writer.write(UInt32(header.majorityLease.inMilliseconds), to: &record)
         for name in header.hostNames {
             writer.write(UInt8(name.utf8.count), to: &record)
             for byte in name.utf8 { writer.write(byte, to: &record) }
@@ -102,7 +107,8 @@ enum HeaderFormat {
         )
         let poolCopies = reader.readUInt8(from: record)
         let hasConfiguration = reader.readUInt8(from: record) == 1
-        reader.skip(6)
+        reader.skip(2)
+        let majorityLease = TimeSpan.milliseconds(Int(reader.readUInt32(from: record)))
         guard deviceBytes <= 1 << 60, largestD > .zero, stall >= .zero,
             Int(subBlocks) == StatefileShape.ballotSubBlocks, Int(poolCopies) == StatefileGeometry.poolCopies,
             let timing = timing(code: timingCode, stall: stall),
@@ -120,6 +126,7 @@ enum HeaderFormat {
                 generation: generation,
                 hostNames: names,
                 largestD: largestD,
+                majorityLease: majorityLease,
                 timing: timing,
                 createdAtUnixSeconds: created,
                 geometry: geometry

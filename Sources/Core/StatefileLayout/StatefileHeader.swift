@@ -10,6 +10,10 @@ public struct StatefileHeader: Equatable, Sendable {
     public private(set) var hostNames: [String]
     /// The largest D of the pool; a host with a larger one does not join ([JOIN-1]).
     public private(set) var largestD: TimeSpan
+    /// The largest Tm of the pool, in whole milliseconds; 0 turns [LEASE-Q] off.
+    public private(set) var majorityLease: TimeSpan
+    /// Whether versions without [DEAD-1] (d) cannot read this header; only then may Tm be above 0.
+    public let allowsMajorityLease: Bool
     /// The timing that the pool's hosts should choose.
     public private(set) var timing: TimingChoice
     /// When it was formatted, in seconds since 1970 by the formatting host's clock; for display only.
@@ -25,6 +29,7 @@ public struct StatefileHeader: Equatable, Sendable {
         generation: PoolGeneration,
         hostNames: [String],
         largestD: TimeSpan,
+        majorityLease: TimeSpan = .zero,
         timing: TimingChoice,
         createdAtUnixSeconds: Int64,
         geometry: StatefileGeometry
@@ -34,16 +39,21 @@ public struct StatefileHeader: Equatable, Sendable {
         self.generation = generation
         self.hostNames = hostNames
         self.largestD = largestD
+        self.majorityLease = .milliseconds(majorityLease.inMilliseconds)
+        allowsMajorityLease = self.majorityLease > .zero
         self.timing = timing
         self.createdAtUnixSeconds = createdAtUnixSeconds
         self.geometry = geometry
     }
 
     /// This header with the hosts and times of the pool configuration; a vacant row has an empty name.
-    public func naming(_ names: [String], largestD: TimeSpan, timing: TimingChoice) -> StatefileHeader {
+    public func naming(_ names: [String], largestD: TimeSpan, majorityLease: TimeSpan, timing: TimingChoice)
+        -> StatefileHeader
+    {
         var header = self
         header.hostNames = hostNames.indices.map { $0 < names.count ? names[$0] : "" }
         (header.largestD, header.timing) = (largestD, timing)
+        if allowsMajorityLease { header.majorityLease = majorityLease }
         return header
     }
 

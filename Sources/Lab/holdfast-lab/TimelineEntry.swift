@@ -76,6 +76,7 @@ struct TimelineEntry {
         case "living-on-vouches": (.alive, "stays up without storage: its peers vouch for it [LEASE-M]", nil)
         case "living-on-all-lost":
             (.alive, "stays up: all hosts lost storage but still exchange heartbeats [LEASE-A]", nil)
+        case "living-on-majority": (.alive, "stays up without storage: it is in a majority [LEASE-Q]", nil)
         case "hold-changed": (.decision, first(event.sentence), "hold \(first(event.sentence))")
         case "waiting-to-join": (.back, event.sentence, "waiting \(host) \(reason)")
         case "phase-changed": (.back, first(event.sentence).replacing("this host is", with: "is"), nil)

@@ -4,6 +4,7 @@ package enum CoreCases {
     package static var quick: [ExplorerCase] {
         tables([(2, 2), (2, 3), (3, 2), (3, 3), (4, 3)], "no voucher, literal", expects: literal)
             + tables([(2, 2)], "voucher", expects: calm)
+            + tables([(2, 2)], "majority", expects: { majority(calm($0), lease: 2) })
             + tables([(2, 2), (3, 3)], "no stop before the feed, no voucher", expects: unstopped)
             + [
                 ExplorerCase("H1: D without the second W", h1(grace: 2, watchdog: 3), expected: .violated)
@@ -17,6 +18,14 @@ package enum CoreCases {
             + tables([(2, 2)], "voucher, restarts", expects: restarts)
             + tables([(2, 2)], "voucher, late writes, restarts", expects: everything)
             + tables([(2, 2)], "voucher and certifier grant", expects: certifierGrants)
+            + tables([(2, 2)], "majority, longer lease", expects: { majority(calm($0), lease: 4) })
+            + tables([(2, 2)], "majority, late writes", expects: { majority(late($0), lease: 2) })
+            + tables([(2, 2)], "majority, restarts", expects: { majority(restarts($0), lease: 2) })
+            + tables(
+                [(2, 2)],
+                "majority, certifier grants",
+                expects: { majority(certifierGrants($0), lease: 2) }
+            )
             + harmless
     }
 
@@ -54,6 +63,12 @@ package enum CoreCases {
     private static func certifierGrants(_ plan: CorePlan) -> CorePlan {
         var plan = calm(plan)
         plan.certifierGrants = true
+        return plan
+    }
+
+    private static func majority(_ plan: CorePlan, lease: Int) -> CorePlan {
+        var plan = plan
+        plan.majorityLease = lease
         return plan
     }
 
@@ -102,6 +117,9 @@ package enum CoreCases {
             literal.longestRead = 4
             return literal
         }
+        if !slips.isDisjoint(with: [.majorityWaitShort, .stopUndated]) {
+            return majority(calm(plan), lease: 2)
+        }
         if slips.contains(.ownPromiseIgnored) { return certifierGrants(plan) }
         return slips.contains(.startIsNoPromise) ? restarts(plan) : calm(plan)
     }
@@ -115,6 +133,8 @@ package enum CoreCases {
         ("H12: check first, evidence second", .checkBeforeEvidence),
         ("a restart is no promise", .startIsNoPromise),
         ("the certifier's own promise ignored", .ownPromiseIgnored),
+        ("the wait for a majority is a tick short", .majorityWaitShort),
+        ("the voucher's stop has no date", .stopUndated),
     ]
 
     private static var slips: [ExplorerCase] {

@@ -31,7 +31,9 @@ package struct ExplorerCase: Hashable, Sendable {
     /// The bounds of the search: `G 2  W 2  D 4`, or `2 deviations`.
     package var bounds: String {
         switch plan {
-        case .core(let plan): "G \(plan.grace)  W \(plan.watchdog)  D \(plan.bound)"
+        case .core(let plan):
+            "G \(plan.grace)  W \(plan.watchdog)  D \(plan.bound)"
+                + (plan.majorityLease > 0 ? "  Tm \(plan.majorityLease)" : "")
         case .pool(let plan): plan.deviations == 1 ? "1 deviation" : "\(plan.deviations) deviations"
         }
     }

@@ -7,7 +7,8 @@
         /// The mutants that the quick searches are known to find.
         package static let known: [Mutant] = [
             .slotChangeNoNews, .tombstoneOfAnotherLife, .grantOutsideView, .ballotsUnread,
-            .higherBallotIgnored, .adoptedUnpublished,
+            .higherBallotIgnored, .adoptedUnpublished, .majorityIgnored, .formingIgnoresMajority,
+            .stopsUndated,
         ]
 
         /// The first of the quick searches in which a promise breaks; nil when none does.

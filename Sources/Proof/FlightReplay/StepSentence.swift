@@ -59,6 +59,7 @@ struct StepSentence {
         case .storage: "[LEASE-S]"
         case .vouched: "[LEASE-M]"
         case .allLost: "[LEASE-A]"
+        case .majority: "[LEASE-Q]"
         }
     }
 

@@ -57,6 +57,8 @@ package enum Happening: BitwiseCopyable, Sendable {
     case livingOnVouches
     /// It lives because all have lost their storage.
     case livingOnAllLost
+    /// It lives because it is part of a majority.
+    case livingOnMajority
     /// A hold began or ended.
     case holdChanged(Bool)
     /// The published netOK changed.

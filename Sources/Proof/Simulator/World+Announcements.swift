@@ -42,7 +42,8 @@ extension World {
         case .otherLife(let other): note(.otherLife(other.incarnation.number), on: host)
         case .proposing, .ballotLost, .peerUnheard, .peerHeard, .peerSlotStale, .peerSlotFresh,
             .livingOnVouches,
-            .livingOnAllLost, .holdChanged, .netOKChanged, .readBackMismatch, .watchdogRefused:
+            .livingOnAllLost, .livingOnMajority, .holdChanged, .netOKChanged, .readBackMismatch,
+            .watchdogRefused:
             note(announcement, host)
         }
     }
@@ -57,6 +58,7 @@ extension World {
         case .peerSlotFresh(let peer): note(.peerSlotFresh(peer), on: host)
         case .livingOnVouches: note(.livingOnVouches, on: host)
         case .livingOnAllLost: note(.livingOnAllLost, on: host)
+        case .livingOnMajority: note(.livingOnMajority, on: host)
         case .holdChanged(let isOn): note(.holdChanged(isOn), on: host)
         case .netOKChanged(let isOK): note(.netOKChanged(isOK), on: host)
         case .readBackMismatch(let doubt): note(.readBackMismatch(doubt), on: host)

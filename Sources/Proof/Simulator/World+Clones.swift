@@ -1,3 +1,4 @@
+import LivesetEngine
 package import PoolModel
 
 /// Machines that were given the name of a host: a cloned disk, a copied configuration, a restored image.
@@ -30,6 +31,13 @@ extension World {
         for clone in clones where clone.hasPower && hosts.contains(clone.index) {
             losePower(clone)
             note(.cloneRemoved, on: self.hosts[clone.index.row])
+        }
+    }
+
+    /// The operator tells each clone of `host` that no other life of its name runs.
+    package func confirmOriginalDead(_ host: Int) {
+        for clone in clones where clone.index.row == host {
+            _ = request(.confirmDead(clone.index), of: clone)
         }
     }
 

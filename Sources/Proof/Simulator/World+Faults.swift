@@ -12,6 +12,20 @@ extension World {
     /// The plug is pulled.
     package func powerOff(_ host: Int) { losePower(hosts[host]) }
 
+    /// The hosts lose power, and that stalls the storage for the others, for at most `length`.
+    ///
+    /// Each host's stall begins up to `spread` later, and ends up to `spread` sooner.
+    package func powerOff(_ victims: HostSet, stallingStorageFor length: TimeSpan, spread: TimeSpan) {
+        for host in victims.intersection(all) { powerOff(host.row) }
+        let (spread, repairs) = (min(spread, length / 2), repairCount)
+        for host in all.subtracting(victims) {
+            at(now + random.span(.zero, spread)) {
+                if $0.repairCount == repairs { $0.cutStorage(of: host.row) }
+            }
+            at(now + length - random.span(.zero, spread)) { $0.healStorage(of: host.row) }
+        }
+    }
+
     /// The plug is back; the host boots.
     package func powerOn(_ host: Int) { givePower(hosts[host]) }
 
@@ -50,6 +64,7 @@ extension World {
 
     /// Repairs every path, link and device, cancels pending freezes, and restores power.
     package func healEverything() {
+        repairCount += 1
         removeClones()
         repairManagers()
         for host in hosts {

@@ -126,6 +126,7 @@ extension World {
         let timing = settings.timing
         return settings.hosts.bootTime.upperBound * 2 + timing.networkTimeout * 10 + timing.certainlyDead * 3
             + settings.storage.latestLanding + settings.network.latestArrival
+            + (settings.hostCount > 2 ? settings.majorityLease : .zero)
     }
 
     /// The entries of the trace on a host, or on all, for which `matches` holds.

@@ -47,6 +47,8 @@ package final class World {
     var explainedOrders: Set<LedgerKey> = []
     var finishedOrders: Set<StartOrderID> = []
     var scripts: [@Sendable (World) -> Void] = []
+    /// How often everything was repaired; a fault that is still to begin does not outlive that.
+    var repairCount = 0
     /// The clauses reached by finished runs and by the world's own components; see `reached`.
     var passed = ClauseSet()
     /// Every death certificate that any host issued.
@@ -94,17 +96,16 @@ package final class World {
         disk.areas = hostNames.map { _ in .blank }
         fencedPerHost = Array(repeating: 0, count: settings.hostCount)
         hosts = (0..<settings.hostCount).map { [course] in
-            SimulatedHost(
-                index: HostIndex($0),
-                place: $0,
-                settings: EngineSettings(
-                    own: HostIndex($0),
-                    hostCount: settings.hostCount,
-                    timing: settings.timing,
-                    largestD: settings.timing.certainlyDead
-                ),
-                time: course
+            var engine = EngineSettings(
+                own: HostIndex($0),
+                hostCount: settings.hostCount,
+                timing: settings.timing,
+                largestD: settings.timing.certainlyDead
             )
+            (engine.majorityLease, engine.largestMajorityLease) = (
+                settings.majorityLease, settings.majorityLease
+            )
+            return SimulatedHost(index: HostIndex($0), place: $0, settings: engine, time: course)
         }
         if settings.hosts.areCountersAged { ageCounters() }
         for host in hosts {

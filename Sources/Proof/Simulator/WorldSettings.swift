@@ -93,6 +93,8 @@ package struct WorldSettings: Sendable {
     package var hostCount: Int
     /// The times of the protocol.
     package var timing: Timing
+    /// Tm of every host; 0 turns [LEASE-Q] off.
+    package var majorityLease = Timing.standardMajorityLease
     package var storage = StorageManners()
     package var network = NetworkManners()
     package var hosts = HostManners()

@@ -45,7 +45,9 @@ package struct ConfigTree {
 
     /// Sets a dotted key to a TOML value, or to `text` itself if that is none; an empty text removes the key.
     package mutating func set(_ key: String, to text: String) {
-        if key == "timing.profile" || key == "timing.storage-stall-tolerance" { self["timing"] = nil }
+        if key == "timing.profile" || key == "timing.storage-stall-tolerance" {
+            (self["timing.profile"], self["timing.storage-stall-tolerance"]) = (nil, nil)
+        }
         let parsed = try? TOMLReader.values(of: "value = \(text)")["value"]
         // No setting takes a date.
         if case .other = parsed { return set(key, toText: text) }

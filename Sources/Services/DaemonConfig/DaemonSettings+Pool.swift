@@ -30,7 +30,12 @@ extension DaemonSettings {
     /// `header` with the hosts and times of the pool configuration, if there is one.
     package func naming(_ header: StatefileHeader) -> StatefileHeader {
         guard let pool, header.geometry.hasConfiguration else { return header }
-        return header.naming(pool.names, largestD: pool.largestD, timing: pool.settings.choice)
+        return header.naming(
+            pool.names,
+            largestD: pool.largestD,
+            majorityLease: pool.largestMajorityLease,
+            timing: pool.settings.choice
+        )
     }
 
     /// Whether a daemon that started with these settings must restart to use `other` fully.
@@ -43,7 +48,8 @@ extension DaemonSettings {
             }
         }
         return timing != other.timing || pool?.largestD != other.pool?.largestD || policy != other.policy
-            || fencing != other.fencing || links(self) != links(other)
+            || pool?.largestMajorityLease != other.pool?.largestMajorityLease || fencing != other.fencing
+            || links(self) != links(other)
     }
 
     /// The heartbeat networks, with each peer in the row that `names` gives it.

@@ -67,6 +67,8 @@ package struct TimingSettings: Sendable, Equatable {
     package var words = "profile \"default\""
     /// The derived times, with the watchdog timeout that will be asked for.
     package var derived = Timing(.standard)
+    /// Tm: how long a majority keeps running without storage while other hosts are silent; 0 for off.
+    package var majorityLease = Timing.standardMajorityLease
 }
 
 /// How this host sends and receives heartbeats.

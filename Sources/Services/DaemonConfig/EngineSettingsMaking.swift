@@ -1,6 +1,7 @@
 package import LivesetEngine
 import PoolChange
 package import PoolModel
+package import StatefileLayout
 
 /// What the statefile's header says that the configuration must agree with.
 package struct HeaderFacts: Sendable, Equatable {
@@ -8,10 +9,15 @@ package struct HeaderFacts: Sendable, Equatable {
     package var hosts: [String]
     /// The largest D of the pool.
     package var largestD: TimeSpan
+    /// The largest Tm of the pool.
+    package var majorityLease: TimeSpan
 
-    package init(hosts: [String], largestD: TimeSpan) {
-        self.hosts = hosts
-        self.largestD = largestD
+    package init(hosts: [String], largestD: TimeSpan, majorityLease: TimeSpan = .zero) {
+        (self.hosts, self.largestD, self.majorityLease) = (hosts, largestD, majorityLease)
+    }
+
+    package init(_ header: StatefileHeader) {
+        self.init(hosts: header.hostNames, largestD: header.largestD, majorityLease: header.majorityLease)
     }
 }
 
@@ -56,6 +62,8 @@ extension DaemonSettings {
             timing: timing.derived,
             largestD: header.largestD
         )
+        settings.majorityLease = min(timing.majorityLease, header.majorityLease)
+        settings.largestMajorityLease = header.majorityLease
         settings.weight = host.weight
         settings.configuration = pool?.id ?? 0
         settings.onStorageLoss = policy.onStorageLoss

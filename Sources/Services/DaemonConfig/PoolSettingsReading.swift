@@ -11,7 +11,9 @@ extension PoolSettings {
         let mistakes = ConfigMistakes()
         let root = ConfigReader(tree.values, at: "", mistakes: mistakes)
         self.init(networks: [])
-        switch TimingSettings(reading: root.table("timing")).choice {
+        let timing = TimingSettings(reading: root.table("timing"))
+        majorityLease = timing.majorityLease
+        switch timing.choice {
         case .conservative: profile = "conservative"
         case .fast: profile = "fast"
         case .storageStallTolerance(let stall): stallNanoseconds = stall.nanoseconds
@@ -54,10 +56,13 @@ extension PoolSettings {
     /// The settings as `holdfast pool config show` prints them.
     package var toml: String {
         var tree = (try? ConfigTree(toml: other, file: "")) ?? ConfigTree()
+        func span(_ nanoseconds: Int64) -> ConfigValue {
+            let milliseconds = nanoseconds / 1_000_000
+            return .text(milliseconds % 1000 == 0 ? "\(milliseconds / 1000)s" : "\(milliseconds)ms")
+        }
+        tree["timing.majority-lease"] = span(majorityLease.nanoseconds)
         if let stallNanoseconds {
-            let milliseconds = stallNanoseconds / 1_000_000
-            let text = milliseconds % 1000 == 0 ? "\(milliseconds / 1000)s" : "\(milliseconds)ms"
-            tree["timing.storage-stall-tolerance"] = .text(text)
+            tree["timing.storage-stall-tolerance"] = span(stallNanoseconds)
         } else {
             tree["timing.profile"] = .text(profile)
         }

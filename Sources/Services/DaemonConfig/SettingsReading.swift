@@ -80,6 +80,10 @@ extension TimingSettings {
             in: TimeSpan.zero...TimeSpan.seconds(600),
             "the longest stall to survive"
         )
+        let why = "how long a majority of the hosts keeps running without storage; 0 turns that off"
+        if let lease = table.timeSpan("majority-lease", in: .zero...Timing.longestMajorityLease, why) {
+            majorityLease = .milliseconds(lease.inMilliseconds)
+        }
         table.close()
         if profile != nil, table.value("storage-stall-tolerance") != nil {
             table.complain(

@@ -34,6 +34,7 @@ extension DaemonSettings {
         statefile = StatefileSettings(reading: root.table("statefile"))
         timing.choice = TimingChoice(xapiTimeout: given.timeout, hostCount: xapi.hosts.count)
         (timing.words, timing.derived) = ("XAPI timeout \(given.timeout)", Timing(timing.choice))
+        timing.majorityLease = timing.choice.xapiMajorityLease ?? timing.majorityLease
         paths.stateDirectory = "\(Dom0.stateDirectory)/\(xapi.generation.uuid)"
         let (pool, table, fence) = (root.table("pool"), root.table("xapi"), root.table("fencing"))
         keyFile = pool.path("key-file", default: paths.stateDirectory + "/pool.key")

@@ -9,7 +9,8 @@ extension EventRecord {
             self = EventRecord.view(announcement, context)
         case .peerUnheard, .peerHeard, .peerSlotStale, .peerSlotFresh, .holdChanged, .netOKChanged:
             self = EventRecord.sight(announcement, context)
-        case .storageLost, .storageBack, .livingOnVouches, .livingOnAllLost, .readBackMismatch:
+        case .storageLost, .storageBack, .livingOnVouches, .livingOnAllLost, .livingOnMajority,
+            .readBackMismatch:
             self = EventRecord.storage(announcement, context)
         case .waitingToJoin(let obstacle, let hosts):
             let names = context.names(hosts)

@@ -31,6 +31,7 @@ package enum EventKind: String, Sendable, CaseIterable {
     case livingOnVouches = "living-on-vouches"
     /// The lease holds because the whole pool has lost its storage.
     case livingOnAllLost = "living-on-all-lost"
+    case livingOnMajority = "living-on-majority"
     /// A hold began or ended.
     case holdChanged = "hold-changed"
     /// The published netOK changed.
@@ -151,6 +152,7 @@ package enum EventKind: String, Sendable, CaseIterable {
         case .storageBack: "f72ab67b8ad44f6fbd991774b64a99c5"
         case .livingOnVouches: "f925e70a09a34177845874c579287b4a"
         case .livingOnAllLost: "796dac01edd5476ab9552eb943b88b1f"
+        case .livingOnMajority: "4e3ae28c47dc4040b34a7890183504bc"
         case .holdChanged: "23ec6814890d4b5ba824b5ff910cbac7"
         case .netOKChanged: "89dd7a7da2f7484c8a7b2a2f210d9482"
         case .mastershipChanged: "90a9a8f501d04e36bd42b858491db65c"

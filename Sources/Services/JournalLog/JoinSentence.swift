@@ -50,8 +50,9 @@ package enum JoinSentence {
                 + " the version of the other hosts ('holdfast --version')."
         case .earlierLife:
             "The host waits before it joins: an earlier life of it may still run VMs, or another host may have its"
-                + " name [INC-2]. That takes up to the pool's D. If it takes longer, and you know that no such host"
-                + " runs, run 'holdfast host confirm-dead' with this host's own name, on this host."
+                + " name [INC-2]. That takes the pool's D, plus timing.majority-lease while most hosts are silent."
+                + " If it takes longer, and you know that no such host runs,"
+                + " run 'holdfast host confirm-dead' with this host's own name, on this host."
         case .otherLife:
             "The host does not join: another host runs under its name [INC-2]. Give each host a name of its own"
                 + " in holdfast.toml."

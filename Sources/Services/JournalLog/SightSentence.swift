@@ -75,7 +75,8 @@ extension EventRecord {
             return EventRecord(.netOKChanged, isOK ? .notice : .warning, sentence, fields: context.fields())
         case .started, .phaseChanged, .viewAdopted, .proposing, .ballotLost, .certified, .storageLost,
             .storageBack,
-            .livingOnVouches, .livingOnAllLost, .mastershipChanged, .waitingToJoin, .selfFence,
+            .livingOnVouches, .livingOnAllLost, .livingOnMajority, .mastershipChanged, .waitingToJoin,
+            .selfFence,
             .readBackMismatch,
             .watchdogRefused, .otherLife, .formerEndForgiven, .holdOutGaveWay:
             preconditionFailure("only announcements about sight come here")
@@ -136,6 +137,15 @@ extension EventRecord {
                 .error,
                 "every member has lost the statefile; hosts keep running because all hear each other"
                     + " [LEASE-A]\(left); do not restart daemons or pull network cables until the storage is back",
+                fields: context.fields()
+            )
+        case .livingOnMajority(let partners, let end):
+            return EventRecord(
+                .livingOnMajority,
+                .error,
+                "storage is away; this host lives on with \(context.names(partners)) for another"
+                    + " \(max(0, (end - context.now).inMilliseconds) / 1000) s [LEASE-Q]; it fences itself then,"
+                    + " unless the storage is back; do not restart daemons or pull network cables meanwhile",
                 fields: context.fields()
             )
         case .readBackMismatch(let doubt):

@@ -43,7 +43,8 @@ extension EventRecord {
             )
         case .peerUnheard, .peerHeard, .peerSlotStale, .peerSlotFresh, .storageLost, .storageBack,
             .livingOnVouches,
-            .livingOnAllLost, .holdChanged, .netOKChanged, .waitingToJoin, .selfFence, .readBackMismatch,
+            .livingOnAllLost, .livingOnMajority, .holdChanged, .netOKChanged, .waitingToJoin, .selfFence,
+            .readBackMismatch,
             .watchdogRefused, .otherLife, .formerEndForgiven, .holdOutGaveWay:
             preconditionFailure("only announcements about views come here")
         }

@@ -11,6 +11,8 @@ package struct StatefilePlan: Sendable {
     package var timing: TimingChoice
     /// The largest D of the pool; nil for the D that the timing gives.
     package var largestD: TimeSpan?
+    /// The largest Tm of the pool; not used if the pool configuration, which states it, is on the statefile.
+    package var majorityLease = Timing.standardMajorityLease
     /// The identity; nil for a random one.
     package var generation: PoolGeneration?
     /// Whether content other than zeros may be destroyed.
@@ -190,6 +192,7 @@ package enum StatefileFormatter {
                 generation: plan.generation ?? PoolGeneration(KernelRandom.bits128()),
                 hostNames: plan.hostNames,
                 largestD: plan.largestD ?? Timing(plan.timing).certainlyDead,
+                majorityLease: plan.hasConfiguration ? Timing.standardMajorityLease : plan.majorityLease,
                 timing: plan.timing,
                 createdAtUnixSeconds: WallClock.secondsSince1970,
                 geometry: geometry

@@ -39,6 +39,8 @@ package struct HostReport: Codable, Sendable, Equatable {
     package var slotVerdict = SlotVerdictWord.torn
     /// The proof that its removed life is over, if this host has one.
     package var certificate: CertificateReport?
+    /// How much longer its certificate can take; nil unless it may live on in a majority without storage.
+    package var majorityWaitMilliseconds: Int?
     /// Removals within the last hour, as its slot says.
     package var recentRemovals = 0
     /// Self-fences in a row, as its slot says.

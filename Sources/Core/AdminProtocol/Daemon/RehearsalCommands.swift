@@ -81,6 +81,8 @@ package struct RehearsalDecision: Codable, Sendable, Equatable {
         case vouched
         /// All hosts would have lived without the statefile.
         case allLost = "all-lost"
+        /// This host would have lived in a majority without the statefile.
+        case majority
         /// All hosts would have lived without the network.
         case hold
         /// This host would have stayed a member across a restart of its daemon.

@@ -86,9 +86,20 @@ package struct LeaseReport: Codable, Sendable, Equatable {
     package var untilNanoseconds: Int64?
     /// How much is left; negative when it ran out; nil without a lease.
     package var leftMilliseconds: Int?
+    /// The other hosts of the majority; nil unless the ground is `majority`.
+    package var partners: [String]?
+    /// How much longer the majority may run without storage; nil unless the ground is `majority`.
+    package var majorityLeftMilliseconds: Int?
 
     /// No lease.
     package init() {}
+
+    /// The situation of a host that lives in a majority, in words; nil for any other.
+    package var majoritySentence: String? {
+        guard let partners, let left = majorityLeftMilliseconds else { return nil }
+        return "storage is away; this host lives on with \(partners.joined(separator: ", ")) for another"
+            + " \(left / 1000) s"
+    }
 }
 
 /// The shared sectors as this host sees them.
@@ -220,6 +231,8 @@ package struct TimingReport: Codable, Sendable, Equatable {
     package var certainlyDeadMilliseconds = 0
     /// The header's largest D of the pool.
     package var largestCertainlyDeadMilliseconds = 0
+    /// The majority lease in force, Tm; 0 for off, and nil from daemons that have none.
+    package var majorityLeaseMilliseconds: Int?
 
     /// No times.
     package init() {}

@@ -177,6 +177,8 @@ package enum LeaseGroundWord: String, Codable, Sendable, CaseIterable {
     case vouched
     /// Every member lost its storage ([LEASE-A]).
     case allLost = "all-lost"
+    /// It is part of a majority that has lost the storage ([LEASE-Q]).
+    case majority
 }
 
 /// What keeps a host from joining, as named on the wire.

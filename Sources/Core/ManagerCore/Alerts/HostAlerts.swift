@@ -87,8 +87,9 @@ struct HostAlerts: Sendable {
         guard status.statefile.isLive else {
             if status.lease.ground == .allLost { return .everybody }
             // Without the statefile nothing new is seen of the others' slots.
-            guard case .hosts(let before) = loss.value else { return .hosts([status.host]) }
-            return .hosts(before.union([status.host]))
+            let lost = Set([status.host] + (status.lease.partners ?? []))
+            guard case .hosts(let before) = loss.value else { return .hosts(lost) }
+            return .hosts(before.union(lost))
         }
         let members = status.hosts.filter { !$0.isOwn && $0.standing == .member }
         // A host that is also not heard is failing, which is a different alert.

@@ -39,6 +39,8 @@ struct TimingCommand: ParsableCommand {
     )
     var roundTime = 25
 
+    @OptionGroup var majority: MajorityLeaseOption
+
     @Flag(help: "Show only when each VM of the running pool would be back.")
     var vms = false
 
@@ -81,7 +83,7 @@ struct TimingCommand: ParsableCommand {
                         + " or a larger storage-stall-tolerance"
                 )
             }
-            return TimingReport(name: name, timing: timing, roundTime: round)
+            return TimingReport(name: name, timing: timing, majorityLease: majority.span, roundTime: round)
         }
         try output.show(reports) { ink in reports.map { $0.text(ink) }.joined(separator: "\n\n") }
         if isWithoutChoice, !output.json, let outlook = try? RecoveryOutlook(asking: connection) {
@@ -122,9 +124,14 @@ struct TimingReport: Encodable {
     let feedPeriodSeconds: Double
     let ioDeadlineSeconds: Double
     let certainlyDeadSeconds: Double
+    let majorityLeaseSeconds: Double
+    /// The longest stall that the other hosts survive when a host's death causes it, in a pool of two.
+    let stallWithoutMajoritySeconds: Double
     let failures: [String: [Step]]
 
-    init(name: String, timing: Timing, roundTime: TimeSpan) {
+    init(name: String, timing: Timing, majorityLease: TimeSpan, roundTime: TimeSpan) {
+        majorityLeaseSeconds = majorityLease.inSeconds
+        stallWithoutMajoritySeconds = (timing.grace - timing.roundInterval * 2).inSeconds
         choice = name
         heartbeatIntervalSeconds = timing.heartbeatInterval.inSeconds
         roundIntervalSeconds = timing.roundInterval.inSeconds
@@ -152,7 +159,22 @@ struct TimingReport: Encodable {
 
     /// The report as a page for a terminal.
     func text(_ ink: Ink) -> String {
-        ([times(ink)] + FailureKind.allCases.map { timeline($0, ink) }).joined(separator: "\n\n")
+        ([times(ink)] + FailureKind.allCases.map { timeline($0, ink) } + [stall]).joined(separator: "\n\n")
+    }
+
+    private var stall: String {
+        let (alone, lease) = (Int(stallWithoutMajoritySeconds), Int(majorityLeaseSeconds))
+        let title = "The death of B stalls the storage for all hosts (Ceph, GlusterFS, OCFS2):\n"
+        guard lease > 0 else {
+            return title
+                + "  The majority lease is off. The others fence themselves unless the stall ends within"
+                + " \(alone) s."
+        }
+        return title + """
+              While the others are a majority and hear each other, they survive a stall of \(alone + lease) s. [LEASE-Q]
+              B is certified dead about D after the stall. In a pool of two, the other host survives only \(alone) s.
+              If a majority of the hosts falls silent at once, their VMs are restarted \(lease) s later. [DEAD-1]
+            """
     }
 
     private func times(_ ink: Ink) -> String {
@@ -165,6 +187,7 @@ struct TimingReport: Encodable {
             ("G", graceSeconds, "a host whose newest proof is this old fences itself"),
             ("W", watchdogSeconds, "the watchdog resets a host that did not feed it for"),
             ("D", certainlyDeadSeconds, "a host is certainly dead after this long without a sign of life"),
+            ("Tm", majorityLeaseSeconds, "a majority without storage keeps running this much longer than G"),
         ]
         var table = TextTable(["", "SECONDS", "MEANING"])
         for (symbol, seconds, meaning) in rows {

@@ -34,7 +34,7 @@ struct RehearsalText {
         for host in report.hosts {
             let tally = report.tallies[host] ?? RehearsalTally()
             let resets = RehearsalVerdict.resets(tally)
-            let counts = [RehearsalDecision.Kind.vouched, .allLost, .hold, .resumed].map {
+            let counts = [RehearsalDecision.Kind.vouched, .allLost, .majority, .hold, .resumed].map {
                 "\(tally.count($0))"
             }
             var row = [TextTable.Cell(host), TextTable.Cell(TimeText.span(tally.seconds * 1000))]

@@ -41,6 +41,8 @@ struct FormatStatefile: ParsableCommand {
     )
     var storageStallTolerance: Double?
 
+    @OptionGroup var majority: MajorityLeaseOption
+
     @Option(help: ArgumentHelp("The size of a new file. Ignored for a device.", valueName: "size"))
     var size: MemorySize?
 
@@ -95,6 +97,7 @@ struct FormatStatefile: ParsableCommand {
         var authenticator = try key.authenticator()
         let source = try transport.source(at: path)
         var plan = StatefilePlan(hostNames: host, timing: choice)
+        plan.majorityLease = majority.span
         plan.poolCopyLimit = record.bytes ?? plan.poolCopyLimit
         let target = FormatTarget(path: path, isForced: force, confirmation: confirmation)
         do {

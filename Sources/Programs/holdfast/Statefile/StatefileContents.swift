@@ -13,6 +13,7 @@ struct StatefileContents: Encodable {
     let hosts: [String]
     let timing: String
     let largestDSeconds: Double
+    let majorityLeaseSeconds: Double
     let createdAtUnixSeconds: Int64
     let slots: [SlotContent]
     let ballots: [BallotContent]
@@ -34,6 +35,7 @@ struct StatefileContents: Encodable {
         let unused = Set(dump.slots.filter { $0.slot?.phase == .empty }.map(\.name)).subtracting(hosts)
         timing = StatefileContents.words(header.timing)
         largestDSeconds = header.largestD.inSeconds
+        majorityLeaseSeconds = header.majorityLease.inSeconds
         createdAtUnixSeconds = header.createdAtUnixSeconds
         slots = dump.slots.filter { !unused.contains($0.name) }.map { SlotContent($0, names: names) }
         ballots = dump.ballots.filter { !unused.contains($0.name) }.map { BallotContent($0, names: names) }

@@ -72,6 +72,7 @@ struct StatefileMoving: ~Copyable {
         let formatting = FormatTarget(path: place, isForced: false, confirmation: confirmation)
         var plan = StatefilePlan(hostNames: present.hostNames, timing: present.timing)
         (plan.largestD, plan.hasConfiguration) = (present.largestD, present.geometry.hasConfiguration)
+        plan.majorityLease = present.majorityLease
         plan.poolCopyLimit = recordBytes ?? present.geometry.poolCopyBytes
         do {
             plan.mayDestroyContent = try formatting.mayDestroyContent(

@@ -70,7 +70,8 @@ struct StatefileText {
         let hosts = contents.hosts.joined(separator: ", ")
         let size =
             "\(contents.usedBytes) of \(contents.byteCount) bytes used, blocks of \(contents.blockBytes)"
-        return "  hosts \(hosts); timing \(contents.timing), largest D \(contents.largestDSeconds) s; \(size)"
+        return "  hosts \(hosts); timing \(contents.timing), largest D \(contents.largestDSeconds) s,"
+            + " majority lease \(contents.majorityLeaseSeconds) s; \(size)"
     }
 
     private var head: String {

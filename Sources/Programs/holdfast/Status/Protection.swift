@@ -28,6 +28,9 @@ struct Protection {
             if report.lease.ground == .none {
                 found.append("this host has no lease: it is about to fence itself")
             }
+            if let sentence = report.lease.majoritySentence {
+                found.append("\(sentence); it fences itself then, unless the storage is back")
+            }
         }
         // A host that has left does no rounds.
         if !report.statefile.isLive, report.phase != .left {
@@ -56,6 +59,12 @@ struct Protection {
         let gone = report.hosts.filter { $0.standing != .member && !$0.isOwn }.map(\.name)
         if !gone.isEmpty, report.phase == .member {
             found.append("not in the liveset: \(gone.joined(separator: ", ")); see 'holdfast why \(gone[0])'")
+        }
+        found += report.hosts.compactMap { host in
+            host.majorityWaitMilliseconds.map {
+                "\(host.name) may still run with other silent hosts, so its VMs wait for up to \($0 / 1000) s;"
+                    + " see 'holdfast why \(host.name)'"
+            }
         }
         if report.isUnderXAPI == true, report.phase == .member, report.master == nil {
             found.append("no host holds the master lock, so XAPI restarts no VM until one claims it")

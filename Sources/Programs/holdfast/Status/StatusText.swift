@@ -49,6 +49,7 @@ struct StatusText {
         case .storage: return ink.good("by own statefile rounds, \(left) left")
         case .vouched: return ink.warning("by the vouches of peers (own storage is lost), \(left) left")
         case .allLost: return ink.warning("because every member lost its storage, \(left) left")
+        case .majority: return ink.bad(report.lease.majoritySentence ?? "in a majority, \(left) left")
         }
     }
 
@@ -118,8 +119,12 @@ struct StatusText {
     private var timing: String {
         let timing = report.timing
         let dead = TimeText.span(timing.certainlyDeadMilliseconds)
+        let majority = timing.majorityLeaseMilliseconds.map {
+            ", majority lease " + ($0 == 0 ? "off" : TimeText.span($0))
+        }
         return
             "\(timing.choice): grace \(TimeText.span(timing.graceMilliseconds)), certainly dead after \(dead)"
+            + (majority ?? "")
     }
 
     private var hosts: String {

@@ -126,6 +126,13 @@ struct WhyHost {
     }
 
     private var certificate: [String] {
+        if let wait = host.majorityWaitMilliseconds, advice.isEmpty {
+            return [
+                "  It is not certified dead yet. Most hosts fell silent together, and they may live on without"
+                    + " storage for timing.majority-lease [DEAD-1]. Its VMs are restarted in at most \(wait / 1000) s.",
+                "  If you know that it is off, 'holdfast host confirm-dead \(host.name)' ends the wait.",
+            ]
+        }
         guard let certificate = host.certificate else {
             guard host.standing == .removed, host.isInLiveset else { return [] }
             guard advice.isEmpty else { return [] }

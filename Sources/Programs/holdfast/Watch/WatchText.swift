@@ -66,6 +66,7 @@ struct WatchText {
             case .storage: "lease from its own rounds"
             case .vouched: "lease from its peers' vouches"
             case .allLost: "lease because all lost the storage"
+            case .majority: "lease from a majority without storage"
             }
         let timing = report.timing
         let left = report.lease.leftMilliseconds ?? timing.graceMilliseconds

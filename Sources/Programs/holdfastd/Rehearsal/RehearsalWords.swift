@@ -26,6 +26,9 @@ enum RehearsalWords {
             return kept(.vouched, "\(own) running without its statefile, because its peers vouch for it")
         case .livingOnAllLost:
             return kept(.allLost, "every host running, because all of them have lost the statefile")
+        case .livingOnMajority(let partners, _):
+            let names = context.names(partners)
+            return kept(.majority, "\(own) running without its statefile, in a majority with \(names)")
         case .holdChanged(true):
             return kept(.hold, "every host running, because no host hears another")
         case .phaseChanged, .proposing, .ballotLost, .peerUnheard, .peerHeard, .peerSlotStale, .peerSlotFresh,

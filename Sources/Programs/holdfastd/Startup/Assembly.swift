@@ -56,7 +56,7 @@ struct Assembly {
         var engineSettings: EngineSettings
         do throws(ConfigError) {
             engineSettings = try settings.engineSettings(
-                header: HeaderFacts(hosts: found.header.hostNames, largestD: found.header.largestD)
+                header: HeaderFacts(found.header)
             )
         } catch {
             throw StartFailure(.configuration, error.description)
@@ -329,6 +329,7 @@ struct Assembly {
         if let warning = SafetyWarnings.otherTimes(shared.settings.timing, pool: header.timing) {
             warn(warning)
         }
+        if let warning = SafetyWarnings.otherMajorityLease(shared.settings, header) { warn(warning) }
         if let warning = SafetyWarnings.moved(shared.settings) { warn(warning) }
         if let warning = SafetyWarnings.repeatsDenied(shared.settings.statefile, found.facts) {
             warn(warning)

@@ -121,7 +121,7 @@ struct HostCheck {
         let header = proof.header
         let own: HostIndex
         do throws(ConfigError) {
-            let facts = HeaderFacts(hosts: header.hostNames, largestD: header.largestD)
+            let facts = HeaderFacts(header)
             own = try settings.engineSettings(header: facts).own
         } catch {
             refusals += error.mistakes

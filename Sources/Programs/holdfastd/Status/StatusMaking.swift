@@ -24,6 +24,9 @@ extension StatusReport {
         fencing = FencingReport(facts)
         let times = facts.engine?.timing ?? facts.settings.timing.derived
         timing = TimingReport(times, choice: facts.settings.timing.words, largestD: facts.header?.largestD)
+        timing.majorityLeaseMilliseconds = facts.header.map {
+            min(facts.settings.timing.majorityLease, $0.majorityLease).inMilliseconds
+        }
         hasGuests = facts.hasGuests
         rejections = RejectionReport.all(facts)
         warnings = facts.warnings
@@ -56,6 +59,10 @@ extension StatusReport {
         if engine.leaseUntil > .distantPast + .seconds(1) {
             lease.untilNanoseconds = engine.leaseUntil.nanoseconds
             lease.leftMilliseconds = (engine.leaseUntil - facts.now).inMilliseconds
+        }
+        if ground == .majority {
+            lease.partners = facts.names(engine.partners)
+            lease.majorityLeftMilliseconds = max(0, (engine.majorityLeaseEnd - facts.now).inMilliseconds)
         }
         netOK = engine.netOK
         hold = engine.hold
@@ -207,6 +214,7 @@ extension HostReport {
         certificate = row.certificate.map {
             CertificateReport($0, name: facts.name($0.host), by: facts.settings.host.name)
         }
+        majorityWaitMilliseconds = row.majorityWaitEnd.map { max(0, ($0 - facts.now).inMilliseconds) }
         recentRemovals = Int(row.recentRemovals)
         selfFences = Int(row.selfFences)
         lastFence = row.lastFence.map { SelfFenceWord($0) }

@@ -5,6 +5,7 @@ import LinuxPlatform
 import LivesetEngine
 import NodeRuntime
 import PoolModel
+import StatefileLayout
 import StatefileMedium
 
 /// Warnings about reduced protection, which are logged at startup and shown in every status.
@@ -129,6 +130,32 @@ enum SafetyWarnings {
                 "[timing] of this host is \(own.words), but the statefile was formatted for another choice:"
                 + " hosts that differ treat each other's heartbeats as late, and a healthy one can be fenced"
                 + " for it; set the same timing on every host"
+        )
+    }
+
+    /// The statefile does not allow the majority lease that the settings ask for.
+    static func otherMajorityLease(_ settings: DaemonSettings, _ header: StatefileHeader) -> WarningReport? {
+        let (wanted, stated) = (settings.timing.majorityLease, header.majorityLease)
+        // While a pool changes the setting, its largest value is above the one in use.
+        guard settings.pool == nil ? wanted != stated : wanted > stated, header.hostNames.count > 2 else {
+            return nil
+        }
+        let effect =
+            wanted > stated
+            ? "if a host's death stalls the storage, the others fence themselves sooner than you asked"
+            : "when most hosts fail together, their VMs still wait that long"
+        let remedy =
+            settings.xapi != nil
+            ? "upgrade every host, then run 'xe pool-ha-disable' and 'xe pool-ha-enable'"
+            : settings.pool != nil
+                ? "upgrade every host, then run 'holdfast statefile move'"
+                : "set the same value, or format the statefile again with --majority-lease"
+        return WarningReport(
+            code: "other-majority-lease",
+            message:
+                "timing.majority-lease is \(wanted), but the statefile was formatted for \(stated)"
+                + (header.allowsMajorityLease ? "" : ", perhaps by an older version")
+                + ": \(effect); \(remedy)"
         )
     }
 

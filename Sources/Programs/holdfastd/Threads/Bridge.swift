@@ -216,7 +216,8 @@ struct Bridge {
             if let warning = SafetyWarnings.doubt(doubt, context) { _ = shared.warn(warning) }
         case .started, .proposing, .ballotLost, .certified, .peerUnheard, .peerHeard,
             .peerSlotStale,
-            .peerSlotFresh, .storageLost, .storageBack, .livingOnVouches, .livingOnAllLost, .holdChanged,
+            .peerSlotFresh, .storageLost, .storageBack, .livingOnVouches, .livingOnAllLost, .livingOnMajority,
+            .holdChanged,
             .netOKChanged, .mastershipChanged, .waitingToJoin, .watchdogRefused,
             .otherLife:
             break

@@ -107,6 +107,7 @@ final class DaemonSharedState: Sendable {
             state.parts?.header = header.naming(
                 next.pool?.names ?? [],
                 largestD: header.largestD,
+                majorityLease: header.majorityLease,
                 timing: header.timing
             )
         }

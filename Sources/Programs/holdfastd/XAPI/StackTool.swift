@@ -104,6 +104,7 @@ struct StackTool {
             )
         }
         var plan = StatefilePlan(hostNames: xapi.hosts, timing: settings.timing.choice)
+        plan.majorityLease = settings.timing.majorityLease
         (plan.generation, plan.mayDestroyContent) = (xapi.generation, true)
         var device = try settings.statefile.source.device(for: StatefileUse(.readWrite, .tool))
         var authenticator = HMACAuthenticator(following: keys)
@@ -158,9 +159,7 @@ struct StackTool {
                     + " become a second coordinator; nothing was changed; see 'Emergency disable' in XCP-NG.md"
             )
         }
-        _ = try settings.engineSettings(
-            header: HeaderFacts(hosts: header.hostNames, largestD: header.largestD)
-        )
+        _ = try settings.engineSettings(header: HeaderFacts(header))
         if let mistake = settings.foreignAddresses(among: try OwnPorts()).first {
             throw StackReply(.systemError, "\(mistake); at boot, XAPI tries again after 10 s")
         }

@@ -20,7 +20,7 @@ extension CoreModel {
     /// Further writes by the victim, or by a voucher in the old epoch, could only delay the certifier.
     private func forgetProofs(_ state: inout CoreState) {
         (state.round, state.roundHasLanded, state.write) = (0, 0, CoreState.none)
-        state.grant = 0
+        (state.grant, state.allLost, state.limit) = (0, 0, 0)
         state.pendingGrant = 0
         (state.good, state.isVouchOnDisk, state.inQuarantine) = (0, 0, 0)
         (state.heard, state.hasGranted) = (UInt8(plan.grace), 0)
@@ -37,6 +37,7 @@ extension CoreModel {
         let oldest = UInt8(plan.oldest)
         if state.ownPromise >= state.seenAge { state.ownPromise = oldest }
         if state.departure > state.seenAge { state.departure = oldest + 1 }
+        if state.majorityEnd > state.seenAge { state.majorityEnd = oldest + 1 }
         // A slot that reports the promise late understates its age. Dropping the promise only lets the
         // certifier act sooner, so it hides no violation.
         if plan.isReduced, state.promise >= state.seenAge, state.pendingGrant == 0 { state.promise = oldest }

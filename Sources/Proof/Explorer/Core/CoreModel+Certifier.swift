@@ -71,12 +71,29 @@ extension CoreModel {
         after.seen = state.sample
         after.voucherSeen = state.voucherSample
         if memory.voucherSlot.sequence == voucher.sequence { after.voucherNewest = state.voucherSample }
-        if state.removal > 0 { isViolated = isViolated || isProven(memory, state) }
+        if state.removal > 0 {
+            let end = majorityEnd(memory, state)
+            if plan.majorityLease > 0, end != .distantFuture { after.majorityEnd = 1 + age(end) }
+            isViolated = isViolated || isProven(memory, majorityEndedAt: end, state)
+        }
         dropRead(&after)
         add(.readCompletes, after)
     }
 
-    private mutating func isProven(_ memory: CertifierMemory, _ state: CoreState) -> Bool {
+    /// M. The certifier hears of the voucher's adoption at once, because that certifies earliest.
+    private mutating func majorityEnd(_ memory: CertifierMemory, _ state: CoreState) -> MonotonicInstant {
+        guard plan.majorityLease > 0 else { return .distantFuture }
+        let isHeard = state.voucherAdopted == 1
+        if isHeard, plan.slips.contains(.stopUndated) { return .distantPast }
+        let before = state.majorityEnd > 0 ? CoreModel.before(Int(state.majorityEnd) - 1) : .distantFuture
+        return deciders.majorityEnd(memory, before: before, isHeard: isHeard, now: CoreModel.now)
+    }
+
+    private mutating func isProven(
+        _ memory: CertifierMemory,
+        majorityEndedAt: MonotonicInstant,
+        _ state: CoreState
+    ) -> Bool {
         var memory = memory
         if plan.slips.contains(.voucherTermDropped), state.voucherSample.vouches == 0 {
             memory.departure = .distantPast
@@ -86,7 +103,11 @@ extension CoreModel {
             memory.promisedAt = .distantPast
         }
         if plan.slips.contains(.ownPromiseIgnored) { memory.promisedAt = .distantPast }
-        let evidence = deciders.evidence(memory)
+        let evidence = deciders.waitStart(
+            evidence: deciders.evidence(memory),
+            majorityEndedAt: majorityEndedAt,
+            limit: CoreModel.tick * (plan.majorityLease - (plan.slips.contains(.majorityWaitShort) ? 1 : 0))
+        )
         let issuedEarlier = plan.slips.contains(.readIssuedEarlier)
         let issue = issuedEarlier ? CoreModel.now : CoreModel.before(Int(state.read) - 1)
         return deciders.isProven(evidence: evidence, readIssuedAt: issue)

@@ -6,14 +6,19 @@ extension CoreModel {
     mutating func moveVictim(_ state: CoreState) {
         moveFence(state)
         moveRound(state)
+        if state.lease > 0, state.allLost > 0 {
+            var after = state
+            after.allLost = 0
+            extend(&after, by: .allLost, age: Int(state.allLost) - 1)
+            add(.allLostArrives, after)
+        }
         guard state.lease > 0, state.grant > 0 else { return }
         // A grant is dated by the send time of the heartbeat that it echoes. Only the newest grant in flight
         // is kept, because an older one would give a shorter lease.
         var after = state
         let age = plan.slips.contains(.grantDatedAtReceipt) ? 0 : Int(state.grant) - 1
         after.grant = 0
-        let until = deciders.leaseEnd(leaseEnd(state), grantedFor: CoreModel.before(age), now: CoreModel.now)
-        after.lease = ticks(until: until)
+        extend(&after, by: .grant, age: age)
         add(.grantArrives, after)
     }
 
@@ -63,11 +68,8 @@ extension CoreModel {
         plan.victimReadsViews && (state.removal > 0 || state.voucherAdopted == 1)
     }
 
-    private func completeRound(_ state: inout CoreState) {
-        let issue = CoreModel.before(Int(state.round) - 1)
-        state.lease = ticks(
-            until: deciders.leaseEnd(leaseEnd(state), roundIssuedAt: issue, now: CoreModel.now)
-        )
+    private mutating func completeRound(_ state: inout CoreState) {
+        extend(&state, by: .round, age: Int(state.round) - 1)
         (state.round, state.roundHasLanded, state.write) = (0, 0, CoreState.none)
     }
 
@@ -112,8 +114,14 @@ extension CoreModel {
 
     static func before(_ ticks: Int) -> MonotonicInstant { now - tick * ticks }
 
-    private func leaseEnd(_ state: CoreState) -> MonotonicInstant {
-        CoreModel.now + CoreModel.tick * Int(state.lease)
+    private mutating func extend(_ state: inout CoreState, by proof: VictimLease.Proof, age: Int) {
+        var lease = VictimLease(
+            until: CoreModel.before(-Int(state.lease)),
+            baseEnd: CoreModel.before(plan.majorityLease - Int(state.limit))
+        )
+        deciders.extend(&lease, by: proof, issuedAt: CoreModel.before(age), now: CoreModel.now)
+        state.lease = ticks(until: lease.until)
+        state.limit = ticks(until: lease.baseEnd + CoreModel.tick * plan.majorityLease)
     }
 
     private func ticks(until instant: MonotonicInstant) -> UInt8 {

@@ -32,7 +32,14 @@ extension CoreModel {
             add(.fillsGrant, after)
             return
         }
-        guard state.heard < UInt8(plan.grace), deciders.grants(voucher(state)) else { return }
+        guard state.heard < UInt8(plan.grace) else { return }
+        if plan.majorityLease > 0, deciders.saysAllLost(voucher(state)) {
+            var after = state
+            after.promise = 0
+            after.allLost = state.allLost == 0 ? state.heard + 1 : min(state.allLost, state.heard + 1)
+            add(.saysAllLost, after)
+        }
+        guard deciders.grants(voucher(state)) else { return }
         var after = state
         if plan.slips.contains(.checkBeforeEvidence) {
             after.pendingGrant = 1

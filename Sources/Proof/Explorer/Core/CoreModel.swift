@@ -22,13 +22,13 @@ struct CoreModel {
     static let now = MonotonicInstant(nanoseconds: 1_000_000_000_000)
     /// A margin that makes comparisons of whole ticks exact.
     ///
-    /// It is less than a tick and more than G times the allowance for clock errors.
+    /// It is less than a tick and more than G + Tm times the allowance for clock errors.
     private static let sliver = TimeSpan.milliseconds(20)
 
     init(_ plan: CorePlan) {
         precondition(plan.grace >= 2 && plan.grace <= 6, "G is 2 to 6 ticks")
         precondition(plan.watchdog >= 1 && plan.watchdog <= 6, "W is 1 to 6 ticks")
-        precondition(plan.oldest <= 15, "D + G + 1 is at most 15 ticks")
+        precondition(plan.oldest <= 15, "D + Tm + G + 1 is at most 15 ticks")
         precondition(plan.storageTimeout <= plan.grace, "Ts is at most G")
         self.plan = plan
         // Only `Timing.check` validates times, so a search may use any number of ticks.
@@ -47,6 +47,7 @@ struct CoreModel {
         deciders = CoreDeciders(
             timing: timing,
             bound: CoreModel.tick * plan.bound - CoreModel.sliver,
+            majorityLease: CoreModel.tick * plan.majorityLease,
             pathMayRepeatWrites: plan.pathMayRepeatWrites
         )
     }
@@ -55,6 +56,7 @@ struct CoreModel {
     var start: CoreState {
         var state = CoreState()
         state.lease = UInt8(plan.grace)
+        state.limit = UInt8(plan.grace + plan.majorityLease)
         state.dog = UInt8(plan.watchdog)
         state.heard = UInt8(plan.grace)
         state.promise = UInt8(plan.oldest)
@@ -89,10 +91,13 @@ struct CoreModel {
         var state = state
         state.dog -= 1
         if state.lease > 0 { state.lease -= 1 }
+        if state.limit > 0 { state.limit -= 1 }
         grow(&state.check)
         grow(&state.round)
         grow(&state.voucherRound)
         grow(&state.grant)
+        grow(&state.allLost)
+        grow(&state.majorityEnd)
         grow(&state.read)
         grow(&state.pendingGrant)
         grow(&state.removal)
@@ -130,6 +135,7 @@ struct CoreModel {
         if state.grant > grace {
             state.grant = plan.slips.contains(.grantDatedAtReceipt) ? grace : 0
         }
+        if state.allLost > grace { state.allLost = 0 }
         // The certifier's read fails sooner or later; another one follows.
         if state.read > UInt8(plan.longestRead) { dropRead(&state) }
         // A program that stops for W is reset by its own watchdog.

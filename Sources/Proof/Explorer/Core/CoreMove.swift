@@ -11,9 +11,11 @@ enum CoreMove: UInt8, BitwiseCopyable, Sendable, CaseIterable {
     case lateWriteLands
     case writeLandsAgain
     case grantArrives
+    case allLostArrives
     // The voucher Q
     case hears
     case grants
+    case saysAllLost
     case checksForGrant
     case fillsGrant
     case voucherStartsWrite
@@ -46,6 +48,8 @@ enum CoreMove: UInt8, BitwiseCopyable, Sendable, CaseIterable {
         case .lateWriteLands: "a write that B had given up lands (content \(state.disk))"
         case .writeLandsAgain: "the path executes a write of B again (content \(state.disk))"
         case .grantArrives: "the grant arrives: B's lease has \(state.lease) ticks left"
+        case .allLostArrives: "the all-lost echo arrives: B's lease has \(state.lease) ticks left"
+        case .saysAllLost: "Q composes an all-lost echo on B's heartbeat, sent \(state.heard) ticks ago"
         case .hears: "Q receives B's heartbeat, sent \(state.heard) ticks ago"
         case .grants: "Q composes a grant on B's heartbeat, sent \(state.heard) ticks ago"
         case .checksForGrant: "Q checks that it may grant, and stops"

@@ -36,6 +36,10 @@ package struct CoreSlips: OptionSet, Hashable, Sendable {
     package static let quarantineSkipped = CoreSlips(rawValue: 1 << 9)
     /// A voucher grants without having its vouch on disk ([LEASE-M]).
     package static let vouchNotOnDisk = CoreSlips(rawValue: 1 << 10)
+    /// The certifier waits one tick less than Tm for a silent majority ([DEAD-1] (d)).
+    package static let majorityWaitShort = CoreSlips(rawValue: 1 << 11)
+    /// A voucher that is heard in the new view counts as having stopped long ago ([DEAD-1] (d)).
+    package static let stopUndated = CoreSlips(rawValue: 1 << 12)
 }
 
 /// One search of the core of leases, vouches and certificates: its times in ticks, and what may happen.
@@ -46,6 +50,8 @@ package struct CorePlan: Hashable, Sendable {
     package var watchdog: Int
     /// D: how long the certifier waits.
     package var bound: Int
+    /// Tm: how long the victim may outlive its other leases on the voucher's all-lost echoes ([LEASE-Q]).
+    package var majorityLease = 0
     /// Ts of the voucher; G is the most that the rules allow.
     package var storageTimeout: Int
     /// The timeout of the certifier's reads, in ticks.
@@ -108,5 +114,5 @@ package struct CorePlan: Hashable, Sendable {
     }
 
     /// The largest age that matters: the longest sum that a death certificate compares.
-    var oldest: Int { bound + max(grace, longestRead) + 1 }
+    var oldest: Int { bound + majorityLease + max(grace, longestRead) + 1 }
 }

@@ -24,6 +24,8 @@ struct CoreState: BitwiseCopyable {
     // The victim
     /// Ticks until the lease ends; 0: it is over permanently.
     var lease: UInt8 = 0
+    /// Ticks until Tm after the end of its other leases.
+    var limit: UInt8 = 0
     /// Ticks until the watchdog resets it; at least 1, because a branch ends when the victim dies.
     var dog: UInt8 = 0
     /// 0, or 1 + the age of a check that passed and whose feed is still to come.
@@ -78,6 +80,8 @@ struct CoreState: BitwiseCopyable {
     // Between the voucher or certifier and the victim
     /// 0, or 1 + the age of the heartbeat that the newest grant in flight echoes.
     var grant: UInt8 = 0
+    /// The same for the newest all-lost echo in flight.
+    var allLost: UInt8 = 0
 
     // The certifier
     /// Ticks since it first saw the current content of the victim's slot.
@@ -86,6 +90,8 @@ struct CoreState: BitwiseCopyable {
     var voucherSeenAge: UInt8 = 0
     /// 0, or 1 + the age of the voucher's term of E.
     var departure: UInt8 = 0
+    /// 0, or 1 + the age of M.
+    var majorityEnd: UInt8 = 0
     /// Age of its own newest promise.
     var ownPromise: UInt8 = 0
     /// 0, or 1 + how long ago it adopted the removal.
@@ -116,6 +122,9 @@ extension CoreState {
         visitor.field(&read, bits: 3)
         visitor.field(&lastRead, bits: 4)
         visitor.field(&gapEnd, bits: 4)
+        visitor.field(&limit, bits: 4)
+        visitor.field(&allLost, bits: 3)
+        visitor.field(&majorityEnd, bits: 5)
     }
 
     private mutating func visitVictim(_ visitor: inout some CoreFieldVisitor) {

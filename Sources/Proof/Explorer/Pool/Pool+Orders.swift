@@ -95,6 +95,7 @@ extension Pool {
             if acting { checkActing(row, epoch) }
         case .livingOnVouches: tell("\(host) lives on vouches")
         case .livingOnAllLost: tell("\(host) lives on all-lost echoes")
+        case .livingOnMajority: tell("\(host) lives in a majority")
         case .phaseChanged, .proposing, .ballotLost, .peerUnheard, .peerHeard, .peerSlotStale,
             .peerSlotFresh, .storageLost, .storageBack, .holdChanged, .netOKChanged, .waitingToJoin,
             .selfFence, .readBackMismatch, .watchdogRefused, .otherLife, .formerEndForgiven, .holdOutGaveWay:

@@ -75,6 +75,8 @@ final class Pool {
                 timing: PoolTimes.timing,
                 largestD: PoolTimes.timing.certainlyDead
             )
+            settings.majorityLease = PoolTimes.majorityLease(hosts: hostCount)
+            settings.largestMajorityLease = settings.majorityLease
             settings.enableTimeout = PoolTimes.enableTimeout
             settings.mutation = mutation
             return settings
@@ -117,7 +119,11 @@ final class Pool {
     /// A hash of the current state that does not depend on absolute time.
     func fingerprint() -> UInt64 {
         words.beginHashing(
-            from: StateOrigin(now: now, horizon: PoolTimes.horizon, rowCount: state.hosts.count)
+            from: StateOrigin(
+                now: now,
+                horizon: PoolTimes.horizon(hosts: state.hosts.count),
+                rowCount: state.hosts.count
+            )
         )
         for (row, run) in runs.enumerated() {
             guard let run else { continue }

@@ -9,6 +9,10 @@ package enum PoolStart: String, Hashable, Sendable, CaseIterable {
     case vouched
     /// Every path is lost, and the pool lives on all-lost echoes.
     case allLost = "all-lost"
+    /// The last host is dead, every path is lost, and the others live on as a majority.
+    case stalled
+    /// All hosts but the first have just lost their paths, and their links to the first.
+    case divided
     /// The last host runs no VM and is asked to leave.
     case leaving
     /// The last host lost its power, was removed and certified dead, has booted, and asks to be let in.
@@ -21,10 +25,14 @@ package enum PoolStart: String, Hashable, Sendable, CaseIterable {
     case shrinking
 
     /// Enough steps to exceed every age that a rule compares, so earlier events no longer matter.
-    private static let calm = 20
+    private static func calm(_ pool: Pool) -> Int {
+        Int(PoolTimes.horizon(hosts: pool.state.hosts.count).nanoseconds / PoolTimes.step.nanoseconds) + 3
+    }
 
     /// Whether a pool of this size can reach the state; a pool of two has no vouching.
-    package func exists(hosts: Int) -> Bool { ![.vouched, .growing, .shrinking].contains(self) || hosts > 2 }
+    package func exists(hosts: Int) -> Bool {
+        ![.vouched, .stalled, .divided, .growing, .shrinking].contains(self) || hosts > 2
+    }
 
     /// Brings a new pool to this state; returns false if that fails, which is a bug.
     func prepare(_ pool: Pool) -> Bool {
@@ -34,7 +42,7 @@ package enum PoolStart: String, Hashable, Sendable, CaseIterable {
         for row in pool.state.hosts.indices where self != .growing || row != last { pool.boot(row) }
         guard self != .forming else { return true }
         guard pool.run(until: { $0.isWhole }) else { return false }
-        pool.pass(steps: PoolStart.calm)
+        pool.pass(steps: PoolStart.calm(pool))
         guard lead(pool, HostIndex(last)), pool.violation == nil else { return false }
         pool.state.stopped = HostSet()
         return true
@@ -54,7 +62,7 @@ package enum PoolStart: String, Hashable, Sendable, CaseIterable {
         case .joining:
             pool.switchOff(last.row)
             guard pool.run(until: { $0.views.last?.members.contains(last) == false }) else { return false }
-            pool.pass(steps: PoolStart.calm * 2)
+            pool.pass(steps: PoolStart.calm(pool) * 2)
             pool.boot(last.row)
             return pool.run { $0.slots[last.row].slot.phase == .joining }
         case .leaving:
@@ -64,11 +72,24 @@ package enum PoolStart: String, Hashable, Sendable, CaseIterable {
             return true
         case .vouched:
             pool.state.hosts[last.row].pathIsLost = true
-            pool.pass(steps: PoolStart.calm)
+            pool.pass(steps: PoolStart.calm(pool))
             return pool.ground(of: last) == .vouched
+        case .stalled:
+            pool.switchOff(last.row)
+            for row in pool.state.hosts.indices { pool.state.hosts[row].pathIsLost = true }
+            return pool.run { state in
+                state.hosts.dropLast().allSatisfy { pool.ground(of: $0.row) == .majority }
+            }
+        case .divided:
+            let first = HostIndex(0)
+            for host in pool.state.hosts.dropFirst() {
+                pool.state.hosts[host.row.row].pathIsLost = true
+                pool.state.cutLinks |= PoolState.link(first, host.row) | PoolState.link(host.row, first)
+            }
+            return true
         case .allLost:
             for row in pool.state.hosts.indices { pool.state.hosts[row].pathIsLost = true }
-            pool.pass(steps: PoolStart.calm)
+            pool.pass(steps: PoolStart.calm(pool))
             return pool.state.hosts.allSatisfy { pool.ground(of: $0.row) == .allLost }
         }
     }

@@ -24,10 +24,16 @@ enum PoolTimes {
     /// The timeout for *enabling*, kept short so that `horizon` is short.
     static let enableTimeout = TimeSpan.seconds(30)
 
+    /// Tm. It exceeds D, so that a certificate that does not wait for it comes too early.
+    static func majorityLease(hosts: Int) -> TimeSpan { hosts > 2 ? .seconds(34) : .zero }
+
     /// An upper bound for every age that a rule compares.
     ///
-    /// The longest are D and [JOIN-4]'s 3 Tn + 4r. The waiver of [LEASE-M] (a) is 30 s.
-    static let horizon = TimeSpan.seconds(34)
+    /// The longest are D + Tm and [JOIN-4]'s 3 Tn + 4r. The waiver of [LEASE-M] (a) is 30 s. With Tm, a
+    /// slot's age may count from G after it was seen.
+    static func horizon(hosts: Int) -> TimeSpan {
+        .seconds(34) + (hosts > 2 ? majorityLease(hosts: hosts) + timing.grace : .zero)
+    }
 
     /// When step 0 begins on every host's clock: long after its boot.
     private static let origin = MonotonicInstant(nanoseconds: 1_000_000_000_000)

@@ -105,6 +105,18 @@
             case .quarantineOnlyOnce: .template("clone-after-hung-ballot", seed: 3)
             case .hearingForgotten: .template("clone-of-vouched", seed: 1)
             case .unguardedReplaced: .template("clone-of-unguarded", seed: 1)
+            case .majorityIgnored, .majorityUnlimited: .template("silent-majority", seed: 1)
+            case .formingIgnoresMajority: .template("silent-majority", seed: 2)
+            case .stopsUndated: .template("partner-gives-up", seed: 1)
+            case .anyCertificateStops: .template("partner-confirmed", seed: 1)
+            case .agesEndAfterD: .template("late-age", seed: 1)
+            case .onlyLastView: .template("shrinks-in-steps", seed: 1)
+            case .onlyViewOfSlot, .joiningSlotStops: .template("admitted-and-silent", seed: 1)
+            case .unknownViewsSkipped: .template("admitted-and-silent", seed: 2)
+            case .onlySlotsStop: .template("dead-and-blind", seed: 1)
+            case .halfIsMajority: .template("silent-half", seed: 1)
+            case .onlyAllLostCounts: .template("stalling-death", seed: 1)
+            case .cloneIgnoresMajority, .formerPromisesForgotten: .template("partner-replaced", seed: 1)
             }
         }
     }

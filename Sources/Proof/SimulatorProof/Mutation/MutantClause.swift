@@ -55,6 +55,12 @@
             case .poolEndsCount: "FAULT-8"
             case .noticeIsProof, .noticeNeverEnds, .staleNoticeCounts: "FAULT-10"
             case .lostLinksAlone: "FAULT-11"
+            case .majorityIgnored, .stopsUndated, .anyCertificateStops, .agesEndAfterD, .onlyLastView,
+                .onlyViewOfSlot, .unknownViewsSkipped, .joiningSlotStops, .onlySlotsStop:
+                "DEAD-1"
+            case .formingIgnoresMajority: "JOIN-4"
+            case .halfIsMajority, .majorityUnlimited, .onlyAllLostCounts: "LEASE-Q"
+            case .cloneIgnoresMajority, .formerPromisesForgotten: "INC-2"
             }
         }
     }

@@ -46,7 +46,7 @@ package struct Template: Sendable {
     /// Every template.
     package static let all: [Template] =
         certificates + promises + leases + ballots + views + lives + faults + operators + disabled + versions
-        + guests + managers + earlyStarts + times + copies + twins + agents + notices
+        + guests + managers + earlyStarts + times + copies + twins + agents + notices + majorities
 
     /// The template of this name.
     package static func named(_ name: String) -> Template? { all.first { $0.name == name } }

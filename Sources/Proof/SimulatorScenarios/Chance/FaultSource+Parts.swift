@@ -29,6 +29,36 @@ extension FaultSource {
         }
     }
 
+    mutating func stallingDeath(_ host: HostSet) {
+        let victims = chance.oneIn(4) ? host.union(anyHost()) : host
+        let stall = span(.seconds(5), .seconds(110))
+        act(
+            .stallingDeath(
+                victims,
+                length: stall,
+                spread: chance.oneIn(4) ? .zero : span(.zero, timing.grace * 2)
+            )
+        )
+        fault(.powerOn, victims, after: chance.oneIn(2) ? length() : stall + length())
+    }
+
+    /// About half of the hosts are cut off, one shortly after another, so that the view may shrink in steps.
+    mutating func island() {
+        var inside = HostSet()
+        while inside.count < min(hosts, hosts / 2 + chance.below(3)) { inside = inside.union(anyHost()) }
+        let outside = HostSet(first: hosts).subtracting(inside)
+        guard !outside.isEmpty else { return }
+        let back = length() + (chance.oneIn(2) ? settings.majorityLease : timing.certainlyDead * 2)
+        for host in inside {
+            let delay = chance.oneIn(2) ? .zero : span(.zero, timing.networkTimeout)
+            fault(.cutStorage, HostSet(host), after: delay)
+            act(.link(.split, HostSet(host), outside), after: delay)
+        }
+        guard !inside.isEmpty else { return }
+        fault(.plugStorage, inside, after: back)
+        act(.link(.join, inside, outside), after: chance.oneIn(2) ? back : length())
+    }
+
     // MARK: Networks
 
     mutating func oneNetwork(_ host: HostSet) {

@@ -85,6 +85,8 @@ struct FaultSource {
         case .threadFreeze: act(.freeze(host, threads(), length()))
         case .storage: strike(host, chance.oneIn(3) ? .failStorage : .cutStorage, thenMend: .plugStorage)
         case .array: array()
+        case .stallingDeath: stallingDeath(host)
+        case .island: island()
         case .network: strike(host, chance.oneIn(2) ? .cutNetwork : .silenceNetwork, thenMend: .plugNetwork)
         case .link: link(host)
         case .wholeNetwork:

@@ -14,6 +14,10 @@ package enum SwarmFault: String, CaseIterable, Sendable {
     case storage
     /// Everybody's storage hangs for a while.
     case array
+    /// Hosts die, and that stalls the storage of the others for 5 to 110 s.
+    case stallingDeath
+    /// Some hosts lose their storage and their links to the others, but hear each other.
+    case island
     /// Single I/O of a host goes wrong: a torn write, an error, a lost session.
     case storageMishap
     /// The array is slow, or fails now and then, for a while.

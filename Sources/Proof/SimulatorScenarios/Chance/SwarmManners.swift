@@ -14,6 +14,7 @@ struct SwarmManners {
         manners.network()
         manners.hosts()
         manners.policies()
+        manners.majorityLease()
         chance = manners.chance
         return manners.settings
     }
@@ -65,6 +66,13 @@ struct SwarmManners {
         if plan.startsEarly { add("early-start {yesno}", .phrase("yes")) }
         let slow = chance.oneIn(2)
         addSpans("boot-time {span} to {span}", slow ? 3 : 0.5, slow ? 20 : 2)
+    }
+
+    /// Mostly a short Tm, so that runs reach its end.
+    private mutating func majorityLease() {
+        var chance = SeededRandom(seed: plan.seed ^ 0x4D41_4A4F_5249_5459)
+        guard !chance.oneIn(3) else { return }
+        add("majority-lease {span}", .span(Timing(plan.timing).grace * chance.below(9)))
     }
 
     private mutating func policies() {

@@ -87,6 +87,7 @@ package struct ChangeStorm {
             return (.seconds(1), HostSet())
         case 4, 5:
             settings.profile = ChangeStorm.profiles.filter { $0 != settings.profile }[chance.below(2)]
+            settings.majorityLease = .seconds([0, 30, 120, 300][chance.below(4)])
             if settings.times.certainlyDead > slowest.certainlyDead { slowest = settings.times }
             pool.ask(.settings(settings), on: anyHost().row)
             return (.seconds(20), HostSet())

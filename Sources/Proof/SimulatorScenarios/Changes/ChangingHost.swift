@@ -85,6 +85,8 @@ final class ChangingHost: ChangePort {
         world.configure(row) {
             ($0.timing, $0.configuration) = (configuration.settings.times, configuration.id)
             $0.largestD = pool.largestD(of: configuration)
+            $0.majorityLease = configuration.settings.majorityLease
+            $0.largestMajorityLease = configuration.largestMajorityLease
         }
     }
 
@@ -158,6 +160,8 @@ final class ChangingHost: ChangePort {
         use(configuration)
         return running?.settings.choice == configuration.settings.choice
             && running?.largestD == configuration.largestD
+            && running?.settings.majorityLease == configuration.settings.majorityLease
+            && running?.largestMajorityLease == configuration.largestMajorityLease
     }
 
     func restart() { if mayRestart { world.restartDaemon(row) } }

@@ -145,10 +145,15 @@ package final class ChangingPool {
         }
     }
 
-    /// No member may have a D above another member's largest D.
+    /// No member may have a D or a Tm above another member's largest one.
     private func checkTimes() {
         let runs = hosts.filter { world.phase(of: $0.row) == .member }.compactMap {
             $0.loop == nil ? nil : $0.running
+        }
+        if let longest = runs.map(\.settings.majorityLease).max(),
+            let least = runs.map(\.largestMajorityLease).min(), longest > least
+        {
+            fail("CONF-3", "a member has Tm = \(longest), and another takes \(least) for the largest")
         }
         guard let slowest = runs.map(\.settings.times.certainlyDead).max(),
             let least = runs.map(largestD).min(), slowest > least

@@ -71,7 +71,9 @@ enum Words {
         ("confirmed-off", .confirmedOff), ("operator", .operatorConfirmed), ("a-later-view", .carriedByView),
     ])
 
-    static let lifeline = Vocabulary<Lifeline>([("vouches", .vouches), ("all-lost", .allLost)])
+    static let lifeline = Vocabulary<Lifeline>([
+        ("vouches", .vouches), ("all-lost", .allLost), ("a majority", .majority),
+    ])
 
     static let phase = Vocabulary<HostPhase>([
         ("empty", .empty), ("joining", .joining), ("member", .member), ("leaving", .leaving), ("left", .left),

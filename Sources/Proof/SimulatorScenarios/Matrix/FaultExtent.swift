@@ -51,6 +51,9 @@ extension Scenario {
             // One host cut off from all others counts as a fault of its port, not as a split of the pool.
             let isPort = min(left.count, right.count) == 1 && left.union(right) == everybody
             return isPort ? .single : .several
+        case .stallingDeath(let hosts, _, _):
+            // A pool of two has no majority.
+            return hosts.intersection(everybody).count == 1 && everybody.count > 2 ? .single : .several
         case .change: return .several
         case .restoreStatefile: return .array
         case .copyStatefile, .uniteStatefile, .ask, .keys, .configure, .mendEverything, .startLeft,

@@ -49,6 +49,7 @@ package struct MatrixRow: Sendable {
         var down = HostSet()
         for timed in scenario.acts {
             if case .each(.powerOff, let hosts) = timed.act { down = down.union(hosts) }
+            if case .stallingDeath(let hosts, _, _) = timed.act { down = down.union(hosts) }
         }
         for fence in playback.chronicle.fences where !down.contains(fence.host) {
             down.insert(fence.host)

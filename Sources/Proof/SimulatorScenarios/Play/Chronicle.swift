@@ -94,7 +94,8 @@ package struct Chronicle: Sendable {
             lose(entry)
             return
         case .guestStarted(let vm): start(vm, entry)
-        case .certified, .storageLost, .storageBack, .livingOnVouches, .livingOnAllLost, .holdChanged,
+        case .certified, .storageLost, .storageBack, .livingOnVouches, .livingOnAllLost, .livingOnMajority,
+            .holdChanged,
             .mastership, .disarmed:
             break
         default:

@@ -89,7 +89,8 @@ struct EventJudge {
         chronicle.decisions.contains { entry in
             guard entry.host == host, period.contains(entry.time) else { return false }
             return switch (entry.what, lifeline) {
-            case (.livingOnVouches, .vouches), (.livingOnAllLost, .allLost): true
+            case (.livingOnVouches, .vouches), (.livingOnAllLost, .allLost), (.livingOnMajority, .majority):
+                true
             default: false
             }
         }

@@ -49,6 +49,7 @@ enum GoldenTrace {
         case .storageBack: return "has its storage back"
         case .livingOnVouches: return "lives on vouches"
         case .livingOnAllLost: return "lives on all-lost"
+        case .livingOnMajority: return "lives on a majority"
         case .guestStarted(let vm): return "starts vm \(vm)"
         case .reset: return "is reset by a person"
         case .disarmed(let ground): return "disarms: \(ground)"

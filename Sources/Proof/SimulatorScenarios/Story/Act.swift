@@ -6,6 +6,8 @@ package import Simulator
 package enum Act: Equatable, Sendable {
     /// Applies the fault to each of these hosts.
     case each(HostFault, HostSet)
+    /// These hosts lose power, and that stalls the storage of the others, unevenly by up to `spread`.
+    case stallingDeath(HostSet, length: TimeSpan, spread: TimeSpan)
     /// A fault or request for the managers of these hosts.
     case manager(ManagerFault, HostSet)
     /// Applies the fault to each pair of different hosts from the two sets.
@@ -73,7 +75,7 @@ package enum Act: Equatable, Sendable {
         case .ask(_, let request): request == .stay || request == .clearHoldOut || request == .enable
         case .copyStatefile, .uniteStatefile: true
         case .corrupt, .forge, .replay, .change, .freeze, .sleep, .clockRuns, .spoilSlots, .interrupt,
-            .restoreStatefile, .divideStatefile:
+            .restoreStatefile, .divideStatefile, .stallingDeath:
             false
         }
     }

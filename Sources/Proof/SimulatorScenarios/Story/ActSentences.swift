@@ -49,6 +49,14 @@ enum ActSentences {
         ),
         sleep("suspend {hosts} for {span}", paused: false),
         sleep("pause {hosts} for {span}", paused: true),
+        Sentence(
+            "lose {hosts} and stall storage for {span} uneven by {span}",
+            read: { .stallingDeath($0.hosts(0), length: $0.span(1), spread: $0.span(2)) },
+            write: {
+                guard case .stallingDeath(let hosts, let length, let spread) = $0 else { return nil }
+                return [.hosts(hosts), .span(length), .span(spread)]
+            }
+        ),
     ]
 
     private static func sleep(_ template: String, paused: Bool) -> Sentence<Act> {

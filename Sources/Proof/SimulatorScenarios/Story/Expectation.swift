@@ -15,6 +15,8 @@ package enum Lifeline: Equatable, Sendable {
     case vouches
     /// [LEASE-A].
     case allLost
+    /// [LEASE-Q].
+    case majority
 }
 
 /// Something that has to happen in a run, or must not.

@@ -140,6 +140,7 @@ package struct Setting: Equatable, Sendable {
         world("early-start {yesno}") { $0.hosts.guestsStartEarly = $1.isYes(0) },
         world("counters-aged {yesno}") { $0.hosts.areCountersAged = $1.isYes(0) },
         world("self-fence-limit {number255}") { $0.hosts.selfFenceLimit = $1.number(0) },
+        world("majority-lease {span}") { $0.majorityLease = $1.span(0) },
     ]
 
     private static let policies: [Kind] = [

@@ -54,6 +54,9 @@ package final class XAPIPool {
     package init(_ settings: WorldSettings, flaw: Flaw? = nil) {
         var settings = settings
         settings.hosts.provesGuestStop = false
+        // The times under XAPI have h = T/30.
+        settings.majorityLease =
+            TimingChoice.xapi(settings.timing.heartbeatInterval * 30).xapiMajorityLease ?? .zero
         (world, self.flaw) = (World(settings), flaw)
         boots = Array(repeating: Boot(), count: settings.hostCount)
         believed = boots.map { _ in settings.hostCount - 1 }

@@ -62,7 +62,7 @@ package struct XAPIStorm {
     private mutating func strike(_ host: Int) {
         let world = pool.world
         let span = chance.span(.zero, world.settings.timing.grace * 2)
-        switch chance.below(18) {
+        switch chance.below(19) {
         case 0: world.powerOff(host)
         case 1: world.reboot(host)
         case 2, 3: world.crashDaemon(host)
@@ -77,6 +77,7 @@ package struct XAPIStorm {
         case 12, 13: pool.handOver(host)
         case 14: world.spoilSlot(of: host)
         case 15: world.breakSysrq(host)
+        case 16: world.powerOff(HostSet(HostIndex(host)), stallingStorageFor: span * 2, spread: span / 4)
         default: world.healEverything()
         }
     }

@@ -1,0 +1,112 @@
+package import PoolModel
+
+// The values that the exhaustive search exchanges with `CoreDeciders`.
+
+/// The two ends of the victim's lease.
+package struct VictimLease: BitwiseCopyable {
+    /// What can extend it.
+    package enum Proof: BitwiseCopyable {
+        case round, grant, allLost
+    }
+
+    /// Until when the victim may run.
+    package var until: MonotonicInstant
+    /// The end without [LEASE-Q].
+    package var baseEnd: MonotonicInstant
+
+    package init(until: MonotonicInstant, baseEnd: MonotonicInstant) {
+        (self.until, self.baseEnd) = (until, baseEnd)
+    }
+}
+
+/// What decides whether a voucher grants.
+package struct VoucherState: BitwiseCopyable {
+    /// Its newest good round is younger than Ts.
+    package var isStorageLive: Bool
+    /// Writes of its former lives can no longer land.
+    package var isQuarantineOver: Bool
+    /// It has adopted the view that leaves the victim out.
+    package var hasAdoptedRemoval: Bool
+    /// It granted the newest sequence that it received.
+    package var hasGrantedSequence: Bool
+    /// Its newest acknowledged slot vouches for the victim.
+    package var isVouchAcknowledged: Bool
+    /// Whether the slot that it is writing vouches for the victim; nil when it is writing none.
+    package var slotUnderWayVouches: Bool?
+
+    package init(
+        isStorageLive: Bool,
+        isQuarantineOver: Bool,
+        hasAdoptedRemoval: Bool,
+        hasGrantedSequence: Bool,
+        isVouchAcknowledged: Bool,
+        slotUnderWayVouches: Bool?
+    ) {
+        self.isStorageLive = isStorageLive
+        self.isQuarantineOver = isQuarantineOver
+        self.hasAdoptedRemoval = hasAdoptedRemoval
+        self.hasGrantedSequence = hasGrantedSequence
+        self.isVouchAcknowledged = isVouchAcknowledged
+        self.slotUnderWayVouches = slotUnderWayVouches
+    }
+}
+
+/// The relevant fields of one version of the voucher's slot.
+package struct VoucherSlot: BitwiseCopyable {
+    /// The version of the slot, also used as the fingerprint of its bytes.
+    package var sequence: UInt64
+    /// It shows the epoch that leaves the victim out.
+    package var showsRemoval: Bool
+    /// The stated age of the newest promise to the victim.
+    package var age: GrantAge
+
+    package init(sequence: UInt64, showsRemoval: Bool, age: GrantAge) {
+        self.sequence = sequence
+        self.showsRemoval = showsRemoval
+        self.age = age
+    }
+}
+
+/// The part of the certifier's state that affects its decision about the victim.
+package struct CertifierMemory: BitwiseCopyable {
+    /// When it first saw the current version of the victim's slot.
+    package var victimSeenAt: MonotonicInstant
+    /// That version of the victim's slot.
+    package var victimContent: UInt64
+    /// When it first saw the current version of the voucher's slot.
+    package var voucherSeenAt: MonotonicInstant
+    /// That version of the voucher's slot.
+    package var voucherContent: UInt64
+    /// The newest version of the voucher's slot that it saw.
+    package var voucherSlot: VoucherSlot
+    /// The voucher's term of E once it is known; `distantFuture` before.
+    package var departure: MonotonicInstant
+    /// When it last composed a promise to the victim itself.
+    package var promisedAt: MonotonicInstant
+    /// When it adopted the view that leaves the victim out; nil before.
+    package var removalLearntAt: MonotonicInstant?
+    /// The end of the last gap over Ts between its good rounds.
+    package var gapEndedAt: MonotonicInstant
+
+    package init(
+        victimSeenAt: MonotonicInstant,
+        victimContent: UInt64,
+        voucherSeenAt: MonotonicInstant,
+        voucherContent: UInt64,
+        voucherSlot: VoucherSlot,
+        departure: MonotonicInstant,
+        promisedAt: MonotonicInstant,
+        removalLearntAt: MonotonicInstant?,
+        gapEndedAt: MonotonicInstant
+    ) {
+        self.victimSeenAt = victimSeenAt
+        self.victimContent = victimContent
+        self.voucherSeenAt = voucherSeenAt
+        self.voucherContent = voucherContent
+        self.voucherSlot = voucherSlot
+        self.departure = departure
+        self.promisedAt = promisedAt
+        self.removalLearntAt = removalLearntAt
+        self.gapEndedAt = gapEndedAt
+    }
+}

@@ -1,0 +1,92 @@
+import PoolModel
+
+// The longer wait for a host that may live on as part of a majority ([DEAD-1] (d)).
+extension Engine {
+    /// Updates M for the life of `host` that the newest view names, and returns it.
+    ///
+    /// M is `distantPast` if the terms of E already cover enough hosts. Otherwise it is when this host first
+    /// knew that enough hosts promise nothing more, or `distantFuture` before that.
+    mutating func majorityEnd(of host: HostIndex, now: MonotonicInstant) -> MonotonicInstant {
+        guard peers[host.row].majorityEndedAt != .distantPast else { return .distantPast }
+        var (dated, stopped) = (HostSet(own), HostSet(own))
+        for other in others where other != host && hasStoppedPromising(other, to: host) {
+            stopped.insert(other)
+            if isLastPromiseDated(of: other, to: host) || mutation.stopsUndated { dated.insert(other) }
+        }
+        if mutation.majorityIgnored || mutation.formingIgnoresMajority && life != .member {
+            return .distantPast
+        }
+        let end = MajorityRule.end(
+            before: peers[host.row].majorityEndedAt,
+            dated: dated,
+            stopped: stopped,
+            now: now
+        ) {
+            mayHaveMajority(host, without: $0)
+        }
+        peers[host.row].majorityEndedAt = end
+        return end
+    }
+
+    private func mayHaveMajority(_ host: HostIndex, without stopped: HostSet) -> Bool {
+        majority.mayHaveMajority(host, slot: peers[host.row].slot, newest: known, stopped: stopped, mutation)
+    }
+
+    /// Whether `other` will never again promise a lease to the life of `host` that the newest view names.
+    ///
+    /// Not every certificate shows that: a host whose access to the storage was revoked goes on echoing.
+    private func hasStoppedPromising(_ other: HostIndex, to host: HostIndex) -> Bool {
+        let record = peers[other.row]
+        let (admitted, entry) = (known.entries[other].number, known.entries[host])
+        if mutation.anyCertificateStops && record.isCertified(admitted) { return true }
+        if mutation.joiningSlotStops && record.slot.phase == .joining { return true }
+        let clause = CertificateRule.immediate(record, number: admitted)
+        if clause == .tombstone || clause == .newBoot { return true }
+        guard entry.standing == .removed, record.newest.number == admitted else { return false }
+        return isLastPromiseDated(of: other, to: host)
+            || record.shownEpoch >= entry.removedIn && !mutation.onlySlotsStop
+    }
+
+    /// Whether the slot of `other` has stated the age of its last promise to `host` ([DEAD-1] (c)).
+    private func isLastPromiseDated(of other: HostIndex, to host: HostIndex) -> Bool {
+        life == .member && removed.contains(host) && departures.isNoted(other, removed: host)
+    }
+
+    /// The instant from which D counts for a host whose other leases end by `evidence` + G.
+    func waitStart(evidence: MonotonicInstant, majorityEndedAt end: MonotonicInstant) -> MonotonicInstant {
+        MajorityRule.waitStart(evidence: evidence, majorityEndedAt: end, limit: settings.largestMajorityLease)
+    }
+
+    /// Forgets M of every host that has been a member since the known view; `view` is the next known one.
+    mutating func forgetMajorityEnds(for view: View) {
+        for host in others
+        where view.entries[host] != known.entries[host] || view.entries[host].standing == .member {
+            peers[host.row].majorityEndedAt = .distantFuture
+        }
+    }
+
+    /// The other members whose promises keep this host alive now ([LEASE-Q]).
+    func partners(at now: MonotonicInstant) -> HostSet {
+        var partners = HostSet()
+        for host in members.without(own) where peers[host.row].newestPromise + timing.grace > now {
+            partners.insert(host)
+        }
+        return partners
+    }
+
+    /// When `host` can be certified at the latest, if that waits for the end of a majority; else nil.
+    func endOfMajorityWait(for host: HostIndex, now: MonotonicInstant) -> MonotonicInstant? {
+        let (record, entry) = (peers[host.row], known.entries[host])
+        guard entry.standing != .absent, !record.isCertified(entry.number), known.state == .active,
+            record.majorityEndedAt == .distantFuture, record.unguarded != entry.number,
+            settings.largestMajorityLease > .zero, isStorageLive(at: now)
+        else { return nil }
+        let isForming = life == .joining && isInLastView && liveMembers(now: now).isEmpty
+        guard isForming || life == .member && entry.standing == .removed,
+            mayHaveMajority(host, without: HostSet(own))
+        else { return nil }
+        let start = waitStart(evidence: evidence(against: host), majorityEndedAt: .distantFuture)
+        let end = start + CertificateRule.bound(record, number: entry.number, largestD: settings.largestD)
+        return end == .distantFuture ? nil : end
+    }
+}
