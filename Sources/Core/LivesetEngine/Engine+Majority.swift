@@ -8,6 +8,13 @@ extension Engine {
     /// knew that enough hosts promise nothing more, or `distantFuture` before that.
     mutating func majorityEnd(of host: HostIndex, now: MonotonicInstant) -> MonotonicInstant {
         guard peers[host.row].majorityEndedAt != .distantPast else { return .distantPast }
+        // The operator who forced the pool to form has said that the hosts left out are off ([JOIN-4]).
+        if known.entries[host].standing == .removed, formsByForceAfter?.next == known.entries[host].removedIn,
+            known.entries[host].reason == .formedWithout
+        {
+            peers[host.row].majorityEndedAt = .distantPast
+            return .distantPast
+        }
         var (dated, stopped) = (HostSet(own), HostSet(own))
         for other in others where other != host && hasStoppedPromising(other, to: host) {
             stopped.insert(other)
@@ -65,13 +72,15 @@ extension Engine {
         }
     }
 
-    /// The other members whose promises keep this host alive now ([LEASE-Q]).
-    func partners(at now: MonotonicInstant) -> HostSet {
-        var partners = HostSet()
-        for host in members.without(own) where peers[host.row].newestPromise + timing.grace > now {
+    /// With whom this host lives on [LEASE-Q] and until when, if nothing changes; for display.
+    func majorityOutlook(at now: MonotonicInstant) -> (partners: HostSet, end: MonotonicInstant) {
+        var (partners, recent) = (HostSet(), 0)
+        for host in members.without(own) where now - peers[host.row].newestPromise < timing.grace {
             partners.insert(host)
+            if now - peers[host.row].newestPromise < timing.grace / 2 { recent += 1 }
         }
-        return partners
+        let lasts = recent >= MajorityRule.partnersNeeded(inViewOf: members.count) ?? .max
+        return (partners, lasts ? lease.baseEnd + settings.majorityLease : lease.until)
     }
 
     /// When `host` can be certified at the latest, if that waits for the end of a majority; else nil.

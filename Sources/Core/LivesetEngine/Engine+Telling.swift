@@ -23,8 +23,8 @@ extension Engine {
             case .vouched: orders.append(.announce(.livingOnVouches))
             case .allLost: orders.append(.announce(.livingOnAllLost))
             case .majority:
-                let end = lease.baseEnd + settings.majorityLease
-                orders.append(.announce(.livingOnMajority(partners(at: now), until: end)))
+                let outlook = majorityOutlook(at: now)
+                orders.append(.announce(.livingOnMajority(outlook.partners, until: outlook.end)))
             case .storage, .none: break
             }
         }
@@ -136,6 +136,7 @@ extension Engine {
     /// The engine's status at `now`.
     public func status(now: MonotonicInstant) -> EngineStatus {
         let obstacle = joinObstacle(now: now)
+        let outlook = majorityOutlook(at: now)
         var peerStatus = PerHost<PeerStatus>(repeating: PeerStatus())
         for host in others { peerStatus[host] = status(of: host, now: now) }
         peerStatus[own] = ownRow(now: now)
@@ -156,8 +157,8 @@ extension Engine {
             liveset: members.union(uncertified),
             leaseUntil: lease.until,
             leaseGround: lease.until > now ? lease.ground : .none,
-            partners: partners(at: now),
-            majorityLeaseEnd: lease.baseEnd + settings.majorityLease,
+            partners: outlook.partners,
+            majorityLeaseEnd: outlook.end,
             isActingMaster: mastership.isActing,
             isStorageLive: isStorageLive(at: now),
             elsewhere: elsewhere(at: now),

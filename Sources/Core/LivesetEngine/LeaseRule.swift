@@ -151,7 +151,8 @@ struct LeaseRule: BitwiseCopyable {
             until,
             min(promised + grace, mutation.majorityUnlimited ? .distantFuture : baseEnd + limit)
         )
-        guard now >= baseEnd, now < until else { return }
+        // A promise that came just after the last one of the other leases does not show a living majority.
+        guard now >= baseEnd, now < until, now - promised < grace / 2 else { return }
         reached.insert(.leaseQTaken)
         ground = .majority
     }

@@ -229,7 +229,7 @@ struct CertificateRuleTests {
         )
         (record.slot.incarnation, record.verdict) = (life(6, boot: 2), .valid)
         record.slot.isOnlyLife = true
-        record.judgeEarlierLives(at: at(100), Timing(.fast), largestD: .seconds(12))
+        record.judgeEarlierLives(at: at(100), Timing(.fast), unprovedEnd: .distantFuture)
         #expect(CertificateRule.immediate(record, number: IncarnationNumber(5)) == .newBoot)
     }
 
@@ -242,9 +242,9 @@ struct CertificateRuleTests {
         record.heardAt = at(100)
         #expect(met(&record, life(6, boot: 2)))
         (record.slot.incarnation, record.verdict) = (life(6, boot: 2), .valid)
-        record.judgeEarlierLives(at: at(111), Timing(.fast), largestD: .seconds(12))
+        record.judgeEarlierLives(at: at(111), Timing(.fast), unprovedEnd: record.olderLifeAt + .seconds(12))
         #expect(CertificateRule.immediate(record, number: IncarnationNumber(5)) == nil)
-        record.judgeEarlierLives(at: at(112), Timing(.fast), largestD: .seconds(12))
+        record.judgeEarlierLives(at: at(112), Timing(.fast), unprovedEnd: record.olderLifeAt + .seconds(12))
         #expect(CertificateRule.immediate(record, number: IncarnationNumber(5)) == .newBoot)
     }
 

@@ -77,14 +77,14 @@ struct GrantRuleTests {
         #expect(isDeserved(asking, underWay: 3))
     }
 
-    @Test("a slot states the age of the newest promise or of the run's start; none only after the largest D")
+    @Test("a slot states the age of the newest promise or of the run's start; none only after D and Tm")
     func agesAreStated() {
         let now = MonotonicInstant(nanoseconds: 100_000_000_000)
         func age(promised: Double, started: Double) -> GrantAge {
             GrantRule.statedAge(
                 promisedAt: now - .seconds(promised),
                 startedAt: now - .seconds(started),
-                largestD: .seconds(10),
+                horizon: .seconds(10),
                 now: now
             )
         }

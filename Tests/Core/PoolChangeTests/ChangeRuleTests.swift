@@ -95,25 +95,27 @@ struct ChangeRuleTests {
 
     @Test(
         "each step of new times is safe beside the step before it, also on the way back",
-        arguments: ["fast", "default", "conservative"],
-        ["fast", "default", "conservative"]
+        arguments: [("fast", 0), ("default", 120), ("default", 30), ("conservative", 60)],
+        [("fast", 300), ("default", 0), ("default", 120), ("conservative", 60)]
     )
-    mutating func times(from: String, to: String) throws {
-        pool.settings.profile = from
+    mutating func times(from: (String, Double), to: (String, Double)) throws {
+        (pool.settings.profile, pool.settings.majorityLease) = (from.0, .seconds(from.1))
         pool.largestDNanoseconds = pool.settings.times.certainlyDead.nanoseconds
         var goal = pool.settings
-        goal.profile = to
+        (goal.profile, goal.majorityLease) = (to.0, .seconds(to.1))
         func steps(from first: PoolConfiguration) -> [PoolConfiguration] {
             Array(sequence(first: first) { $0.nextStep { nil } })
         }
         func check(_ together: [PoolConfiguration]) {
             for (one, other) in together.flatMap({ one in together.map { (one, $0) } }) {
                 #expect(one.settings.times.certainlyDead <= other.largestD)
+                #expect(one.settings.majorityLease <= other.largestMajorityLease)
                 #expect(one.settings.times.heartbeatInterval <= other.settings.times.heartbeatInterval * 2)
             }
         }
         let way = [pool] + steps(from: try apply(.settings(goal)))
         #expect(way.last?.settings == goal && way.last?.largestD == goal.times.certainlyDead)
+        #expect(way.last?.largestMajorityLease == goal.majorityLease)
         for (before, step) in zip(way, way.dropFirst()) {
             check([before, step])
             guard let back = step.undoing(because: "test") else { continue }

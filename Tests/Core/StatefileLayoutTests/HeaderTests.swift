@@ -45,6 +45,7 @@ struct HeaderTests {
         names: [String],
         deviceBytes: Int,
         timing: TimingChoice = .fast,
+        majorityLease: TimeSpan = .zero,
         smallestBlockBytes: Int = 512
     ) throws -> StatefileHeader {
         let geometry = try StatefileGeometry(
@@ -56,6 +57,7 @@ struct HeaderTests {
             generation: Bench.generation,
             hostNames: names,
             largestD: .seconds(11),
+            majorityLease: majorityLease,
             timing: timing,
             createdAtUnixSeconds: 1_800_000_000,
             geometry: geometry
@@ -86,6 +88,32 @@ struct HeaderTests {
         #expect(try device.read() == header)
         #expect(device.offsets.first == 0)
         #expect(device.offsets.last == 0)
+    }
+
+    @Test("[VIEW-7]: programs without the majority lease cannot read a header that allows it")
+    func majorityLease() throws {
+        // They read versions 1 and 2.
+        for (lease, minimumReader) in [(TimeSpan.zero, 1), (.milliseconds(1), 3), (.seconds(120), 3)] {
+            let header = try Self.header(names: ["a", "b", "c"], deviceBytes: 1 << 20, majorityLease: lease)
+            var device = MemoryDevice(bytes: [UInt8](repeating: 0, count: 1 << 20))
+            try device.format(header)
+            #expect(device.bytes[6...7] == [UInt8(minimumReader), 0])
+            #expect(try device.read().majorityLease == lease)
+        }
+    }
+
+    @Test("[VIEW-7]: no pool configuration turns the majority lease on where older programs can join")
+    func olderHeader() throws {
+        for (formatted, inForce) in [(TimeSpan.zero, TimeSpan.zero), (.seconds(120), .seconds(300))] {
+            let header = try Self.header(names: ["a"], deviceBytes: 1 << 20, majorityLease: formatted)
+            let named = header.naming(
+                ["a"],
+                largestD: .seconds(11),
+                majorityLease: .seconds(300),
+                timing: .fast
+            )
+            #expect(named.majorityLease == inForce)
+        }
     }
 
     @Test(

@@ -26,6 +26,29 @@ struct WhyTests {
         #expect(explanation(report, 2).contains("Its VMs are not known: no manager"))
     }
 
+    @Test("a host that lives in a majority says with whom, and for how long")
+    func majority() {
+        var report = SampleReports.healthy()
+        let own = report.hosts.firstIndex(where: \.isOwn) ?? 0
+        report.lease.ground = .majority
+        (report.lease.partners, report.lease.majorityLeftMilliseconds) = (["lab2"], 85_400)
+        #expect(
+            explanation(report, own).contains(
+                "storage is away; this host lives on with lab2 for another 85 s"
+            )
+        )
+    }
+
+    @Test("the long wait for a silent majority is explained, with the way to end it")
+    func silentMajority() {
+        var report = SampleReports.healthy()
+        (report.hosts[2].standing, report.hosts[2].majorityWaitMilliseconds) = (.removed, 97_000)
+        let text = explanation(report, 2)
+        #expect(
+            text.contains("restarted in at most 97 s") && text.contains("holdfast host confirm-dead lab3")
+        )
+    }
+
     @Test("a removed host is reported with view, rule, certificate, figures and last words")
     func removed() {
         var report = SampleReports.healthy()

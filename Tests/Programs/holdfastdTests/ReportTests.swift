@@ -51,6 +51,14 @@ private func facts(_ status: EngineStatus?) throws -> DaemonFacts {
 }
 
 @Suite struct ReportTests {
+    @Test func aStatefileWithoutTheMajorityLeaseIsWarnedOf() throws {
+        var own = try settings()
+        let warning = try #require(SafetyWarnings.otherMajorityLease(own, try header()))
+        #expect(warning.message.contains("is 120 s, but the statefile was formatted for 0 s"))
+        own.timing.majorityLease = .zero
+        #expect(SafetyWarnings.otherMajorityLease(own, try header()) == nil)
+    }
+
     @Test func timesOtherThanThePoolsAreWarnedOf() throws {
         let own = try settings().timing
         #expect(SafetyWarnings.otherTimes(own, pool: .fast) == nil)

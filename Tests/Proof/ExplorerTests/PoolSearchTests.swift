@@ -19,7 +19,7 @@ struct PoolSearchTests {
     @Test("the explored paths reach the situations under test")
     func waysAreRich() {
         var reached = ClauseSet()
-        for start in [PoolStart.whole, .joining, .leaving] {
+        for start in [PoolStart.whole, .joining, .leaving, .divided] {
             var search = PoolSearch(PoolPlan(hosts: 3, start: start, deviations: 1))
             _ = search.run()
             reached.formUnion(search.reached)
@@ -27,7 +27,7 @@ struct PoolSearchTests {
         let wanted: [Clause] = [
             .dead1Sight, .dead2Certified, .dead3Certified, .leaseMEchoes, .leaseAAll, .view1Decided,
             .view5Member, .view6ByTime, .join1Adopted, .join1OpeningFailed, .leave1Written, .fault1Silent,
-            .fault2OwnSide, .fault3HoldBegun, .lease2FirstRound, .inc1Kept,
+            .fault2OwnSide, .fault3HoldBegun, .lease2FirstRound, .inc1Kept, .leaseQTaken, .dead1Majority,
         ]
         for clause in wanted { #expect(reached.contains(clause), "\(clause)") }
     }

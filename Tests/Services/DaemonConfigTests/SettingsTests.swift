@@ -118,6 +118,14 @@ private func read(_ toml: String) throws -> DaemonSettings { try DaemonSettings(
         #expect(engine.storageLossLimit == .forever)
     }
 
+    @Test(arguments: [(0.0, 0.0), (60, 60), (300, 120)])
+    func theMajorityLeaseIsNeverLongerThanOthersWait(header stated: Double, used: Double) throws {
+        let hosts = ["lab3", "lab1", "lab2"]
+        let header = HeaderFacts(hosts: hosts, largestD: .seconds(12), majorityLease: .seconds(stated))
+        let engine = try read(SampleText.correct).engineSettings(header: header)
+        #expect(engine.majorityLease == .seconds(used) && engine.largestMajorityLease == .seconds(stated))
+    }
+
     @Test func aLogicalUnitIsReadWithWhatReachesIt() throws {
         let text = SampleText.with(
             """

@@ -33,6 +33,7 @@ import Testing
         let found = try settings(text)
         #expect(found.xapi?.hosts == [Self.peer, Self.own] && found.host.name == Self.own)
         #expect(found.timing.choice == .xapi(.seconds(30)) && found.policy.onStorageLoss == .stayThroughStall)
+        #expect(found.timing.majorityLease == .seconds(30))
         #expect(found.xapi?.bootTimeout == .seconds(90) && found.xapi?.checkTimeout == .seconds(10))
         #expect(found.heartbeat.networks.map { "\($0.bind)" } == ["10.0.0.1:694"])
         #expect(try settings(text.replacing(Self.peerElement, with: "")).xapi?.hosts == [Self.own])

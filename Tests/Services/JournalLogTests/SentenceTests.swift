@@ -176,6 +176,7 @@ private func freshStatus() -> EngineStatus {
             .peerUnheard(HostIndex(1), lastHeard: instant(95)),
             .peerHeard(HostIndex(1)), .peerSlotStale(HostIndex(1), lastChange: .distantPast),
             .peerSlotFresh(HostIndex(63)), .storageBack, .livingOnVouches, .livingOnAllLost,
+            .livingOnMajority(HostSet(HostIndex(1)), until: instant(185)),
             .holdChanged(true),
             .holdChanged(false), .netOKChanged(true), .netOKChanged(false),
             .mastershipChanged(acting: true, Epoch(3)), .mastershipChanged(acting: false, Epoch(3)),

@@ -32,6 +32,19 @@ struct PoolSettingsTests {
         #expect(settings.choice == .storageStallTolerance(.milliseconds(4500)))
     }
 
+    @Test("the majority lease can be turned off, and stays so when the profile changes")
+    func majorityLease() throws {
+        var tree = try ConfigTree(toml: Self.text, file: "pool")
+        #expect(try PoolSettings(toml: tree.toml, file: "pool").majorityLease == .seconds(120))
+        tree.set("timing.majority-lease", to: "0s")
+        tree.set("timing.profile", to: "fast")
+        let settings = try PoolSettings(toml: tree.toml, file: "pool")
+        #expect(settings.majorityLease == .zero && settings.choice == .fast)
+        #expect(try PoolSettings(toml: settings.toml, file: "again") == settings)
+        tree.set("timing.majority-lease", to: "2h")
+        #expect(throws: ConfigError.self) { try PoolSettings(toml: tree.toml, file: "pool") }
+    }
+
     @Test("a key inside a named network can be set and removed")
     func setting() throws {
         var tree = try ConfigTree(toml: Self.text, file: "pool")

@@ -29,7 +29,7 @@ struct RehearsalText {
 
     private var table: String {
         var table = TextTable([
-            "HOST", "REHEARSED", "RESETS", "VOUCHED", "ALL LOST", "HOLDS", "DAEMON RESTARTS",
+            "HOST", "REHEARSED", "RESETS", "VOUCHED", "ALL LOST", "MAJORITY", "HOLDS", "DAEMON RESTARTS",
         ])
         for host in report.hosts {
             let tally = report.tallies[host] ?? RehearsalTally()

@@ -137,7 +137,9 @@ enum SafetyWarnings {
     static func otherMajorityLease(_ settings: DaemonSettings, _ header: StatefileHeader) -> WarningReport? {
         let (wanted, stated) = (settings.timing.majorityLease, header.majorityLease)
         // While a pool changes the setting, its largest value is above the one in use.
-        guard settings.pool == nil ? wanted != stated : wanted > stated, header.hostNames.count > 2 else {
+        guard settings.pool == nil ? wanted != stated : wanted > stated,
+            header.hostNames.count(where: { !$0.isEmpty }) > 2
+        else {
             return nil
         }
         let effect =

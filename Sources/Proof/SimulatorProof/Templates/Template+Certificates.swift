@@ -121,7 +121,8 @@ extension Template {
             }
             world.run(for: .seconds(9.9))
             isolate(2, world)
-            world.run(for: world.settings.timing.certainlyDead * 3)
+            // The others may take the old slot for a copy of the statefile, and outlive it as a majority.
+            world.run(for: world.settings.timing.certainlyDead * 3 + world.settings.majorityLease)
             stage.expect(world.isCertified(2), "the host that was cut off is certified dead", in: world)
         },
         Template(

@@ -91,7 +91,7 @@ extension Template {
             "two of three lost their storage, and the third, which has it, hears neither"
         ) {
             stage in
-            guard let world = stage.pool(hosts: 3) else { return }
+            guard let world = stage.pool(hosts: 3, .fast, { $0.majorityLease = .zero }) else { return }
             for host in 1...2 {
                 world.cutLinks(between: 0, and: host)
                 world.cutStorage(of: host)

@@ -25,7 +25,8 @@ package enum MatrixTable {
             "are fence / eviction.",
             "",
             "The bars of LIVE-2: a single fault fences one host at most; the whole array alone, or the whole network",
-            "alone, fences none. `holdfast-sim matrix` fails where a bar, a promise or an expectation does not hold.",
+            "alone, fences none. A death that stalls the storage is a single fault in a pool of three or more, for up to",
+            "Tm = \(Timing.standardMajorityLease). `holdfast-sim matrix` fails where a bar, a promise or an expectation does not hold.",
         ]
         for hosts in Set(rows.map(\.hosts)).sorted() {
             lines += ["", "## \(hosts) hosts", "", "| " + heads.dropLast().joined(separator: " | ") + " |"]
