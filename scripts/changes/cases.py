@@ -81,11 +81,13 @@ def changing(pool):
     expect(services == pool.services(), "a new address and a new key restart nothing")
     pool.holdfast("pool", "network", "add", "second", *(f"lab{n}=10.77.1.{n}" for n in (1, 2, 3)), "--yes")
     pool.holdfast("pool", "network", "drop", "net1", "--yes", on="lab2")
-    pool.holdfast("pool", "config", "set", "timing.storage-stall-tolerance=7s", "policy.removal-limit=9", "--yes")
+    pool.holdfast("pool", "config", "set", "timing.storage-stall-tolerance=7s", "timing.majority-lease=200s",
+                  "policy.removal-limit=9", "--yes")
     pool.wait_until_whole()
     for host in pool.hosts:
         status = pool.ask("status", on=host)
         expect("7 s" in status["timing"]["choice"] and [one["name"] for one in status["networks"]] == ["second"], f"{host} follows")
+        expect(status["timing"]["majorityLeaseMilliseconds"] == 200_000, f"{host} has the new majority lease")
     pool.expect_untouched(before)
     expect(not pool.resets(), "no host is reset")
     pool.holdfast("pool", "remove", "lab1", "--yes", on="lab2")

@@ -87,6 +87,8 @@ extension RoundState: StateCodable {
         coder.code(&lastGoodCompleted)
         coder.code(&lastGoodReadIssued)
         coder.code(&gapEndedAt)
+        coder.code(&outageEndedAt)
+        coder.code(&certificateDueAt)
         coder.code(&goodSince)
         coder.code(&lastBallotsRead)
         coder.code(&sawFlag)

@@ -136,7 +136,7 @@ extension Engine {
     {
         if mutation.holdStopsRemovals && partition.isHolding { return false }
         let limit = peers[host.row].silenceLimit(at: now, timing)
-        guard stillness(of: host, at: now) >= limit else { return false }
+        guard stillness(of: host, at: now) >= limit || wasLostInOutage(host, now: now) else { return false }
         guard now - max(startedAt, firstAdoptedAt) >= timing.networkTimeout else { return false }
         if hearsMember(host, at: now) { return false }
         for other in members where other != own && other != host && isStorageLive(other, at: now) {
@@ -152,6 +152,15 @@ extension Engine {
             if mutation.staleVouchCounts { return false }
         }
         return true
+    }
+
+    /// Whether `host` went unheard while this host lived without storage, and has not written since.
+    ///
+    /// Watching its slot for Tn would only delay the recovery. Had it kept its storage, it would have removed
+    /// this host, or a peer would hear it.
+    private func wasLostInOutage(_ host: HostIndex, now: MonotonicInstant) -> Bool {
+        round.outageEndedAt != .distantPast && peers[host.row].freshAt <= round.outageEndedAt
+            && now - peers[host.row].heardAt >= timing.grace
     }
 
     /// [FAULT-6]: a member of the same epoch carries the operator's request.

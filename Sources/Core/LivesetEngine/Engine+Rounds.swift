@@ -26,6 +26,7 @@ extension Engine {
         let interval =
             isStorageLive(at: now)
             ? timing.roundInterval : min(timing.roundInterval, timing.storageRetryInterval)
+        if now >= round.certificateDueAt { (round.isWanted, round.certificateDueAt) = (true, .distantFuture) }
         guard round.isWanted || now - round.startedAt >= interval else { return }
         round.isWanted = false
         round.isInFlight = true
@@ -243,7 +244,8 @@ extension Engine {
             round.gapEndedAt = now
             round.goodSince = now
         }
-        round.lastGoodCompleted = now
+        if round.lastGood != .distantPast, now - round.lastGood >= timing.grace { round.outageEndedAt = now }
+        (round.lastGoodCompleted, round.certificateDueAt) = (now, .distantFuture)
         round.lastGood = max(round.lastGood, mutation.leaseDatedAtCompletion ? now : result.issuedAt)
         round.lastGoodReadIssued = result.readIssuedAt
         round.acknowledgedVouches = slot.vouches

@@ -276,6 +276,7 @@ extension Engine {
         let readAt = mutation.readIssuedTooEarly ? now : readIssuedAt
         guard CertificateRule.isProven(evidence: evidence, bound: bound, readIssuedAt: readAt) else {
             if evidence < .distantFuture, now >= evidence + bound { mark(.dead1ReadTooEarly) }
+            round.certificateDueAt = min(round.certificateDueAt, evidence + bound)
             return nil
         }
         return DeathCertificate(

@@ -237,6 +237,10 @@ struct RoundState: BitwiseCopyable {
     var lastGoodReadIssued = MonotonicInstant.distantPast
     /// End of the last gap over Ts between good rounds.
     var gapEndedAt = MonotonicInstant.distantPast
+    /// End of the last gap of at least G, which this run outlived on its peers' promises.
+    var outageEndedAt = MonotonicInstant.distantPast
+    /// When a read could first prove a death ([DEAD-1]); a round starts then.
+    var certificateDueAt = MonotonicInstant.distantFuture
     /// Since when good rounds have come without such a gap.
     var goodSince = MonotonicInstant.distantPast
     /// Issue time of the newest read of all ballot blocks that succeeded.

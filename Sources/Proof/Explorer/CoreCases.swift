@@ -4,7 +4,7 @@ package enum CoreCases {
     package static var quick: [ExplorerCase] {
         tables([(2, 2), (2, 3), (3, 2), (3, 3), (4, 3)], "no voucher, literal", expects: literal)
             + tables([(2, 2)], "voucher", expects: calm)
-            + tables([(2, 2)], "majority", expects: { majority(calm($0), lease: 2) })
+            + tables([(2, 2)], "majority", expects: { majority(calm($0), lease: 1) })
             + tables([(2, 2), (3, 3)], "no stop before the feed, no voucher", expects: unstopped)
             + [
                 ExplorerCase("H1: D without the second W", h1(grace: 2, watchdog: 3), expected: .violated)
@@ -18,13 +18,13 @@ package enum CoreCases {
             + tables([(2, 2)], "voucher, restarts", expects: restarts)
             + tables([(2, 2)], "voucher, late writes, restarts", expects: everything)
             + tables([(2, 2)], "voucher and certifier grant", expects: certifierGrants)
-            + tables([(2, 2)], "majority, longer lease", expects: { majority(calm($0), lease: 4) })
-            + tables([(2, 2)], "majority, late writes", expects: { majority(late($0), lease: 2) })
-            + tables([(2, 2)], "majority, restarts", expects: { majority(restarts($0), lease: 2) })
+            + tables([(2, 2)], "majority, longer lease", expects: { majority(calm($0), lease: 3) })
+            + tables([(2, 2)], "majority, late writes", expects: { majority(late($0), lease: 1) })
+            + tables([(2, 2)], "majority, restarts", expects: { majority(restarts($0), lease: 1) })
             + tables(
                 [(2, 2)],
                 "majority, certifier grants",
-                expects: { majority(certifierGrants($0), lease: 2) }
+                expects: { majority(certifierGrants($0), lease: 1) }
             )
             + harmless
     }
@@ -118,7 +118,7 @@ package enum CoreCases {
             return literal
         }
         if !slips.isDisjoint(with: [.majorityWaitShort, .stopUndated]) {
-            return majority(calm(plan), lease: 2)
+            return majority(calm(plan), lease: 1)
         }
         if slips.contains(.ownPromiseIgnored) { return certifierGrants(plan) }
         return slips.contains(.startIsNoPromise) ? restarts(plan) : calm(plan)

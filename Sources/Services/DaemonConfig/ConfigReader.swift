@@ -133,6 +133,8 @@ final class ConfigReader {
 
     /// A length of time in `range`, nil when there is none.
     func timeSpan(_ key: String, in range: ClosedRange<TimeSpan>, _ why: String) -> TimeSpan? {
+        // Zero needs no unit.
+        if case .integer(0) = value(key), range.contains(.zero) { return .zero }
         guard let text = text(key) else { return nil }
         guard let span = UnitText.timeSpan(text) else {
             complain(key, "must be a length of time such as \"500ms\", \"20s\", \"2min\" or \"1h\"")

@@ -201,7 +201,7 @@ struct HeaderTests {
         #expect(device.content == .damaged(.wrongChecksum))
         #expect(throws: StatefileHeaderError.unreadable(.wrongChecksum)) { try device.read() }
         device.bytes = withChecksum(good)
-        device.bytes[6] = 3
+        device.bytes[6] = 4
         device.bytes = withChecksum(device.bytes)
         #expect(device.content == .newerFormat)
         device.bytes[0] = 0

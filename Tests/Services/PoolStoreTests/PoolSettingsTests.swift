@@ -36,7 +36,7 @@ struct PoolSettingsTests {
     func majorityLease() throws {
         var tree = try ConfigTree(toml: Self.text, file: "pool")
         #expect(try PoolSettings(toml: tree.toml, file: "pool").majorityLease == .seconds(120))
-        tree.set("timing.majority-lease", to: "0s")
+        tree.set("timing.majority-lease", to: "0")
         tree.set("timing.profile", to: "fast")
         let settings = try PoolSettings(toml: tree.toml, file: "pool")
         #expect(settings.majorityLease == .zero && settings.choice == .fast)

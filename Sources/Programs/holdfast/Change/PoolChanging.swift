@@ -52,7 +52,8 @@ struct PoolChanging: ParsableArguments {
         let isSameLinks =
             former.networks.map { [$0.name, $0.pingTarget] }
             == settings.networks.map { [$0.name, $0.pingTarget] }
-        if former.choice == settings.choice, former.other == settings.other, isSameLinks {
+        let isSameTimes = former.choice == settings.choice && former.majorityLease == settings.majorityLease
+        if isSameTimes, former.other == settings.other, isSameLinks {
             return
                 "Every member tests this first. Protection stays on. A daemon restarts only if its ports change or"
                 + " it has a ping target."

@@ -60,12 +60,7 @@ struct Protection {
         if !gone.isEmpty, report.phase == .member {
             found.append("not in the liveset: \(gone.joined(separator: ", ")); see 'holdfast why \(gone[0])'")
         }
-        found += report.hosts.compactMap { host in
-            host.majorityWaitMilliseconds.map {
-                "\(host.name) may still run with other silent hosts, so its VMs wait for up to \($0 / 1000) s;"
-                    + " see 'holdfast why \(host.name)'"
-            }
-        }
+        found += report.hosts.compactMap(Protection.majorityWait)
         if report.isUnderXAPI == true, report.phase == .member, report.master == nil {
             found.append("no host holds the master lock, so XAPI restarts no VM until one claims it")
         }
@@ -76,6 +71,13 @@ struct Protection {
         }
         found += report.warnings.filter { $0.code == "xapi-failed" }.map(\.message)
         shortcomings = found + (report.managerFaults ?? [])
+    }
+
+    private static func majorityWait(for host: HostReport) -> String? {
+        guard let wait = host.majorityWaitMilliseconds else { return nil }
+        return
+            "\(host.name) may still run with other silent hosts, so its VMs wait for up to \(wait / 1000) s;"
+            + " see 'holdfast why \(host.name)'"
     }
 
     /// What is wrong with another member, as this host sees it.

@@ -77,7 +77,8 @@ extension Template {
         },
         Template("only-grant", "the certifier is the only one with storage, and two live on its grants") {
             stage in
-            guard let world = stage.pool(hosts: 3) else { return }
+            // The wait for a majority would hide a wrong E.
+            guard let world = stage.pool(hosts: 3, .fast, { $0.majorityLease = .zero }) else { return }
             world.breakSysrq(2)
             world.cutStorage(of: 1)
             world.cutStorage(of: 2)
