@@ -39,6 +39,7 @@ package struct BlockDevice: FlatStatefileDevice, ~Copyable, Sendable {
         self.createByteCount = createByteCount
         figures = PathFigures(name: path)
         facts = DeviceFacts(kind: BlockDevice.kind(of: path))
+        facts.clusterStorage = BlockStack().clusterStorage(below: path)
         facts.mayRepeatWrites = BlockStack().isMultipath(path)
     }
 

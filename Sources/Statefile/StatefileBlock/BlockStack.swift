@@ -1,16 +1,23 @@
 import LinuxPlatform
+import PoolModel
+package import StatefileMedium
 
 /// Reads from sysfs which layers are below a file or block device.
 ///
 /// Two kernel layers resend a write over another path when one path fails: dm-multipath and NVMe multipath.
 /// The first attempt may then land late, even after the write was reported as failed.
 package struct BlockStack: Sendable {
+    private typealias Numbers = (major: UInt32, minor: UInt32)
+
     private let root: String
+    private let proc: String
 
     /// Deeper than any real stack; sysfs has no cycles, but a test's folder may.
     private static let depthLimit = 8
 
-    package init(sysfs root: String = "/sys") { self.root = root }
+    package init(sysfs root: String = "/sys", proc: String = "/proc") {
+        (self.root, self.proc) = (root, proc)
+    }
 
     /// Whether the device at `path`, or the device that holds the file at `path`, has a multipath layer.
     package func isMultipath(_ path: String) -> Bool { multipathLayer(below: path) != nil }
@@ -26,29 +33,85 @@ package struct BlockStack: Sendable {
     }
 
     private func multipathLayer(below path: String) -> String? {
+        numbers(of: path).flatMap { layer(below: $0) }
+    }
+
+    /// The device at `path`, or the file system of the file there.
+    private func numbers(of path: String) -> Numbers? {
         guard let status = try? FileStatus.of(path) else { return nil }
         switch status.kind {
-        case .block: return layer(below: status.device)
-        case .regular: return layer(below: status.filesystem)
+        case .block: return status.device
+        case .regular: return status.filesystem
         case .character, .directory, .other: return nil
         }
     }
 
-    private func layer(below device: (major: UInt32, minor: UInt32)) -> String? {
-        layer("\(root)/dev/block/\(device.major):\(device.minor)", depth: 0)
+    private func layer(below device: Numbers) -> String? {
+        layers(of: device).first { layer in
+            SmallFile.firstLine(of: layer + "/dm/uuid")?.hasPrefix("mpath-") == true
+                // An NVMe multipath device belongs to the subsystem, not to a controller.
+                || Folder.target(ofLink: layer)?.contains("/nvme-subsystem/") == true
+        }
     }
 
-    /// The folder of the multipath layer; `device` is a link to a device's folder.
-    private func layer(_ device: String, depth: Int) -> String? {
-        guard depth < BlockStack.depthLimit else { return nil }
-        if SmallFile.firstLine(of: device + "/dm/uuid")?.hasPrefix("mpath-") == true { return device }
-        // An NVMe multipath device belongs to the subsystem, not to a controller.
-        if Folder.target(ofLink: device)?.contains("/nvme-subsystem/") == true { return device }
-        // A partition's folder is inside that of its disk, and only the disk has `slaves`.
-        if SmallFile.firstLine(of: device + "/partition") != nil {
-            return layer(device + "/..", depth: depth + 1)
+    /// The cluster storage below the file or device at `path`; of several, the one with the longest stall.
+    package func clusterStorage(below path: String) -> ClusterStorage? { storage(below: path, depth: 0) }
+
+    /// The same for the device or the file system with these numbers.
+    package func clusterStorage(major: UInt32, minor: UInt32) -> ClusterStorage? {
+        storage(below: (major, minor), depth: 0)
+    }
+
+    private func storage(below path: String, depth: Int) -> ClusterStorage? {
+        depth < BlockStack.depthLimit ? numbers(of: path).flatMap { storage(below: $0, depth: depth) } : nil
+    }
+
+    private func storage(below device: Numbers, depth: Int) -> ClusterStorage? {
+        let found = layers(of: device).map { layer in
+            SmallFile.firstLine(of: layer + "/loop/backing_file").flatMap {
+                storage(below: $0, depth: depth + 1)
+            }
+                ?? driver(of: layer)
         }
-        let below = (try? Folder.names(in: device + "/slaves")) ?? []
-        return below.compactMap { layer(device + "/slaves/" + $0, depth: depth + 1) }.first
+        return (found + [filesystem(on: device)]).compactMap { $0 }.max { $0.stall < $1.stall }
+    }
+
+    private func driver(of layer: String) -> ClusterStorage? {
+        let name = words(in: layer + "/uevent", between: "\n").first { $0.hasPrefix("DEVNAME=") } ?? ""
+        if name.hasPrefix("DEVNAME=rbd") { return .rbd }
+        if name.hasPrefix("DEVNAME=drbd") { return .drbd }
+        // A connected NBD device names the process that set it up.
+        guard let pid = SmallFile.firstLine(of: layer + "/pid") else { return nil }
+        let program = words(in: "\(proc)/\(pid)/cmdline", between: "\0").first
+        return program?.split(separator: "/").last == "rbd-nbd" ? .rbd : nil
+    }
+
+    private func filesystem(on device: Numbers) -> ClusterStorage? {
+        let numbers = "\(device.major):\(device.minor)"
+        for line in words(in: proc + "/self/mountinfo", between: "\n") {
+            let fields = line.split(separator: " ")
+            guard fields.count > 2, fields[2] == numbers else { continue }
+            return fields.drop { $0 != "-" }.dropFirst().first.flatMap { ClusterStorage(filesystem: $0) }
+        }
+        return nil
+    }
+
+    private func words(in path: String, between separator: Character) -> [Substring] {
+        let bytes = (try? SmallFile.read(path)) ?? (try? SmallFile.read(path, limit: 1 << 22))
+        return String(decoding: bytes ?? [], as: UTF8.self).split(separator: separator)
+    }
+
+    private func layers(of device: Numbers) -> [String] {
+        layers("\(root)/dev/block/\(device.major):\(device.minor)", depth: 0)
+    }
+
+    /// The folders of a device and of all devices below it, from the top down.
+    private func layers(_ device: String, depth: Int) -> [String] {
+        guard depth < BlockStack.depthLimit else { return [] }
+        // A partition's folder is inside that of its disk, and only the disk has `slaves`.
+        let below =
+            SmallFile.exists(device + "/partition")
+            ? [".."] : ((try? Folder.names(in: device + "/slaves")) ?? []).map { "slaves/" + $0 }
+        return [device] + below.flatMap { layers(device + "/" + $0, depth: depth + 1) }
     }
 }

@@ -66,6 +66,8 @@ package struct StatefileCheckReport: Sendable {
     package let writes: RoundLatency
     /// What was found, the worst first.
     package let problems: [StatefileProblem]
+    /// The cluster storage below the statefile; `StallCover` judges it.
+    package let clusterStorage: ClusterStorage?
 
     /// The fastest profile that these times allow.
     package var safeProfile: SafeProfile { SafeProfile(longest: max(reads.quantile(1), writes.quantile(1))) }
@@ -97,7 +99,13 @@ package enum StatefileCheck {
         let longest = max(reads.quantile(1), writes.quantile(1))
         if longest > deadline { found.append(.slow(longest: longest, deadline: deadline)) }
         let sorted = found.filter(\.isFatal) + found.filter { !$0.isFatal }
-        return StatefileCheckReport(dump: dump, reads: reads, writes: writes, problems: sorted)
+        return StatefileCheckReport(
+            dump: dump,
+            reads: reads,
+            writes: writes,
+            problems: sorted,
+            clusterStorage: device.facts.clusterStorage
+        )
     }
 
     private static func measure<Device: StatefileDevice & ~Copyable>(

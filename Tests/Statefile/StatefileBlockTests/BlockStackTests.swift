@@ -1,12 +1,13 @@
 import FoundationEssentials
 import LinuxPlatform
 import StatefileBlock
+import StatefileMedium
 import Testing
 
 /// Folder trees as Linux 6.1 lays them out below /sys.
 @Suite struct BlockStackTests {
     private let root = "/tmp/holdfast-sysfs-\(KernelRandom.bits64())"
-    private var stack: BlockStack { BlockStack(sysfs: root) }
+    private var stack: BlockStack { BlockStack(sysfs: root, proc: root + "/proc") }
 
     /// A device with its folder below `devices`, its files, and the devices that it rests on.
     private func add(
@@ -35,6 +36,67 @@ import Testing
 
     private func link(_ path: String, to target: String) throws {
         try FileManager.default.createSymbolicLink(atPath: path, withDestinationPath: target)
+    }
+
+    private func write(_ text: String, to name: String, inProc folder: String) throws {
+        try FileManager.default.createDirectory(
+            atPath: "\(root)/proc/\(folder)",
+            withIntermediateDirectories: true
+        )
+        try Data(text.utf8).write(to: URL(filePath: "\(root)/proc/\(folder)/\(name)"))
+    }
+
+    @Test func clusterFileSystemsAreFoundByTheirNumbers() throws {
+        defer { try? FileManager.default.removeItem(atPath: root) }
+        let table = """
+            22 1 8:1 / / rw,relatime shared:1 - ext4 /dev/sda1 rw
+            40 22 0:41 / /mnt/ceph rw,relatime shared:7 master:2 - ceph 10.0.0.1:/ rw,name=admin
+            41 22 0:42 / /mnt/a\\040b rw - fuse.ceph-fuse ceph-fuse rw,user_id=0
+            42 22 0:43 / /mnt/gluster rw - fuse.glusterfs lab1:ha rw,user_id=0
+            43 22 8:16 / /mnt/ocfs2 rw - ocfs2 /dev/sdb rw,heartbeat=local
+            44 22 253:4 / /mnt/gfs2 rw - gfs2 /dev/mapper/vg-ha rw
+            45 22 0:4 / /mnt/gfs2/ceph rw - nfs4 gfs2:/ceph rw
+            """
+        try write(table, to: "mountinfo", inProc: "self")
+        let numbers: [(UInt32, UInt32)] = [(8, 1), (0, 41), (0, 42), (0, 43), (8, 16), (253, 4), (0, 4)]
+        let found = numbers.map { stack.clusterStorage(major: $0.0, minor: $0.1) }
+        #expect(found == [nil, .cephFS, .cephFS, .glusterFS, .ocfs2, .gfs2, nil])
+    }
+
+    @Test func rbdAndDRBDAreFoundBelowPartitionsAndVolumes() throws {
+        defer { try? FileManager.default.removeItem(atPath: root) }
+        let image = "rbd/0/block/rbd0"
+        try add("252:0", image, files: ["uevent": "MAJOR=252\nMINOR=0\nDEVNAME=rbd0\nDEVTYPE=disk"])
+        try add("252:1", image + "/rbd0p1", files: ["partition": "1"])
+        try add("253:0", "virtual/block/dm-0", files: ["uevent": "DEVNAME=dm-0"], on: [image + "/rbd0p1"])
+        try add("147:0", "virtual/block/drbd0", files: ["uevent": "DEVNAME=drbd0"])
+        try add("253:1", "virtual/block/dm-1", on: ["virtual/block/drbd0"])
+        try add("43:0", "virtual/block/nbd0", files: ["uevent": "DEVNAME=nbd0", "pid": "700"])
+        try add("43:32", "virtual/block/nbd1", files: ["uevent": "DEVNAME=nbd1", "pid": "701"])
+        try write("/usr/bin/rbd-nbd\0map\0rbd/ha\0", to: "cmdline", inProc: "700")
+        try write("qemu-nbd\0-c\0/dev/nbd1\0/srv/rbd-nbd\0", to: "cmdline", inProc: "701")
+        let numbers: [(UInt32, UInt32)] = [(252, 0), (253, 0), (147, 0), (253, 1), (43, 0), (43, 32)]
+        let found = numbers.map { stack.clusterStorage(major: $0.0, minor: $0.1) }
+        #expect(found == [.rbd, .rbd, .drbd, .drbd, .rbd, nil])
+        // Of two layers, the longer stall counts.
+        try write("43 22 253:1 / /mnt rw - ocfs2 /dev/dm-1 rw", to: "mountinfo", inProc: "self")
+        #expect(stack.clusterStorage(major: 253, minor: 1) == .ocfs2)
+    }
+
+    @Test func aLoopDeviceIsAsItsFile() throws {
+        defer { try? FileManager.default.removeItem(atPath: root) }
+        let file = root + "/proc/self/mountinfo"
+        try add("7:200", "virtual/block/loop200", files: ["loop/backing_file": file])
+        try write("", to: "mountinfo", inProc: "self")
+        #expect(stack.clusterStorage(major: 7, minor: 200) == nil)
+        let (major, minor) = try FileStatus.of(file).filesystem
+        try write(
+            "42 22 \(major):\(minor) / /mnt rw - fuse.glusterfs lab1:ha rw",
+            to: "mountinfo",
+            inProc: "self"
+        )
+        #expect(stack.clusterStorage(below: file) == .glusterFS)
+        #expect(stack.clusterStorage(major: 7, minor: 200) == .glusterFS)
     }
 
     @Test func multipathIsFoundBelowPartitionsVolumesAndNothingElse() throws {

@@ -151,5 +151,14 @@ enum WarningFindings {
             ),
             "statefile.path-may-repeat-writes is false on a multipath device"
         ),
+        (
+            .init(
+                "storage-stall",
+                .warning,
+                "When one host dies, the VMs of all hosts may stop.",
+                remedy: "Make one of these changes. Accept the finding only if you measured a shorter stall."
+            ),
+            nil
+        ),
     ]
 }

@@ -3,6 +3,7 @@ import DaemonConfig
 import Glibc
 import LinuxPlatform
 import PoolModel
+import StatefileLayout
 import StatefileMedium
 
 /// `holdfast statefile check`.
@@ -14,8 +15,9 @@ struct CheckStatefile: ParsableCommand {
             This command changes nothing and is safe while the pool runs. It measures rounds: each rewrites \
             this host's slot with the same bytes and reads all slots. It then shows which timing profile the \
             slowest round allows. It only reads if holdfastd runs on this host, or if the statefile is not the \
-            configured one. The exit status is 0 if there are no problems, 3 if the statefile is usable but \
-            has problems, and 65 if it is unusable.
+            configured one. On cluster storage, it checks that the pool survives the stall after a host's \
+            death. The exit status is 0 if there are no problems, 3 if the statefile is usable but has \
+            problems, and 65 if it is unusable.
 
             EXAMPLE: holdfast statefile check && systemctl start holdfastd
             """
@@ -32,6 +34,8 @@ struct CheckStatefile: ParsableCommand {
         let path: String
         let isUsable: Bool
         let findings: [Finding]
+        /// What a death does to the cluster storage below the statefile, if the pool survives it.
+        let coveredStall: String?
         let rounds: Int
         let reads: Latency
         /// Nil if nothing was written.
@@ -87,19 +91,35 @@ struct CheckStatefile: ParsableCommand {
         guard let reads = Latency(report.reads) else {
             throw CommandFailure(.badData, "no round was measured")
         }
+        var dump = report.dump
+        let settings = try? access.key.settings()
+        dump.header = settings?.naming(dump.header) ?? dump.header
+        let contents = StatefileContents(path: "\(source)", dump: dump)
+        let members = contents.view?.members.count ?? 0
+        let cover = report.clusterStorage.map {
+            StallCover(
+                $0,
+                timing: dump.header.timing,
+                majorityLease: min(
+                    dump.header.majorityLease,
+                    settings?.timing.majorityLease ?? dump.header.majorityLease
+                ),
+                hostCount: members > 0 ? members : contents.hosts.count
+            )
+        }
+        var findings = report.problems.map { Finding(isFatal: $0.isFatal, sentence: "\($0)") }
+        if let cover, !cover.isEnough { findings.append(Finding(isFatal: false, sentence: "\(cover)")) }
         let result = Result(
             path: "\(source)",
             isUsable: !report.problems.contains { $0.isFatal },
-            findings: report.problems.map { Finding(isFatal: $0.isFatal, sentence: "\($0)") },
+            findings: findings,
+            coveredStall: cover.flatMap { $0.isEnough ? "\($0)" : nil },
             rounds: rounds,
             reads: reads,
             writes: Latency(report.writes),
             readOnlyBecause: permit.refusal,
             safeProfile: report.safeProfile.name
         )
-        var dump = report.dump
-        dump.header = (try? access.key.settings())?.naming(dump.header) ?? dump.header
-        let contents = StatefileContents(path: "\(source)", dump: dump)
         try output.show(result) { StatefileText(contents: contents, ink: $0).verdict(result) }
         guard result.isUsable else { throw ExitCode(ExitStatus.badData.rawValue) }
         guard result.findings.isEmpty else { throw ExitCode(ExitStatus.reduced.rawValue) }

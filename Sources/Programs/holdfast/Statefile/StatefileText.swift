@@ -27,7 +27,8 @@ struct StatefileText {
     func verdict(_ result: CheckStatefile.Result) -> String {
         let lines = result.findings.map { ($0.isFatal ? ink.bad("! ") : ink.warning("~ ")) + $0.sentence }
         let head = lines.isEmpty ? ink.good("\(contents.path): no problems found") : contents.path + ":"
-        return ([head] + lines + [summary] + speed(result)).joined(separator: "\n")
+        let stall = result.coveredStall.map { ["  " + $0] } ?? []
+        return ([head] + lines + [summary] + stall + speed(result)).joined(separator: "\n")
     }
 
     /// The round latencies as figures and as a histogram, and the profile that they allow.

@@ -70,6 +70,7 @@ extension StatusReport {
             let names = facts.names(engine.elsewhere).joined(separator: ", ")
             warnings.append(WarningReport(code: "statefile-divided", message: DoubtSentence.divided(names)))
         }
+        if let warning = SafetyWarnings.storageStall(facts) { warnings.append(warning) }
         hosts = facts.hosts.enumerated().filter { !$0.element.isEmpty }.map(\.offset).map {
             HostReport(HostIndex($0), engine, facts)
         }

@@ -232,6 +232,19 @@ enum SafetyWarnings {
         )
     }
 
+    /// A host's death can stall the statefile for longer than the present members survive.
+    static func storageStall(_ facts: DaemonFacts) -> WarningReport? {
+        guard let storage = facts.device?.clusterStorage, let engine = facts.engine else { return nil }
+        let members = engine.view.members.count
+        let cover = StallCover(
+            storage,
+            timing: facts.settings.timing.choice,
+            majorityLease: min(facts.settings.timing.majorityLease, facts.header?.majorityLease ?? .zero),
+            hostCount: members > 0 ? members : facts.hosts.count { !$0.isEmpty }
+        )
+        return cover.isEnough ? nil : WarningReport(code: "storage-stall", message: "\(cover)")
+    }
+
     /// Datagrams queued for dead peers can fill the send buffer, so that live peers do not hear this host.
     ///
     /// `bytes` is the size of that buffer.

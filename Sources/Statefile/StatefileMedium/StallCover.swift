@@ -1,0 +1,59 @@
+package import PoolModel
+
+/// Decides whether a pool survives the stall that a host's death causes on its cluster storage.
+package struct StallCover: Sendable, CustomStringConvertible {
+    private let storage: ClusterStorage
+    private let choice: TimingChoice
+    private let majorityLease: TimeSpan
+    private let hostCount: Int
+
+    /// `majorityLease` is the Tm in force, which is zero if the lease is off.
+    package init(_ storage: ClusterStorage, timing: TimingChoice, majorityLease: TimeSpan, hostCount: Int) {
+        (self.storage, choice, self.majorityLease, self.hostCount) = (
+            storage, timing, majorityLease, hostCount
+        )
+    }
+
+    /// Only then are the survivors of a death a majority ([LEASE-Q]).
+    private var hasMajority: Bool { hostCount >= 3 }
+
+    /// The stall that [LEASE-S] covers: G - 2r.
+    private var tolerance: TimeSpan {
+        let timing = Timing(choice)
+        return timing.grace - timing.roundInterval * 2
+    }
+
+    /// The longest stall that the survivors of a death outlast.
+    package var survived: TimeSpan { hasMajority ? tolerance + majorityLease : tolerance }
+
+    package var isEnough: Bool { survived >= storage.stall }
+
+    /// The figures, and what to change if they do not suffice.
+    package var description: String {
+        let cause = "the statefile is on \(storage), which a host's death can stall for \(storage.stall)"
+        if isEnough {
+            let limit = tolerance >= storage.stall ? "" : " while it has 3 or more members"
+            return "\(cause); the pool survives \(survived)\(limit)"
+        }
+        let reason =
+            !hasMajority
+            ? "with fewer than 3 members"
+            : majorityLease == .zero
+                ? "without the majority lease" : "with a majority lease of \(majorityLease)"
+        return
+            "\(cause), but \(reason) the pool survives only \(survived): one death can reset all other hosts;"
+            + " \(remedy) (docs/STORAGE.md)"
+    }
+
+    private var remedy: String {
+        let change =
+            if case .xapi = choice {
+                "enable HA with a longer timeout"
+            } else if hasMajority {
+                "set timing.majority-lease to \(storage.stall) or more on a statefile that allows it"
+            } else {
+                "set timing.storage-stall-tolerance to \(storage.stall) or more"
+            }
+        return (hasMajority ? "" : "run a third host, ") + "\(change), or move the statefile to other storage"
+    }
+}
