@@ -53,6 +53,8 @@ for server in iscsi nfs; do
     lab_step 6 "lab: move of the statefile ($server)" \
         env HOLDFAST_LAB_PROFILE=default scripts/lab-move.sh "$programs" "$server" there_and_back
 done
+lab_step 4 "lab: a death that stalls the storage" \
+    "$lab" outages --id smokedeath --statefile nfs --profile default --kind death --seconds 20
 lab_step 12 "lab: libvirt" \
     "$lab" storm --driver libvirt --hosts 2 --profile default --faults 1 --seed 1 --patience 300 --id libvirt
 lab_step 10 "lab: disks, firmware and identity of libvirt guests" scripts/guests/cases.py "$programs" stale_disks firmware identity
@@ -78,6 +80,7 @@ skip "the Cockpit page in a browser, and the support bundle" "they do not fit in
 skip "a rehearsal under 20 faults, and the drills" "they do not fit into CI's time; run 'make test-rehearsal'"
 skip "alerts across a change of the master, and without the statefile" "they do not fit into CI's time; run 'make test-monitoring'"
 skip "the other changes of a pool, and their storm" "they do not fit into CI's time; run 'make test-changes'"
+skip "long stalls after a death, and a real GlusterFS" "they do not fit into CI's time; run 'make test-stalls'"
 skip "the other XAPI cases, their storm, and the bundle on Xen" "they do not fit into CI's time; run 'make test-xapi'"
 skip "the packages on three container hosts" "they do not fit into CI's time; run 'make test-packages'"
 skip "all trials on real kernels, and the systemd units" "they do not fit into CI's time; run 'make test-vm'"

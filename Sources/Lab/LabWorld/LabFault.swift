@@ -4,6 +4,8 @@
 package enum LabFault: Codable, Equatable, Sendable {
     /// The plug is pulled; the hosts stay off.
     case powerOff(hosts: [Int])
+    /// The plug of one host is pulled, and that stalls the storage of the others for a while.
+    case stallingDeath(host: Int, stalls: [LabStall])
     /// Power is restored and the hosts boot.
     case powerOn(hosts: [Int])
     /// The reset button is pressed and the hosts reboot.
@@ -58,6 +60,9 @@ package enum LabFault: Codable, Equatable, Sendable {
         func names(_ hosts: [Int]) -> String { hosts.map { "lab\($0)" }.joined(separator: ", ") }
         return switch self {
         case .powerOff(let hosts): "power plug of \(names(hosts)) pulled"
+        case .stallingDeath(let host, let stalls):
+            "power plug of lab\(host) pulled, which stalls the storage of "
+                + stalls.map(\.sentence).joined(separator: ", ")
         case .powerOn(let hosts): "power of \(names(hosts)) restored"
         case .reset(let hosts): "reset button of \(names(hosts)) pressed"
         case .cutStorage(let hosts, let failing):
@@ -96,6 +101,45 @@ package enum LabFault: Codable, Equatable, Sendable {
         case .heal: "all faults repaired, every host powered on"
         }
     }
+}
+
+/// When one host's storage hangs, in milliseconds after a death.
+package struct LabStall: Codable, Equatable, Sendable {
+    package var host: Int
+    package var from: Int
+    package var until: Int
+
+    /// How far apart the hosts' stalls usually begin and end, in milliseconds.
+    package static let usualUneven = 5000
+
+    var sentence: String { "lab\(host) from \(from) to \(until) ms" }
+}
+
+extension LabPlan {
+    /// Draws a death with a stall for each survivor.
+    ///
+    /// Each stall begins up to `uneven` late and ends up to `uneven` early. One begins at once, and one
+    /// lasts to the end.
+    package func stallingDeath(
+        of victim: Int,
+        milliseconds: Int,
+        uneven: Int = LabStall.usualUneven,
+        using random: inout some RandomNumberGenerator
+    ) -> LabFault {
+        let (hosts, most) = ((1...hostCount).filter { $0 != victim }, min(uneven, milliseconds / 3))
+        let (first, last) = (hosts.randomElement(using: &random), hosts.randomElement(using: &random))
+        let stalls = hosts.map { host in
+            LabStall(
+                host: host,
+                from: host == first ? 0 : Int.random(in: 0...most, using: &random),
+                until: milliseconds - (host == last ? 0 : Int.random(in: 0...most, using: &random))
+            )
+        }
+        return .stallingDeath(host: victim, stalls: stalls)
+    }
+
+    /// Whether the survivors of such a death must live on, which takes a majority ([LEASE-Q]).
+    package var survivesStallingDeath: Bool { hostCount >= 3 && onStorageLoss == "stay" }
 }
 
 /// A request to a lab's supervisor.

@@ -12,6 +12,7 @@ extension Supervisor {
         switch fault {
         case .powerOff(let list):
             for host in chosen(list) { hostEnded(host, cause: "power-off", staysOff: true) }
+        case .stallingDeath(let host, let stalls): die(chosen([host]), stalling: stalls)
         case .powerOn(let list): for host in chosen(list) where host.power == .off { powerOn(host) }
         case .reset(let list): for host in chosen(list) { hostEnded(host, cause: "reset", staysOff: false) }
         case .cutStorage(let list, let failing): try setStorage(list, failing ? .failing : .stalled)
@@ -76,7 +77,7 @@ extension Supervisor {
         case .clone, .endClone:
             "a clone needs a mount namespace, which loopback mode lacks: use --mode netns (root)"
         case .freeze, .suspend, .thaw, .powerOff, .powerOn, .reset, .cutStorage, .slowStorage,
-            .restoreStorage,
+            .restoreStorage, .stallingDeath,
             .silenceNetwork,
             .restoreNetwork, .loseFrames, .cutOneWay, .kill, .stop, .loseState, .changeTiming, .driftClock,
             .breakServer,
@@ -94,6 +95,23 @@ extension Supervisor {
         }
         guard wanted < least else { return nil }
         return "the statefile of this lab was formatted for '\(plan.profile)', and '\(profile)' is slower"
+    }
+
+    private func die(_ victims: [LabHost], stalling stalls: [LabStall]) {
+        let now = LabClock.now
+        for host in victims { hostEnded(host, cause: "power-off", staysOff: true) }
+        for stall in stalls {
+            duties += [
+                (
+                    now + Int64(stall.from) * LabClock.millisecond,
+                    .fault(.cutStorage(hosts: [stall.host], failing: false))
+                ),
+                (
+                    now + Int64(stall.until) * LabClock.millisecond,
+                    .fault(.restoreStorage(hosts: [stall.host], shuffled: false))
+                ),
+            ]
+        }
     }
 
     private func powerOn(_ host: LabHost) {
@@ -163,6 +181,7 @@ extension Supervisor {
 
     private func heal() throws(LabError) {
         for host in hosts { endClone(of: host) }
+        duties.removeAll { if case .fault = $0.duty { true } else { false } }
         endStops()
         if timing != plan.profile { try changeTiming(to: plan.profile) }
         network = NetworkFaults()

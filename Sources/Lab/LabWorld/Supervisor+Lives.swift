@@ -14,6 +14,8 @@ extension Supervisor {
         case goOn(pid: Int32, ticks: UInt64)
         /// Restarts a host's daemon gracefully.
         case restartDaemon(LabHost)
+        /// Applies a later part of a fault.
+        case fault(LabFault)
     }
 
     /// Runs the actions that are due.
@@ -26,6 +28,8 @@ extension Supervisor {
             case .goOn(let pid, let ticks):
                 if Processes.startTicks(pid) == ticks { Processes.signal(pid, SIGCONT) }
             case .restartDaemon(let host): restartDaemon(host)
+            case .fault(let fault):
+                do { try apply(fault) } catch { broken.append("\(fault.sentence): \(error)") }
             }
         }
     }

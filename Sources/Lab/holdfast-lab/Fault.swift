@@ -9,7 +9,8 @@ struct Fault: ParsableCommand {
             Hosts are lab1, lab2, ... or 'all'. 'heal' repairs everything except clock drift.
             """,
         subcommands: [
-            PowerOff.self, PowerOn.self, Reset.self, CutStorage.self, SlowStorage.self, RestoreStorage.self,
+            PowerOff.self, StallingDeath.self, PowerOn.self, Reset.self,
+            CutStorage.self, SlowStorage.self, RestoreStorage.self,
             CutNetwork.self,
             RestoreNetwork.self, Loss.self, OneWay.self, Freeze.self, Suspend.self, Thaw.self,
             KillDaemon.self,
@@ -57,6 +58,41 @@ struct PowerOff: ParsableCommand {
     static let configuration = CommandConfiguration(abstract: "Pull the plug; the host stays off.")
     @OptionGroup var host: HostChoice
     func run() throws { try host.apply { .powerOff(hosts: $0) } }
+}
+
+struct StallingDeath: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        abstract: "Pull the plug of a host, and let that stall the storage of the others.",
+        discussion: """
+            Ceph, GlusterFS and OCFS2 behave like this. The stall ends by itself; the host stays off.
+
+            Example: holdfast-lab fault stalling-death lab1 --seconds 70
+            """
+    )
+    @OptionGroup var target: HostChoice
+    @Option(help: "How long the stall lasts, 1 to 3600.") var seconds = 30
+    @Option(help: "On each host it begins up to this many seconds late, and ends up to this many early.")
+    var uneven = LabStall.usualUneven / 1000
+    func validate() throws {
+        guard target.host != "all" else { throw ValidationError("name one host, not 'all'") }
+        guard (1...3600).contains(seconds), (0...3600).contains(uneven) else {
+            throw ValidationError("--seconds \(seconds) --uneven \(uneven): 1 to 3600, and 0 to 3600")
+        }
+    }
+    func run() throws {
+        try orExplain { () throws(LabError) in
+            let session = try target.choice.session()
+            let host = try HostChoice.indices(target.host, in: session.plan)[0]
+            var random = SystemRandomNumberGenerator()
+            let fault = session.plan.stallingDeath(
+                of: host,
+                milliseconds: seconds * 1000,
+                uneven: uneven * 1000,
+                using: &random
+            )
+            try Answer.tell(session.ask(.fault(fault)), json: target.json)
+        }
+    }
 }
 
 struct PowerOn: ParsableCommand {

@@ -4,20 +4,22 @@ import LabWorld
 
 /// A real or apparent loss of the statefile on all hosts at once.
 ///
-/// No host may stop because of it.
+/// No host may stop because of it. `Outage+Death.swift` has the one that a host's death causes.
 struct Outage {
     enum Kind: String, CaseIterable {
         case stopped, killed, staggered, portal
         case wrongUnit = "wrong-unit"
         case wrongSecret = "wrong-secret"
         case removed, full
+        /// A host dies, and that stalls the storage of the others.
+        case death
 
         /// The server fault, or nil if this outage pulls the cables instead.
         var fault: ServerFault? {
             switch self {
             case .stopped: .stopped
             case .killed: .killed
-            case .staggered: nil
+            case .staggered, .death: nil
             case .portal: .portal
             case .wrongUnit: .wrongUnit
             case .wrongSecret: .wrongSecret
@@ -30,7 +32,7 @@ struct Outage {
         var isHarmless: Bool {
             switch self {
             case .portal, .full: true
-            case .stopped, .killed, .staggered, .wrongUnit, .wrongSecret, .removed: false
+            case .stopped, .killed, .staggered, .wrongUnit, .wrongSecret, .removed, .death: false
             }
         }
 
@@ -63,13 +65,14 @@ struct Outage {
     }
 
     /// Runs the outage on a healthy pool and checks that the pool recovers without a reset.
-    func play(_ drill: Drill) throws(LabError) {
+    func play(_ drill: Drill, number: Int) throws(LabError) {
         let vms = drill.plan.guests
         guard try drill.waitUntilWhole(seconds: Drill.patienceSeconds, vms: vms) else {
             throw LabError(
                 "not healthy before the outage: \(drill.watch.obstacles(vms: vms).joined(separator: "; "))"
             )
         }
+        if kind == .death { return try playDeath(drill, ofMaster: number.isMultiple(of: 2)) }
         drill.timeline.begin(title)
         drill.timeline.told = [.fault, .fence, .decision, .certificate, .alive]
         let before = Standing(drill)

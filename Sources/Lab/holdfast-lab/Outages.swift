@@ -12,9 +12,14 @@ struct Outages: ParsableCommand {
             cables and reconnects them seconds apart. After each outage the pool must be healthy, with no host \
             reset and no VM restarted.
 
+            With '--kind death', a host loses power and that stalls the storage of the others. The first victim and \
+            every second one after it is the master. No other host may stop, and the victim's VM must run again \
+            within D + 3 s after the stall.
+
             Examples:
               sudo holdfast-lab outages --statefile iscsi --hosts 3
               sudo holdfast-lab outages --statefile nfs --hosts 2 --kind stopped --seconds 60
+              sudo holdfast-lab outages --statefile nfs --profile default --kind death --seconds 30 70 110
             """
     )
 
@@ -22,12 +27,15 @@ struct Outages: ParsableCommand {
 
     @Option(
         help:
-            "Run only: stopped, killed, staggered, portal, wrong-unit, wrong-secret, removed or full. Repeatable."
+            "Only stopped, killed, staggered, portal, wrong-unit, wrong-secret, removed, full or death. Repeatable."
     )
     var kind: [Outage.Kind] = []
 
-    @Option(help: "Duration of each outage chosen with --kind.")
-    var seconds = 15.0
+    @Option(
+        parsing: .upToNextOption,
+        help: "Duration of each outage chosen with --kind; several are played in turn."
+    )
+    var seconds = [15.0]
 
     @Option(help: "Seconds between reconnecting one host and the next (staggered).")
     var apart = 2.0
@@ -51,16 +59,22 @@ struct Outages: ParsableCommand {
         var isInDoubt = false
         try LabRun.guarded { interrupt throws(LabError) in
             let plan = try options.plan()
+            guard plan.survivesStallingDeath || !kind.contains(.death) else {
+                throw LabError("--kind death needs 3 or more hosts, and --on-storage-loss stay")
+            }
             let session = try LabSession.up(plan, isLeashed: true)
             var keepsFolder = true
             defer { session.down(keepsFolder: keepsFolder) }
             let drill = Drill(session, interrupt: interrupt, style: .text)
-            let wanted = kind.map { Outage(kind: $0, seconds: seconds, apart: apart) }
+            let wanted = kind.flatMap { kind in seconds.map { Outage(kind: kind, seconds: $0, apart: apart) }
+            }
             try drill.judged { () throws(LabError) in
                 try drill.form(home: ["vm-db": "lab1", "vm-web": "lab2", "vm-batch": "lab\(plan.hostCount)"])
                 try drill.askVMs()
-                for outage in wanted.isEmpty ? Outage.usual(on: plan.statefile) : wanted {
-                    try outage.play(drill)
+                for (number, outage) in (wanted.isEmpty ? Outage.usual(on: plan.statefile) : wanted)
+                    .enumerated()
+                {
+                    try outage.play(drill, number: number)
                 }
             }
             (failures, isInDoubt) = (drill.failures, drill.isInDoubt)
@@ -71,6 +85,8 @@ struct Outages: ParsableCommand {
             for failure in failures { Terminal.say("  ✗ \(failure)") }
             throw BadEnd.code(isInDoubt: isInDoubt)
         }
-        Terminal.say("\nAll checks passed: no host stopped, no VM ran twice, and the pool recovered.")
+        Terminal.say(
+            "\nAll checks passed: no outage stopped a host, no VM ran twice, and the pool recovered."
+        )
     }
 }

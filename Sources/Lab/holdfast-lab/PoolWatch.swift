@@ -124,6 +124,11 @@ final class PoolWatch {
         }
     }
 
+    /// Tm in seconds, as the daemons report it.
+    var majorityLeaseSeconds: Double {
+        Double(hosts.compactMap { $0.status?.timing.majorityLeaseMilliseconds }.max() ?? 0) / 1000
+    }
+
     /// The reasons why the pool is not healthy; empty if it is.
     ///
     /// In a healthy pool all hosts are members of one view, storage-live, netOK and guarded. There is one

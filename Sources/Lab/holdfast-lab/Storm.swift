@@ -23,7 +23,7 @@ struct Storm: ParsableCommand {
     @Option(help: "The random seed. If omitted, one is chosen and printed.")
     var seed: UInt64?
 
-    @Option(help: "Seconds that the pool may take to recover after each repair.")
+    @Option(help: "Seconds that the pool may take to recover after each repair, plus Tm where it must wait.")
     var patience = 90.0
 
     @Option(
@@ -109,6 +109,8 @@ struct Storm: ParsableCommand {
             if moves { try stirring.begin(drill) }
             drill.timeline.begin("fault \(number) of \(faults): \(blow.sentence)")
             let before = bootCounts(drill)
+            let waits = blow.mayWaitForMajorityLease(hostCount: drill.plan.hostCount)
+            let patience = patience + (waits ? drill.watch.majorityLeaseSeconds : 0)
             for fault in blow.faults { strike(fault, drill) }
             try drill.watch(seconds: blow.seconds)
             let mended = drill.timeline.elapsed

@@ -34,6 +34,7 @@ struct Blow {
         switch fault {
         case .powerOff(let hosts), .reset(let hosts), .freeze(let hosts), .suspend(let hosts):
             return Set(hosts)
+        case .stallingDeath(let host, _): return [host]
         case .cutStorage(let hosts, _), .slowStorage(let hosts, _, _):
             // Losing the whole array stops no host. With three hosts, one lost path normally stops none
             // either, but the host may lose its lease.
@@ -52,6 +53,16 @@ struct Blow {
         }
     }
 
+    /// Whether the pool may have to wait for the end of a majority lease ([LEASE-Q]).
+    ///
+    /// It must if a majority falls silent at once, or if a host cannot prove that its former life is over.
+    func mayWaitForMajorityLease(hostCount: Int) -> Bool {
+        let hidesFormerLife = faults.contains { fault in
+            if case .loseState = fault { true } else if case .clone = fault { true } else { false }
+        }
+        return hidesFormerLife || (mayEnd(hostCount: hostCount)?.count ?? hostCount) * 2 > hostCount
+    }
+
     var sentence: String {
         faults.map(\.sentence).joined(separator: "; ") + ", for \(Timeline.short(seconds))"
     }
@@ -61,11 +72,14 @@ struct Blow {
 struct StormFaults {
     private var random: SeededGenerator
     private var lives: StormLives
+    /// A separate random stream, so that the other faults of a seed do not change.
+    private var stalls: SeededGenerator
     private let plan: LabPlan
 
     init(seed: UInt64, plan: LabPlan) {
         random = SeededGenerator(seed: seed)
         lives = StormLives(seed: seed, plan: plan)
+        stalls = SeededGenerator(seed: seed ^ 0x57A_11ED)
         self.plan = plan
     }
 
@@ -83,7 +97,18 @@ struct StormFaults {
         if Int.random(in: 0..<8, using: &random) == 0 { faults.append(fault()) }
         // Short faults end before any host reacts. Long faults end after all hosts have reacted.
         let seconds = Double(Int.random(in: 3...180, using: &random)) / 10
-        return lives.next() ?? Blow(faults: faults, seconds: seconds)
+        let blow = lives.next() ?? Blow(faults: faults, seconds: seconds)
+        return stallingDeath() ?? blow
+    }
+
+    /// One step in ten, in a pool that must survive it.
+    private mutating func stallingDeath() -> Blow? {
+        guard plan.survivesStallingDeath, Int.random(in: 0..<10, using: &stalls) == 0 else { return nil }
+        let host = Int.random(in: 1...plan.hostCount, using: &stalls)
+        let seconds = Int.random(in: 5...110, using: &stalls)
+        let fault = plan.stallingDeath(of: host, milliseconds: seconds * 1000, using: &stalls)
+        // The host gets its power back before or after its certificate.
+        return Blow(faults: [fault], seconds: Double(seconds + Int.random(in: 0...30, using: &stalls)))
     }
 
     private mutating func host() -> Int { Int.random(in: 1...plan.hostCount, using: &random) }
