@@ -28,7 +28,7 @@ binaries = $(SCRATCH)/release
 packaged = $(or $(BINARIES),$(binaries))
 
 .PHONY: help deps build debug demo demo-xapi test-xapi xcp-bundle test test-all test-monitoring test-libvirt mutants exhaust lint format storm bench matrix swarm test-vm install uninstall clean
-.PHONY: test-changes
+.PHONY: test-changes test-stalls
 .PHONY: deb rpm apt-repo test-packages
 .PHONY: test-recovery
 .PHONY: test-page
@@ -104,8 +104,17 @@ test-page:  ## Drive the Cockpit page in Chromium against the lab, and test the 
 	scripts/page/support.py $(SCRATCH)-quick/release
 
 test-changes: deps  ## Make pools from bare hosts in the lab, and change them under random faults (root)
+	@scripts/install-deps.sh --gluster
 	@scripts/quick.sh build
 	scripts/changes/cases.py $(SCRATCH)-quick/release
+
+test-stalls:  ## Let deaths stall the storage: ten times each on iSCSI and NFS, and once on a real GlusterFS (root)
+	@scripts/install-deps.sh --servers
+	@scripts/install-deps.sh --gluster
+	@scripts/quick.sh build
+	scripts/changes/cases.py $(SCRATCH)-quick/release gluster
+	printf '%s\n' iscsi nfs | xargs -P 2 -I KIND bash -o pipefail -c '$(SCRATCH)-quick/release/holdfast-lab outages \
+		--id stallKIND --statefile KIND --profile default --kind death --seconds 30 70 110 30 70 110 30 70 110 30 | sed -u "s/^/KIND /"'
 
 test-vm: build  ## Prove fencing on real kernels in virtual machines, and the units under systemd (root)
 	@scripts/install-deps.sh --servers

@@ -1,7 +1,9 @@
 #!/usr/bin/env bash
 # Installs the Debian packages that building, testing and the lab need, and only those that are missing.
 #
-# usage: scripts/install-deps.sh [--servers | --xapi | --page | --recovery | --packages | --package-tests | --monitoring] [--check]
+# usage: scripts/install-deps.sh [--servers | --xapi | --page | --recovery | --packages | --package-tests | --monitoring |
+#                                 --gluster] [--check]
+#   --gluster        also a GlusterFS server, for the case 'gluster' of scripts/changes
 #   --monitoring     also Prometheus, Alertmanager, node_exporter and an SMTP server, for scripts/monitoring
 #   --xapi    also the tools for the XAPI lab and the XCP-ng bundle
 #   --page    also Cockpit, Chromium, sos and tgt, for the tests of the page and the support bundle
@@ -37,6 +39,9 @@ elif [ "${1:-}" = --packages ]; then
     shift
 elif [ "${1:-}" = --package-tests ]; then
     packages+=(lintian rpmlint debootstrap systemd-container tgt bc)
+    shift
+elif [ "${1:-}" = --gluster ]; then
+    packages+=(glusterfs-server)
     shift
 elif [ "${1:-}" = --monitoring ]; then
     packages+=(curl openssl prometheus prometheus-alertmanager prometheus-node-exporter python3-aiosmtpd python3-prometheus-client)

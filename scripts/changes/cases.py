@@ -17,6 +17,7 @@ from pathlib import Path
 
 sys.dont_write_bytecode = True
 sys.path.append(str(Path(__file__).resolve().parents[1] / "guests"))
+from gluster import GlusterPool, gluster
 from lab import Failed, expect, play_cases, run, within
 from pool import Pool
 from storm import bury, storm
@@ -200,12 +201,13 @@ def rotations(pool):
 
 # The machines and the VMs of each case.
 SIZES = {joining: (5, 3), changing: (3, 6), returning: (4, 3), disarmed: (3, 3), taking_back: (3, 3),
-         inheriting: (4, 3), rotations: (3, 30), storm: (5, 30)}
+         inheriting: (4, 3), rotations: (3, 30), gluster: (3, 3), storm: (5, 30)}
 
 
 def play(case, programs):
     statefile, profile = os.environ.get("HOLDFAST_LAB_STATEFILE", "file"), os.environ.get("HOLDFAST_LAB_PROFILE", "default")
-    with Pool(programs, os.environ.get("HOLDFAST_LAB_ID", "changes"), statefile, profile, *SIZES[case]) as pool:
+    kind = GlusterPool if case is gluster else Pool
+    with kind(programs, os.environ.get("HOLDFAST_LAB_ID", "changes"), statefile, profile, *SIZES[case]) as pool:
         try:
             case(pool)
         except Failed:

@@ -1,0 +1,82 @@
+"""A pool whose statefile is on a real GlusterFS with one brick on each of its hosts (docs/STORAGE.md)."""
+
+import shutil
+import time
+
+from lab import expect, run, within
+from pool import Pool
+
+# The default place is outside the folders that each host has for itself.
+SOCKET = "/run/gluster/glusterd.socket"
+
+
+class GlusterPool(Pool):
+    """Each host runs its own glusterd, brick and FUSE client on the network `stor`. They end with the host."""
+
+    def on_network(self, host):
+        # The launcher is the first process with that name, and the host's own first process is its child.
+        first = run("pgrep", "-P", self.pid(host, "holdfast-lab-host")).stdout.strip()
+        return "nsenter", "--target", first, "--net", "--mount", "--pid"
+
+    def place(self, host):
+        return self.work / "mount/statefile"
+
+    def make_volume(self):
+        (self.work / "mount").mkdir(parents=True)
+        addresses = {host: f"10.77.1.{host[3:]}" for host in self.machines}
+        for host in self.machines:
+            within(30, f"{host} has booted", lambda: run(*self.on_network(host), "true"))
+            for name, folder in {"state": "/var/lib/glusterd", "run": "/run/gluster", "log": "/var/log/glusterfs"}.items():
+                (self.work / host / name).mkdir(parents=True)
+                run(*self.on_network(host), "mount", "--mkdir", "--bind", self.work / host / name, folder)
+            run(*self.on_network(host), "glusterd", "--pid-file=/run/gluster/pid", f"--xlator-option=*.glusterd-sockfile={SOCKET}")
+        command = (*self.on_network("lab1"), "gluster", "--mode=script", f"--glusterd-sock={SOCKET}")
+        for host in self.machines[1:]:
+            within(60, f"{host} is a peer", lambda: run(*command, "peer", "probe", addresses[host]))
+        bricks = [f"{addresses[host]}:{self.work / host}/brick" for host in self.machines]
+        within(60, "the volume is made", lambda: run(*command, "volume", "create", "ha", "replica", len(bricks), *bricks, "force"))
+        # Without these two, GlusterFS answers O_DIRECT from its caches.
+        run(*command, "volume", "set", "ha", "performance.strict-o-direct", "on", "network.remote-dio", "off")
+        run(*command, "volume", "start", "ha")
+        for host in self.machines:
+            run(*self.on_network(host), "glusterfs", "--volfile-server", addresses[host], "--volfile-id", "ha", self.work / "mount")
+            within(60, f"{host} can write", lambda: run(*self.on_network(host), "touch", self.work / "mount" / host))
+
+    def __exit__(self, *details):
+        super().__exit__(*details)
+        shutil.rmtree(self.work, ignore_errors=True)
+
+    def check_statefile(self):
+        return run(*self.command("lab1", "statefile", "check", "--config", self.root / "lab1/holdfast.toml"), check=False)
+
+
+def gluster(pool):
+    """The master loses power with its GlusterFS brick, and nobody else is reset. As a pool of two, it was warned."""
+    pool.make_volume()
+    token = pool.create().split("--token ")[1].strip()
+    joined, of_two = pool.join("lab2", token), pool.check_statefile()
+    pool.join("lab3", token)
+    pool.start_vms()
+    of_three, audit = pool.check_statefile(), pool.holdfast("pool", "check", check=False).stdout
+    for result in (of_two, of_three):
+        print(*(f"  | {line}" for line in result.stdout.splitlines()[:3]), sep="\n")
+    before, victim = pool.guests(), pool.ask("status")["master"]
+    expect(victim in [host for host, _ in before.values()], f"{victim} runs a VM")
+    # The lab kills a host's processes before it removes the cables. Real power loss closes no connection.
+    pool.control("fault", "cut-network", victim, "--link", "stor", "--silent")
+    pool.power_off(victim)
+    begun = time.monotonic()
+
+    def has_storage():
+        return pool.ask("status", check=False)["statefile"]["isLive"]
+
+    within(30, "the storage stalls", lambda: not has_storage())
+    within(150, "the stall ends", lambda: pool.resets() or has_storage())
+    stall = time.monotonic() - begun
+    expect(not pool.resets(), f"no host is reset: {pool.resets()} after {stall:.0f} s")
+    took = within(120, "all VMs run", lambda: len(pool.guests()) == len(before))
+    print(f"  the storage stalled for {stall:.0f} s, and the VMs of {victim} ran {took:.0f} s after that")
+    expect(not pool.resets(), f"no host is reset: {pool.resets()}")
+    pool.expect_untouched(before, besides=[victim])
+    expect("storage-stall" in joined and of_two.returncode == 3 and "GlusterFS" in of_two.stdout, "a pool of two is warned")
+    expect("storage-stall" not in audit and of_three.returncode == 0 and "GlusterFS" in of_three.stdout, "a pool of three is not")
