@@ -25,8 +25,9 @@ package enum MatrixTable {
             "are fence / eviction.",
             "",
             "The bars of LIVE-2: a single fault fences one host at most; the whole array alone, or the whole network",
-            "alone, fences none. A death that stalls the storage is a single fault in a pool of three or more, for up to",
-            "Tm = \(Timing.standardMajorityLease). `holdfast-sim matrix` fails where a bar, a promise or an expectation does not hold.",
+            "alone, fences none. In a pool of three or more, a death that stalls the storage for up to",
+            "Tm = \(Timing.standardMajorityLease) is a single fault.",
+            "`holdfast-sim matrix` fails where a bar, a promise or an expectation does not hold.",
         ]
         for hosts in Set(rows.map(\.hosts)).sorted() {
             lines += ["", "## \(hosts) hosts", "", "| " + heads.dropLast().joined(separator: " | ") + " |"]
