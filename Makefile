@@ -114,7 +114,7 @@ test-stalls:  ## Let deaths stall the storage: ten times each on iSCSI and NFS, 
 	@scripts/quick.sh build
 	scripts/changes/cases.py $(SCRATCH)-quick/release gluster
 	printf '%s\n' iscsi nfs | xargs -P 2 -I KIND bash -o pipefail -c '$(SCRATCH)-quick/release/holdfast-lab outages \
-		--id stallKIND --statefile KIND --profile default --kind death --seconds 30 70 110 30 70 110 30 70 110 30 | sed -u "s/^/KIND /"'
+		--id stallKIND --statefile KIND --profile default --kind death --timed --seconds 30 70 110 30 70 110 30 70 110 30 | sed -u "s/^/KIND /"'
 
 test-vm: build  ## Prove fencing on real kernels in virtual machines, and the units under systemd (root)
 	@scripts/install-deps.sh --servers

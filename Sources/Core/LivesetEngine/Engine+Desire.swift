@@ -15,7 +15,7 @@ struct Desire: BitwiseCopyable {
 extension Engine {
     /// Proposes a view if a change is needed and it is this host's turn.
     mutating func evaluate(now: MonotonicInstant, into orders: inout Orders) {
-        lease.follow(members: members, isStorageLost: !isStorageLive(at: now))
+        followMembers(now: now)
         guard life == .member else { return }
         guard canDecide(now: now) else {
             if !round.isQuarantineOver { mark(.view3Quarantine) }

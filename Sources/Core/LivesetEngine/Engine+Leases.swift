@@ -29,6 +29,15 @@ extension Engine {
         }
     }
 
+    /// Keeps the view for [LEASE-M] (a) up to date.
+    ///
+    /// A stall may reach this host only after the host whose death caused it was removed. So a view that has
+    /// just shrunk still counts with its former size.
+    mutating func followMembers(now: MonotonicInstant) {
+        let isRecent = now - adoptedAt < timing.unevenStallWindow
+        lease.follow(members: members, isStorageLost: isRecent || !isStorageLive(at: now))
+    }
+
     /// The policy in force: `stayThroughStall` becomes `stay` when the loss is too long for a stall.
     func storageLossPolicy(at now: MonotonicInstant) -> StorageLossPolicy {
         guard settings.onStorageLoss == .stayThroughStall else { return settings.onStorageLoss }

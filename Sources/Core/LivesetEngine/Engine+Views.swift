@@ -130,7 +130,7 @@ extension Engine {
         }
         desiredSince = nil
         clearRequests()
-        lease.follow(members: members, isStorageLost: !isStorageLive(at: now))
+        followMembers(now: now)
         wantsHeartbeat = true
         round.isWanted = true
         orders.append(.announce(.viewAdopted(view)))

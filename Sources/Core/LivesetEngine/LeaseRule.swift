@@ -50,7 +50,7 @@ struct LeaseRule: BitwiseCopyable {
 
     /// Whether [LEASE-M] (a) is waived, because this host recently had a LEASE-A lease.
     private func isWaived(at now: MonotonicInstant, _ timing: Timing) -> Bool {
-        now - allLostHeldAt < max(timing.networkTimeout, .seconds(30))
+        now - allLostHeldAt < timing.unevenStallWindow
     }
 
     /// Whether a grant could help; if not, the host asks for none, so that its certificate comes sooner.

@@ -16,6 +16,8 @@ extension Timing {
     public var ballotReadInterval: TimeSpan { storageTimeout / 2 }
     /// How long after its last good round a host needs no majority, with `stayThroughStall` ([LEASE-M]).
     public var stallWaiver: TimeSpan { grace * 3 }
+    /// How far apart a stall of the storage may begin or end on different hosts ([LEASE-M]).
+    public var unevenStallWindow: TimeSpan { max(networkTimeout, .seconds(30)) }
     /// How long the network must work before netOK turns true.
     public var netOKDelay: TimeSpan { networkTimeout * 2 + heartbeatInterval * 2 }
     /// The unit of the random pause after a lost ballot ([VIEW-1]).

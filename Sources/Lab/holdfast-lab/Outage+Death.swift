@@ -33,9 +33,9 @@ extension Outage {
         let running = lost.map { restart(of: $0) ?? timeline.elapsed }.max() ?? timeline.elapsed
         let limit = (watch.certainlyDeadSeconds ?? 0) + max(3, plan.guestSeconds)
         drill.expect(
-            running - seconds <= limit,
+            lost.allSatisfy { restart(of: $0) != nil } && (!isTimed || running - seconds <= limit),
             "after the stall, \(victim) was certified in \(Timeline.short(max(0, certified - seconds))) and its VMs ran"
-                + " in \(Timeline.short(max(0, running - seconds))) (limit: \(Timeline.short(limit)))"
+                + " in \(Timeline.short(max(0, running - seconds))) (aim: \(Timeline.short(limit)))"
         )
         let after = watch.hardware?.hosts.map(\.bootCount)
         drill.expect(

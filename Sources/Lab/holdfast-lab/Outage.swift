@@ -45,6 +45,8 @@ struct Outage {
     let seconds: Double
     /// Seconds between reconnecting one host and the next.
     let apart: Double
+    /// A late recovery from a death is a failure, not only a figure.
+    var isTimed = false
 
     /// The outages that run by default.
     static func usual(on statefile: LabStatefile) -> [Outage] {

@@ -40,6 +40,12 @@ struct Outages: ParsableCommand {
     @Option(help: "Seconds between reconnecting one host and the next (staggered).")
     var apart = 2.0
 
+    @Flag(
+        help:
+            "With --kind death: fail unless the VMs run within D + 3 s after the stall. Needs a quiet machine."
+    )
+    var timed = false
+
     @Flag(help: "Keep the lab's folder with logs and disks.")
     var keep = false
 
@@ -66,7 +72,8 @@ struct Outages: ParsableCommand {
             var keepsFolder = true
             defer { session.down(keepsFolder: keepsFolder) }
             let drill = Drill(session, interrupt: interrupt, style: .text)
-            let wanted = kind.flatMap { kind in seconds.map { Outage(kind: kind, seconds: $0, apart: apart) }
+            let wanted = kind.flatMap { kind in
+                seconds.map { Outage(kind: kind, seconds: $0, apart: apart, isTimed: timed) }
             }
             try drill.judged { () throws(LabError) in
                 try drill.form(home: ["vm-db": "lab1", "vm-web": "lab2", "vm-batch": "lab\(plan.hostCount)"])

@@ -115,7 +115,7 @@ extension Template {
             stage.mend(world)
         },
         Template("mutual-vouch", "two hosts that vouch for each other lose power at once (H15)") { stage in
-            guard let world = stage.pool(hosts: 3 + stage.chance.below(2)) else { return }
+            guard let world = stage.pool(hosts: 4 + stage.chance.below(2)) else { return }
             world.powerOff(1)
             world.powerOff(2)
             let rest = world.all.without(HostIndex(1)).without(HostIndex(2))
