@@ -87,6 +87,12 @@ extension Engine {
         )
         // A fresh round outlasts any promise.
         guard now - round.lastGood > timing.freshRoundAge else { return }
+        // With this policy a host gives way to a member that has the storage.
+        if settings.onStorageLoss == .fence,
+            members.without(own).contains(where: { hearsMember($0, at: now) && !peers[$0.row].isRoundOld })
+        {
+            return
+        }
         lease.takeMajority(
             peers: peers,
             others: members.without(own),

@@ -91,8 +91,9 @@ extension Engine {
             settings.largestMajorityLease > .zero, isStorageLive(at: now)
         else { return nil }
         let isForming = life == .joining && isInLastView && liveMembers(now: now).isEmpty
+        // The hosts that are heard are about to show that they have stopped.
         guard isForming || life == .member && entry.standing == .removed,
-            mayHaveMajority(host, without: HostSet(own))
+            mayHaveMajority(host, without: published.heard.union(HostSet(own)))
         else { return nil }
         let start = waitStart(evidence: evidence(against: host), majorityEndedAt: .distantFuture)
         let end = start + CertificateRule.bound(record, number: entry.number, largestD: settings.largestD)

@@ -45,7 +45,7 @@ struct WhyTests {
         (report.hosts[2].standing, report.hosts[2].majorityWaitMilliseconds) = (.removed, 97_000)
         let text = explanation(report, 2)
         #expect(
-            text.contains("restarted in at most 97 s") && text.contains("holdfast host confirm-dead lab3")
+            text.contains("certified in at most 97 s") && text.contains("holdfast host confirm-dead lab3")
         )
     }
 

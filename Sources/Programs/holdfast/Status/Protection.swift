@@ -76,7 +76,7 @@ struct Protection {
     private static func majorityWait(for host: HostReport) -> String? {
         guard let wait = host.majorityWaitMilliseconds else { return nil }
         return
-            "\(host.name) may still run with other silent hosts, so its VMs wait for up to \(wait / 1000) s;"
+            "\(host.name) may still run with other silent hosts, so it counts as alive for up to \(wait / 1000) s;"
             + " see 'holdfast why \(host.name)'"
     }
 

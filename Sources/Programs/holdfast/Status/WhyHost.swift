@@ -129,7 +129,7 @@ struct WhyHost {
         if let wait = host.majorityWaitMilliseconds, advice.isEmpty {
             return [
                 "  It is not certified dead yet. Most hosts fell silent together, and they may live on without"
-                    + " storage for timing.majority-lease [DEAD-1]. Its VMs are restarted in at most \(wait / 1000) s.",
+                    + " storage for timing.majority-lease [DEAD-1]. It is certified in at most \(wait / 1000) s.",
                 "  If you know that it is off, 'holdfast host confirm-dead \(host.name)' ends the wait.",
             ]
         }
