@@ -112,7 +112,7 @@ package struct StatefileSettings: Sendable, Equatable {
     /// Whether a path below the device with these facts may execute a write twice ([DEAD-1]).
     ///
     /// This is always true with several portals, because a write that one portal delays is sent again over
-    /// another. It is also true for a multipath device, unless the configuration overrides that.
+    /// another. It is also true for multipath and NBD, unless the configuration overrides that.
     package func pathMayRepeatWrites(_ facts: DeviceFacts) -> Bool {
         if case .iscsi(let address) = source.address, address.portals.count > 1 { return true }
         return saysThatPathRepeatsWrites ?? facts.mayRepeatWrites

@@ -40,7 +40,7 @@ package struct BlockDevice: FlatStatefileDevice, ~Copyable, Sendable {
         figures = PathFigures(name: path)
         facts = DeviceFacts(kind: BlockDevice.kind(of: path))
         facts.clusterStorage = BlockStack().clusterStorage(below: path)
-        facts.mayRepeatWrites = BlockStack().isMultipath(path)
+        facts.mayRepeatWrites = BlockStack().isMultipath(path) || BlockDriver(of: path) == .nbd
     }
 
     /// Whether the path is a file or a block device; an inaccessible path counts as a block device.

@@ -25,6 +25,17 @@ import Testing
         device.close()
     }
 
+    /// Only root may make a device node; it is never opened, so it needs no driver.
+    @Test(.enabled(if: OwnProcess.user == 0), arguments: [43, 240])
+    func onlyNBDMayRepeatWrites(major: Int) throws {
+        let path = bench.path + ".node"
+        let maker = try ChildProcess.start("/usr/bin/env", ["mknod", path, "b", "\(major)", "0"])
+        try #require(maker.ending(deadline: .distantFuture) == .exited(status: 0))
+        defer { try? SmallFile.remove(path) }
+        let facts = BlockDevice(path: path, access: .readWrite).facts
+        #expect(facts.mayRepeatWrites == (major == 43))
+    }
+
     @Test(arguments: [
         (BlockDriver.drbd, MonotonicInstant.distantFuture, 3), (.drbd, .distantPast, 1),
         (.nbd, .distantFuture, 1),

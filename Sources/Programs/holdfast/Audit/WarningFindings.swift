@@ -149,7 +149,7 @@ enum WarningFindings {
                 "A running host can be certified dead.",
                 remedy: "Remove that setting."
             ),
-            "statefile.path-may-repeat-writes is false on a multipath device"
+            "statefile.path-may-repeat-writes is false on a multipath or NBD device"
         ),
         (
             .init(

@@ -226,7 +226,7 @@ enum SafetyWarnings {
         return WarningReport(
             code: "multipath-repeats-denied",
             message:
-                "statefile \(statefile.path) is on multipath, which repeats a write over another path, but"
+                "statefile \(statefile.path) is on multipath or NBD, which can repeat a write, but"
                 + " statefile.path-may-repeat-writes = false says that it does not: a late repetition can"
                 + " cause a running host to be certified dead; remove the line"
         )
