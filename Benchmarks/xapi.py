@@ -106,6 +106,8 @@ def measure(name):
     options = ["--boot-delay", 45_000] if name == "network" else []
     with Pool(sys.argv[1], 64 if name == "query_64" else 3, speed=0.25 if name == "idle" else 1,
               options=["--statefile", "block", *options]) as pool:
+        if name.startswith("storage_"):
+            pool.configure('[policy]\nstorage-loss-limit = "never"')
         pool.enable(10 if name == "power_t10" else 60)
         results = []
         for _ in range(3):

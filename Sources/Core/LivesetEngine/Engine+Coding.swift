@@ -66,6 +66,7 @@ extension Engine {
         coder.code(&proposer)
         coder.code(&desiredSince, blank: .distantPast)
         coder.code(&formableSince, blank: .distantPast)
+        coder.code(&joinsWaitUntil)
         coder.code(&jitter)
     }
 }
@@ -145,6 +146,7 @@ extension FenceProgress: StateCodable {
         coder.code(&isSpent)
         coder.code(&isSpendPending)
         coder.code(&isUnguarding)
+        coder.code(&isUnguardedWritten)
         coder.code(&hasHandedLease)
         coder.code(&isShutdown)
     }

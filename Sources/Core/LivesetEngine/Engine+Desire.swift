@@ -124,9 +124,9 @@ extension Engine {
             change.remove(host, .askedOut)
         } else if isSilent(host, number: number, now: now) {
             change.remove(host, .silent)
-        } else if !isFresh && stillness(of: host, at: now) >= settings.storageLossLimit && mastership.isActing
-        {
-            change.remove(host, .storageLost)
+        } else if !isFresh && stillness(of: host, at: now) >= settings.storageLossLimit {
+            // The holder of a lock can be the host without storage, so there any member proposes this.
+            if mastership.isActing || settings.hasMasterLock { change.remove(host, .storageLost) }
         }
     }
 
@@ -198,7 +198,7 @@ extension Engine {
             guard slot.featureLevel >= view.featureLevel || view.featureLevel == 1 else { continue }
             guard isJoining(host, now: now), slot.incarnation.number > view.entries[host].number || isSame
             else { continue }
-            guard isConnected(host, with: staying, now: now) else { continue }
+            guard isConnected(host, with: staying, now: now), isDeathShown(host, now: now) else { continue }
             view.entries[host] = ViewEntry(
                 number: slot.incarnation.number,
                 standing: .member,

@@ -96,6 +96,7 @@ extension Engine {
     /// Fires or disarms if the slot that just reached the medium permits it.
     mutating func noteTombstoneWritten(into orders: inout Orders) {
         guard let slot = round.slot else { return }
+        if slot.phase == .unguarded { fence.isUnguardedWritten = true }
         switch life {
         case .fencing:
             guard slot.phase == .fenced else { return }

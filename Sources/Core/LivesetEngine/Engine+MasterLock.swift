@@ -41,6 +41,21 @@ extension Engine {
     /// The holder of the lock may have lost its storage. It then learns of a death only from a view.
     func publishesDeath(_ view: View) -> Bool { settings.hasMasterLock && view.removed != removed }
 
+    /// Makes joins wait if `view` records a death, and a coordinator is there to see it ([XAPI-5]).
+    mutating func noteDeaths(in view: View, now: MonotonicInstant) {
+        guard settings.hasMasterLock else { return }
+        if view.master == nil {
+            joinsWaitUntil = .distantPast
+        } else if !members.union(removed).isSubset(of: view.members.union(view.removed)) {
+            joinsWaitUntil = now + Timing.deathShowingLimit
+        }
+    }
+
+    /// Whether XAPI had its chance to see that the former life of `host` is dead ([XAPI-5]).
+    func isDeathShown(_ host: HostIndex, now: MonotonicInstant) -> Bool {
+        !settings.hasMasterLock || adopted.entries[host].standing == .absent && now >= joinsWaitUntil
+    }
+
     private func lockRequest(of host: HostIndex) -> HostIndex? {
         guard host != own else { return requests.asksMaster }
         let slot = peers[host.row].slot

@@ -71,6 +71,7 @@ extension Engine {
             return .accepted
         case .claimMaster, .releaseMaster:
             return takeLockRequest(claims: request == .claimMaster)
+        case .viewShown(let epoch): if epoch == adopted.epoch { joinsWaitUntil = .distantPast }
         case .configure(let change): return takeChange(change)
         case .configured(let id):
             configuration = id

@@ -161,6 +161,7 @@ extension Engine {
             majorityLeaseEnd: outlook.end,
             isActingMaster: mastership.isActing,
             isStorageLive: isStorageLive(at: now),
+            isUnguardedWritten: fence.isUnguardedWritten,
             elsewhere: elsewhere(at: now),
             lastGoodRound: round.lastGood == .distantPast ? nil : round.lastGood,
             netOK: health.isPublishedOK,

@@ -119,6 +119,7 @@ extension Engine {
             "a host adopts only views that it is in ([VIEW-5])"
         )
         for host in others { followEntry(host, in: view, now: now) }
+        noteDeaths(in: view, now: now)
         adopted = view
         members = view.members
         removed = view.removed

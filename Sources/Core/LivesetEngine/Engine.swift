@@ -71,6 +71,8 @@ public struct Engine: ~Copyable {
     var proposer = Proposer()
     var desiredSince: MonotonicInstant?
     var formableSince: MonotonicInstant?
+    /// This host admits nobody before then, because XAPI may not have seen a death yet ([XAPI-5]).
+    var joinsWaitUntil = MonotonicInstant.distantPast
     var jitter: UInt64
 
     // Rounds
@@ -310,6 +312,8 @@ struct FenceProgress: BitwiseCopyable {
     var isSpendPending = false
     /// An emergency disable was requested and is not complete yet ([LEAVE-2]).
     var isUnguarding = false
+    /// A slot that says *unguarded* has reached the medium.
+    var isUnguardedWritten = false
     var hasHandedLease = false
     /// The system is shutting down, so the host needs no reset once its tombstone is out ([LEAVE-3]).
     var isShutdown = false

@@ -38,7 +38,7 @@ public struct EngineSettings: BitwiseCopyable, Sendable {
     public var onStorageLoss = StorageLossPolicy.stay
     /// What to do when a pool of two splits evenly.
     public var onEvenPartition = EvenPartitionPolicy.hold
-    /// How long a storage-lost host is kept before the master proposes its removal ([FAULT-4]).
+    /// How long a storage-lost host is kept before its removal is proposed ([FAULT-4]).
     public var storageLossLimit = TimeSpan.forever
     /// A path below the statefile may execute a write twice: multipath retry, NFS retransmission ([DEAD-1]).
     public var pathMayRepeatWrites = false
@@ -160,6 +160,8 @@ public enum OperatorRequest: BitwiseCopyable, Sendable, Equatable {
     case claimMaster
     /// [VIEW-8]: free the master lock; the caller has ended everything that acted as master.
     case releaseMaster
+    /// [XAPI-5]: the coordinator has acted on the view with this epoch.
+    case viewShown(Epoch)
     /// Self-fence and record the reason, because XAPI has failed on this host.
     case fenceForToolstack
     /// [CONF-1]: have the next view name another pool configuration.

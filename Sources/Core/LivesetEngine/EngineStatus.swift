@@ -105,6 +105,8 @@ public struct EngineStatus: BitwiseCopyable, Sendable {
     public var isActingMaster: Bool
     /// A good round within Ts.
     public var isStorageLive: Bool
+    /// This run has written *unguarded* to its slot; until then, only its heartbeats say so ([LEAVE-2]).
+    public var isUnguardedWritten: Bool
     /// The hosts that read and write another copy of the statefile ([COPY-1]).
     public var elsewhere: HostSet
     /// Issue time of the newest good round; nil before the first.

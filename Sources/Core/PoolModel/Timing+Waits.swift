@@ -16,6 +16,12 @@ extension Timing {
     public var ballotReadInterval: TimeSpan { storageTimeout / 2 }
     /// How long after its last good round a host needs no majority, with `stayThroughStall` ([LEASE-M]).
     public var stallWaiver: TimeSpan { grace * 3 }
+    /// Under XAPI, how long a host may lack the storage that another host has ([FAULT-4]).
+    ///
+    /// One host of two loses its lease at the same time.
+    public var stallLimit: TimeSpan { stallWaiver + grace }
+    /// The longest time for which joins wait until XAPI has seen a death: three default polls ([XAPI-5]).
+    public static var deathShowingLimit: TimeSpan { .seconds(60) }
     /// How long the network must work before netOK turns true.
     public var netOKDelay: TimeSpan { networkTimeout * 2 + heartbeatInterval * 2 }
     /// The unit of the random pause after a lost ballot ([VIEW-1]).

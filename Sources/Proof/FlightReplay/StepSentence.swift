@@ -106,6 +106,7 @@ struct StepSentence {
         case .giveUp: "give up: the daemon crashes again and again"
         case .claimMaster: "claim the master lock"
         case .releaseMaster: "release the master lock"
+        case .viewShown(let epoch): "note that XAPI has acted on view \(epoch)"
         case .fenceForToolstack: "fence this host: XAPI has failed"
         case .shutDown: "stop the guests: the system is shut down by force [LEAVE-3]"
         case .powerButton: "give notice: the power button was pressed [FAULT-10]"

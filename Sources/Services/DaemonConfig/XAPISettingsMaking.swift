@@ -62,7 +62,13 @@ extension DaemonSettings {
         if fencing.guestCgroup != nil {
             fence.complain("guest-cgroup", "Xen's VMs are in no cgroup; remove it")
         }
-        policy = PolicySettings(reading: root.table("policy"))
+        let choices = root.table("policy")
+        policy = PolicySettings(reading: choices)
+        // XAPI starts VMs on every live host. So a host stays without storage only if the operator says so.
+        let saysStay = choices.value("on-storage-loss") != nil && policy.onStorageLoss == .stay
+        if !saysStay, choices.value("storage-loss-limit") == nil {
+            policy.storageLossLimit = timing.derived.stallLimit
+        }
         if policy.onStorageLoss == .stay { policy.onStorageLoss = .stayThroughStall }
         flight = FlightSettings(reading: root.table("flight-recorder"))
         for reader in [pool, table, root] { reader.close() }

@@ -31,6 +31,40 @@ import Testing
         #expect(pool.run(for: .seconds(59.5)) { $0.world.view(of: 1).liveness.count == 2 })
     }
 
+    @Test(arguments: [(2, 0), (2, 1), (3, 0), (3, 2), (5, 1)], UInt64(1)...3)
+    func storageThatReturnsUnevenlyFencesNobody(given: (hosts: Int, first: Int), seed: UInt64) throws {
+        let pool = try settledPool(hosts: given.hosts, seed: seed)
+        pool.world.cutAllStorage()
+        pool.run(for: .seconds(200))
+        pool.world.healStorage(of: given.first)
+        pool.run(for: .seconds(given.hosts == 2 ? 30 : 45))
+        pool.world.healAllStorage()
+        pool.run(for: .seconds(120))
+        #expect(pool.violation == nil && pool.isWhole && pool.world.fenceCount == 0)
+    }
+
+    @Test(arguments: [(3, [0]), (3, [2]), (5, [0, 4])], UInt64(1)...4)
+    func aDeathThatStallsTheStorageForTResetsNobody(given: (hosts: Int, dead: [Int]), seed: UInt64) throws {
+        let pool = try settledPool(hosts: given.hosts, seed: seed)
+        let victims = given.dead.reduce(HostSet()) { $0.union(HostSet(HostIndex($1))) }
+        pool.world.powerOff(victims, stallingStorageFor: .seconds(60), spread: .seconds(10))
+        pool.run(for: .seconds(120))
+        #expect(pool.violation == nil && pool.world.fenceCount == 0 && pool.coordinator != nil)
+        #expect(pool.world.view(of: 1).liveness == HostSet(first: given.hosts).subtracting(victims))
+    }
+
+    /// The times in docs/XCP-NG.md.
+    @Test(arguments: [(isPowerLoss: true, seconds: 95.0...110), (false, 145...160)], UInt64(1)...3)
+    func twoOfThreeAreReportedTLater(given: (isPowerLoss: Bool, seconds: ClosedRange<Double>), seed: UInt64)
+        throws
+    {
+        let pool = try settledPool(seed: seed)
+        let begun = pool.world.now
+        for host in 0...1 { given.isPowerLoss ? pool.world.powerOff(host) : pool.world.cutStorage(of: host) }
+        pool.run(for: .seconds(300)) { $0.world.view(of: 2).liveness.count == 1 }
+        #expect(given.seconds.contains((pool.world.now - begun).inSeconds))
+    }
+
     /// Host 0 is disarmed first; the others follow, or their storage returns after its own.
     @Test(arguments: [2, 3], [false, true])
     func anEmergencyDisableWithoutStorageResetsNoOtherHost(hosts: Int, othersFollow: Bool) throws {
@@ -51,14 +85,19 @@ import Testing
     }
 
     /// Peers forget a heartbeat when their daemons restart, so the slot must say that the host is disarmed.
-    @Test func aHostThatWasDisarmedWithoutStorageStaysLiveAfterItsPeersRestart() throws {
+    @Test(arguments: [(delay: 30.0, pause: 60.0), (0.5, 5)])
+    func aHostThatWasDisarmedWithoutStorageStaysLiveAfterItsPeersRestart(
+        given: (delay: Double, pause: Double)
+    )
+        throws
+    {
         let pool = try settledPool()
         pool.world.failStorage(of: 0)
-        pool.run(for: .seconds(30))
+        pool.run(for: .seconds(given.delay))
         pool.disarm(0, evacuated: false, shuttingDown: false)
         for _ in 0..<2 {
             for host in 1...2 {
-                pool.run(for: .seconds(60))
+                pool.run(for: .seconds(given.pause))
                 pool.world.crashDaemon(host)
             }
             pool.run(for: .seconds(120))

@@ -30,7 +30,7 @@ func wholePool(
         }
     }
 
-    @Test(arguments: [20.0, 30, 60, 120], [(2, [0]), (2, [1]), (2, [0, 1]), (3, [1, 2])])
+    @Test(arguments: [20.0, 30, 60, 120], [(2, [0]), (2, [1]), (2, [0, 1]), (3, [0]), (3, [1, 2])])
     func aStallOfThreeQuartersOfTFencesNobody(timeout: Double, stall: (hosts: Int, of: [Int])) throws {
         let pool = try wholePool(hosts: stall.hosts, timeout: timeout)
         for host in stall.of { pool.world.cutStorage(of: host) }
@@ -69,8 +69,33 @@ func wholePool(
         #expect(pool.violation == nil && pool.world.fenceCount(of: 1) == 1 && pool.coordinator == 0)
     }
 
-    @Test func aCoordinatorWithoutStorageKeepsTheLockAndLearnsOfADeath() throws {
-        let pool = try wholePool(hosts: 4)
+    @Test(arguments: [0, 2], UInt64(1)...3)
+    func aHostThatAloneLacksStorageIsReportedDead(host: Int, seed: UInt64) throws {
+        let pool = try wholePool(hosts: 3, seed: seed)
+        pool.world.cutStorage(of: host)
+        pool.run(for: .seconds(52))
+        #expect(pool.world.fenceCount == 0)
+        #expect(pool.run(for: .seconds(45)) { $0.world.view(of: 1).liveness.count == 2 })
+        #expect(pool.world.fenceCount == 1 && pool.world.fenceCount(of: host) == 1)
+    }
+
+    /// The coordinator does not poll for a while, or never again.
+    @Test(arguments: [(hang: 0.0, joinsWithin: 30.0), (40, 50), (1000, 100)], UInt64(1)...3)
+    func aQuickRebootIsShownAsADeath(given: (hang: Double, joinsWithin: Double), seed: UInt64) throws {
+        let pool = try wholePool(hosts: 3, seed: seed)
+        let former = pool.world.view(of: 1).entries[HostIndex(0)].number
+        pool.hangToolstack(2, for: .seconds(given.hang))
+        pool.world.reboot(0)
+        let hasJoined = pool.run(for: .seconds(given.joinsWithin)) {
+            $0.world.view(of: 1).entries[HostIndex(0)].number > former
+        }
+        pool.run(for: .seconds(20))
+        #expect(hasJoined && pool.violation == nil)
+        #expect(pool.unnoticedHaltCount == (given.hang > 100 ? 1 : 0))
+    }
+
+    @Test func aCoordinatorThatMayStayWithoutStorageKeepsTheLockAndLearnsOfADeath() throws {
+        let pool = try wholePool(hosts: 4) { $1.storageLossLimit = .forever }
         pool.world.cutStorage(of: 3)
         pool.run(for: .seconds(100))
         pool.world.powerOff(0)

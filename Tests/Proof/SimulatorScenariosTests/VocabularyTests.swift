@@ -92,8 +92,10 @@ struct VocabularyTests {
         try #require(requests.count >= 12)
         let path = "Sources/Proof/SimulatorScenarios/Story/ActSentences.swift"
         let sentences = try ScenarioFolder.text(of: path)
-        // Only fence agents, the change loop and the engine loop send these, and `holdfast-sim` runs them.
-        let sentByPrograms = ["confirmRemovedOff", "configure", "configured", "panicHeard", "linksLost"]
+        // Only fence agents, loops and XAPI's scripts send these, and `holdfast-sim` runs them.
+        let sentByPrograms = [
+            "confirmRemovedOff", "configure", "configured", "panicHeard", "linksLost", "viewShown",
+        ]
         for request in requests where !sentByPrograms.contains(request) {
             let isSaid = Words.request.pairs.contains { "\($0.value)" == request }
             #expect(isSaid || sentences.contains("OperatorRequest.\(request))"), "\(request) has no sentence")

@@ -40,6 +40,15 @@ import Testing
     }
 
     @Test(arguments: [
+        ("", TimeSpan.seconds(28)), ("on-storage-loss = \"fence\"", .seconds(28)),
+        ("on-storage-loss = \"stay\"", .forever), ("storage-loss-limit = \"never\"", .forever),
+        ("storage-loss-limit = \"5min\"", .seconds(300)),
+    ])
+    func aHostStaysWithoutStorageOnlyIfTheOperatorSaysSo(line: String, limit: TimeSpan) throws {
+        #expect(try settings(text, "[policy]\n" + line).policy.storageLossLimit == limit)
+    }
+
+    @Test(arguments: [
         ("config version=\"1.0", "config version=\"2.0", "xhad-config"), (" 694 ", "0", "UDPport"),
         ("0123", "", "GenerationUUID"),
         ("10.0.0.2", "name", "host[2]/IPaddress"), ("10.0.0.2", "10.0.0.1", "host[2]/IPaddress"),

@@ -38,11 +38,16 @@ package final class XAPIPool {
         var isShuttingDown = false
         /// The last proposal got FALSE, so XAPI looks for the master in the next liveset.
         var seeksMaster = false
+        var polls = PollCount()
     }
 
     package let world: World
     package private(set) var startCount = 0
     package private(set) var promotionCount = 0
+    /// VMs that a host found halted after its boot, because the coordinator never saw it dead.
+    ///
+    /// XAPI does not restart those that are *best-effort*.
+    package private(set) var unnoticedHaltCount = 0
     private let flaw: Flaw?
     private var boots: [Boot]
     /// Whom each host's XAPI takes for the coordinator; it survives a reset.
@@ -64,6 +69,7 @@ package final class XAPIPool {
         for host in boots.indices {
             world.configure(host) {
                 ($0.hasMasterLock, $0.onStorageLoss) = (flaw != .electedMaster, .stayThroughStall)
+                $0.storageLossLimit = $0.timing.stallLimit
             }
         }
     }
@@ -180,7 +186,11 @@ package final class XAPIPool {
         case .ask(let request): world.request(request, of: host)
         case .liveset where boots[host].seeksMaster:
             follow(flaw == .showsRefusedLock ? status.view.master : rule.shownMaster, on: host)
-        case .liveset: monitor(status.view, master: rule.shownMaster, on: host)
+        case .liveset:
+            if let shown = boots[host].polls.answered(from: status.view, own: status.own) {
+                world.request(shown, of: host)
+            }
+            monitor(status.view, master: rule.shownMaster, on: host)
         case .reply(let reply) where script == .invalidate && reply.code == .cannotAccessStatefile:
             for other in boots.indices { (boots[other].script, boots[other].dueAt) = (.disarm, .zero) }
         case .reply where script == .invalidate || script == .disarm: break
@@ -196,6 +206,7 @@ package final class XAPIPool {
     private func joined(_ host: Int) {
         for vm in residents.indices where residents[vm] == host && !boots[host].vms.contains(vm) {
             residents[vm] = nil
+            unnoticedHaltCount += 1
         }
         boots[host].script = believed[host] == host ? .propose : .query
     }
