@@ -215,7 +215,7 @@ let package = Package(
                 "AdminProtocol", "AdminSocket", "ByteFormat", "ClusterStack", "DaemonConfig", "Dom0",
                 "FailoverPlanner", "HypervisorAPI", "LinuxPlatform", "MessageAuthentication", "NodeRuntime",
                 "PoolModel", "StatefileLayout", "StatefileMedium", "StatefileTransports", argumentParser,
-                "AdminJSON", "TerminalScreen",
+                "AdminJSON", "SmallXML", "TerminalScreen",
                 "Metrics",
             ]
         ),

@@ -62,7 +62,7 @@ step 4 "the XCP-ng bundle" xcp/build.sh "$programs" "$scratch/xcp"
 lab_step 4 "its RPM in an empty root folder" xcp/test.sh "$scratch/xcp"
 lab_step 14 "lab: the bundle below a stand-in for XAPI" \
     env HOLDFAST_BUNDLE="$scratch/xcp/tree" scripts/xapi/cases.py "$programs" failover restarts disable emergency \
-    disarmed_coordinator
+    disarmed_coordinator lost_storage quick_reboot wrong_stack
 if [ ! -c /dev/fuse ]; then
     skip "lab: loopback, without root" "the lab needs /dev/fuse, and this machine has none"
 elif ! scripts/without-root.sh test -x "$PWD/scripts/test.sh"; then

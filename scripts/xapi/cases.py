@@ -46,9 +46,131 @@ def failover(pool):
         pool.fault("heal")
         pool.wait_until_whole()
     expect(pool.events("wake") and pool.coordinator != "lab1", "XAPI was woken, and has a new coordinator")
+    fences = ["Host lab3 is fenced.*nobody hears it", "Host lab1 is fenced.*nobody hears it"]
+    pool.expect_messages("HOST_FENCED", *fences)
+    pool.expect_messages("COORDINATOR_CHANGED", f"Host {pool.coordinator} is the new coordinator. Host lab1 has left")
     pool.fault("power-off", "all")
     pool.fault("heal")
     pool.wait_until_whole()
+    pool.expect_messages("HOST_FENCED", *fences, *["is fenced"] * 3)
+    pool.expect_messages("STATEFILE_LOST")
+
+
+def lost_storage(pool):
+    """XAPI would restart a VM on a host without storage, so that host is fenced first."""
+    pool.enable()
+    pool.evacuate("lab3")
+    boots = pool.boots()
+    pool.fault("cut-storage", "lab3")
+    within(50, "lab3 is certified dead", lambda: "lab3" not in pool.query("lab1")["liveness"])
+    pool.fault("power-off", "lab2")
+    pool.wait_for_vms(besides="lab2")
+    expect(pool.boots()["lab1"] == boots["lab1"], "lab1 was not reset")
+    pool.expect_messages("STATEFILE_LOST", "Host lab3 has lost the statefile.*It is fenced when")
+    pool.expect_messages("HOST_FENCED", "Host lab3 is fenced.*without storage", "Host lab2 is fenced")
+
+
+def coordinator_without_storage(pool):
+    """The coordinator loses its storage, and later two hosts of three do."""
+    pool.enable()
+    for cut in ["lab1"], ["lab2", "lab3"]:
+        pool.wait_until_whole()
+        boots = pool.boots()
+        for host in cut:
+            pool.fault("cut-storage", host)
+        seconds = within(120, "the VMs move", lambda: {*pool.homes().values()} <= {*pool.hosts} - {*cut})
+        print(f"  {' and '.join(cut)}: the VMs run elsewhere after {seconds:.0f} s")
+        pool.wait_for_vms()
+        expect([host for host, boot in pool.boots().items() if boot != boots[host]] == cut, f"only {cut} were reset")
+        pool.fault("heal")
+    pool.expect_messages("HOST_FENCED", "Host lab1 is fenced.*without storage", *["Host lab[23] is fenced.*without storage"] * 2)
+
+
+def uneven_storage(pool):
+    """With XAPI's default timeout, all hosts lose the storage for longer than the stall limit. It returns 30 s apart."""
+    pool.enable(60)
+    pool.wait_until_whole()
+    boots = pool.boots()
+    pool.fault("cut-storage", "all")
+    time.sleep(65)
+    pool.fault("restore-storage", "lab2")
+    pool.survives(30)
+    time.sleep(10)
+    expect(pool.boots() == boots, "no host was reset")
+    pool.expect_messages("STATEFILE_LOST", "No host reaches the statefile")
+
+
+def staying_without_storage(pool):
+    """The operator lets a host stay without storage. XAPI hears of each loss once, although the daemons restart."""
+    pool.configure('[policy]\nstorage-loss-limit = "never"')
+    pool.enable()
+    pool.wait_until_whole()
+    pool.fault("cut-storage", "lab3", "--error")
+    pool.expect_messages("STATEFILE_LOST", "Host lab3 has lost the statefile.*It stays")
+    pool.upgrade("lab1")
+    pool.survives(2 * LONGER_THAN_D)
+    pool.survives(LONGER_THAN_D, "cut-storage", "lab1", "--error")
+    pool.expect_messages("STATEFILE_LOST", "Host lab3 has lost", "Host lab1 has lost the statefile.*It stays")
+
+
+def death_with_stall(pool):
+    """With XAPI's default timeout, a host's death stalls the storage for 55 s. A supporter dies, then the coordinator."""
+    pool.enable(60)
+    for victim in "lab3", "lab1":
+        pool.wait_until_whole()
+        boots = pool.boots()
+        pool.fault("power-off", victim)
+        pool.fault("cut-storage", "all")
+        time.sleep(55)
+        pool.fault("restore-storage", "all")
+        print(f"  {victim}: its VMs write again {pool.wait_for_vms(besides=victim):.0f} s after the stall")
+        expect([host for host, boot in pool.boots().items() if boot != boots[host]] == [victim], "nobody else was reset")
+        pool.fault("heal")
+    pool.expect_messages("STATEFILE_LOST", *["No host reaches the statefile"] * 2)
+    pool.expect_messages("HOST_FENCED", "Host lab3 is fenced", "Host lab1 is fenced")
+
+
+def quick_reboot(pool):
+    """A host dies and boots between two polls. XAPI sees its death, and so restarts its best-effort VM."""
+    pool.enable()
+    pool.xe("vm-set-best-effort", "vm-batch")
+    pool.wait_until_whole()
+    coordinator = pool.pids("lab1", r"xapi\.py")
+    pool.signal("STOP", coordinator)
+    pool.fault("reset", "lab3")
+    time.sleep(20)
+    pool.signal("CONT", coordinator)
+    within(20, "the best-effort VM restarts", lambda: pool.homes()["vm-batch"] and len(pool.events("start")) == 4)
+    within(20, "lab3 joins", lambda: "lab3" in pool.query("lab2")["liveness"])
+    pool.expect_messages("HOST_FENCED", "Host lab3 is fenced")
+
+
+def no_poll(pool):
+    """A coordinator that does not poll keeps a host out for a minute, and no longer."""
+    pool.enable()
+    pool.signal("STOP", pool.pids("lab1", r"xapi\.py"))
+    pool.fault("reset", "lab3")
+    within(30, "lab3 is certified dead", lambda: "lab3" not in pool.query("lab2")["liveness"])
+    seconds = within(70, "lab3 joins", lambda: "lab3" in pool.query("lab2")["liveness"])
+    expect(seconds > 50, f"lab3 waits for a minute, not for {seconds:.0f} s")
+
+
+def wrong_stack(pool):
+    """An upgrade from the installer has removed Holdfast's choice from the hosts. HA is then enabled with xhad."""
+    pool.holdfast("lab2", "xapi", "status", "--alert")
+    for host in pool.hosts:
+        pool.file(host, "/etc/xapi.conf.d/holdfast.conf").unlink()
+    pool.xe("toolstack-restart")
+    time.sleep(1)
+    pool.wait_for_xapi("lab1")
+    pool.xe("pool-ha-enable")
+    for host in pool.hosts * 2:
+        pool.holdfast(host, "xapi", "status", "--alert", code=3, says="ALARM: HA runs on xhad")
+    pool.expect_messages("NOT_IN_USE", "HA runs on xhad.*generation [0-9a-f]{8}-")
+    pool.holdfast("lab3", "xapi", "uninstall")
+    pool.holdfast("lab1", "xapi", "status", "--alert", says="HA is on, with xhad")
+    pool.holdfast("lab1", "xapi", "install")
+    pool.holdfast("lab1", "xapi", "status", code=3, says="ALARM: HA runs on xhad")
 
 
 def restarts(pool):
@@ -114,8 +236,11 @@ def disable(pool):
     pool.xe("pool-ha-disable")
     time.sleep(LONGER_THAN_D)
     expect(pool.boots() == boots and not any(map(pool.daemon, pool.hosts)), "every daemon stopped, and no host was reset")
+    for host in pool.hosts:
+        pool.holdfast(host, "xapi", "status", "--alert", says="HA is off")
+    pool.expect_messages("HA_IS_OFF")
     pool.holdfast("lab1", "xapi", "uninstall")
-    pool.holdfast("lab1", "xapi", "status", "--acknowledge", says="uses xhad")
+    pool.holdfast("lab1", "xapi", "status", says="uses xhad")
 
 
 def hung_disable(pool):
@@ -275,6 +400,7 @@ def rolling_update(pool):
         pool.fault("reset", host)
         pool.wait_until_whole()
     expect({count for count, _ in pool.boots().values()} == {2}, "each host booted once more")
+    pool.expect_messages("HOST_FENCED")
 
 
 def emergency(pool):
@@ -301,7 +427,9 @@ def emergency(pool):
     pool.holdfast("lab3", "why", "lab1", code=3, says="ALARM: XAPI has switched HA off")
     for _ in range(2):
         pool.holdfast("lab3", "xapi", "status", "--alert", code=3)
-    expect(sum("HOLDFAST_HA_IS_OFF" in one["text"] for one in pool.events()) == 1, "XAPI gets the alarm once")
+    pool.expect_messages("HA_IS_OFF", "XAPI has switched HA off")
+    pool.holdfast("lab1", "xapi", "status", code=3, says="ALARM: HA went off")
+    pool.holdfast("lab1", "xapi", "status", "--acknowledge", says="HA is off")
     expect(pool.boots() == boots, "no host was reset")
 
 
@@ -424,6 +552,8 @@ def toolstack(pool):
     within(60, "lab3 is fenced", lambda: pool.boots()["lab3"] != boots["lab3"])
     pool.wait_until_whole()
     pool.holdfast("lab1", "why", "lab3", says="XAPI failed")
+    pool.expect_messages("HOST_FENCED", "Host lab3 is fenced.*last words.*XAPI failed")
+    expect("Host lab1 handed its role over" in pool.messages("COORDINATOR_CHANGED")[0], "XAPI hears of the handover")
 
 
 def forge(pool, row, is_signed):
@@ -465,7 +595,7 @@ def wild_index(pool):
 def corrupt_slot(pool):
     """The slot of an absent host is damaged, after the coordinator has lost storage for a while. Under xhad the pool is lost."""
     pool.enable()
-    pool.survives(LONGER_THAN_D, "cut-storage", "lab1", "--error")
+    pool.survives(13, "cut-storage", "lab1", "--error")
     expect(pool.coordinator == "lab1", "the coordinator keeps its role without storage")
     pool.fault("power-off", "lab3")
     boots = pool.boots()
@@ -544,7 +674,8 @@ def main():
                                               forged_datagram, wild_index, corrupt_slot, sigterm, invalid_race, mistakes,
                                               emergency_without_storage, proposal_without_storage, short_cut,
                                               invalid_from_outside, failed_promotion, unrecorded_promotion, disarmed_coordinator,
-                                              other_domain, hold_out)}
+                                              other_domain, hold_out, lost_storage, coordinator_without_storage, uneven_storage,
+                                              staying_without_storage, quick_reboot, no_poll, wrong_stack, death_with_stall)}
     if len(sys.argv) < 2 or not set(sys.argv[2:]) <= set(cases):
         print(f"{__doc__}Cases: {' '.join(cases)}", file=sys.stderr)
         return 64

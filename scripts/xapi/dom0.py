@@ -32,8 +32,9 @@ FILES = {
         "#!/bin/sh\necho 0; grep -s . /run/holdfast/other-domains; grep -sl holdfast-lab-gu /proc/[0-9]*/comm | cut -d/ -f3",
     "/opt/xensource/libexec/xapi-health-check":
         "#!/bin/sh\n: >/run/holdfast/ping; while [ -e /run/holdfast/ping ]; do sleep 0.2; done",
-    "/usr/bin/systemctl": '#!/bin/sh\n[ "$*" = is-system-running ] && [ -e /run/holdfast/stopping ] && echo stopping; exit 1',
-    "/sbin/service": '#!/bin/sh\n[ "$*" = "xapi restart" ] && : >/run/holdfast/restart',
+    # XenServer 9 has no /sbin/service.
+    "/usr/bin/systemctl": """#!/bin/sh\n[ "$*" = "restart xapi.service" ] && : >/run/holdfast/restart && exit
+[ "$*" = is-system-running ] && [ -e /run/holdfast/stopping ] && echo stopping; exit 1""",
 }
 
 

@@ -2,6 +2,7 @@
 
 import json
 import os
+import re
 import shutil
 import sys
 import tempfile
@@ -132,6 +133,17 @@ class Pool:
         log = self.root / "xapi.log"
         events = map(json.loads, log.read_text().split("\n")[:-1] if log.exists() else [])
         return [event for event in events if kind in (None, event["kind"])]
+
+    def messages(self, name):
+        """The bodies of Holdfast's messages with this name, which any coordinator has got."""
+        start = f"HOLDFAST_{name}: "
+        return [one["text"].removeprefix(start) for one in self.events("message") if one["text"].startswith(start)]
+
+    def expect_messages(self, name, *phrases):
+        """XAPI has got one message with this name for each phrase, and no other."""
+        within(60, f"XAPI gets {len(phrases)} messages {name}", lambda: len(self.messages(name)) >= len(phrases))
+        bodies = self.messages(name)
+        expect(len(bodies) == len(phrases) and all(map(re.search, phrases, bodies)), f"the messages say {phrases}: {bodies}")
 
     def homes(self):
         return {name: vm["host"] for name, vm in snapshot(self.root)["vms"].items() if vm["protected"]}

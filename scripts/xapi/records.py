@@ -27,7 +27,8 @@ def tables(pool):
     """Each host has 10 GiB for VMs of 6 GiB. vm-batch has a CD from a local SR. Names serve as references."""
     hosts, vms = pool["hosts"], pool["vms"]
     found = {
-        "pool": {"pool": dict(ha_enabled=pool["ha"], ha_cluster_stack="holdfast", ha_host_failures_to_tolerate=1)},
+        "pool": {"pool": dict(ha_enabled=pool["ha"], ha_cluster_stack=pool["stack"], ha_host_failures_to_tolerate=1,
+                              other_config=pool["other_config"])},
         "host": {host: dict(enabled=True, metrics=host, memory_overhead=GIB, control_domain="dom0") for host in hosts},
         "host_metrics": {host: dict(live=host in pool["live"], memory_total=str(12 * GIB)) for host in hosts},
         "VM": {name: dict(resident_on=vm["host"] or "OpaqueRef:NULL", power_state="Running" if vm["host"] else "Halted",

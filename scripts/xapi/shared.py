@@ -43,6 +43,7 @@ def snapshot(lab):
     plan = json.loads((lab / "lab.json").read_text())
     hosts = [f"lab{number + 1}" for number in range(plan["hostCount"])]
     return {"ha": False, "coordinator": "lab1", "hosts": hosts, "live": hosts, "enabled": hosts, "speed": 1,
+            "stack": "", "other_config": {},
             "vms": {guest["name"]: {"host": None, "protected": False} for guest in plan["guests"]}}
 
 

@@ -94,16 +94,20 @@ def change_role(host):
     os._exit(0)
 
 
-def restart_vms(live):
+def restart_vms(live, has_grown):
+    """Any live host will do, even one without the statefile. A best-effort VM starts only if its host has just died, or
+    if the liveset has grown."""
     with database(lab) as pool:
         for host in set(pool["live"]) - set(live):
             note(folder, "message", f"HA_HOST_FAILED: {host} is not in the liveset")
         pool["live"] = live
-        for vm in pool["vms"].values():
-            vm["host"] = vm["host"] if vm["host"] in live else None
+        lost = [name for name, vm in pool["vms"].items() if vm["host"] not in (None, *live)]
+        for name in lost:
+            pool["vms"][name]["host"] = None
     for name, vm in pool["vms"].items():
         homes = [other["host"] for other in snapshot(lab)["vms"].values()]
-        for host in sorted(live, key=homes.count) if vm["protected"] and not vm["host"] else []:
+        is_due = not vm.get("best_effort") or name in lost or has_grown
+        for host in sorted(live, key=homes.count) if vm["protected"] and is_due and not vm["host"] else []:
             with contextlib.suppress(OSError, Refused):
                 call(host, "vm-start", name, timeout=5)
                 break
@@ -111,7 +115,7 @@ def restart_vms(live):
 
 def monitor():
     """A starting coordinator restarts nothing until every live host has enabled itself, and then sleeps once more."""
-    is_waiting = True
+    is_waiting, last_live = True, []
     while monitoring.wait():
         with tick_mutex:
             try:
@@ -123,7 +127,8 @@ def monitor():
                     monitoring.clear()
                 elif coordinator == me:
                     if not is_waiting:
-                        restart_vms(answer["liveness"])
+                        restart_vms(answer["liveness"], len(answer["liveness"]) > len(last_live))
+                        last_live = answer["liveness"]
                     is_waiting = is_waiting and not set(answer["liveness"]) <= set(snapshot(lab)["enabled"])
                 elif answer["master"] != [coordinator]:
                     on_coordinator_failure()
@@ -169,20 +174,24 @@ class API:
             raise Refused("HA_IS_ENABLED")
         with database(lab) as pool:
             pool.update(is_disabling=False, live=hosts)
-        given = configuration["cluster-stack-default"], str(uuid.uuid4()), int(timeout), changes or {}
+        stack = configuration["cluster-stack-default"]
+        given = stack, str(uuid.uuid4()), int(timeout), changes or {}
         API.preconfigure(*given)
-        script("ha_set_pool_state", "init")
+        # The lab has no xhad, so XAPI only records that it runs.
+        if stack != "xhad":
+            script("ha_set_pool_state", "init")
         try:
             everywhere("preconfigure", *given)
-            everywhere("join")
+            if stack != "xhad":
+                everywhere("join")
         except Refused:
             API.pool_ha_disable()
             raise
         with database(lab) as pool:
-            pool["ha"] = True
+            pool.update(ha=True, stack=stack)
 
     def preconfigure(stack, generation, timeout, changes):
-        if not (root / STACKS[1:] / stack).is_dir():
+        if stack != "xhad" and not (root / STACKS[1:] / stack).is_dir():
             raise Refused(f"cluster stack {stack} not installed")
         (folder / "stack").write_text(stack)
         (root / "etc/xensource/xhad.conf").write_text(records.xhad_conf(generation, hosts, me, timeout, changes))
@@ -268,6 +277,10 @@ class API:
         with database(lab) as pool:
             pool["vms"][name].update(host=None, protected=False)
 
+    def vm_set_best_effort(name):
+        with database(lab) as pool:
+            pool["vms"][name]["best_effort"] = True
+
     def vm_list():
         return {name: vm["host"] for name, vm in snapshot(lab)["vms"].items()}
 
@@ -293,8 +306,29 @@ class API:
         note(folder, "wake", str(seconds))
         wake.set()
 
-    def message_create(name, _priority, _kind, _uuid, body):
+    def pool_add_to_other_config(_pool, key, value):
+        with database(lab) as pool:
+            if key in pool["other_config"]:
+                raise Refused("MAP_DUPLICATE_KEY")
+            pool["other_config"][key] = value
+
+    def pool_remove_from_other_config(_pool, key):
+        with database(lab) as pool:
+            pool["other_config"].pop(key, None)
+
+    def message_create(name, priority, kind, subject, body):
+        """Messages are files on the coordinator's own disk. The next coordinator does not have them."""
+        if priority not in range(1, 6) or subject not in {"Host": names, "Pool": [uuid_of("pool")]}[kind]:
+            raise Refused("UUID_INVALID or INVALID_VALUE")
+        with open(folder / "messages", "a") as messages:
+            messages.write(json.dumps(dict(name=name, obj_uuid=subject, body=body)) + "\n")
         note(folder, "message", f"{name}: {body}")
+        return "message"
+
+    def message_get(_kind, subject, since):
+        time.strptime(since, "%Y%m%dT%H:%M:%SZ")
+        lines = (folder / "messages").read_text().splitlines() if (folder / "messages").exists() else []
+        return {str(number): one for number, one in enumerate(map(json.loads, lines)) if one["obj_uuid"] == subject}
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
@@ -305,7 +339,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             is_local = self.server.server_address == LOCAL_PORT
             if session != ("root" if "login" in method else "local" if is_local else "session"):
                 raise Refused("SESSION_INVALID")
-            if method == "pool.ha_prevent_restarts_for" and coordinator != me and not is_local:
+            if method.startswith(("pool.ha_prevent", "message.")) and coordinator != me and not is_local:
                 reply = {"result": call(coordinator, method, *parameters, timeout=5)}
             elif method.endswith(".get_all_records"):
                 if coordinator != me and (lab / coordinator / "run/sick").exists():

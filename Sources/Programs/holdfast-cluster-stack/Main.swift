@@ -38,13 +38,17 @@ enum HoldfastClusterStack {
         switch (StackScript(rawValue: name), words) {
         case (.queryLiveset, []): return DaemonCall.ask(.query) ?? Scripts.absent
         case (.proposeMaster, []): return DaemonCall.ask(.propose) ?? Scripts.absent
-        case (.disarmFencing, []): return DaemonCall.ask(.disarm) ?? Scripts.absent
+        case (.disarmFencing, []):
+            defer { ProtectionMark.note(isPoolDisabled: true) }
+            return DaemonCall.ask(.disarm) ?? Scripts.absent
         case (.stopDaemon, []): return DaemonCall.ask(.stop) ?? StackReply(.success)
         case (.startDaemon, []): return scripts.start()
         case (.setPoolState, ["init"]): return scripts.run(.format)
         case (.setPoolState, ["active"]): return DaemonCall.ask(.join) ?? Scripts.absent
         case (.setPoolState, ["invalid"]): return scripts.invalidate()
-        case (.setExcluded, []): return scripts.run(.exclude)
+        case (.setExcluded, []):
+            defer { ProtectionMark.note(isPoolDisabled: false) }
+            return scripts.run(.exclude)
         case (.clearExcluded, []): return scripts.clear()
         case (.setHostWeight, _) where words.count == 2: return Scripts.setWeight(words[1], of: words[0])
         case (.dumpStatefile, _): return scripts.dump(words)

@@ -11,7 +11,8 @@ package enum Dom0 {
     package static let poolSecret = "/etc/xensource/ptoken"
     package static let xapiSocket = "/var/lib/xcp/xapi"
     package static let healthCheck = "/opt/xensource/libexec/xapi-health-check"
-    /// Holds one state directory for each generation.
+    package static let systemctl = "/usr/bin/systemctl"
+    /// Holds one state directory for each generation, and the `Outbox`.
     package static let stateDirectory = "/var/lib/holdfast/xapi"
 
     /// The path of the optional settings that belong to this `xhad.conf`.
@@ -74,7 +75,7 @@ package enum Dom0 {
     }
 
     package static var isShuttingDown: Bool {
-        lines(of: "/usr/bin/systemctl", "is-system-running").lines == ["stopping"]
+        lines(of: systemctl, "is-system-running").lines == ["stopping"]
     }
 
     private static func lines(of program: String, _ argument: String) -> (

@@ -105,7 +105,10 @@ package enum StackSession {
     }
 }
 
-/// Records across boots that HA was on, until the pool is disabled through the statefile.
+/// Records across boots that HA was on, until the pool is disabled.
+///
+/// Without the statefile, XAPI disables the pool by disarming each host. An emergency disable and a shutdown
+/// begin in the same way, but only they go on with `ha_set_excluded`.
 package enum ProtectionMark {
     private static let file = OwnFile(
         directory: Dom0.stateDirectory,
@@ -113,7 +116,13 @@ package enum ProtectionMark {
         kind: "holdfast-protected 1"
     )
 
-    package static var isSet: Bool { SmallFile.exists(file.path) }
+    package static var isSet: Bool {
+        SmallFile.exists(file.path) && (try? file.read())?["disabled"] != "true"
+    }
     package static func set() throws(OwnFileError) { try file.write([]) }
+    /// A failure is ignored, because an alarm must not keep XAPI from disarming this host.
+    package static func note(isPoolDisabled: Bool) {
+        if SmallFile.exists(file.path) { try? file.write([("disabled", "\(isPoolDisabled)")]) }
+    }
     package static func clear() throws(SystemError) { try SmallFile.remove(file.path) }
 }

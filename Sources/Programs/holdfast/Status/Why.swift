@@ -48,10 +48,7 @@ struct Why: ParsableCommand {
     /// The start of a UUID, or XAPI's name of the host, is enough.
     private func explainUnderXAPI(_ report: StatusReport) throws {
         let xapi = try? XAPIClient(timeout: .seconds(2))
-        var labels: [String: String] = [:]
-        for (_, host) in (try? xapi?.records("host")) ?? [:] {
-            labels[host["uuid"].text] = host["name_label"].text
-        }
+        let labels = (try? xapi?.hostLabels()) ?? [:]
         let found = report.hosts.filter { $0.name.hasPrefix(name) || labels[$0.name] == name }
         guard found.count == 1 else {
             let names = report.hosts.map(\.name).joined(separator: ", ")

@@ -9,7 +9,10 @@ struct XAPI: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "xapi",
         abstract: "Use Holdfast in place of xhad on XCP-ng or XenServer.",
-        subcommands: [XAPIInstall.self, XAPIUninstall.self, XAPIStatus.self, XAPIPlan.self, XAPIWake.self]
+        subcommands: [
+            XAPIInstall.self, XAPIUninstall.self, XAPIStatus.self, XAPIPlan.self, XAPIWake.self,
+            XAPISend.self,
+        ]
     )
 
     static func nextSteps(to stack: String) -> String {
@@ -75,6 +78,11 @@ struct XAPIUninstall: ParsableCommand {
     func run() throws {
         do throws(SystemError) { try SmallFile.remove(XAPIStanding.fragment) } catch {
             throw CommandFailure(.notWritten, "\(error); nothing was changed; are you root?")
+        }
+        do throws(CommandFailure) { try XAPIClient(timeout: .seconds(5)).recordChoice(false) } catch {
+            print(
+                "\(error)\nThe pool may still expect Holdfast, and raise an alarm. Run this command again later."
+            )
         }
         print("\(XAPIStanding.fragment) is removed.\n" + XAPI.nextSteps(to: "xhad"))
     }

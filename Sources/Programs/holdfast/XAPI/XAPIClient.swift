@@ -74,6 +74,12 @@ final class XAPIClient {
 
     func pool() throws(CommandFailure) -> XAPIValue { try records("pool").values.first ?? .none }
 
+    /// The hosts' names, by UUID.
+    func hostLabels() throws(CommandFailure) -> [String: String] {
+        let hosts = try records("host").values
+        return Dictionary(hosts.map { ($0["uuid"].text, $0["name_label"].text) }) { first, _ in first }
+    }
+
     @discardableResult
     func call(_ method: String, _ parameters: [XAPIValue] = []) throws(CommandFailure) -> XAPIValue {
         let request = XAPIValue.record([

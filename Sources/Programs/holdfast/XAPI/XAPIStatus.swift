@@ -3,6 +3,7 @@ import ClusterStack
 import Dom0
 import LinuxPlatform
 import PoolModel
+import SmallXML
 
 /// What XAPI and Holdfast each believe about HA on this host.
 struct XAPIStanding: Encodable {
@@ -14,9 +15,13 @@ struct XAPIStanding: Encodable {
     var isEnabled: Bool?
     /// This host has joined the liveset, and is armed.
     var isArmed = false
-    /// HA was on, and the pool was not disabled through the statefile since.
+    /// HA was on, and the pool was not disabled since.
     var wasProtected = false
+    /// The pool's database says that Holdfast was chosen; that outlives a new installation of every host.
+    var isChosenByPool = false
 
+    /// The key for that in the pool's `other-config`.
+    static let choiceKey = "holdfast-chosen"
     static let fragments = "/etc/xapi.conf.d"
     static let fragment = fragments + "/holdfast.conf"
     static var stacks: String { setting("cluster-stack-root") ?? "/usr/libexec/xapi/cluster-stack" }
@@ -38,8 +43,16 @@ struct XAPIStanding: Encodable {
         return pairs.last { $0.count == 2 && $0[0] == key }?[1]
     }
 
+    var isOnWrongStack: Bool { presentStack == "xhad" && (nextStack == "holdfast" || isChosenByPool) }
+
     /// Why an operator must act; nil if XAPI and Holdfast agree.
     var alarm: String? {
+        if isOnWrongStack {
+            return
+                "ALARM: HA runs on xhad, although Holdfast was chosen. An upgrade from the installer removes"
+                + " Holdfast. Install it on each host, run 'holdfast xapi install', and follow its steps. To stay"
+                + " with xhad, run 'holdfast xapi uninstall' on each host."
+        }
         if isArmed, isEnabled == false {
             return "ALARM: XAPI has switched HA off, but this host is still armed. No VM is restarted. Run"
                 + " 'xe host-emergency-ha-disable force=true' on each armed host, then 'xe pool-ha-enable'."
@@ -63,6 +76,16 @@ extension XAPIStanding {
         let memory = StackSession.recall()
         isArmed = StackSession.isOpen && memory?.epoch != .zero && memory?.isDisarmed != true
         wasProtected = ProtectionMark.isSet
+        isChosenByPool = pool?["other_config"][XAPIStanding.choiceKey].text == "true"
+    }
+}
+
+extension XAPIClient {
+    /// Records in the pool's database whether Holdfast is chosen.
+    func recordChoice(_ isChosen: Bool) throws(CommandFailure) {
+        let key = try records("pool").keys.map(XAPIValue.text) + [.text(XAPIStanding.choiceKey)]
+        try call("pool.remove_from_other_config", key)
+        if isChosen { try call("pool.add_to_other_config", key + [.text("true")]) }
     }
 }
 
@@ -73,7 +96,7 @@ struct XAPIStatus: ParsableCommand {
         discussion: "It exits with 3 if it finds a problem.\n\nEXAMPLE: holdfast xapi status"
     )
 
-    @Flag(help: "Send a new alarm to XAPI as a message. holdfast-xapi-check.timer does this.")
+    @Flag(help: "Send a new alarm, and any waiting message, to XAPI. holdfast-xapi-check.timer does this.")
     var alert = false
 
     @Flag(help: "Accept that HA is off, which ends the alarm.")
@@ -112,24 +135,31 @@ struct XAPIStatus: ParsableCommand {
                     + " pool-ha-enable' uses \(standing.nextStack), unless an SR needs another",
             ] + problems.map { ink.bad($0) }).joined(separator: "\n")
         }
-        if alert, let xapi, let pool { try send(alarm, about: pool, xapi) }
+        if alert, let xapi, pool != nil {
+            try post(alarm, standing)
+            try xapi.sendMessages()
+            if standing.nextStack == "holdfast", !standing.isChosenByPool { try xapi.recordChoice(true) }
+        }
         guard problems.isEmpty else { throw ExitCode(ExitStatus.reduced.rawValue) }
     }
 
-    /// Sends each alarm once per boot.
-    private func send(_ alarm: String?, about pool: XAPIValue, _ xapi: XAPIClient) throws {
+    /// Puts each alarm into the outbox once per boot.
+    private func post(_ alarm: String?, _ standing: XAPIStanding) throws {
         let sent = StackSession.directory + "/alarm"
         guard let alarm else { return try SmallFile.remove(sent) }
-        guard SmallFile.firstLine(of: sent) != alarm else { return }
-        let host = SmallFile.firstLine(of: "/proc/sys/kernel/hostname") ?? ""
-        try xapi.call(
-            "message.create",
-            [
-                .text("HOLDFAST_HA_IS_OFF"), .number(2), .text("Pool"), pool["uuid"],
-                .text("\(host): \(alarm)"),
-            ]
-        )
+        var message = XAPIMessage(.haIsOff, alarm, wallSeconds: nil)
+        if standing.isOnWrongStack {
+            // All hosts write the same text until HA is enabled again, so XAPI gets it once.
+            let file = try? XMLNode(parsing: TextFile.read(Dom0.configuration))
+            message.name = .notInUse
+            message.text += " (HA generation \(file?["common-config/GenerationUUID"]?.text ?? "unknown"))"
+        } else {
+            message.text = "\(SmallFile.firstLine(of: "/proc/sys/kernel/hostname") ?? ""): \(alarm)"
+            message.wallSeconds = WallClock.secondsSince1970
+        }
+        guard SmallFile.firstLine(of: sent) != message.text else { return }
+        try Outbox.add(message)
         try Folder.make(StackSession.directory)
-        try TextFile.write(alarm, to: sent)
+        try TextFile.write(message.text, to: sent)
     }
 }

@@ -16,6 +16,7 @@ final class StackService: Sendable {
     private struct State {
         var memory: StackMemory
         var statefile = LatencyRange()
+        var polls = PollCount()
         var disabledAt: MonotonicInstant?
         /// A script asked the disarmed daemon to stop.
         var isStopWanted = false
@@ -52,6 +53,10 @@ final class StackService: Sendable {
             _ = try PlatformThread.start(name: "hf-toolstack", stackByteCount: 4 << 20) {
                 ToolstackWatch(service: self).run()
             }
+            _ = try PlatformThread.start(name: "hf-messages", stackByteCount: 4 << 20) {
+                var reporter = EventReporter(service: self)
+                reporter.run()
+            }
         } catch { throw StartFailure(.system, "the daemon cannot start: \(error)") }
     }
 
@@ -60,6 +65,7 @@ final class StackService: Sendable {
         let (memory, outcome) = (rule().memory, state.withLock { $0.outcome })
         guard memory.isDisarmed || memory.epoch == .zero && !shared.settings.holdsNumber else { return }
         if outcome == StackService.poolDisabled { try? ProtectionMark.clear() }
+        if memory.isDisarmed { EventReporter.forget(shared.settings) }
         StackSession.close(
             failure.map { StackReply(.systemError, $0.description) } ?? outcome ?? StackService.stopped
         )
@@ -116,7 +122,12 @@ final class StackService: Sendable {
         // The engine publishes some changes only at its next interval.
         case .wait: _ = shared.parts?.engineClient.refreshStatus()
         case .reply(let reply): return reply
-        case .liveset: return rule.status.map { StackReply(.success, liveset($0, rule.shownMaster)) }
+        case .liveset:
+            guard let status = rule.status else { break }
+            if let shown = state.withLock({ $0.polls.answered(from: status.view, own: status.own) }) {
+                _ = shared.parts?.engineClient.request(shown)
+            }
+            return StackReply(.success, liveset(status, rule.shownMaster))
         case .ask(let request): _ = shared.parts?.engineClient.ask(request)
         case .stop: end(StackService.stopped)
         case .restart:

@@ -103,8 +103,8 @@ struct ToolstackWatch {
         note(.warning, "this host restarts XAPI")
         service.health.withLock { $0.restartedAt = $0.restartedAt ?? clock.now() }
         if let trouble = Dom0.trouble(
-            running: "/sbin/service",
-            ["xapi", "restart"],
+            running: Dom0.systemctl,
+            ["restart", "xapi.service"],
             within: xapi.restartTimeout
         ) {
             note(.error, "XAPI was not restarted: \(trouble)")

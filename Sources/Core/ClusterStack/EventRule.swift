@@ -1,0 +1,127 @@
+package import LivesetEngine
+package import PoolModel
+
+/// Something that an administrator should find among XAPI's messages.
+package enum StackEvent: Equatable, Sendable {
+    /// The reason is nil if this host did not see the removal. `lastWords` is empty if this life left none.
+    case fenced(HostIndex, RemovalReason?, lastWords: String, hadStorage: Bool)
+    /// Nil stands for all hosts.
+    case storageLost(HostIndex?)
+    /// In a handover, the former holder of the master lock lives on.
+    case lockMoved(from: HostIndex, to: HostIndex, isHandover: Bool)
+}
+
+/// The pool as `EventRule` last saw it; it is kept across boots, so that an outage of all hosts is reported.
+package struct EventMemory: Equatable, Sendable {
+    package struct Life: Equatable, Sendable {
+        package var number: UInt64
+        /// Identifies the last words of an earlier life, which stay in the host's slot.
+        package var formerWords: String
+
+        package init(number: UInt64, formerWords: String) {
+            (self.number, self.formerWords) = (number, formerWords)
+        }
+    }
+
+    /// The hosts that XAPI sees as live.
+    package var lives: [HostIndex: Life] = [:]
+    package var withoutStorage = HostSet()
+    /// The newest holder of the master lock, and the number of that life.
+    package var holder: HostIndex?
+    package var holderNumber: UInt64 = 0
+
+    package init() {}
+}
+
+/// Finds the events of the pool, and decides which of them this host reports.
+///
+/// Every host finds them, but only the holder of the master lock reports them. The others keep an event until
+/// the holder has outlived it. So the next holder reports what a dead one could not.
+package struct EventRule: Sendable {
+    package private(set) var memory: EventMemory
+    private var kept: [(event: StackEvent, at: MonotonicInstant)] = []
+    private var reasons: [HostIndex: RemovalReason] = [:]
+
+    /// How often `step` must be called.
+    package static let interval = TimeSpan.seconds(2)
+
+    package init(memory: EventMemory) { self.memory = memory }
+
+    /// The events to report now, with their times; `status` is that of a host that is online.
+    package mutating func step(_ status: EngineStatus) -> [(event: StackEvent, at: MonotonicInstant)] {
+        let events = fences(status) + storageLosses(status) + lockMoves(status)
+        kept = Array((kept + events.map { ($0, status.takenAt) }).suffix(2 * HostIndex.limit))
+        guard let master = status.view.master else { return [] }
+        guard master != status.own else { return exchange(&kept, with: []) }
+        // Its slot is no proof: after a stall, a dead host's last write looks new.
+        let heardAt = status.peers[master].lastHeartbeat ?? .distantPast
+        kept.removeAll { heardAt > $0.at + EventRule.interval * 3 }
+        return []
+    }
+
+    private mutating func fences(_ status: EngineStatus) -> [StackEvent] {
+        var events: [StackEvent] = []
+        for host in status.view.liveness.union(memory.lives.keys.reduce(HostSet()) { $0.union(HostSet($1)) })
+        {
+            let (entry, words) = (status.view.entries[host], status.peers[host].lastWords.text)
+            // Last words begin with their date and time.
+            let life = EventMemory.Life(
+                number: UInt64(entry.number.rawValue),
+                formerWords: String(words.filter(\.isNumber).prefix(20))
+            )
+            if let former = memory.lives[host], former.number != life.number || entry.standing == .absent {
+                let reason = former.number == life.number ? entry.reason : reasons[host]
+                if reason != .left, status.peers[host].phase != .left {
+                    let own = former.formerWords == life.formerWords ? "" : words
+                    let hadStorage = !memory.withoutStorage.contains(host)
+                    events.append(.fenced(host, reason, lastWords: own, hadStorage: hadStorage))
+                }
+                memory.lives[host] = nil
+                memory.withoutStorage.remove(host)
+            }
+            reasons[host] = entry.standing == .removed ? entry.reason : nil
+            if entry.standing != .absent, memory.lives[host] == nil { memory.lives[host] = life }
+        }
+        return events
+    }
+
+    /// A loss counts once it has lasted for G, when the host lives on its peers' word alone.
+    private mutating func storageLosses(_ status: EngineStatus) -> [StackEvent] {
+        let (members, grace) = (status.view.members, status.timing.grace)
+        var lost = HostSet()
+        if status.isStorageLive {
+            for host in members {
+                let peer = status.peers[host]
+                if peer.isStorageLive { memory.withoutStorage.remove(host) }
+                // A dead host's slot and heartbeats end together.
+                if let heard = peer.lastHeartbeat, let wrote = peer.lastSlotChange, heard - wrote >= grace {
+                    lost.insert(host)
+                }
+            }
+        } else if let round = status.lastGoodRound, status.takenAt - round >= grace {
+            // Peers that lost the storage at the same time still grant for Ts, and a grant lasts for G.
+            let grantsEnd = round + status.timing.roundInterval + status.timing.storageTimeout + grace
+            if status.leaseGround != .vouched {
+                lost = members
+            } else if status.takenAt > grantsEnd {
+                lost = HostSet(status.own)
+            }
+        }
+        let new = lost.subtracting(memory.withoutStorage)
+        memory.withoutStorage = memory.withoutStorage.union(lost)
+        return lost == members && !new.isEmpty ? [.storageLost(nil)] : new.map { .storageLost($0) }
+    }
+
+    private mutating func lockMoves(_ status: EngineStatus) -> [StackEvent] {
+        guard let master = status.view.master else { return [] }
+        defer { (memory.holder, memory.holderNumber) = (master, memory.lives[master]?.number ?? 0) }
+        guard let former = memory.holder, former != master else { return [] }
+        return [
+            .lockMoved(
+                from: former,
+                to: master,
+                isHandover: memory.lives[former]?.number == memory.holderNumber
+            )
+        ]
+    }
+}

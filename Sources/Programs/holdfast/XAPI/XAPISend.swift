@@ -1,0 +1,55 @@
+import ArgumentParser
+import Dom0
+import FoundationEssentials
+import LinuxPlatform
+import PoolModel
+
+struct XAPISend: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "send",
+        abstract: "Give XAPI the messages that wait on this host.",
+        discussion:
+            "The daemon runs this until XAPI has taken them.\n\nEXAMPLE: holdfast xapi send"
+    )
+
+    func run() throws { try XAPIClient(timeout: .seconds(5)).sendMessages() }
+}
+
+extension XAPIClient {
+    /// Empties the outbox, unless another process is doing that.
+    ///
+    /// A message that XAPI has already is skipped. An answer may have been lost, or another host was first.
+    func sendMessages() throws {
+        guard !Outbox.files.isEmpty, let lock = try? StackSession.lock("outbox") else { return }
+        defer { lock.unlock() }
+        let (pool, labels) = (try pool(), try hostLabels())
+        for file in Outbox.files {
+            if let message = Outbox.message(in: file) { try send(message, pool: pool["uuid"], labels) }
+            try SmallFile.remove(file.path)
+        }
+    }
+
+    private func send(_ message: XAPIMessage, pool: XAPIValue, _ labels: [String: String]) throws {
+        var body = labels.reduce(message.text) { $0.replacing("Host \($1.key)", with: "Host \($1.value)") }
+        if let seconds = message.wallSeconds {
+            body = "\(TimeText.instant(wallMilliseconds: seconds * 1000).prefix(19)) UTC: \(body)"
+        }
+        // XAPI refuses a message about a host that has left the pool.
+        let host = message.host.flatMap { labels[$0] == nil ? nil : $0 }
+        let subject: [XAPIValue] = host.map { [.text("Host"), .text($0)] } ?? [.text("Pool"), pool]
+        let known = (try? call("message.get", subject + [.text("19700101T00:00:00Z")]))?.fields ?? [:]
+        guard !known.values.contains(where: { $0["body"].text == body }) else { return }
+        // XAPI's priorities run from 1, the most urgent, to 5.
+        let priority = message.name == .coordinatorChanged ? 3 : 2
+        let made = try call(
+            "message.create",
+            [.text(message.name.rawValue), .number(priority)] + subject + [.text(body)]
+        )
+        guard made.text != "OpaqueRef:NULL" else {
+            throw CommandFailure(
+                .refused,
+                "XAPI did not store the message \(message.name.rawValue); it is kept; check the coordinator's disk"
+            )
+        }
+    }
+}
