@@ -103,8 +103,8 @@ package struct StackRule {
 
     /// Whether a disarmed daemon must not exit yet; the last peer to disarm still waits for its echo.
     ///
-    /// Host A loses its storage and is disarmed by echoes, while it still counts as storage-live. If its daemon
-    /// exited now, its slot would say *member* for good. B's next daemon would then certify A dead.
+    /// Host A loses its storage and is disarmed by echoes, while it still counts as storage-live. If its
+    /// daemon exited now, its slot would say *member* for good. B's next daemon would then certify A dead.
     package var isStaying: Bool {
         let isUnwritten = status.map { $0.phase == .unguarded && $0.isStorageLive && !$0.isUnguardedWritten }
         return now < memory.staysUntil || isUnwritten == true
