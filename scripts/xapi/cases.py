@@ -130,6 +130,17 @@ def death_with_stall(pool):
     pool.expect_messages("HOST_FENCED", "Host lab3 is fenced", "Host lab1 is fenced")
 
 
+def boots_alone(pool):
+    """After a power cut one host of three boots. It waits for a silent majority, which outlasts XAPI's time to join."""
+    pool.enable(60)
+    pool.wait_until_whole()
+    pool.fault("power-off", "all")
+    pool.fault("power-on", "lab1")
+    seconds = within(200, "every VM is on lab1", lambda: {*pool.homes().values()} == {"lab1"})
+    print(f"  the VMs are ordered after {seconds:.0f} s")
+    pool.wait_for_vms()
+
+
 def quick_reboot(pool):
     """A host dies and boots between two polls. XAPI sees its death, and so restarts its best-effort VM."""
     pool.enable()
@@ -675,7 +686,8 @@ def main():
                                               emergency_without_storage, proposal_without_storage, short_cut,
                                               invalid_from_outside, failed_promotion, unrecorded_promotion, disarmed_coordinator,
                                               other_domain, hold_out, lost_storage, coordinator_without_storage, uneven_storage,
-                                              staying_without_storage, quick_reboot, no_poll, wrong_stack, death_with_stall)}
+                                              staying_without_storage, quick_reboot, no_poll, wrong_stack, death_with_stall,
+                                              boots_alone)}
     if len(sys.argv) < 2 or not set(sys.argv[2:]) <= set(cases):
         print(f"{__doc__}Cases: {' '.join(cases)}", file=sys.stderr)
         return 64

@@ -171,9 +171,17 @@ final class StackService: Sendable {
             shared.withGuests { $0.managerReported(running: true) }
             _ = shared.parts?.engineClient.post(.guestsObserved(running: true))
         } else if !wasOnline, !shared.guests.mayHaveInherited {
-            let limit = rule.status?.joinObstacle == .waitingForHosts ? xapi.enableTimeout : xapi.bootTimeout
-            if rule.now - shared.startedAt > limit { end(joinFailure(rule.status)) }
+            if rule.now - shared.startedAt > joinTimeout(rule.status) { end(joinFailure(rule.status)) }
         }
+    }
+
+    /// XAPI's timeout, plus Tm while a silent majority is waited for: a new daemon would begin that wait again.
+    private func joinTimeout(_ status: EngineStatus?) -> TimeSpan {
+        guard let status else { return xapi.bootTimeout }
+        if status.joinObstacle == .waitingForHosts { return xapi.enableTimeout }
+        let isForming =
+            status.joinObstacle == nil || !status.peers.hosts { $0.majorityWaitEnd != nil }.isEmpty
+        return xapi.bootTimeout + (isForming ? shared.settings.timing.majorityLease : .zero)
     }
 
     private func joinFailure(_ status: EngineStatus?) -> StackReply {
