@@ -175,7 +175,7 @@ final class StackService: Sendable {
         }
     }
 
-    /// XAPI's timeout, plus Tm while a silent majority is waited for: a new daemon would begin that wait again.
+    /// XAPI's timeout, plus Tm during the wait for a silent majority, which a new daemon would begin again.
     private func joinTimeout(_ status: EngineStatus?) -> TimeSpan {
         guard let status else { return xapi.bootTimeout }
         if status.joinObstacle == .waitingForHosts { return xapi.enableTimeout }

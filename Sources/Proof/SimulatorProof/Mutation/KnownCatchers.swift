@@ -7,10 +7,10 @@
             switch self {
             case .deadAfterGraceAndHalfW: .template("feed-in-hand", seed: 1)
             case .deadAfterGraceAndW: .template("feed-in-hand", seed: 1)
-            case .readIssuedTooEarly: .template("slow-read", seed: 2)
+            case .readIssuedTooEarly: .template("slow-read", seed: 3)
             case .vouchersIgnored: .template("last-grant", seed: 1)
             case .departureUnseen: .template("last-grant", seed: 1)
-            case .agesUnstated: .template("last-grant", seed: 1)
+            case .agesUnstated: .template("last-grant", seed: 2)
             case .ownStartNoGrant: .template("voucher-crashes", seed: 3)
             case .ownPromiseIgnored: .template("only-grant", seed: 1)
             case .certifierStartIgnored: .equivalent
@@ -38,16 +38,16 @@
             case .allLostSaidUnpublished: .equivalent
             case .allLostUnpublished: .template("decided-and-silent", seed: 1)
             case .allLostTakenUnpublished: .template("alone-unpublished", seed: 3)
-            case .newerViewUnread: .template("late-datagrams", seed: 1)
+            case .newerViewUnread: .template("late-datagrams", seed: 13)
             case .openedWithoutLease: .template("crash-loop", seed: 1)
             case .feedUnchecked: .template("stalled-feed", seed: 1)
             case .inheritedUnread: .template("faster-times", seed: 2)
             case .largerTimesAtOnce: .template("slower-times", seed: 1)
             case .longOverUnnoticed: .template("slept", seed: 1)
-            case .ballotsUnread: .template("duel", seed: 15)
+            case .ballotsUnread: .template("duel", seed: 3)
             case .higherBallotIgnored: .template("duel", seed: 15)
-            case .ownValueAlways: .template("duel", seed: 1)
-            case .oneSubBlock: .template("torn-ballots", seed: 11)
+            case .ownValueAlways: .template("duel", seed: 13)
+            case .oneSubBlock: .template("torn-ballots", seed: 14)
             case .quarantineSkipped: .template("late-ballots", seed: 5)
             case .membersBallotsOnly: .template("outsider-forms", seed: 2)
             case .adoptedUnpublished: .template("decide-then-stall", seed: 1)
@@ -55,7 +55,7 @@
             case .sameNumberAgain: .template("removed-while-joining", seed: 5)
             case .removalIgnored: .template("removed-and-well", seed: 1)
             case .masterAtOnce: .template("three-masters", seed: 1)
-            case .masterAfterGraceAndW: .template("act-in-hand", seed: 12)
+            case .masterAfterGraceAndW: .template("act-in-hand", seed: 14)
             case .masterUnpublished: .template("master-restarts", seed: 1)
             case .masterWithoutStorage: .template("blind-master", seed: 1)
             case .masterThroughGaps: .equivalent
@@ -115,7 +115,7 @@
             case .unknownViewsSkipped: .template("admitted-and-silent", seed: 2)
             case .onlySlotsStop: .template("dead-and-blind", seed: 1)
             case .halfIsMajority: .template("silent-half", seed: 1)
-            case .onlyAllLostCounts: .template("stalling-death", seed: 1)
+            case .onlyAllLostCounts: .template("stalling-death", seed: 20)
             case .cloneIgnoresMajority, .formerPromisesForgotten: .template("partner-replaced", seed: 1)
             }
         }
