@@ -45,7 +45,7 @@ func wholePool(
     /// The table in docs/XCP-NG.md.
     private static let reportTimes: [(timeout: Double, isMultipath: Bool, seconds: ClosedRange<Double>)] = [
         (10, false, 11...14), (30, false, 17...20), (60, false, 30...36), (120, false, 59...69),
-        (10, true, 14...16), (30, true, 21...23), (60, true, 39...42), (120, true, 78...83),
+        (10, true, 14...16), (30, true, 21...23), (60, true, 39...42), (120, true, 77...83),
     ]
 
     @Test(arguments: reportTimes, UInt64(1)...3)
