@@ -80,7 +80,7 @@ extension CoreModel {
         add(.readCompletes, after)
     }
 
-    /// M. The certifier hears of the voucher's adoption at once, because that certifies earliest.
+    /// M, for a certifier that hears of the voucher's adoption at once, because that certifies earliest.
     private mutating func majorityEnd(_ memory: CertifierMemory, _ state: CoreState) -> MonotonicInstant {
         guard plan.majorityLease > 0 else { return .distantFuture }
         let isHeard = state.voucherAdopted == 1

@@ -24,7 +24,7 @@ enum PoolTimes {
     /// The timeout for *enabling*, kept short so that `horizon` is short.
     static let enableTimeout = TimeSpan.seconds(30)
 
-    /// Tm. It exceeds D, so that a certificate that does not wait for it comes too early.
+    /// Tm exceeds D, so that a certificate that does not wait for it comes too early.
     static func majorityLease(hosts: Int) -> TimeSpan { hosts > 2 ? .seconds(34) : .zero }
 
     /// An upper bound for every age that a rule compares.
