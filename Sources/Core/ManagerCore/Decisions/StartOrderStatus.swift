@@ -43,6 +43,8 @@ struct Evidence {
         guard let report = reports[host], let number = liveset.members[host], report.number == number else {
             return nil
         }
+        // A member can be certified dead before a view removes it. Its last report is no longer true then.
+        guard liveset.certificate(for: host, number: number) == nil else { return nil }
         return report
     }
 
