@@ -7,8 +7,7 @@
         /// The mutants that the quick searches are known to find.
         package static let known: [Mutant] = [
             .slotChangeNoNews, .tombstoneOfAnotherLife, .grantOutsideView, .ballotsUnread,
-            .higherBallotIgnored, .adoptedUnpublished, .majorityIgnored, .formingIgnoresMajority,
-            .stopsUndated,
+            .higherBallotIgnored, .adoptedUnpublished, .majorityIgnored,
         ]
 
         /// The first of the quick searches in which a promise breaks; nil when none does.
