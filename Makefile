@@ -57,10 +57,10 @@ demo-xapi:  ## The same with two hosts below a stand-in for XCP-ng's XAPI (root)
 
 xcp-bundle: build  ## Build the RPM for XCP-ng and XenServer, in SCRATCH/xcp
 	@scripts/install-deps.sh --xapi
-	@xcp/build.sh $(binaries) $(SCRATCH)/xcp
+	@packaging/xcp/build.sh $(binaries) $(SCRATCH)/xcp
 
 test-xapi: xcp-bundle  ## Test that bundle on Xen, and below a stand-in for XAPI: all cases, then FAULTS random faults (root)
-	xcp/test.sh $(SCRATCH)/xcp
+	packaging/xcp/test.sh $(SCRATCH)/xcp
 	scripts/install-vm-deps.sh --xen
 	scripts/install-deps.sh --servers
 	scripts/xapi/xen.py $(SCRATCH)/xcp/tree

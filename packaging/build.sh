@@ -14,7 +14,7 @@ fail() { printf '%s: %s\n' "$kind" "$1" >&2; exit 2; }
 ! ldd "$binaries/holdfast" | grep -q libswiftCore ||
     fail "$binaries/holdfast needs the Swift toolchain at run time; link it with --static-swift-stdlib, as 'make build' does"
 version=$("$binaries/holdfast" --version)
-[ "$version" = "$(dpkg-parsechangelog -S Version)" ] || fail "the programs are version $version; add it to debian/changelog"
+[ "$version" = "$(dpkg-parsechangelog -l packaging/debian/changelog -S Version)" ] || fail "the programs are version $version; add it to packaging/debian/changelog"
 
 tree=$output/holdfast-$version
 rm -rf "$tree" "$output/work" "$output"/holdfast*.{deb,changes,buildinfo,rpm}
@@ -23,6 +23,7 @@ tar -c --exclude='./.*' --exclude="./${SCRATCH:-.build}*" . | tar -x -C "$tree"
 
 case $kind in
     deb)
+        mv "$tree/packaging/debian" "$tree/debian"
         # Packages for two Debian releases need different versions: 0.1.0+debian12.
         release=$(. /etc/os-release && echo "$ID${VERSION_ID:-}")
         sed -i "1s/($version)/($version+$release)/" "$tree/debian/changelog"

@@ -1,4 +1,4 @@
-# scripts/install.sh has the list of files, and debian/holdfast-lab.install says which of them are the lab's.
+# scripts/install.sh has the list of files, and packaging/debian/holdfast-lab.install says which of them are the lab's.
 #
 # `make rpm` defines holdfast_version, and holdfast_binaries for programs that are ready. Without that, they are
 # compiled here, which needs Swift 6.2 or newer in PATH.
@@ -77,9 +77,9 @@ for file in $(find %{buildroot} -type f -name '*holdfast*' -exec file {} + | sed
 done
 gzip -9n %{buildroot}%{_mandir}/man?/*
 packaging/licences.sh %{binaries} >third-party-notices
-sed 's|^|/|' debian/holdfast-lab.install >lab.files
-sed 's|^|/|' debian/holdfast-cockpit.install >cockpit.files
-packaging/unclaimed.sh %{buildroot} debian/holdfast-lab.install debian/holdfast-cockpit.install >unclaimed
+sed 's|^|/|' packaging/debian/holdfast-lab.install >lab.files
+sed 's|^|/|' packaging/debian/holdfast-cockpit.install >cockpit.files
+packaging/unclaimed.sh %{buildroot} packaging/debian/holdfast-lab.install packaging/debian/holdfast-cockpit.install >unclaimed
 sed 's|^|/|; s|^/etc/|%%config(noreplace) &|; s|/man/man.*|&*|' unclaimed >main.files
 # The package also owns the folders that have its name.
 (cd %{buildroot} && find . -type d -path '*holdfast*' ! -path '*/cockpit/*' -printf '%%%%dir /%%P\n') >>main.files

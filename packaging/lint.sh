@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Checks the packages with lintian and rpmlint. Any error or warning fails, unless debian/*.lintian-overrides or
+# Checks the packages with lintian and rpmlint. Any error or warning fails, unless packaging/debian/*.lintian-overrides or
 # packaging/rpmlint.toml gives a reason for it.
 #
 # usage: packaging/lint.sh DEBIAN-PACKAGES RPM-PACKAGES

@@ -2,7 +2,7 @@
 # Prints the files below ROOT that no LIST names. They belong to the main package.
 #
 # usage: packaging/unclaimed.sh ROOT LIST...
-#   LIST   a debian/*.install file: one pattern of a file or folder on each line
+#   LIST   a packaging/debian/*.install file: one pattern of a file or folder on each line
 set -euo pipefail
 root=${1:?usage: packaging/unclaimed.sh ROOT LIST...}
 claimed=()

@@ -76,12 +76,12 @@ install_files() {
         [ -f "$file" ] || continue
         install -D -m 644 "$file" "$root/lib/tmpfiles.d/$(basename "$file")"
     done
-    install -D -m 644 -t "$root/share/cockpit/holdfast" cockpit/holdfast/*
-    install -D -m 644 sos/holdfast.py "$root/share/holdfast/sos/holdfast.py"
+    install -D -m 644 -t "$root/share/cockpit/holdfast" integrations/cockpit/holdfast/*
+    install -D -m 644 integrations/sos/holdfast.py "$root/share/holdfast/sos/holdfast.py"
     install -D -m 755 packaging/package-step "$root/libexec/holdfast/package-step"
     install -D -m 644 systemd/sysusers.d/holdfast.conf "$root/lib/sysusers.d/holdfast.conf"
     # Every alert links to its section of OPERATING.md, wherever a distribution puts the other documents.
-    install -D -m 644 -t "$root/share/holdfast" monitoring/holdfast.{rules.yml,dashboard.json} docs/OPERATING.md
+    install -D -m 644 -t "$root/share/holdfast" integrations/monitoring/holdfast.{rules.yml,dashboard.json} docs/OPERATING.md
     install -D -m 644 systemd/holdfast.catalog "$root/lib/systemd/catalog/holdfast.catalog"
     for file in docs/man/*.[1-8]; do
         [ -f "$file" ] || continue

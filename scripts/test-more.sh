@@ -58,8 +58,8 @@ lab_step 4 "lab: a death that stalls the storage" \
 lab_step 12 "lab: libvirt" \
     "$lab" storm --driver libvirt --hosts 2 --profile default --faults 1 --seed 1 --patience 300 --id libvirt
 lab_step 10 "lab: disks, firmware and identity of libvirt guests" scripts/guests/cases.py "$programs" stale_disks firmware identity
-step 4 "the XCP-ng bundle" xcp/build.sh "$programs" "$scratch/xcp"
-lab_step 4 "its RPM in an empty root folder" xcp/test.sh "$scratch/xcp"
+step 4 "the XCP-ng bundle" packaging/xcp/build.sh "$programs" "$scratch/xcp"
+lab_step 4 "its RPM in an empty root folder" packaging/xcp/test.sh "$scratch/xcp"
 lab_step 14 "lab: the bundle below a stand-in for XAPI" \
     env HOLDFAST_BUNDLE="$scratch/xcp/tree" scripts/xapi/cases.py "$programs" failover restarts disable emergency \
     disarmed_coordinator lost_storage quick_reboot wrong_stack

@@ -102,7 +102,7 @@ def tests():
 
 
 def check_dashboard():
-    for panel in json.loads((TOP / "monitoring/holdfast.dashboard.json").read_text())["panels"]:
+    for panel in json.loads((TOP / "integrations/monitoring/holdfast.dashboard.json").read_text())["panels"]:
         for target in panel["targets"]:
             expression = target["expr"].replace("$job", "holdfast").replace("$pool", ".*").replace("$__rate_interval", "1m")
             assert query(expression), f"the panel '{panel['title']}' has no data"
@@ -169,8 +169,8 @@ def statefile_is_lost():
 
 if "HOLDFAST_IN_SWITCH" not in os.environ:
     run(TOP / "scripts/install-deps.sh", "--monitoring")
-    run("promtool", "check", "rules", TOP / "monitoring/holdfast.rules.yml")
-    run("promtool", "test", "rules", TOP / "monitoring/holdfast.rules.test.yml")
+    run("promtool", "check", "rules", TOP / "integrations/monitoring/holdfast.rules.yml")
+    run("promtool", "test", "rules", TOP / "integrations/monitoring/holdfast.rules.test.yml")
     try:
         if subprocess.run([PROGRAMS / "holdfast-lab", "up", "--id", LAB, "--profile", "default"], stdout=subprocess.DEVNULL).returncode:
             sys.exit(2)
@@ -186,7 +186,7 @@ with tempfile.TemporaryDirectory(dir=ROOT) as folder:
     world = Servers(Path(folder))
     try:
         run("ip", "link", "set", "lo", "up")
-        world.start(TOP / "monitoring/holdfast.rules.yml")
+        world.start(TOP / "integrations/monitoring/holdfast.rules.yml")
         for case in [configure, formats, tests, master_dies] + ([] if "--short" in sys.argv else [sender_changes, statefile_is_lost]):
             case()
     finally:

@@ -54,7 +54,7 @@ def private_machine(programs, run_directory):
         run("cp", "-a", "/etc", work / "etc")
         for folder in ["bin", "home", "share/cockpit"]:
             (work / folder).mkdir(parents=True)
-        shutil.copytree(TREE / "cockpit/holdfast", work / "share/cockpit/holdfast")
+        shutil.copytree(TREE / "integrations/cockpit/holdfast", work / "share/cockpit/holdfast")
         shutil.copy(programs / "holdfast", work)
         (work / "bin/holdfast").write_text(f'#!/bin/sh\nHOLDFAST_RUN_DIRECTORY={run_directory} exec {work}/holdfast "$@"\n')
         (work / "bin/holdfast").chmod(0o755)

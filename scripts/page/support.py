@@ -63,7 +63,7 @@ def play(work):
 
     plugins = Path(sos.report.plugins.__file__).parent
     shutil.copytree(plugins, work / "plugins")
-    shutil.copy(TREE / "sos/holdfast.py", work / "plugins")
+    shutil.copy(TREE / "integrations/sos/holdfast.py", work / "plugins")
     run("mount", "--bind", work / "plugins", plugins)
     print(run(*inside, "env", "PATH=/usr/local/bin:/usr/bin:/usr/sbin", "sos", "report", "--batch", "--quiet", "--only-plugins", "holdfast",
               "--tmp-dir", work).stdout.strip())

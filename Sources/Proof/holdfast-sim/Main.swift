@@ -12,7 +12,7 @@ struct HoldfastSim: ParsableCommand {
             the same on every machine.
 
             EXAMPLES:
-              holdfast-sim run scenarios/matrix/*.scenario
+              holdfast-sim run Tests/Scenarios/matrix/*.scenario
               holdfast-sim swarm --seeds 1..200 --hosts 2..5
               holdfast-sim replay swarm-77.scenario
               holdfast-sim shrink swarm-77.scenario

@@ -16,7 +16,7 @@ struct Matrix: ParsableCommand {
     )
 
     @Option(help: "The folder with the cases.", completion: .directory)
-    var folder = "scenarios/matrix"
+    var folder = "Tests/Scenarios/matrix"
 
     @Flag(help: "Print JSON for programs.")
     var json = false

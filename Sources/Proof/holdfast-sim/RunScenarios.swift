@@ -12,10 +12,10 @@ struct RunScenarios: ParsableCommand {
             certificates, masters, holds. It changes only with a reason.
 
             EXAMPLES:
-              holdfast-sim run scenarios/matrix/3-04-storage-of-lab1.scenario --trace
-              holdfast-sim run scenarios/*/*.scenario
-              holdfast-sim run --json scenarios/hosts/*.scenario
-              holdfast-sim run --update-golden scenarios/matrix/*.scenario
+              holdfast-sim run Tests/Scenarios/matrix/3-04-storage-of-lab1.scenario --trace
+              holdfast-sim run Tests/Scenarios/*/*.scenario
+              holdfast-sim run --json Tests/Scenarios/hosts/*.scenario
+              holdfast-sim run --update-golden Tests/Scenarios/matrix/*.scenario
             """
     )
 

@@ -21,7 +21,7 @@ struct GoldenTests {
     )
     func strays(folder: String) throws {
         let names = try FileManager.default.contentsOfDirectory(
-            atPath: "\(ScenarioFolder.root)/scenarios/\(folder)"
+            atPath: "\(ScenarioFolder.root)/Tests/Scenarios/\(folder)"
         )
         for name in names where name.hasSuffix(".golden") {
             #expect(names.contains(name.dropLast(".golden".count) + ".scenario"), "\(name)")

@@ -94,7 +94,7 @@ struct PrinterTests {
 
     @Test("the folder's README shows every sentence")
     func manual() throws {
-        let readme = try ScenarioFolder.text(of: "scenarios/README.md")
+        let readme = try ScenarioFolder.text(of: "Tests/Scenarios/README.md")
         for (_, sentences) in Scenario.language {
             for sentence in sentences { #expect(readme.contains(sentence), "\(sentence)") }
         }

@@ -13,12 +13,12 @@ enum ScenarioFolder {
         return try #require(String(bytes: data, encoding: .utf8))
     }
 
-    /// The scenarios below a folder of `scenarios`, as paths from the root without suffix, by name.
+    /// The scenarios below a folder of `Tests/Scenarios`, as paths from the root without suffix, by name.
     static func paths(in folder: String) throws -> [String] {
-        let names = try FileManager.default.contentsOfDirectory(atPath: "\(root)/scenarios/\(folder)")
+        let names = try FileManager.default.contentsOfDirectory(atPath: "\(root)/Tests/Scenarios/\(folder)")
         let scenarios = names.filter { $0.hasSuffix(".scenario") }.sorted()
-        try #require(!scenarios.isEmpty, "scenarios/\(folder) is empty")
-        return scenarios.map { "scenarios/\(folder)/" + $0.dropLast(".scenario".count) }
+        try #require(!scenarios.isEmpty, "Tests/Scenarios/\(folder) is empty")
+        return scenarios.map { "Tests/Scenarios/\(folder)/" + $0.dropLast(".scenario".count) }
     }
 
     /// The scenario of such a path.

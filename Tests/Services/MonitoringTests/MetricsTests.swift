@@ -129,7 +129,7 @@ struct MetricsTests {
         #expect(families.count == heads.count)
         #expect(try names(in: "docs/MONITORING.md").symmetricDifference(families) == [])
         for path in [
-            "monitoring/holdfast.rules.yml", "monitoring/holdfast.dashboard.json", "docs/OPERATING.md",
+            "integrations/monitoring/holdfast.rules.yml", "integrations/monitoring/holdfast.dashboard.json", "docs/OPERATING.md",
         ] {
             #expect(try names(in: path).subtracting(families) == [], "\(path)")
         }
@@ -148,7 +148,7 @@ struct MetricsTests {
 
     @Test("every problem has a rule, and every rule has its section of the runbook")
     func runbook() throws {
-        let (rules, runbook) = (try file("monitoring/holdfast.rules.yml"), try file("docs/OPERATING.md"))
+        let (rules, runbook) = (try file("integrations/monitoring/holdfast.rules.yml"), try file("docs/OPERATING.md"))
         for kind in PoolAlert.Kind.allCases { #expect(kind.isProblem == (kind.problemWords != nil)) }
         let alerts = rules.split(separator: "- alert: ").dropFirst().map {
             (name: String($0.prefix { $0.isLetter }), rule: $0)

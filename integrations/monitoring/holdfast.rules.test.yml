@@ -1,4 +1,4 @@
-# promtool test rules monitoring/holdfast.rules.test.yml
+# promtool test rules integrations/monitoring/holdfast.rules.test.yml
 #
 # Each case lists all alerts that fire, so it also fails on one too many.
 rule_files: [holdfast.rules.yml]

@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
 # Builds the bundle for XCP-ng and XenServer: a tree that needs nothing of its host but the kernel, and its RPM.
 #
-# usage: xcp/build.sh BINARIES OUTPUT      (make xcp-bundle)
+# usage: packaging/xcp/build.sh BINARIES OUTPUT      (make xcp-bundle)
 #
 # It links the objects of the release build again. The tree works in any folder; see launch.c.
 set -euo pipefail
-binaries=$(realpath "${1:?usage: xcp/build.sh BINARIES OUTPUT}") output=$(realpath -m "${2:?}")
-cd "$(dirname "$0")/.."
+binaries=$(realpath "${1:?usage: packaging/xcp/build.sh BINARIES OUTPUT}") output=$(realpath -m "${2:?}")
+cd "$(dirname "$0")/../.."
 tree=$output/tree work=$output/work
 rm -rf "$tree" "$work" "$output"/holdfast-xcp-*.rpm
 mkdir -p "$tree"/{bin,lib,libexec,doc} "$work"
@@ -21,9 +21,9 @@ echo 'SECTIONS { /DISCARD/ : { *(.eh_frame .eh_frame_hdr) } } INSERT AFTER .text
 link -static-executable "@$work/scripts" -Xlinker --script="$work/scripts.ld" \
     -Xlinker --defsym=main=holdfast_cluster_stack_main -o "$tree/bin/holdfast-cluster-stack"
 
-clang -c -O2 xcp/main.c -o "$work/main.o"
+clang -c -O2 packaging/xcp/main.c -o "$work/main.o"
 # Of two equal functions the linker keeps the first. So the objects that layout.ld leaves unlocked come last.
-grep -oE '/[A-Za-z]+\.build/' xcp/layout.ld >"$work/cold"
+grep -oE '/[A-Za-z]+\.build/' packaging/xcp/layout.ld >"$work/cold"
 {
     echo "$work/main.o"
     objects holdfast holdfastd | grep -vFf "$work/cold"
@@ -41,10 +41,10 @@ echo '{ local: *; };' >"$work/exports"
 # FoundationEssentials comes first. Otherwise lld takes one shared function from the full Foundation, and 40 MiB with it.
 runtime=$(swiftc -print-target-info -static-stdlib | sed -n 's/.*"runtimeResourcePath": "\(.*\)"/\1/p')
 link -static-stdlib "@$work/daemon" "$runtime/linux/libFoundationEssentials.a" -L Sources/Programs/holdfastd/Linking \
-    -Xlinker --script=xcp/layout.ld -lcrypto -liscsi -lnfs -lexpat -ljson-c -o "$tree/libexec/holdfastd" \
+    -Xlinker --script=packaging/xcp/layout.ld -lcrypto -liscsi -lnfs -lexpat -ljson-c -o "$tree/libexec/holdfastd" \
     -Xlinker --version-script="$work/exports" -Xlinker -zpack-relative-relocs -Xlinker -znow \
     -Xlinker --disable-new-dtags -Xlinker -rpath='$ORIGIN/../lib'
-clang -O2 -Wall -Werror -static -s -Wl,--gc-sections xcp/launch.c -o "$tree/bin/holdfastd"
+clang -O2 -Wall -Werror -static -s -Wl,--gc-sections packaging/xcp/launch.c -o "$tree/bin/holdfastd"
 ln -s holdfastd "$tree/bin/holdfast"
 for name in holdfast holdfastd; do ln -s "${loader##*/}" "$tree/lib/$name"; done
 
@@ -59,7 +59,7 @@ cp LICENSE docs/XCP-NG.md "$tree/doc/"
 
 size=$(du -sk "$tree" | cut -f1)
 [ "$size" -lt $((40 * 1024)) ] || { echo "xcp-bundle: $tree has $size KiB, and the limit is 40 MiB" >&2; exit 1; }
-rpmbuild --quiet -bb xcp/holdfast-xcp.spec --define "_topdir $work" --define "_sourcedir $PWD" --define "_rpmdir $output" \
+rpmbuild --quiet -bb packaging/xcp/holdfast-xcp.spec --define "_topdir $work" --define "_sourcedir $PWD" --define "_rpmdir $output" \
     --define "tree $tree" --define "holdfast_version $("$binaries/holdfastd" --version)" \
     --define "holdfast_release ${RELEASE:-1}"
 echo "xcp-bundle: $(ls "$output"/*.rpm), $size KiB installed"

@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
 # Installs, upgrades and removes the RPM in a root folder that has only a shell; then in another place than /opt.
 #
-# usage: xcp/test.sh OUTPUT      (root, after make xcp-bundle)
+# usage: packaging/xcp/test.sh OUTPUT      (root, after make xcp-bundle)
 #
 # modprobe, journalctl and systemctl are stand-ins. They accept only the expected commands, which systemd 219 has.
 set -euo pipefail
 [ $$ = 1 ] || exec unshare --mount --pid --fork --kill-child "$0" "$@"
-package=$(realpath "${1:?usage: xcp/test.sh OUTPUT}"/*.rpm) root=$(realpath "$1")/root
+package=$(realpath "${1:?usage: packaging/xcp/test.sh OUTPUT}"/*.rpm) root=$(realpath "$1")/root
 mkdir -p "$root"
 mount -t tmpfs tmpfs "$root"
 cd "$root"

@@ -1,4 +1,4 @@
-# xcp/build.sh defines tree, holdfast_version and holdfast_release.
+# packaging/xcp/build.sh defines tree, holdfast_version and holdfast_release.
 
 # The rpm of XCP-ng 8.3 is version 4.11, which cannot read zstd.
 %define _binary_payload w6.gzdio
@@ -24,7 +24,7 @@ The package changes nothing until you run 'holdfast xapi install'.
 cd %{buildroot}
 mkdir -p .%{home} usr/lib/modules-load.d
 cp -a %{tree}/. .%{home}
-install -D -m 644 -t usr/lib/systemd/system %{_sourcedir}/xcp/holdfast-xapi-check.*
+install -D -m 644 -t usr/lib/systemd/system %{_sourcedir}/packaging/xcp/holdfast-xapi-check.*
 install -D -m 644 -t usr/lib/systemd/catalog %{_sourcedir}/systemd/holdfast.catalog
 echo xen_wdt >usr/lib/modules-load.d/holdfast.conf
 
