@@ -6,10 +6,14 @@ import PackageDescription
 let mutants: [SwiftSetting] =
     Context.environment["HOLDFAST_MUTANTS"] == nil ? [] : [.define("HOLDFAST_MUTANTS")]
 
+/// Warnings are errors in CI only, so that a newer compiler or library does not stop a user's build.
+let warnings: [SwiftSetting] =
+    Context.environment["HOLDFAST_CI"] == nil ? [] : [.treatAllWarnings(as: .error)]
+
 /// Compiler settings every Swift target is built with.
 let strict: [SwiftSetting] =
-    mutants + [
-        .swiftLanguageMode(.v6), .strictMemorySafety(), .treatAllWarnings(as: .error),
+    mutants + warnings + [
+        .swiftLanguageMode(.v6), .strictMemorySafety(),
         .enableUpcomingFeature("ExistentialAny"), .enableUpcomingFeature("InternalImportsByDefault"),
         .enableUpcomingFeature("MemberImportVisibility"),
         .enableUpcomingFeature("NonisolatedNonsendingByDefault"),
@@ -21,9 +25,7 @@ let strict: [SwiftSetting] =
 /// Simulations and searches are too slow otherwise.
 let alwaysOptimised: Set = [
     "PoolModel", "ByteFormat", "HeartbeatWire", "StatefileLayout", "LivesetEngine", "FlightFormat",
-    "NodeRuntime",
-    "FailoverPlanner", "RuntimeFakes", "Simulator", "Explorer", "ClusterStack", "TidyTests", "Metrics",
-    "SmallJSON",
+    "NodeRuntime", "FailoverPlanner", "RuntimeFakes", "Simulator", "Explorer", "ClusterStack", "TidyTests",
 ]
 
 func name(_ path: String) -> String { String(path.split(separator: "/").last ?? "") }
@@ -91,160 +93,104 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-log", from: "1.16.2"),
     ],
     targets: [
-        library("Core/AdminProtocol", ["HypervisorAPI", "PoolModel"]),
-        library("Core/ByteFormat", []),
-        library("Core/ClusterStack", ["LivesetEngine", "PoolModel"]),
-        library("Core/DaemonRules", ["AdminProtocol", "LivesetEngine", "PoolModel"]),
-        library("Core/FailoverPlanner", ["AdminProtocol", "PoolModel"]),
-        library("Core/FastRecovery", ["AdminProtocol", "HypervisorAPI", "ManagerCore", "PoolModel"]),
-        library("Core/FlightFormat", ["ByteFormat", "LivesetEngine", "PoolModel"]),
-        library("Core/HeartbeatWire", ["ByteFormat", "PoolModel"]),
-        library("Core/HypervisorAPI", ["PoolModel"]),
-        library("Core/Incidents", ["AdminProtocol", "PoolModel"]),
-        library("Core/LivesetEngine", ["PoolModel"]),
-        library("Core/ManagerCore", ["AdminProtocol", "FailoverPlanner", "HypervisorAPI", "PoolModel"]),
-        library("Core/Metrics", ["AdminProtocol"]),
+        library("Engine/ByteFormat", []),
+        library("Engine/FlightFormat", ["ByteFormat", "LivesetEngine", "PoolModel"]),
+        library("Engine/HeartbeatWire", ["ByteFormat", "PoolModel"]),
+        library("Engine/LivesetEngine", ["PoolModel"]),
         library(
-            "Core/NodeRuntime",
+            "Engine/NodeRuntime",
             ["ByteFormat", "FlightFormat", "HeartbeatWire", "LivesetEngine", "PoolModel", "StatefileLayout"]
         ),
-        library("Core/PoolChange", ["LivesetEngine", "PoolModel"]),
-        library("Core/PoolModel", []),
-        library("Core/StatefileLayout", ["ByteFormat", "PoolModel"]),
-        library("Core/StorageFencing", ["AdminProtocol", "HypervisorAPI"]),
+        library("Engine/PoolModel", []),
+        library("Engine/StatefileLayout", ["ByteFormat", "PoolModel"]),
 
-        system("Platform/CCrypto", pkgConfig: "libcrypto", apt: "libssl-dev"),
-        system("Platform/CExpat", pkgConfig: "expat", apt: "libexpat1-dev"),
-        cLibrary("Platform/CLinux"),
+        system("System/CCrypto", pkgConfig: "libcrypto", apt: "libssl-dev"),
+        system("System/CISCSI", pkgConfig: "libiscsi", apt: "libiscsi-dev"),
+        cLibrary("System/CLinux"),
+        system("System/CNFS", pkgConfig: "libnfs", apt: "libnfs-dev"),
         library(
-            "Platform/LinuxPlatform",
-            ["ByteFormat", "CLinux", "HypervisorAPI", "LivesetEngine", "NodeRuntime", "PoolModel"]
+            "System/LinuxPlatform",
+            ["ByteFormat", "CLinux", "LivesetEngine", "NodeRuntime", "PoolModel"]
         ),
-        library("Platform/MessageAuthentication", ["ByteFormat", "CCrypto", "LinuxPlatform"]),
-        system("Platform/CMicroHTTP", pkgConfig: "libmicrohttpd", apt: "libmicrohttpd-dev"),
-        library("Platform/SmallHTTP", ["CMicroHTTP", "LinuxPlatform"]),
-        system("Platform/CJSON", pkgConfig: "json-c", apt: "libjson-c-dev"),
-        library("Platform/SmallJSON", ["CJSON"]),
-        library("Platform/SmallXML", ["CExpat"]),
-        library("Platform/TerminalScreen", []),
-
-        system("Statefile/CISCSI", pkgConfig: "libiscsi", apt: "libiscsi-dev"),
-        system("Statefile/CNFS", pkgConfig: "libnfs", apt: "libnfs-dev"),
+        library("System/MessageAuthentication", ["ByteFormat", "CCrypto", "LinuxPlatform"]),
         library(
-            "Statefile/StatefileBlock",
-            ["ByteFormat", "CLinux", "LinuxPlatform", "PoolModel", "StatefileMedium"]
-        ),
-        library(
-            "Statefile/StatefileISCSI",
-            ["ByteFormat", "CISCSI", "LinuxPlatform", "PoolModel", "StatefileMedium"]
-        ),
-        library(
-            "Statefile/StatefileMedium",
-            ["ByteFormat", "LinuxPlatform", "NodeRuntime", "PoolModel", "StatefileLayout"]
-        ),
-        library(
-            "Statefile/StatefileNFS",
-            ["ByteFormat", "CNFS", "LinuxPlatform", "PoolModel", "StatefileLayout", "StatefileMedium"]
-        ),
-        library(
-            "Statefile/StatefileTransports",
+            "System/Statefile",
             [
-                "ByteFormat", "LinuxPlatform", "PoolModel", "StatefileBlock", "StatefileISCSI",
-                "StatefileLayout", "StatefileMedium", "StatefileNFS",
+                "ByteFormat", "CISCSI", "CLinux", "CNFS", "LinuxPlatform", "NodeRuntime", "PoolModel",
+                "StatefileLayout",
             ]
         ),
 
-        system("Hypervisors/CLibvirt", pkgConfig: "libvirt", apt: "libvirt-dev"),
-        system("Hypervisors/CXML", pkgConfig: "libxml-2.0", apt: "libxml2-dev"),
-        library("Hypervisors/DomainXML", ["CXML"]),
-        library("Hypervisors/HypervisorContract", ["HypervisorAPI", "LinuxPlatform", "PoolModel"]),
+        system("Shared/CExpat", pkgConfig: "expat", apt: "libexpat1-dev"),
+        system("Shared/CJSON", pkgConfig: "json-c", apt: "libjson-c-dev"),
+        library("Shared/ClusterStack", ["LivesetEngine", "PoolModel"]),
         library(
-            "Hypervisors/HypervisorLibvirt",
+            "Shared/Config",
             [
-                "DomainXML", "HypervisorAPI", "LibvirtClient", "LinuxPlatform", "PoolModel", "StorageAccess",
-                "StorageFencing",
+                "ByteFormat", "CExpat", "Control", "DaemonAPI", "Dom0", "LinuxPlatform", "LivesetEngine",
+                "MessageAuthentication", "NodeRuntime", "PoolChange", "PoolModel", "Statefile",
+                "StatefileLayout",
             ]
         ),
-        library("Hypervisors/HypervisorProcess", ["HypervisorAPI", "LinuxPlatform", "PoolModel"]),
-        library("Hypervisors/LibvirtClient", ["CLibvirt", "HypervisorAPI", "LinuxPlatform", "PoolModel"]),
+        library(
+            "Shared/Control",
+            ["CJSON", "DaemonAPI", "LinuxPlatform", "LivesetEngine", "PoolModel", logging]
+        ),
+        library("Shared/DaemonAPI", ["PoolModel"]),
+        library("Shared/Dom0", ["ClusterStack", "LinuxPlatform", "PoolModel"]),
+        library("Shared/PoolChange", ["LivesetEngine", "PoolModel"]),
 
-        library("Services/AdminJSON", ["AdminSocket", "SmallJSON"]),
-        library("Services/AdminSocket", ["AdminProtocol", "LinuxPlatform", "PoolModel", "SmallJSON"]),
-        library(
-            "Services/AlertDelivery",
-            ["AdminProtocol", "DaemonConfig", "Incidents", "LinuxPlatform", "PoolModel", logging]
-        ),
-        library(
-            "Services/DaemonConfig",
-            [
-                "AdminProtocol", "ByteFormat", "Dom0", "Incidents", "LinuxPlatform", "LivesetEngine",
-                "MessageAuthentication", "PoolChange", "PoolModel", "SmallXML", "StatefileLayout",
-                "SmallJSON", "StatefileMedium",
-            ]
-        ),
-        library("Services/Dom0", ["ClusterStack", "LinuxPlatform", "PoolModel"]),
-        library("Services/JournalLog", ["LinuxPlatform", "LivesetEngine", "PoolModel", logging]),
-        library(
-            "Services/ManagerRuntime",
-            [
-                "AdminProtocol", "AdminSocket", "ByteFormat", "FailoverPlanner", "HypervisorAPI",
-                "LinuxPlatform", "ManagerCore", "MessageAuthentication", "PoolModel", "StatefileLayout",
-                "StatefileMedium", "StatefileTransports", logging,
-                "AdminJSON", "Incidents", "Metrics",
-            ]
-        ),
-        library(
-            "Services/PoolStore",
-            [
-                "SmallJSON",
-                "AdminProtocol", "ByteFormat", "DaemonConfig", "LinuxPlatform", "MessageAuthentication",
-                "NodeRuntime", "PoolChange", "PoolModel", "StatefileLayout", "StatefileMedium",
-                "StatefileTransports",
-            ]
-        ),
-        library(
-            "Services/StorageAccess",
-            ["AdminProtocol", "HypervisorAPI", "LinuxPlatform", "PoolModel", "StorageFencing"]
-        ),
-
-        program(
-            "Programs/holdfast",
-            [
-                "StatefileISCSI", "StorageAccess", "StorageFencing",
-                "PoolChange", "PoolStore",
-                "AdminProtocol", "AdminSocket", "ByteFormat", "ClusterStack", "DaemonConfig", "Dom0",
-                "FailoverPlanner", "HypervisorAPI", "LinuxPlatform", "MessageAuthentication", "NodeRuntime",
-                "PoolModel", "StatefileLayout", "StatefileMedium", "StatefileTransports", argumentParser,
-                "AdminJSON", "SmallXML", "TerminalScreen",
-                "Metrics",
-            ]
-        ),
-        program("Programs/holdfast-cluster-stack", ["ClusterStack", "Dom0", "LinuxPlatform", "PoolModel"]),
-        program(
-            "Programs/holdfast-manager",
-            [
-                "AdminProtocol", "AdminSocket", "DaemonConfig", "FailoverPlanner", "FastRecovery",
-                "HypervisorAPI",
-                "MessageAuthentication", "PoolChange",
-                "HypervisorLibvirt", "HypervisorProcess", "JournalLog", "LinuxPlatform", "ManagerCore",
-                "ManagerRuntime", "PoolModel", "StatefileBlock", "StatefileMedium", argumentParser, logging,
-                "AlertDelivery", "Incidents", "Metrics", "SmallHTTP", "StorageAccess", "StorageFencing",
-            ]
-        ),
+        library("Daemon/DaemonRules", ["DaemonAPI", "LivesetEngine", "PoolModel"]),
+        program("Daemon/holdfast-cluster-stack", ["ClusterStack", "Dom0", "LinuxPlatform", "PoolModel"]),
         daemon(
-            "Programs/holdfastd",
+            "Daemon/holdfastd",
             [
-                "PoolChange", "PoolStore",
-                "AdminProtocol", "AdminSocket", "ByteFormat", "ClusterStack", "DaemonConfig", "DaemonRules",
-                "Dom0", "FlightFormat", "HeartbeatWire", "JournalLog", "LinuxPlatform", "LivesetEngine",
-                "MessageAuthentication", "NodeRuntime", "PoolModel", "StatefileLayout", "StatefileMedium",
-                "SmallJSON", "StatefileTransports",
+                "ByteFormat", "ClusterStack", "Config", "Control", "DaemonAPI", "DaemonRules", "Dom0",
+                "FlightFormat", "HeartbeatWire", "LinuxPlatform", "LivesetEngine", "MessageAuthentication",
+                "NodeRuntime", "PoolChange", "PoolModel", "Statefile", "StatefileLayout",
+            ]
+        ),
+
+        system("Manager/CLibvirt", pkgConfig: "libvirt", apt: "libvirt-dev"),
+        system("Manager/CMicroHTTP", pkgConfig: "libmicrohttpd", apt: "libmicrohttpd-dev"),
+        system("Manager/CXML", pkgConfig: "libxml-2.0", apt: "libxml2-dev"),
+        library("Manager/FailoverPlanner", ["ManagerAPI", "PoolModel"]),
+        library(
+            "Manager/Hypervisors",
+            ["CLibvirt", "CXML", "LinuxPlatform", "ManagerAPI", "PoolModel", "StorageAccess"]
+        ),
+        library("Manager/ManagerAPI", ["DaemonAPI", "PoolModel"]),
+        library("Manager/ManagerCore", ["DaemonAPI", "FailoverPlanner", "ManagerAPI", "PoolModel"]),
+        library(
+            "Manager/ManagerRuntime",
+            [
+                "ByteFormat", "CMicroHTTP", "Config", "Control", "DaemonAPI", "FailoverPlanner",
+                "LinuxPlatform", "ManagerAPI", "ManagerCore", "MessageAuthentication", "PoolModel",
+                "Statefile", "StatefileLayout", logging,
+            ]
+        ),
+        library("Manager/StorageAccess", ["DaemonAPI", "LinuxPlatform", "ManagerAPI", "PoolModel"]),
+        program(
+            "Manager/holdfast-manager",
+            [
+                "Config", "Control", "DaemonAPI", "FailoverPlanner", "Hypervisors", "LinuxPlatform",
+                "ManagerAPI", "ManagerCore", "ManagerRuntime", "MessageAuthentication", "PoolChange",
+                "PoolModel", "Statefile", "StorageAccess", argumentParser, logging,
+            ]
+        ),
+
+        program(
+            "CommandLine/holdfast",
+            [
+                "ByteFormat", "ClusterStack", "Config", "Control", "DaemonAPI", "Dom0", "FailoverPlanner",
+                "LinuxPlatform", "ManagerAPI", "MessageAuthentication", "NodeRuntime", "PoolChange",
+                "PoolModel", "Statefile", "StatefileLayout", "StorageAccess", argumentParser,
             ]
         ),
 
         cLibrary("Proof/CAllocationCount"),
         library("Proof/Explorer", ["LivesetEngine", "NodeRuntime", "PoolModel"]),
-        library("Proof/FlightReplay", ["FlightFormat", "JournalLog", "LivesetEngine", "PoolModel"]),
+        library("Proof/FlightReplay", ["Control", "FlightFormat", "LivesetEngine", "PoolModel"]),
         library(
             "Proof/RuntimeFakes",
             ["ByteFormat", "HeartbeatWire", "LivesetEngine", "NodeRuntime", "PoolModel", "StatefileLayout"]
@@ -252,15 +198,14 @@ let package = Package(
         library(
             "Proof/Simulator",
             [
-                "AdminProtocol", "ByteFormat", "DaemonRules", "FastRecovery", "HeartbeatWire",
-                "HypervisorAPI",
-                "LivesetEngine", "ManagerCore", "NodeRuntime", "PoolModel", "RuntimeFakes", "StatefileLayout",
+                "ByteFormat", "DaemonAPI", "DaemonRules", "HeartbeatWire", "LivesetEngine", "ManagerAPI",
+                "ManagerCore", "NodeRuntime", "PoolModel", "RuntimeFakes", "StatefileLayout",
             ]
         ),
         library(
             "Proof/SimulatorProof",
             [
-                "AdminProtocol", "DaemonRules", "FastRecovery", "LivesetEngine", "PoolModel", "Simulator",
+                "DaemonAPI", "DaemonRules", "LivesetEngine", "ManagerCore", "PoolModel", "Simulator",
                 "SimulatorScenarios",
             ]
         ),
@@ -272,8 +217,7 @@ let package = Package(
             "Proof/holdfast-alloc-check",
             [
                 "ByteFormat", "CAllocationCount", "LinuxPlatform", "LivesetEngine", "MessageAuthentication",
-                "NodeRuntime", "PoolModel", "RuntimeFakes", "StatefileBlock", "StatefileISCSI",
-                "StatefileLayout", "StatefileMedium",
+                "NodeRuntime", "PoolModel", "RuntimeFakes", "Statefile", "StatefileLayout",
             ]
         ),
         program(
@@ -288,162 +232,148 @@ let package = Package(
         cLibrary("Lab/CLab"),
         // Without these options, the library would load the Swift runtime into every program.
         linked(cLibrary("Lab/CLabClock", ["CLab"]), with: ["-static-stdlib", "-nostartfiles"]),
+        library("Lab/HypervisorContract", ["LinuxPlatform", "ManagerAPI", "PoolModel"]),
         library("Lab/LabPlatform", ["CFuse", "CLab"]),
         library("Lab/LabWorld", ["LabPlatform"]),
         program(
             "Lab/holdfast-lab",
-            ["AdminProtocol", "AdminSocket", "LabPlatform", "LabWorld", "PoolModel", argumentParser]
+            ["Control", "DaemonAPI", "LabPlatform", "LabWorld", "ManagerAPI", "PoolModel", argumentParser]
         ),
         program("Lab/holdfast-lab-guest", ["LabPlatform", "LabWorld"]),
         program("Lab/holdfast-lab-host", ["LabPlatform", "LabWorld"]),
         program(
             "Lab/holdfast-large-pool",
             [
-                "AdminProtocol", "AdminSocket", "FailoverPlanner", "HypervisorAPI", "LinuxPlatform",
-                "AdminJSON", "ManagerCore", "ManagerRuntime", "Metrics", "PoolModel",
+                "Control", "DaemonAPI", "FailoverPlanner", "LinuxPlatform", "ManagerAPI", "ManagerCore",
+                "ManagerRuntime", "PoolModel",
             ]
         ),
         program("Lab/holdfast-silence-check", ["LinuxPlatform", "NodeRuntime", "PoolModel"]),
         program(
             "Lab/holdfast-storage-probe",
-            [
-                "AdminProtocol", "HypervisorAPI", "LinuxPlatform", "PoolModel", "StorageAccess",
-                "StorageFencing",
-            ]
+            ["DaemonAPI", "LinuxPlatform", "ManagerAPI", "PoolModel", "StorageAccess"]
         ),
 
-        tests("Core/ByteFormatTests", ["ByteFormat", "MessageAuthentication"]),
+        tests("Engine/ByteFormatTests", ["ByteFormat", "MessageAuthentication"]),
+        tests("Engine/FlightFormatTests", ["ByteFormat", "FlightFormat", "LivesetEngine", "PoolModel"]),
         tests(
-            "Core/ClusterStackTests",
-            [
-                "ClusterStack", "LinuxPlatform", "LivesetEngine", "PoolModel", "Simulator",
-                "SimulatorScenarios",
-            ]
-        ),
-        tests("Core/FailoverPlannerTests", ["FailoverPlanner", "PoolModel"]),
-        tests(
-            "Core/FastRecoveryTests",
-            ["AdminProtocol", "FastRecovery", "HypervisorAPI", "ManagerCore", "PoolModel", "StorageFencing"]
-        ),
-        tests("Core/FlightFormatTests", ["ByteFormat", "FlightFormat", "LivesetEngine", "PoolModel"]),
-        tests(
-            "Core/HeartbeatWireTests",
+            "Engine/HeartbeatWireTests",
             ["ByteFormat", "HeartbeatWire", "MessageAuthentication", "PoolModel"]
         ),
-        tests("Core/LivesetEngineTests", ["LivesetEngine", "PoolModel", "Simulator", "SimulatorScenarios"]),
         tests(
-            "Core/NodeRuntimeTests",
+            "Engine/LivesetEngineTests",
+            ["LivesetEngine", "PoolModel", "Simulator", "SimulatorScenarios"]
+        ),
+        tests(
+            "Engine/NodeRuntimeTests",
             [
                 "FlightFormat", "HeartbeatWire", "LivesetEngine", "NodeRuntime", "PoolModel", "RuntimeFakes",
                 "StatefileLayout",
             ]
         ),
+        tests("Engine/PoolModelTests", ["PoolModel"]),
         tests(
-            "Core/PoolChangeTests",
-            ["LivesetEngine", "PoolChange", "PoolModel", "Simulator", "SimulatorScenarios"]
-        ),
-        tests("Core/PoolModelTests", ["PoolModel"]),
-        tests(
-            "Core/StatefileLayoutTests",
+            "Engine/StatefileLayoutTests",
             ["ByteFormat", "MessageAuthentication", "PoolModel", "StatefileLayout"]
         ),
         tests(
-            "Platform/LinuxPlatformTests",
+            "System/LinuxPlatformTests",
             [
                 "CLinux", "LabPlatform", "LinuxPlatform", "LivesetEngine", "NodeRuntime", "PoolModel",
                 "RuntimeFakes",
             ]
         ),
         tests(
-            "Statefile/StatefileBlockTests",
+            "System/StatefileBlockTests",
             [
                 "ByteFormat", "CLinux", "LabPlatform", "LinuxPlatform", "LivesetEngine", "NodeRuntime",
-                "PoolModel", "RuntimeFakes", "StatefileBlock", "StatefileLayout", "StatefileMedium",
+                "PoolModel", "RuntimeFakes", "Statefile", "StatefileLayout",
             ]
         ),
         tests(
-            "Statefile/StatefileISCSITests",
+            "System/StatefileISCSITests",
             [
                 "ByteFormat", "LinuxPlatform", "LivesetEngine", "NodeRuntime", "PoolModel", "RuntimeFakes",
-                "StatefileISCSI", "StatefileLayout", "StatefileMedium",
+                "Statefile", "StatefileLayout",
             ]
         ),
         tests(
-            "Statefile/StatefileMediumTests",
+            "System/StatefileMediumTests",
             [
-                "ByteFormat", "LinuxPlatform", "NodeRuntime", "PoolModel", "RuntimeFakes", "StatefileLayout",
-                "StatefileMedium",
+                "ByteFormat", "LinuxPlatform", "NodeRuntime", "PoolModel", "RuntimeFakes", "Statefile",
+                "StatefileLayout",
             ]
         ),
         tests(
-            "Statefile/StatefileNFSTests",
+            "System/StatefileNFSTests",
             [
                 "ByteFormat", "LabPlatform", "LinuxPlatform", "NodeRuntime", "PoolModel", "RuntimeFakes",
-                "StatefileLayout", "StatefileMedium", "StatefileNFS",
+                "Statefile", "StatefileLayout",
             ]
         ),
-        tests("Hypervisors/DomainXMLTests", ["DomainXML"]),
+        tests("Shared/AdminSocketTests", ["Control", "DaemonAPI", "LinuxPlatform", "PoolModel"]),
         tests(
-            "Hypervisors/GuestFilesTests",
-            ["DomainXML", "HypervisorAPI", "HypervisorLibvirt", "LibvirtClient", "PoolModel"]
-        ),
-        tests(
-            "Hypervisors/HypervisorLibvirtTests",
+            "Shared/ClusterStackTests",
             [
-                "HypervisorAPI", "HypervisorContract", "HypervisorLibvirt", "LabPlatform", "LabWorld",
-                "LinuxPlatform", "PoolModel",
+                "ClusterStack", "LinuxPlatform", "LivesetEngine", "PoolModel", "Simulator",
+                "SimulatorScenarios",
             ]
         ),
         tests(
-            "Services/AdminSocketTests",
-            ["AdminJSON", "AdminProtocol", "AdminSocket", "LinuxPlatform", "PoolModel", "SmallJSON"]
+            "Shared/DaemonConfigTests",
+            ["Config", "Control", "Dom0", "LinuxPlatform", "LivesetEngine", "PoolModel", "Statefile"]
+        ),
+        tests("Shared/JournalLogTests", ["Control", "LivesetEngine", "PoolModel", logging]),
+        tests(
+            "Shared/PoolChangeTests",
+            ["LivesetEngine", "PoolChange", "PoolModel", "Simulator", "SimulatorScenarios"]
         ),
         tests(
-            "Services/DaemonConfigTests",
-            [
-                "DaemonConfig", "Dom0", "LinuxPlatform", "LivesetEngine", "PoolModel", "SmallJSON",
-                "StatefileMedium",
-            ]
+            "Shared/PoolStoreTests",
+            ["Config", "LinuxPlatform", "MessageAuthentication", "PoolChange", "PoolModel", "Statefile"]
         ),
         tests(
-            "Services/PoolStoreTests",
+            "Daemon/holdfastdTests",
             [
-                "DaemonConfig", "LinuxPlatform", "MessageAuthentication", "NodeRuntime", "PoolChange",
-                "PoolModel",
-                "PoolStore", "StatefileLayout", "StatefileMedium", "StatefileTransports",
-            ]
-        ),
-        tests("Services/JournalLogTests", ["JournalLog", "LivesetEngine", "PoolModel", logging]),
-        tests(
-            "Services/ManagerTests",
-            [
-                "AdminProtocol", "AdminSocket", "ByteFormat", "FailoverPlanner", "HypervisorAPI",
-                "HypervisorContract", "HypervisorProcess", "LinuxPlatform", "ManagerCore", "ManagerRuntime",
-                "MessageAuthentication", "PoolModel", "StatefileBlock", "StatefileLayout", "StatefileMedium",
-                "AdminJSON", logging,
-            ]
-        ),
-        tests(
-            "Services/MonitoringTests",
-            [
-                "AdminProtocol", "AlertDelivery", "DaemonConfig", "Incidents", "LinuxPlatform", "ManagerCore",
-                "ManagerRuntime", "Metrics", "PoolModel",
-            ]
-        ),
-        tests(
-            "Programs/HoldfastTests",
-            [
-                "AdminProtocol", "AdminSocket", "FailoverPlanner", "MessageAuthentication", "PoolModel",
-                "StatefileBlock",
-                "PoolChange", "PoolStore", "StatefileLayout", "StatefileMedium", "holdfast", argumentParser,
-            ]
-        ),
-        tests(
-            "Programs/holdfastdTests",
-            [
-                "AdminProtocol", "AdminSocket", "DaemonConfig", "DaemonRules", "FlightFormat", "JournalLog",
+                "ByteFormat", "Config", "Control", "DaemonAPI", "DaemonRules", "FlightFormat",
                 "LinuxPlatform", "LivesetEngine", "MessageAuthentication", "NodeRuntime", "PoolModel",
-                "RuntimeFakes", "StatefileBlock", "StatefileLayout", "StatefileMedium", "holdfastd",
+                "RuntimeFakes", "Statefile", "StatefileLayout", "holdfastd",
+            ]
+        ),
+        tests("Manager/DomainXMLTests", ["Hypervisors"]),
+        tests("Manager/FailoverPlannerTests", ["FailoverPlanner", "PoolModel"]),
+        tests(
+            "Manager/FastRecoveryTests",
+            ["DaemonAPI", "ManagerAPI", "ManagerCore", "PoolModel", "StorageAccess"]
+        ),
+        tests("Manager/GuestFilesTests", ["Hypervisors", "ManagerAPI", "PoolModel"]),
+        tests(
+            "Manager/HypervisorLibvirtTests",
+            [
+                "HypervisorContract", "Hypervisors", "LabPlatform", "LabWorld", "LinuxPlatform", "ManagerAPI",
+                "PoolModel",
+            ]
+        ),
+        tests(
+            "Manager/ManagerTests",
+            [
+                "ByteFormat", "Control", "DaemonAPI", "FailoverPlanner", "HypervisorContract", "Hypervisors",
+                "LinuxPlatform", "ManagerAPI", "ManagerCore", "ManagerRuntime", "MessageAuthentication",
+                "PoolModel", "Statefile", "StatefileLayout", logging,
+            ]
+        ),
+        tests(
+            "Manager/MonitoringTests",
+            [
+                "Config", "DaemonAPI", "LinuxPlatform", "ManagerAPI", "ManagerCore", "ManagerRuntime",
+                "PoolModel",
+            ]
+        ),
+        tests(
+            "CommandLine/HoldfastTests",
+            [
+                "Config", "Control", "DaemonAPI", "FailoverPlanner", "ManagerAPI", "MessageAuthentication",
+                "PoolModel", "Statefile", "StatefileLayout", "holdfast", argumentParser,
             ]
         ),
         tests("Proof/ExplorerTests", ["Explorer", "LivesetEngine", "PoolModel"]),

@@ -12,7 +12,7 @@ set -euo pipefail
 cd "$(dirname "$0")/.."
 
 programs=(holdfastd holdfast-manager holdfast holdfast-sim holdfast-lab holdfast-alloc-check)
-names=$(sed -n 's/^        case \([A-Za-z]*\)$/\1/p' Sources/Core/PoolModel/Mutation.swift)
+names=$(sed -n 's/^        case \([A-Za-z]*\)$/\1/p' Sources/Engine/PoolModel/Mutation.swift)
 count=$(wc -w <<<"$names")
 [ "$count" -ge 24 ] || { echo "mutants: Mutation.swift lists $count mutants, too few to be all" >&2; exit 1; }
 

@@ -56,7 +56,7 @@ done
 lab_step 4 "lab: a death that stalls the storage" \
     "$lab" outages --id smokedeath --statefile nfs --profile default --kind death --seconds 20
 lab_step 12 "lab: libvirt" \
-    "$lab" storm --driver libvirt --hosts 2 --profile default --faults 1 --seed 1 --patience 300 --id libvirt
+    "$lab" storm --driver libvirt --hosts 2 --profile default --faults 1 --seed 1 --timeout 300 --id libvirt
 lab_step 10 "lab: disks, firmware and identity of libvirt guests" scripts/guests/cases.py "$programs" stale_disks firmware identity
 step 4 "the XCP-ng bundle" packaging/xcp/build.sh "$programs" "$scratch/xcp"
 lab_step 4 "its RPM in an empty root folder" packaging/xcp/test.sh "$scratch/xcp"

@@ -75,19 +75,10 @@ struct DocumentTests {
         }
     }
 
-    @Test("every program and every manual page tells the same version")
+    @Test("every manual page has the programs' version")
     func versionsAgree() throws {
-        let text = try SourceTree.text(of: "Sources/Programs/holdfast/Version.swift")
+        let text = try SourceTree.text(of: "Sources/Engine/PoolModel/HoldfastVersion.swift")
         let version = try #require(text.split(separator: "\"").dropFirst().first)
-        let files = [
-            "Programs/holdfastd/HoldfastVersion", "Programs/holdfast-manager/Main",
-            "Proof/holdfast-sim/Version",
-            "Lab/holdfast-lab/Version",
-        ]
-        for file in files {
-            let text = try SourceTree.text(of: "Sources/\(file).swift")
-            #expect(text.contains("\"\(version)\""), "\(file)")
-        }
         for page in ["holdfast.1", "holdfast-sim.1", "holdfast-lab.1", "holdfastd.8", "holdfast-manager.8"] {
             #expect(try SourceTree.text(of: "docs/man/\(page)").contains("Holdfast \(version)"), "\(page)")
         }

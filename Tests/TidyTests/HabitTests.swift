@@ -89,6 +89,42 @@ struct HabitTests {
         }
     }
 
+    @Test("identifiers use the standard words: error, timeout, request, log, store, queue")
+    func wordsAreStandard() throws {
+        let banned: Set = [
+            "trouble", "patience", "wish", "wishe", "tell", "keeper", "desk", "courier", "board",
+        ]
+        for file in try everything() where file.isSwift {
+            for (index, line) in file.codeLines.enumerated() {
+                var word = ""
+                for character in line + " " {
+                    if !character.isLowercase {
+                        if word.hasSuffix("s"), !banned.contains(word) { word.removeLast() }
+                        if banned.contains(word) { Issue.record("\(file.path):\(index + 1): \(word)") }
+                        word = ""
+                    }
+                    if character.isLetter { word += character.lowercased() }
+                }
+            }
+        }
+    }
+
+    @Test("no two types share a name")
+    func typeNamesAreUnique() throws {
+        let kinds: Set<Substring> = ["struct", "class", "enum", "protocol", "actor", "typealias"]
+        var homes: [Substring: String] = [:]
+        for file in try SourceTree.files(in: "Sources") {
+            for line in file.codeLines where !line.hasPrefix(" ") && !line.contains("import ") {
+                let words = line.split(whereSeparator: { " :<".contains($0) })
+                guard let name = words.drop(while: { !kinds.contains($0) }).dropFirst().first else {
+                    continue
+                }
+                let other = homes.updateValue(file.path, forKey: name)
+                #expect(other == nil, "\(name) is in \(file.path) and in \(other ?? "")")
+            }
+        }
+    }
+
     @Test("a host is called a host")
     func hostsAreHosts() throws {
         let foreign: Set = ["STONITH", "stonith", "Stonith"]

@@ -2,63 +2,31 @@ import Testing
 
 @Suite("The layers of docs/ARCHITECTURE.md")
 struct LayerTests {
-    @Test("every target below Sources is in a layer")
-    func everyTargetIsInALayer() throws {
-        let targets = Set(try SourceTree.files(in: "Sources").map(\.target))
-        #expect(targets.contains("PoolModel"), "the source tree was not found below \(SourceTree.root)")
-        for target in targets.subtracting(Layers.cModules) {
-            #expect(Layers.level[target] != nil, "add \(target) to Tests/TidyTests/Layers.swift")
+    @Test("every target that the rules name exists, and the engine is part of the core")
+    func rulesNameTargets() throws {
+        let folders = try SourceTree.folders()
+        for target in Layers.core.union(Layers.importers.values.joined()) {
+            #expect(folders[target] != nil, "\(target) was not found below \(SourceTree.root)")
         }
-    }
-
-    @Test("Sources/Core holds only layers 0 to 2")
-    func coreIsPure() throws {
-        for file in try SourceTree.files(in: "Sources") where file.path.hasPrefix("Sources/Core/") {
-            #expect((Layers.level[file.target] ?? 9) <= 2, "\(file.path)")
-        }
+        for (target, folder) in folders where folder == "Engine" { #expect(Layers.core.contains(target)) }
     }
 
     @Test("the command line and the lab do not link the manager")
     func managerStaysInItsProgram() throws {
         for file in try SourceTree.files(in: "Sources")
-        where file.imports.contains(where: { $0.module.hasPrefix("Manager") }) {
-            #expect(
-                ["ManagerRuntime", "holdfast-manager", "Simulator", "FastRecovery", "holdfast-large-pool"]
-                    .contains(file.target),
-                "\(file.path)"
-            )
+        where file.imports.contains(where: { ["ManagerCore", "ManagerRuntime"].contains($0.module) }) {
+            let isAllowed =
+                ["Manager", "Proof"].contains(file.folder) || file.target == "holdfast-large-pool"
+            #expect(isAllowed, "\(file.path)")
         }
     }
 
-    @Test(
-        "the daemon and XAPI's scripts use neither Foundation nor C++",
-        arguments: ["holdfastd", "holdfast-cluster-stack"]
-    )
-    func smallProgramsStaySmall(program: String) throws {
-        let files = try SourceTree.files(in: "Sources")
-        // swift-log needs only the C library.
-        let allowed = Layers.cModules.union(["Glibc", "Synchronization", "Logging"])
-        var (reached, waiting) = (Set([program]), [program])
-        while let target = waiting.popLast() {
-            for file in files where file.target == target {
-                for (line, module) in file.imports where !allowed.contains(module) {
-                    #expect(
-                        Layers.level[module] != nil,
-                        "\(file.path):\(line) brings \(module) into \(program)"
-                    )
-                    if reached.insert(module).inserted { waiting.append(module) }
-                }
-            }
-        }
-        #expect(reached.contains("LinuxPlatform"))
-        #expect(try SourceTree.files(in: "Sources", suffixes: [".cpp", ".cc", ".cxx"]).isEmpty)
-    }
-
-    @Test("a target imports only from its own layer and below")
+    @Test("a target imports only what its folder may reach")
     func importsGoDown() throws {
+        let folders = try SourceTree.folders()
         for file in try SourceTree.files(in: "Sources") {
             for (line, module) in file.imports {
-                let objection = Layers.objection(to: module, in: file.target)
+                let objection = Layers.objection(to: module, in: file.target, folders: folders)
                 #expect(objection == nil, "\(file.path):\(line): import \(module): \(objection ?? "")")
             }
         }
@@ -69,9 +37,9 @@ struct LayerTests {
         let banned: Set = [
             "async", "await", "Task", "TaskGroup", "AsyncStream", "actor", "print", "sleep", "usleep",
         ]
-        for file in try SourceTree.files(in: "Sources") where (Layers.level[file.target] ?? 9) <= 2 {
+        for file in try SourceTree.files(in: "Sources") where Layers.core.contains(file.target) {
             for (line, word) in file.uses(of: banned) {
-                Issue.record("\(file.path):\(line): \(word) is for layer 3 and above")
+                Issue.record("\(file.path):\(line): \(word) is not for the core")
             }
         }
     }
@@ -83,22 +51,18 @@ struct LayerTests {
             "SuspendingClock",
             "Date", "ProcessInfo", "clock_gettime",
         ]
-        for file in try SourceTree.files(in: "Sources") where (Layers.level[file.target] ?? 9) <= 2 {
+        for file in try SourceTree.files(in: "Sources") where Layers.core.contains(file.target) {
             for (line, word) in file.uses(of: banned) {
-                Issue.record("\(file.path):\(line): \(word): time and chance are arguments below layer 3")
+                Issue.record("\(file.path):\(line): \(word): time and chance are arguments in the core")
             }
         }
     }
 
-    @Test("unsafe code is in layer 3, in AlignedBuffer and in WordAccess only")
+    @Test("unsafe code stands only where C is called, and in AlignedBuffer and WordAccess")
     func unsafeIsFencedIn() throws {
-        for file in try SourceTree.files(in: "Sources") {
-            let isAllowed =
-                Layers.level[file.target] == 3
-                || ["AlignedBuffer.swift", "WordAccess.swift"].contains(file.name)
-            guard !isAllowed else { continue }
+        for file in try SourceTree.files(in: "Sources") where !Layers.allowsUnsafeCode(in: file) {
             for (line, word) in file.uses(of: ["unsafe", "unchecked"]) {
-                Issue.record("\(file.path):\(line): \(word) belongs into layer 3")
+                Issue.record("\(file.path):\(line): \(word) belongs into a file that wraps C")
             }
         }
     }

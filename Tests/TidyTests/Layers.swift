@@ -1,74 +1,65 @@
-/// The layers of docs/ARCHITECTURE.md: which target lies where, and what each layer may import from outside.
+/// The rules of docs/ARCHITECTURE.md about what each target may import.
 enum Layers {
-    /// The layer of each target.
-    static let level: [String: Int] = [
-        "PoolModel": 0,
-        "ByteFormat": 1, "HeartbeatWire": 1, "StatefileLayout": 1, "LivesetEngine": 1, "FailoverPlanner": 1,
-        "FlightFormat": 1,
-        "HypervisorAPI": 1, "AdminProtocol": 1, "DaemonRules": 1, "ClusterStack": 1,
-        "NodeRuntime": 2, "ManagerCore": 2, "FastRecovery": 2, "PoolChange": 2,
-        "Metrics": 2, "Incidents": 2, "SmallHTTP": 3, "AlertDelivery": 4,
-        "LinuxPlatform": 3, "MessageAuthentication": 3, "StatefileMedium": 3, "StatefileBlock": 3,
-        "LibvirtClient": 3, "DomainXML": 3, "StatefileISCSI": 3, "StatefileNFS": 3, "StatefileTransports": 3,
-        "Simulator": 3, "SimulatorScenarios": 3, "SimulatorProof": 3, "Explorer": 3, "RuntimeFakes": 3,
-        "LabPlatform": 3, "SmallJSON": 3, "SmallXML": 3, "TerminalScreen": 3,
-        "DaemonConfig": 4, "JournalLog": 4, "AdminSocket": 4, "HypervisorProcess": 4,
-        "HypervisorContract": 4, "FlightReplay": 4, "PoolStore": 4, "AdminJSON": 4,
-        "HypervisorLibvirt": 4, "ManagerRuntime": 4, "LabWorld": 4, "Dom0": 4,
-        "holdfastd": 5, "holdfast-manager": 5, "holdfast": 5, "holdfast-lab": 5, "holdfast-sim": 5,
-        "holdfast-cluster-stack": 5, "holdfast-alloc-check": 5,
-        "holdfast-silence-check": 5, "holdfast-lab-host": 5, "holdfast-lab-guest": 5,
-        "holdfast-large-pool": 5,
-        "StorageFencing": 2, "StorageAccess": 4, "holdfast-storage-probe": 5,
+    /// The folders below `Sources`, and the other folders from which each may import.
+    static let reach: [String: Set<String>] = [
+        "Engine": [],
+        "System": ["Engine"],
+        "Shared": ["Engine", "System"],
+        "Daemon": ["Engine", "System", "Shared"],
+        "Manager": ["Engine", "System", "Shared"],
+        "CommandLine": ["Engine", "System", "Shared", "Manager"],
+        "Proof": ["Engine", "System", "Shared", "Daemon", "Manager"],
+        "Lab": ["Engine", "System", "Shared", "Manager"],
     ]
 
-    /// Folders below `Sources` that hold C or module maps.
-    static let cModules: Set<String> = [
-        "CLinux", "CLab", "CAllocationCount", "CCrypto", "CSystemd", "CFuse", "CISCSI",
-        "CNFS", "CLibvirt", "CXML", "CExpat", "CJSON", "CMicroHTTP",
+    /// The core: values, deciders and loops. It imports only itself and `Synchronization`.
+    static let core: Set<String> = [
+        "PoolModel", "ByteFormat", "HeartbeatWire", "StatefileLayout", "FlightFormat", "LivesetEngine",
+        "NodeRuntime", "DaemonAPI", "PoolChange", "ClusterStack", "DaemonRules", "ManagerAPI",
+        "FailoverPlanner", "ManagerCore",
     ]
 
-    /// The one Swift target that may import each C library.
-    static let owner: [String: String] = [
-        "CCrypto": "MessageAuthentication", "CSystemd": "JournalLog", "CFuse": "LabPlatform",
-        "CLab": "LabPlatform", "CAllocationCount": "holdfast-alloc-check",
-        "CISCSI": "StatefileISCSI", "CNFS": "StatefileNFS", "CLibvirt": "LibvirtClient", "CXML": "DomainXML",
-        "CExpat": "SmallXML", "CJSON": "SmallJSON", "CMicroHTTP": "SmallHTTP",
+    /// The targets that may import each C module.
+    static let importers: [String: Set<String>] = [
+        "CLinux": ["LinuxPlatform", "Statefile"],
+        "CCrypto": ["MessageAuthentication"],
+        "CISCSI": ["Statefile"],
+        "CNFS": ["Statefile"],
+        "CExpat": ["Config"],
+        "CJSON": ["Control"],
+        "CLibvirt": ["Hypervisors"],
+        "CXML": ["Hypervisors"],
+        "CMicroHTTP": ["ManagerRuntime"],
+        "CFuse": ["LabPlatform"],
+        "CLab": ["LabPlatform"],
+        "CAllocationCount": ["holdfast-alloc-check"],
     ]
-
-    /// Who may import the thin C layer over the kernel, which is ours and no library.
-    static let kernelImporters: Set<String> = ["LinuxPlatform", "StatefileBlock"]
-
-    /// The modules of the toolchain that a target of `level` may import.
-    static func toolchainModules(for level: Int) -> Set<String> {
-        level < 3
-            ? ["Synchronization"]
-            : ["Synchronization", "Glibc", "FoundationEssentials", "Foundation", "Dispatch"]
-    }
-
-    /// Packages by others, from the control plane up.
-    static let packages: Set<String> = ["ArgumentParser", "Logging"]
 
     /// Why `target` may not import `module`; nil when it may.
-    static func objection(to module: String, in target: String) -> String? {
-        guard let level = level[target] else {
-            return "\(target) is in no layer; add it to Tests/TidyTests/Layers.swift"
+    ///
+    /// `folders` has the folder of each of our targets.
+    static func objection(to module: String, in target: String, folders: [String: String]) -> String? {
+        guard let own = folders[target], let reach = reach[own] else {
+            return "\(target) is in none of the folders of Tests/TidyTests/Layers.swift"
         }
-        if let owner = owner[module] {
-            return owner == target ? nil : "only \(owner) imports \(module)"
+        if let importers = importers[module] {
+            return importers.contains(target) ? nil : "only \(importers.sorted()) may import it"
         }
-        if module == "CLinux" {
-            return kernelImporters.contains(target) ? nil : "CLinux is reached through LinuxPlatform"
+        if core.contains(target), !core.contains(module), module != "Synchronization" {
+            return "the core imports only itself and Synchronization"
         }
-        if packages.contains(module) {
-            return level >= 4
-                ? nil : "packages by others are for layer 4 and above, \(target) is in layer \(level)"
+        guard let folder = folders[module] else { return nil }
+        if module.hasPrefix("holdfast") { return "it is a program" }
+        return folder == own || reach.contains(folder) ? nil : "\(own) does not import from \(folder)"
+    }
+
+    /// Whether a file may hold `unsafe` code: it is part of a layer over C, or of the simulator.
+    static func allowsUnsafeCode(in file: SourceFile) -> Bool {
+        if core.contains(file.target) {
+            return ["AlignedBuffer.swift", "WordAccess.swift"].contains(file.name)
         }
-        if let imported = self.level[module] {
-            return imported <= level && imported < 5
-                ? nil : "\(module) is in layer \(imported), above layer \(level) of \(target)"
-        }
-        return toolchainModules(for: level).contains(module)
-            ? nil : "\(module) is nothing that layer \(level) may import"
+        return ["System", "Proof"].contains(file.folder) || file.target == "LabPlatform"
+            || file.imports.contains { importers[$0.module] != nil }
+            || file.name == "TerminalScreen.swift"
     }
 }

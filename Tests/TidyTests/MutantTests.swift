@@ -2,7 +2,7 @@ import Testing
 
 @Suite("Mutants stand where they say")
 struct MutantTests {
-    private static let home = "Sources/Core/PoolModel/Mutation.swift"
+    private static let home = "Sources/Engine/PoolModel/Mutation.swift"
 
     /// The names of all mutants.
     private func mutants() throws -> Set<String> {

@@ -33,19 +33,20 @@ struct RuleTests {
         #expect(file("// unsafe\nlet notunsafe = 1").uses(of: ["unsafe"]).isEmpty)
     }
 
-    @Test("a forbidden import is objected to, an allowed one is not")
-    func objections() {
-        #expect(Layers.objection(to: "FoundationEssentials", in: "LivesetEngine") != nil)
-        #expect(Layers.objection(to: "LinuxPlatform", in: "NodeRuntime") != nil)
-        #expect(Layers.objection(to: "Logging", in: "LinuxPlatform") != nil)
-        #expect(Layers.objection(to: "CCrypto", in: "holdfastd") != nil)
-        #expect(Layers.objection(to: "CLinux", in: "AdminProtocol") != nil)
-        #expect(Layers.objection(to: "holdfast", in: "holdfastd") != nil)
-        #expect(Layers.objection(to: "PoolModel", in: "Unheard") != nil)
-        #expect(Layers.objection(to: "PoolModel", in: "LivesetEngine") == nil)
-        #expect(Layers.objection(to: "Synchronization", in: "PoolModel") == nil)
-        #expect(Layers.objection(to: "CCrypto", in: "MessageAuthentication") == nil)
-        #expect(Layers.objection(to: "Logging", in: "JournalLog") == nil)
+    @Test(
+        "a forbidden import is objected to, an allowed one is not",
+        arguments: [
+            ("FoundationEssentials", "LivesetEngine", false), ("LinuxPlatform", "NodeRuntime", false),
+            ("CCrypto", "holdfastd", false), ("CLinux", "DaemonAPI", false),
+            ("holdfast-manager", "holdfast", false), ("ManagerAPI", "holdfastd", false),
+            ("PoolModel", "Unheard", false), ("PoolModel", "LivesetEngine", true),
+            ("Synchronization", "PoolModel", true), ("CCrypto", "MessageAuthentication", true),
+            ("Logging", "Control", true),
+        ]
+    )
+    func objections(module: String, target: String, isAllowed: Bool) throws {
+        let objection = Layers.objection(to: module, in: target, folders: try SourceTree.folders())
+        #expect((objection == nil) == isAllowed)
     }
 
     @Test("the lines of a function count from its declaration to its last brace")

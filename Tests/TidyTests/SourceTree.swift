@@ -14,6 +14,8 @@ struct SourceFile {
 
     /// The last part of the path.
     var name: String { String(path.split(separator: "/").last ?? "") }
+    /// The first folder below `Sources` or `Tests`.
+    var folder: String { String(path.split(separator: "/").dropFirst().first ?? "") }
     var isSwift: Bool { path.hasSuffix(".swift") }
     var lines: [Substring] { text.split(separator: "\n", omittingEmptySubsequences: false) }
     var codeLines: [Substring] { code.split(separator: "\n", omittingEmptySubsequences: false) }
@@ -73,6 +75,11 @@ enum SourceTree {
             cache[key] = files
             return files
         }
+    }
+
+    /// The folder below `Sources` of each Swift target.
+    static func folders() throws -> [String: String] {
+        Dictionary(try files(in: "Sources").map { ($0.target, $0.folder) }) { first, _ in first }
     }
 
     private static let cache = Mutex<[[String]: [SourceFile]]>([:])

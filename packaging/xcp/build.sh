@@ -40,7 +40,7 @@ loader=$(readelf -l "$binaries/holdfastd" | sed -n 's/.*interpreter: \(.*\)]/\1/
 echo '{ local: *; };' >"$work/exports"
 # FoundationEssentials comes first. Otherwise lld takes one shared function from the full Foundation, and 40 MiB with it.
 runtime=$(swiftc -print-target-info -static-stdlib | sed -n 's/.*"runtimeResourcePath": "\(.*\)"/\1/p')
-link -static-stdlib "@$work/daemon" "$runtime/linux/libFoundationEssentials.a" -L Sources/Programs/holdfastd/Linking \
+link -static-stdlib "@$work/daemon" "$runtime/linux/libFoundationEssentials.a" -L Sources/Daemon/holdfastd/Linking \
     -Xlinker --script=packaging/xcp/layout.ld -lcrypto -liscsi -lnfs -lexpat -ljson-c -o "$tree/libexec/holdfastd" \
     -Xlinker --version-script="$work/exports" -Xlinker -zpack-relative-relocs -Xlinker -znow \
     -Xlinker --disable-new-dtags -Xlinker -rpath='$ORIGIN/../lib'

@@ -19,14 +19,14 @@ package final class AlignedBlocks {
     deinit { unsafe free(memory) }
 
     /// Reads all of it from `offset`; returns zero or the error number.
-    package func read(from file: Descriptor, at offset: Int64) -> Int32 {
+    package func read(from file: LabDescriptor, at offset: Int64) -> Int32 {
         // SAFETY: the memory holds `count` bytes and lives as long as this object.
         let got = unsafe pread(file.number, memory, count, off_t(offset))
         return got == count ? 0 : got < 0 ? errno : EIO
     }
 
     /// Writes these bytes, zeros after them; returns zero or the error number.
-    package func write(_ bytes: [UInt8], to file: Descriptor, at offset: Int64) -> Int32 {
+    package func write(_ bytes: [UInt8], to file: LabDescriptor, at offset: Int64) -> Int32 {
         precondition(bytes.count <= count, "the bytes fit the memory")
         // SAFETY: both regions hold `count` bytes at least; they do not overlap.
         unsafe memset(memory, 0, count)

@@ -2,14 +2,14 @@ import Glibc
 
 /// A UDP socket over IPv4, for the relay.
 package final class DatagramSocket {
-    private let descriptor: Descriptor
+    private let descriptor: LabDescriptor
 
     /// Binds an address and a port; an address in use is an error that names both.
     package init(address: String, port: Int) throws(LabError) {
         let type = Int32(SOCK_DGRAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue) | Int32(SOCK_NONBLOCK.rawValue)
         let number = socket(AF_INET, type, 0)
         guard number >= 0 else { throw LabError("socket", errorNumber: errno) }
-        descriptor = Descriptor(owning: number)
+        descriptor = LabDescriptor(owning: number)
         var target = try DatagramSocket.address(address, port: port)
         // SAFETY: a sockaddr_in may be read through its common head sockaddr; it lives during the call.
         let outcome = unsafe withUnsafePointer(to: &target) { pointer in

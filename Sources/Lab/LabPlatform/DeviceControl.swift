@@ -3,7 +3,7 @@ import CLab
 /// Issues ioctls as a host's program would, for tests of the lab's devices.
 package enum DeviceControl {
     /// Issues an ioctl with one int and returns the updated int or the error number.
-    package static func call(_ device: Descriptor, _ command: UInt, value: Int32) -> Result<
+    package static func call(_ device: LabDescriptor, _ command: UInt, value: Int32) -> Result<
         Int32, DeviceRefusal
     > {
         var number = value

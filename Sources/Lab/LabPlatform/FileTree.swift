@@ -26,7 +26,7 @@ package enum FileTree {
 
     /// The whole file as text; nil when it cannot be read.
     package static func text(_ path: String) -> String? {
-        guard let file = try? Descriptor(path: path, flags: O_RDONLY) else { return nil }
+        guard let file = try? LabDescriptor(path: path, flags: O_RDONLY) else { return nil }
         var bytes: [UInt8] = []
         while let more = file.read(), !more.isEmpty { bytes += more }
         return String(decoding: bytes, as: UTF8.self)
@@ -34,7 +34,7 @@ package enum FileTree {
 
     /// Replaces a file's contents.
     package static func write(_ text: String, to path: String, mode: UInt32 = 0o644) throws(LabError) {
-        let file = try Descriptor(path: path, flags: O_WRONLY | O_CREAT | O_TRUNC, mode: mode)
+        let file = try LabDescriptor(path: path, flags: O_WRONLY | O_CREAT | O_TRUNC, mode: mode)
         guard file.write(text: text) else { throw LabError("write \(path)", errorNumber: errno) }
     }
 

@@ -2,12 +2,12 @@ import Glibc
 
 /// One end of a line-based Unix stream socket or pipe.
 package final class LineConnection {
-    private let descriptor: Descriptor
+    private let descriptor: LabDescriptor
     private var pending: [UInt8] = []
     /// The other side is gone.
     package private(set) var isClosed = false
 
-    package init(_ descriptor: Descriptor) {
+    package init(_ descriptor: LabDescriptor) {
         self.descriptor = descriptor
     }
 
@@ -18,7 +18,7 @@ package final class LineConnection {
     package convenience init(path: String) throws(LabError) {
         let number = socket(AF_UNIX, Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue), 0)
         guard number >= 0 else { throw LabError("socket", errorNumber: errno) }
-        let descriptor = Descriptor(owning: number)
+        let descriptor = LabDescriptor(owning: number)
         let outcome = try unsafe LineSocket.withAddress(path) { address, size in
             // SAFETY: the address lives during the closure and is `size` bytes long.
             unsafe connect(number, address, size)
@@ -59,7 +59,7 @@ package final class LineConnection {
         while lines.isEmpty, !isClosed {
             let left = (deadline - LabClock.now) / LabClock.millisecond
             guard left > 0 else { return nil }
-            if !Poller.readable([number], milliseconds: Int(left)).isEmpty { lines = receive() }
+            if !LabPoller.readable([number], milliseconds: Int(left)).isEmpty { lines = receive() }
         }
         guard let first = lines.first else { return nil }
         if lines.count > 1 {
@@ -71,14 +71,14 @@ package final class LineConnection {
 
 /// A Unix stream socket that others connect to.
 package final class LineSocket {
-    private let descriptor: Descriptor
+    private let descriptor: LabDescriptor
 
     /// Listens at a path, replacing any stale socket; only this user may connect.
     package init(listeningAt path: String) throws(LabError) {
         let type = Int32(SOCK_STREAM.rawValue) | Int32(SOCK_CLOEXEC.rawValue) | Int32(SOCK_NONBLOCK.rawValue)
         let number = socket(AF_UNIX, type, 0)
         guard number >= 0 else { throw LabError("socket", errorNumber: errno) }
-        descriptor = Descriptor(owning: number)
+        descriptor = LabDescriptor(owning: number)
         FileTree.remove(path)
         let old = umask(0o077)
         defer { _ = umask(old) }
@@ -100,7 +100,7 @@ package final class LineSocket {
         let number = Glibc.accept(descriptor.number, nil, nil)
         guard number >= 0 else { return nil }
         _ = fcntl(number, F_SETFD, FD_CLOEXEC)
-        return LineConnection(Descriptor(owning: number))
+        return LineConnection(LabDescriptor(owning: number))
     }
 
     static func withAddress(

@@ -46,9 +46,9 @@ package enum Processes {
     /// The descriptors become its standard input, output and error. nil means /dev/null.
     package static func start(
         _ start: ProgramStart,
-        input: Descriptor? = nil,
-        output: Descriptor? = nil,
-        errors: Descriptor? = nil
+        input: LabDescriptor? = nil,
+        output: LabDescriptor? = nil,
+        errors: LabDescriptor? = nil
     ) throws(LabError) -> Int32 {
         let environment = start.environment ?? ownEnvironment
         var options = unsafe clab_spawn()
@@ -119,8 +119,8 @@ package enum Processes {
         ProcessEnd, String
     ) {
         precondition(input.utf8.count < 60_000, "the input of a short command fits into a pipe")
-        let into = try Descriptor.pipe()
-        let from = try Descriptor.pipe()
+        let into = try LabDescriptor.pipe()
+        let from = try LabDescriptor.pipe()
         into.writing.write(text: input)
         let pid = try Processes.start(start, input: into.reading, output: from.writing, errors: from.writing)
         into.writing.close()

@@ -3,13 +3,13 @@ import Glibc
 
 /// The signals of a lab process, as input of its loop.
 package final class Signals {
-    private let descriptor: Descriptor
+    private let descriptor: LabDescriptor
 
     /// Blocks SIGCHLD, SIGTERM, SIGINT and SIGHUP for this process, and ignores SIGPIPE.
     package init() throws(LabError) {
         let number = clab_signal_descriptor()
         guard number >= 0 else { throw LabError("signalfd", errorNumber: number) }
-        descriptor = Descriptor(owning: number)
+        descriptor = LabDescriptor(owning: number)
     }
 
     /// The descriptor to poll.

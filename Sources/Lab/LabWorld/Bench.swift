@@ -18,8 +18,8 @@ struct Bench {
     /// Uses real-time priority if permitted, because load never delays real hardware.
     static func run(_ parts: Parts) throws(LabError) {
         let signals = try Signals()
-        let input = LineConnection(Descriptor(owning: 0))
-        let output = Descriptor(owning: 1)
+        let input = LineConnection(LabDescriptor(owning: 0))
+        let output = LabDescriptor(owning: 1)
         _ = Namespaces.becomeRealtime(priority: 2)
         output.write(text: "event ready\n")
         while !parts.volume.isEnded {
@@ -27,7 +27,7 @@ struct Bench {
             let wait =
                 due.map { max(0, ($0 - LabClock.now + LabClock.millisecond - 1) / LabClock.millisecond) }
                 ?? 3_600_000
-            let ready = Poller.readable(
+            let ready = LabPoller.readable(
                 [signals.number, input.number, parts.volume.number],
                 milliseconds: Int(min(wait, 3_600_000))
             )

@@ -4,7 +4,7 @@ import LabPlatform
 final class BenchProcess {
     let pid: Int32
     let name: String
-    private let input: Descriptor
+    private let input: LabDescriptor
     private let output: LineConnection
     private var events: [String] = []
 
@@ -12,12 +12,12 @@ final class BenchProcess {
     init(_ name: String, program: String, arguments: [String], cgroup: String?, log: String) throws(LabError)
     {
         self.name = name
-        let into = try Descriptor.pipe()
-        let from = try Descriptor.pipe()
+        let into = try LabDescriptor.pipe()
+        let from = try LabDescriptor.pipe()
         var start = ProgramStart(program, arguments)
         start.cgroupProcesses = cgroup.map { $0 + "/cgroup.procs" }
         start.hasOwnSession = true
-        let errors = try Descriptor(path: log, flags: OpenFlags.appendToLog)
+        let errors = try LabDescriptor(path: log, flags: OpenFlags.appendToLog)
         pid = try Processes.start(start, input: into.reading, output: from.writing, errors: errors)
         into.reading.close()
         from.writing.close()
@@ -51,7 +51,7 @@ final class BenchProcess {
 
     /// The events since the last call.
     func takeEvents() -> [String] {
-        while !output.isClosed, !Poller.readable([number], milliseconds: 0).isEmpty {
+        while !output.isClosed, !LabPoller.readable([number], milliseconds: 0).isEmpty {
             for line in output.receive() { take(line) }
         }
         defer { events = [] }

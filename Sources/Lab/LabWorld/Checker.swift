@@ -47,7 +47,7 @@ package final class Checker {
     package private(set) var rereadingCount = 0
 
     /// How long a write that is on the disk may take to show in the log.
-    private static let logPatience = 2 * LabClock.second
+    private static let logTimeout = 2 * LabClock.second
 
     package init(directory: String) {
         self.directory = directory
@@ -73,8 +73,8 @@ package final class Checker {
         readOn()
         var strange = compare(disks, takenAt)
         // A disk service logs a write a moment after making it, and later on a busy machine.
-        while !strange.isEmpty, LabClock.now - takenAt < Checker.logPatience {
-            Poller.wait(for: 50)
+        while !strange.isEmpty, LabClock.now - takenAt < Checker.logTimeout {
+            LabPoller.wait(for: 50)
             readOn()
             strange = compare(disks, takenAt)
         }
@@ -105,7 +105,7 @@ package final class Checker {
     }
 
     private func records(on path: String) -> [GuestRecord] {
-        guard let file = try? Descriptor(path: path, flags: O_RDONLY) else { return [] }
+        guard let file = try? LabDescriptor(path: path, flags: O_RDONLY) else { return [] }
         switch file.read(at: 0, count: Int(GuestRecord.diskBytes)) {
         case .success(let bytes): return GuestRecord.all(on: bytes)
         case .failure: return []

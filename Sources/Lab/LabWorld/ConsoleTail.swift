@@ -24,7 +24,7 @@ package final class ConsoleTail {
 
     /// The lines since the last call.
     package func more() -> [Line] {
-        guard let file = try? Descriptor(path: path, flags: OpenFlags.readOnly),
+        guard let file = try? LabDescriptor(path: path, flags: OpenFlags.readOnly),
             case .success(let bytes) = file.read(at: offset, count: 1 << 20),
             let end = bytes.lastIndex(of: 10)
         else { return [] }

@@ -5,14 +5,14 @@ import LabPlatform
 /// I/O to a block device bypasses the page cache, and each write is durable before the next begins. A guest
 /// on another host therefore reads the latest data.
 final class GuestDisk {
-    private let file: Descriptor
+    private let file: LabDescriptor
     private let path: String
     private let blocks: AlignedBlocks?
 
     init(path: String) throws(LabError) {
         self.path = path
         let isDevice = FileTree.isBlockDevice(path)
-        file = try Descriptor(path: path, flags: isDevice ? OpenFlags.direct : OpenFlags.readAndWrite)
+        file = try LabDescriptor(path: path, flags: isDevice ? OpenFlags.direct : OpenFlags.readAndWrite)
         blocks = isDevice ? try AlignedBlocks(count: GuestRecord.sizeBytes) : nil
     }
 

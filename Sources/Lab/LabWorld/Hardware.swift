@@ -6,10 +6,10 @@ package import LabPlatform
 /// It runs in its own process and knows nothing about the daemon. It keeps counting while the host is frozen,
 /// and resets the host without help from other lab processes.
 package final class Hardware: FuseFiles {
-    private var watchdog = WatchdogDevice()
+    private var watchdog = EmulatedWatchdog()
     private let host: String
     private let stop: HostStop
-    private let output = Descriptor(owning: 1)
+    private let output = LabDescriptor(owning: 1)
 
     private enum Number {
         static let root: UInt64 = 1

@@ -57,7 +57,7 @@ package struct HostInit {
             startDue()
             let next =
                 due.map(\.at).min().map { max(0, ($0 - LabClock.now) / LabClock.millisecond + 1) } ?? 60_000
-            _ = Poller.readable([signals.number], milliseconds: Int(next))
+            _ = LabPoller.readable([signals.number], milliseconds: Int(next))
             while let signal = signals.next() {
                 switch signal {
                 case .childEnded: break
@@ -98,7 +98,10 @@ package struct HostInit {
             "HOLDFAST_LAB_HOST=\(boot.host)", "HOLDFAST_LAB_SELF=\(boot.folder)",
             "LD_PRELOAD=\(boot.clockLibrary)", "HOLDFAST_LAB_CLOCK=\(boot.folder)/clock",
         ]
-        let log = try Descriptor(path: boot.folder + "/log/\(service.name).log", flags: OpenFlags.appendToLog)
+        let log = try LabDescriptor(
+            path: boot.folder + "/log/\(service.name).log",
+            flags: OpenFlags.appendToLog
+        )
         return try Processes.start(start, output: log, errors: log)
     }
 
@@ -113,6 +116,6 @@ package struct HostInit {
     }
 
     private func note(_ text: String) {
-        Descriptor(duplicating: 1).write(text: "\(LabClock.now) \(boot.host): \(text)\n")
+        LabDescriptor(duplicating: 1).write(text: "\(LabClock.now) \(boot.host): \(text)\n")
     }
 }

@@ -21,7 +21,7 @@ package enum HostLaunch {
         }
         var start = ProgramStart(program, ["init", folder])
         start.losesReboot = boot.mode == .loopback
-        let log = try Descriptor(path: folder + "/log/init.log", flags: OpenFlags.appendToLog)
+        let log = try LabDescriptor(path: folder + "/log/init.log", flags: OpenFlags.appendToLog)
         let pid = try Processes.start(start, output: log, errors: log)
         if boot.mode == .loopback {
             let ticks = Processes.startTicks(pid) ?? 0

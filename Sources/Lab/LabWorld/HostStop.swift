@@ -62,7 +62,7 @@ struct HostStop: Sendable {
             let below = descendants(of: first)
             if below.isEmpty { break }
             for pid in below { _ = Processes.end(pid) }
-            Poller.wait(for: 1)
+            LabPoller.wait(for: 1)
             // Zombies of a stopped parent stay listed: only living ones count.
             if below.allSatisfy({ isZombie($0) }) { break }
         }

@@ -12,7 +12,7 @@ package final class IncidentTail {
 
     /// The incidents since the last call.
     package func more() -> [LabIncident] {
-        guard let file = try? Descriptor(path: path, flags: OpenFlags.readOnly),
+        guard let file = try? LabDescriptor(path: path, flags: OpenFlags.readOnly),
             case .success(let bytes) = file.read(at: offset, count: 1 << 20),
             let end = bytes.lastIndex(of: 10)
         else { return [] }

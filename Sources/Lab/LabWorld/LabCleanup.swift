@@ -23,7 +23,7 @@ package enum LabCleanup {
                 FileTree.poke(cgroup + "/cgroup.kill", "1")
                 // A process cannot exit while its request hangs in a disk service. Killing the service frees
                 // it.
-                for _ in 0..<300 where isPopulated(cgroup) { Poller.wait(for: 10) }
+                for _ in 0..<300 where isPopulated(cgroup) { LabPoller.wait(for: 10) }
             }
             endMarked(directory: directory)
             remove(plan)

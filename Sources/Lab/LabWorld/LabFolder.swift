@@ -29,7 +29,7 @@ enum LabFolder {
                 try FileTree.makeFolder(folder)
             }
             try FileTree.write("lab\(index)\n", to: host.root + "/name")
-            try HostClock.drift(host.clock, partsPerMillion: 0)
+            try SkewedClock.drift(host.clock, partsPerMillion: 0)
             try FileTree.write(key + "\n", to: host.key, mode: 0o600)
             let file = host.configuration + (plan.isBare ? ".sample" : "")
             try FileTree.write(HostConfiguration(plan: plan, host: index).text, to: file)
@@ -40,7 +40,7 @@ enum LabFolder {
     private static let statefileBytes: Int64 = 64 << 20
 
     private static func makeDisk(_ path: String, bytes: Int64) throws(LabError) {
-        let file = try Descriptor(path: path, flags: OpenFlags.createNew)
+        let file = try LabDescriptor(path: path, flags: OpenFlags.createNew)
         let outcome = file.resize(to: bytes)
         guard outcome == 0 else { throw LabError("make \(path) of \(bytes) bytes", errorNumber: outcome) }
     }

@@ -66,7 +66,7 @@ package struct HostPaths: Sendable {
     package var statefile: String { shared + "/statefile" }
     /// A link to the loop device over that path, if the lab has them.
     package var statefileDevice: String { root + "/statefile-device" }
-    /// How its boot clock runs (`HostClock`).
+    /// How its boot clock runs (`SkewedClock`).
     package var clock: String { root + "/clock" }
     /// Kept across boots.
     package var state: String { root + "/state" }

@@ -6,7 +6,7 @@ package final class LabSession {
     package let paths: LabPaths
     private let connection: LineConnection
     /// A pipe that ends the lab when this process exits.
-    private let leash: Descriptor?
+    private let leash: LabDescriptor?
 
     /// Connects to the lab that runs in this folder.
     package init(directory: String) throws(LabError) {
@@ -16,7 +16,7 @@ package final class LabSession {
         leash = nil
     }
 
-    private init(plan: LabPlan, connection: LineConnection, leash: Descriptor?) {
+    private init(plan: LabPlan, connection: LineConnection, leash: LabDescriptor?) {
         self.plan = plan
         paths = LabPaths(root: plan.directory)
         self.connection = connection
@@ -65,7 +65,7 @@ package final class LabSession {
     /// Stops the lab in a folder, even if its supervisor is dead.
     package static func down(directory: String, keepsFolder: Bool) {
         if let session = try? LabSession(directory: directory), (try? session.ask(.down)) != nil {
-            for _ in 0..<500 where FileTree.exists(session.paths.control) { Poller.wait(for: 10) }
+            for _ in 0..<500 where FileTree.exists(session.paths.control) { LabPoller.wait(for: 10) }
         }
         LabCleanup.sweep(directory: directory, keepsFolder: keepsFolder)
     }
@@ -87,14 +87,14 @@ package final class LabSession {
         if plan.mode == .netns { plan.cgroup = try LabCgroup.folder(id: plan.id) }
         try LabFolder.make(plan)
         let paths = LabPaths(root: plan.directory)
-        let log = try Descriptor(path: paths.supervisorLog, flags: OpenFlags.appendToLog)
+        let log = try LabDescriptor(path: paths.supervisorLog, flags: OpenFlags.appendToLog)
         var start = ProgramStart(
             plan.binaries + "/holdfast-lab-host",
             [isLeashed ? "supervise-leashed" : "supervise", plan.directory]
         )
         start.hasOwnSession = true
         start.diesWithParent = false
-        let pipe = try Descriptor.pipe()
+        let pipe = try LabDescriptor.pipe()
         let pid = try Processes.start(start, input: isLeashed ? pipe.reading : nil, output: log, errors: log)
         pipe.reading.close()
         return try wait(for: plan, supervisor: pid, leash: isLeashed ? pipe.writing : nil)
@@ -103,7 +103,7 @@ package final class LabSession {
     private static func wait(
         for plan: LabPlan,
         supervisor: Int32,
-        leash: Descriptor?
+        leash: LabDescriptor?
     ) throws(LabError) -> LabSession {
         let paths = LabPaths(root: plan.directory)
         for _ in 0..<1500 {
@@ -113,7 +113,7 @@ package final class LabSession {
                 // The supervisor answers only once everything is built.
                 if (try? session.status()) != nil { return session }
             }
-            Poller.wait(for: 20)
+            LabPoller.wait(for: 20)
         }
         let words = FileTree.text(paths.supervisorLog) ?? "its log is missing"
         down(directory: plan.directory, keepsFolder: true)
@@ -129,9 +129,9 @@ package final class LabSession {
                 "\(program) is not in \(plan.binaries): build everything ('make build') or use --binaries"
             )
         }
-        guard FileTree.exists("\(plan.binaries)/\(HostClock.library)") else {
+        guard FileTree.exists("\(plan.binaries)/\(SkewedClock.library)") else {
             throw LabError(
-                "\(HostClock.library) is not in \(plan.binaries): without it no host can have a clock of its own; "
+                "\(SkewedClock.library) is not in \(plan.binaries): without it no host can have a clock of its own; "
                     + "build everything ('make build')"
             )
         }

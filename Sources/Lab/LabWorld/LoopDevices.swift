@@ -14,7 +14,7 @@ enum LoopDevices {
                 return
             } catch {
                 guard attempt < 5 else { throw error }
-                Poller.wait(for: 100)
+                LabPoller.wait(for: 100)
             }
         }
     }

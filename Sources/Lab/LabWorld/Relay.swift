@@ -39,12 +39,12 @@ package enum Relay {
         ways: [Int32: Way]
     ) throws(LabError) {
         let signals = try Signals()
-        let input = LineConnection(Descriptor(owning: 0))
-        let output = Descriptor(owning: 1)
+        let input = LineConnection(LabDescriptor(owning: 0))
+        let output = LabDescriptor(owning: 1)
         var faults = NetworkFaults()
         output.write(text: "event ready\n")
         while true {
-            let ready = Poller.readable([signals.number, input.number] + ways.keys, milliseconds: 60_000)
+            let ready = LabPoller.readable([signals.number, input.number] + ways.keys, milliseconds: 60_000)
             for number in ready {
                 guard let way = ways[number], let socket = sockets[way] else { continue }
                 let back = Way(

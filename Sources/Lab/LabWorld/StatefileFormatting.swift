@@ -9,7 +9,7 @@ struct StatefileFormatting {
     /// Formats the statefile.
     ///
     /// The first host's cables are connected meanwhile.
-    func run(tellsRetry: (String) -> Void = { _ in }) throws(LabError) {
+    func run(reportsRetry: (String) -> Void = { _ in }) throws(LabError) {
         let place = StatefilePlace(plan: plan, host: 1)
         let key = LabPaths(root: plan.directory).host("lab1").key
         let arguments =
@@ -32,8 +32,8 @@ struct StatefileFormatting {
                 return
             } catch {
                 guard LabClock.now < deadline else { throw error }
-                tellsRetry("formatting is tried again: \(error)")
-                Poller.wait(for: 500)
+                reportsRetry("formatting is tried again: \(error)")
+                LabPoller.wait(for: 500)
             }
         }
     }

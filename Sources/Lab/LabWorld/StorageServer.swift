@@ -93,7 +93,7 @@ final class StorageServer {
             FileTree.remove(ballast)
             return
         }
-        guard let file = try? Descriptor(path: ballast, flags: OpenFlags.createNew) else { return }
+        guard let file = try? LabDescriptor(path: ballast, flags: OpenFlags.createNew) else { return }
         var (offset, size) = (Int64(0), 1 << 20)
         while size >= 4096 {
             if file.write([UInt8](repeating: 0x5a, count: size), at: offset) == 0 {
@@ -152,7 +152,7 @@ final class StorageServer {
         )
         start.cgroupProcesses = plan.cgroup.map { $0 + "/bench/cgroup.procs" }
         start.hasOwnSession = true
-        let log = try Descriptor(path: paths.serverLog, flags: OpenFlags.appendToLog)
+        let log = try LabDescriptor(path: paths.serverLog, flags: OpenFlags.appendToLog)
         return try Processes.start(start, output: log, errors: log)
     }
 
@@ -162,7 +162,7 @@ final class StorageServer {
         while LabClock.now < deadline {
             if isSo() { return true }
             if Processes.endIfOver(pid) != nil { return false }
-            Poller.wait(for: 20)
+            LabPoller.wait(for: 20)
         }
         throw LabError(
             "the statefile's server is not ready after \(StorageServer.startSeconds) s; its log is \(paths.serverLog)"
@@ -203,7 +203,7 @@ final class StorageServer {
     private func offer(_ name: String, as number: Int) throws(LabError) {
         let file = "\(paths.serverDisk)/\(name)"
         if !FileTree.exists(file) {
-            let unit = try Descriptor(path: file, flags: OpenFlags.createNew)
+            let unit = try LabDescriptor(path: file, flags: OpenFlags.createNew)
             let outcome = unit.resize(to: StorageServer.unitBytes)
             guard outcome == 0 else { throw LabError("make \(file)", errorNumber: outcome) }
         }

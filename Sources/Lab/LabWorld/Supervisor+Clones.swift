@@ -46,7 +46,7 @@ extension Supervisor {
             try FileTree.makeFolder(folder)
         }
         try FileTree.write(name + "\n", to: host.root + "/name")
-        try HostClock.drift(host.clock, partsPerMillion: 0)
+        try SkewedClock.drift(host.clock, partsPerMillion: 0)
         try FileTree.write(FileTree.text(original.paths.key) ?? "", to: host.key, mode: 0o600)
         let clone = try makeHost(LabClone.number(of: original.index), name: name)
         if plan.statefile == .block {
@@ -59,16 +59,16 @@ extension Supervisor {
 
     /// Copies the state directory, as a disk image would.
     private func copyState(of original: LabHost, to clone: LabHost) throws(LabError) {
-        var trouble = ""
+        var error = ""
         // A file that is replaced while it is copied fails the copy.
         for _ in 0..<5 {
             FileTree.removeAll(clone.paths.state)
             let copy = ProgramStart("/bin/cp", ["-a", original.paths.state, clone.paths.state])
             let (end, output) = try Processes.outcome(copy)
             if end == .exited(0) { return }
-            trouble = output
+            error = output
         }
-        throw LabError("cannot copy \(original.paths.state): \(trouble)")
+        throw LabError("cannot copy \(original.paths.state): \(error)")
     }
 
     private func copyConfiguration(of original: LabHost, to clone: LabHost) throws(LabError) {

@@ -52,7 +52,7 @@ extension Supervisor {
             for host in chosen(list) { try loseState(of: host, withReset: withReset) }
         case .changeTiming(let profile): try changeTiming(to: profile)
         case .driftClock(let list, let rate):
-            for host in chosen(list) { try HostClock.drift(host.paths.clock, partsPerMillion: rate) }
+            for host in chosen(list) { try SkewedClock.drift(host.paths.clock, partsPerMillion: rate) }
         case .breakServer(let fault): try server?.apply((server?.faults ?? []).union([fault]))
         case .mendServer(let fault?): try server?.apply((server?.faults ?? []).subtracting([fault]))
         case .mendServer(nil): try server?.apply([])

@@ -43,14 +43,14 @@ extension Supervisor {
             networkNamespace: topology?.plan.namespace(host.index),
             machinePidNamespace: FileTree.link("/proc/self/ns/pid") ?? "",
             services: services(of: host),
-            clockLibrary: plan.binaries + "/" + HostClock.library,
+            clockLibrary: plan.binaries + "/" + SkewedClock.library,
             restartMilliseconds: 200
         )
         try FileTree.write(LabJSON.pretty(boot) + "\n", to: host.paths.boot)
         var start = ProgramStart(plan.binaries + "/holdfast-lab-host", ["launch", host.paths.root])
         start.cgroupProcesses = plan.cgroup.map { "\($0)/\(host.name)/cgroup.procs" }
         start.hasOwnSession = true
-        let log = try Descriptor(path: paths.supervisorLog, flags: OpenFlags.appendToLog)
+        let log = try LabDescriptor(path: paths.supervisorLog, flags: OpenFlags.appendToLog)
         host.power = .on(launcher: try Processes.start(start, output: log, errors: log))
         note(host.name, "boot", "\(host.name) boots (boot \(host.bootCount), id \(host.boot.prefix(8)))")
     }
@@ -90,7 +90,7 @@ extension Supervisor {
         _ = host.disk.command("drop")
         var waited = 0
         while host.stop.isAnyoneLeft, waited < 1000 {
-            Poller.wait(for: 5)
+            LabPoller.wait(for: 5)
             waited += 1
             if waited % 20 == 0 { host.stop.now() }
         }

@@ -25,7 +25,7 @@ package final class Supervisor {
     var server: StorageServer?
     /// Hosts whose storage cable is slow.
     var slowed: Set<Int> = []
-    private let incidents: Descriptor
+    private let incidents: LabDescriptor
     private let control: LineSocket
     private var clients: [LineConnection] = []
     private let signals: Signals
@@ -54,9 +54,9 @@ package final class Supervisor {
         signals = try Signals()
         topology =
             plan.mode == .netns ? try Topology(NetworkPlan(plan)) : nil
-        incidents = try Descriptor(path: paths.incidents, flags: OpenFlags.appendToLog)
+        incidents = try LabDescriptor(path: paths.incidents, flags: OpenFlags.appendToLog)
         control = try LineSocket(listeningAt: paths.control)
-        leash = isLeashed ? LineConnection(Descriptor(owning: 0)) : nil
+        leash = isLeashed ? LineConnection(LabDescriptor(owning: 0)) : nil
     }
 
     /// Appends to the incident log.
@@ -119,7 +119,7 @@ package final class Supervisor {
             let benches = machines.flatMap { [$0.hardware, $0.disk] }
             let fixed = [signals.number, control.number] + (leash.map { [$0.number] } ?? [])
             let watched = fixed + benches.map(\.number) + clients.map(\.number)
-            let ready = Set(Poller.readable(watched, milliseconds: Int(min(wait, 1000))))
+            let ready = Set(LabPoller.readable(watched, milliseconds: Int(min(wait, 1000))))
             for host in machines { heed(host) }
             if ready.contains(signals.number) { heedSignals() }
             if ready.contains(control.number), let client = control.accept() { clients.append(client) }
@@ -149,9 +149,9 @@ package final class Supervisor {
                     "lab",
                     "\(bench.name) ended: \(end); the lab is broken, end it with 'holdfast-lab down'"
                 )
-            } else if let trouble = server?.noteEnd(of: pid, end), !isEnding {
-                broken.append(trouble)
-                note("", "lab", trouble)
+            } else if let error = server?.noteEnd(of: pid, end), !isEnding {
+                broken.append(error)
+                note("", "lab", error)
             }
         }
     }
@@ -159,7 +159,7 @@ package final class Supervisor {
     private func firstProcessEnded(_ host: LabHost, _ end: ProcessEnd) {
         // The hardware kills first and reports afterwards, so wait for it to report the cause.
         if case .signalled = end {
-            _ = Poller.readable([host.hardware.number], milliseconds: 200)
+            _ = LabPoller.readable([host.hardware.number], milliseconds: 200)
             heed(host)
         }
         guard case .on = host.power else { return }
@@ -230,7 +230,7 @@ package final class Supervisor {
         }
         for _ in 0..<200 where machines.contains(where: { $0.stop.isAnyoneLeft }) {
             for host in machines { host.stop.now() }
-            Poller.wait(for: 10)
+            LabPoller.wait(for: 10)
         }
         server?.end()
         LoopDevices.detach(below: plan.directory)
@@ -239,7 +239,7 @@ package final class Supervisor {
         }
         for _ in 0..<200 where machines.contains(where: { Processes.startTicks($0.disk.pid) != nil }) {
             _ = Processes.reap()
-            Poller.wait(for: 10)
+            LabPoller.wait(for: 10)
         }
         LabCleanup.remove(plan)
         note("", "lab", "the lab is down")

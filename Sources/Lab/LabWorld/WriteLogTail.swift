@@ -21,7 +21,8 @@ package final class WriteLogTail {
     package func more() -> [LoggedWrite] {
         var writes: [LoggedWrite] = []
         for name in FileTree.names(in: paths.writeLogs) where name.hasSuffix(".log") {
-            guard let file = try? Descriptor(path: paths.writeLogs + "/" + name, flags: OpenFlags.readOnly),
+            guard
+                let file = try? LabDescriptor(path: paths.writeLogs + "/" + name, flags: OpenFlags.readOnly),
                 case .success(let bytes) = file.read(
                     at: offsets[name, default: 0],
                     count: WriteLogTail.pieceBytes

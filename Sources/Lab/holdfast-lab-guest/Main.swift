@@ -3,7 +3,7 @@ import LabPlatform
 import LabWorld
 
 @main
-struct Main {
+struct GuestMain {
     static func main() {
         let words = Array(CommandLine.arguments.dropFirst())
         do {
@@ -16,9 +16,9 @@ struct Main {
             guard let folder = words.dropFirst().first ?? Processes.variable("HOLDFAST_LAB_SELF") else {
                 throw LabError("the host's folder is missing: pass it, or set HOLDFAST_LAB_SELF")
             }
-            try Guest(vm: vm, hostFolder: folder).run()
+            try LabGuest(vm: vm, hostFolder: folder).run()
         } catch {
-            Descriptor(duplicating: 2).write(text: "holdfast-lab-guest: \(error)\n")
+            LabDescriptor(duplicating: 2).write(text: "holdfast-lab-guest: \(error)\n")
             Processes.exit(1)
         }
     }

@@ -3,7 +3,7 @@ import LabPlatform
 import LabWorld
 
 @main
-struct Main {
+struct HostMain {
     static func main() {
         let words = Array(CommandLine.arguments.dropFirst())
         do {
@@ -19,11 +19,11 @@ struct Main {
         case ("supervise", 2): try Supervisor.run(directory: words[1], isLeashed: false)
         case ("supervise-leashed", 2): try Supervisor.run(directory: words[1], isLeashed: true)
         case ("hardware", 3): try Hardware.run(directory: words[1], host: words[2])
-        case ("disk", 3): try SharedDisk.run(directory: words[1], host: words[2])
+        case ("disk", 3): try LabDisk.run(directory: words[1], host: words[2])
         case ("relay", 2): try Relay.run(directory: words[1])
         case ("launch", 2): return try HostLaunch.run(folder: words[1])
         case ("init", 2): try HostInit.run(folder: words[1])
-        case ("clock", 1): Descriptor(duplicating: 1).write(text: "\(LabClock.now)\n")
+        case ("clock", 1): LabDescriptor(duplicating: 1).write(text: "\(LabClock.now)\n")
         default:
             throw LabError(
                 "this program is a part of holdfast-lab and is started by it; see 'holdfast-lab --help'"
@@ -33,7 +33,7 @@ struct Main {
     }
 
     private static func say(_ text: String) {
-        Descriptor(duplicating: 2).write(text: text + "\n")
+        LabDescriptor(duplicating: 2).write(text: text + "\n")
     }
 
     private static func exitProcess(_ status: Int32) -> Never {

@@ -6,6 +6,6 @@ extension LabLink: ExpressibleByArgument {}
 extension LabMode: ExpressibleByArgument {}
 extension LabStatefile: ExpressibleByArgument {}
 extension Outage.Kind: ExpressibleByArgument {}
-extension Scenario.Kind: ExpressibleByArgument {}
+extension LabScenario.Kind: ExpressibleByArgument {}
 extension ServerFault: ExpressibleByArgument {}
 extension VMKernel.Kind: ExpressibleByArgument {}

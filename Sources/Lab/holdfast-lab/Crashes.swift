@@ -1,5 +1,5 @@
-import AdminProtocol
 import ArgumentParser
+import DaemonAPI
 import LabPlatform
 import LabWorld
 
@@ -42,7 +42,7 @@ struct Crashes: ParsableCommand {
             let session = try LabSession.up(plan, isLeashed: true)
             var keepsFolder = true
             defer { session.down(keepsFolder: keepsFolder) }
-            let drill = Drill(session, interrupt: interrupt, style: .quiet)
+            let drill = LabDrill(session, interrupt: interrupt, style: .quiet)
             try drill.judged { () throws(LabError) in
                 try drill.form(home: ["vm-db": "lab1", "vm-web": "lab2", "vm-batch": "lab\(plan.hostCount)"])
                 if let failure = try play(drill, seed: seed) { drill.fail(failure) }
@@ -66,7 +66,7 @@ struct Crashes: ParsableCommand {
         var boots: [Int]
     }
 
-    private func standing(_ drill: Drill) -> Standing {
+    private func standing(_ drill: LabDrill) -> Standing {
         let statuses = drill.watch.hosts.map(\.status)
         return Standing(
             epochs: statuses.map { $0?.epoch ?? 0 },
@@ -90,13 +90,13 @@ struct Crashes: ParsableCommand {
                 Processes.hangUp(daemon)
                 return
             }
-            Poller.wait(for: 50)
+            LabPoller.wait(for: 50)
         }
         throw LabError("cannot find holdfastd on lab\(host)")
     }
 
     /// What went wrong; nil when nothing did.
-    private func play(_ drill: Drill, seed: UInt64) throws(LabError) -> String? {
+    private func play(_ drill: LabDrill, seed: UInt64) throws(LabError) -> String? {
         var random = SeededGenerator(seed: seed)
         let before = standing(drill)
         for number in 1...max(1, count) {

@@ -24,7 +24,7 @@ struct Demo: ParsableCommand {
     var only: Int?
 
     @Option(help: "Run only this scenario: power, storage, network, freeze, all-storage or all-network.")
-    var scenario: Scenario.Kind?
+    var scenario: LabScenario.Kind?
 
     @Flag(help: "Also freeze a host, cut all storage and cut the whole network.")
     var more = false
@@ -67,7 +67,7 @@ struct Demo: ParsableCommand {
         if json { Terminal.complain(text) } else { Terminal.say(text) }
     }
 
-    private func play(hosts: Int, _ interrupt: Interrupt) throws(LabError) -> Drill {
+    private func play(hosts: Int, _ interrupt: Interrupt) throws(LabError) -> LabDrill {
         let plan = try options.plan(hosts: hosts, id: options.choice.id + "\(hosts)")
         say(
             "\n══ A pool of \(hosts) hosts (\(plan.mode.rawValue), profile \(plan.profile)) "
@@ -76,22 +76,22 @@ struct Demo: ParsableCommand {
         let session = try LabSession.up(plan, isLeashed: true)
         defer { session.down(keepsFolder: keep) }
         say("  " + LabWords.limits(plan))
-        let drill = Drill(session, interrupt: interrupt, style: json ? .json : .text)
+        let drill = LabDrill(session, interrupt: interrupt, style: json ? .json : .text)
         try drill.judged { () throws(LabError) in
             try drill.form(home: ["vm-db": "lab1", "vm-web": "lab1", "vm-batch": "lab2"])
             try drill.askVMs()
-            let usual = more ? Scenario.Kind.allCases : Scenario.Kind.usual
+            let usual = more ? LabScenario.Kind.allCases : LabScenario.Kind.usual
             let kinds = scenario.map { [$0] } ?? usual
             for (index, kind) in kinds.enumerated() {
                 let title = "\(hosts) hosts, \(index + 1) of \(kinds.count): \(kind.words)"
-                try Scenario(kind: kind, drill: drill).play(title)
+                try LabScenario(kind: kind, drill: drill).play(title)
             }
         }
         return drill
     }
 }
 
-extension Drill {
+extension LabDrill {
     /// Prints which VM runs on which host.
     func askVMs() throws(LabError) {
         timeline.flush()

@@ -9,7 +9,7 @@ struct Fault: ParsableCommand {
             Hosts are lab1, lab2, ... or 'all'. 'heal' repairs everything except clock drift.
             """,
         subcommands: [
-            PowerOff.self, StallingDeath.self, PowerOn.self, Reset.self,
+            PowerOffFault.self, StallingDeath.self, PowerOn.self, Reset.self,
             CutStorage.self, SlowStorage.self, RestoreStorage.self,
             CutNetwork.self,
             RestoreNetwork.self, Loss.self, OneWay.self, Freeze.self, Suspend.self, Thaw.self,
@@ -30,7 +30,7 @@ struct HostChoice: ParsableArguments {
     func apply(_ fault: ([Int]) -> LabFault) throws {
         try orExplain { () throws(LabError) in
             let session = try choice.session()
-            try Answer.tell(
+            try Answer.report(
                 session.ask(.fault(fault(HostChoice.indices(host, in: session.plan)))),
                 json: json
             )
@@ -49,13 +49,16 @@ struct HostChoice: ParsableArguments {
 }
 
 enum Answer {
-    static func tell(_ reply: LabReply, json: Bool) {
+    static func report(_ reply: LabReply, json: Bool) {
         Terminal.say(json ? LabJSON.pretty(reply) : reply.message)
     }
 }
 
-struct PowerOff: ParsableCommand {
-    static let configuration = CommandConfiguration(abstract: "Pull the plug; the host stays off.")
+struct PowerOffFault: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "power-off",
+        abstract: "Pull the plug; the host stays off."
+    )
     @OptionGroup var host: HostChoice
     func run() throws { try host.apply { .powerOff(hosts: $0) } }
 }
@@ -90,7 +93,7 @@ struct StallingDeath: ParsableCommand {
                 uneven: uneven * 1000,
                 using: &random
             )
-            try Answer.tell(session.ask(.fault(fault)), json: target.json)
+            try Answer.report(session.ask(.fault(fault)), json: target.json)
         }
     }
 }
@@ -181,7 +184,7 @@ struct OneWay: ParsableCommand {
             let session = try choice.session()
             for sender in try HostChoice.indices(from, in: session.plan) {
                 for receiver in try HostChoice.indices(to, in: session.plan) where receiver != sender {
-                    try Answer.tell(session.ask(.fault(.cutOneWay(from: sender, to: receiver))), json: json)
+                    try Answer.report(session.ask(.fault(.cutOneWay(from: sender, to: receiver))), json: json)
                 }
             }
         }
@@ -247,7 +250,7 @@ struct ClockRate: ParsableCommand {
     @OptionGroup var host: HostChoice
     @Option(help: "Parts per million, -500 to 500; positive is fast.") var ppm: Int
     func validate() throws {
-        let most = HostClock.mostPartsPerMillion
+        let most = SkewedClock.mostPartsPerMillion
         guard (-most...most).contains(ppm) else { throw ValidationError("--ppm \(ppm): -\(most) to \(most)") }
     }
     func run() throws { try host.apply { .driftClock(hosts: $0, partsPerMillion: ppm) } }
@@ -259,7 +262,7 @@ struct Heal: ParsableCommand {
     @Flag(help: "Print the answer as JSON.") var json = false
     func run() throws {
         try orExplain { () throws(LabError) in
-            try Answer.tell(choice.session().ask(.fault(.heal)), json: json)
+            try Answer.report(choice.session().ask(.fault(.heal)), json: json)
         }
     }
 }

@@ -90,7 +90,7 @@ struct ChangeTiming: ParsableCommand {
     @Flag(help: "Print the answer as JSON.") var json = false
     func run() throws {
         try orExplain { () throws(LabError) in
-            try Answer.tell(choice.session().ask(.fault(.changeTiming(profile: profile))), json: json)
+            try Answer.report(choice.session().ask(.fault(.changeTiming(profile: profile))), json: json)
         }
     }
 }

@@ -23,10 +23,10 @@ struct BreakServer: ParsableCommand {
     func run() throws {
         try orExplain { () throws(LabError) in
             let session = try choice.session()
-            try Answer.tell(session.ask(.fault(.breakServer(kind))), json: json)
+            try Answer.report(session.ask(.fault(.breakServer(kind))), json: json)
             guard let seconds else { return }
-            Poller.wait(for: max(0, seconds) * 1000)
-            try Answer.tell(session.ask(.fault(.mendServer(kind))), json: json)
+            LabPoller.wait(for: max(0, seconds) * 1000)
+            try Answer.report(session.ask(.fault(.mendServer(kind))), json: json)
         }
     }
 }
@@ -39,7 +39,7 @@ struct RestoreServer: ParsableCommand {
 
     func run() throws {
         try orExplain { () throws(LabError) in
-            try Answer.tell(choice.session().ask(.fault(.mendServer(kind))), json: json)
+            try Answer.report(choice.session().ask(.fault(.mendServer(kind))), json: json)
         }
     }
 }

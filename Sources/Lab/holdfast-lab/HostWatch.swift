@@ -1,7 +1,8 @@
-import AdminProtocol
-import AdminSocket
+import Control
+import DaemonAPI
 import LabPlatform
 import LabWorld
+import ManagerAPI
 import PoolModel
 
 /// Polls the daemon and the manager of one host over their control sockets.
@@ -18,7 +19,7 @@ final class HostWatch {
     /// The newest list of VMs; nil when the manager does not answer.
     private(set) var vms: VMListReport?
     /// Why the daemon or the manager does not answer.
-    private(set) var trouble: String?
+    private(set) var error: String?
 
     init(_ name: String, paths: LabPaths) {
         self.name = name
@@ -34,14 +35,14 @@ final class HostWatch {
         guard LabClock.now >= daemonRestsUntil else { return [] }
         do throws(AdminClientError) {
             status = try daemon.call(StatusCommand())
-            trouble = nil
+            error = nil
             let report = try daemon.call(EventsCommand(since: nextEvent))
             nextEvent = report.next
             // A restarted daemon numbers its events from the start, so duplicates are recognised by time.
             return report.events.filter { seen.insert("\($0.atNanoseconds) \($0.sequence)").inserted }
         } catch {
             (status, nextEvent) = (nil, 0)
-            trouble = "\(error)"
+            self.error = "\(error)"
             daemonRestsUntil = LabClock.now + pause(after: error)
             return []
         }

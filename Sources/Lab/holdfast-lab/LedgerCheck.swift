@@ -1,4 +1,4 @@
-import AdminProtocol
+import ManagerAPI
 
 /// Compares the restart ledger with the writes on the disks.
 ///

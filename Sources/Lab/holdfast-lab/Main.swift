@@ -1,4 +1,5 @@
 import ArgumentParser
+import PoolModel
 
 @main
 struct HoldfastLab: ParsableCommand {
@@ -26,9 +27,10 @@ struct HoldfastLab: ParsableCommand {
             Exit status: 0 success; 1 a VM ran twice, or the checker has no verdict; 2 a step timed out or the lab \
             itself failed (a busy machine can cause this, so try again); 64 usage error; 130 interrupted.
             """,
-        version: Version.text,
+        version: HoldfastVersion.text,
         subcommands: [
-            Demo.self, Storm.self, Up.self, Status.self, Fault.self, Check.self, Down.self, VMCommand.self,
+            Demo.self, Storm.self, Up.self, ShowLabStatus.self, Fault.self, Check.self, Down.self,
+            VMCommand.self,
             Crashes.self, Outages.self,
         ]
     )

@@ -4,14 +4,14 @@ import LabWorld
 /// The outage that a host's death causes ([LEASE-Q]).
 extension Outage {
     /// Pulls the plug of a host that runs a VM, and measures the recovery from the end of the stall.
-    func playDeath(_ drill: Drill, ofMaster: Bool) throws(LabError) {
+    func playDeath(_ drill: LabDrill, ofMaster: Bool) throws(LabError) {
         let (watch, timeline, plan) = (drill.watch, drill.timeline, drill.plan)
         let master = watch.actingMaster?.name
         guard let row = plan.hostNames.firstIndex(where: { ($0 == master) == ofMaster }) else {
             throw LabError("the pool has lost its master before the outage")
         }
         let victim = plan.hostNames[row]
-        timeline.told = []
+        timeline.reported = []
         try drill.move("vm-db", to: victim)
         // Only 'restart' VMs have a promised time.
         let lost = plan.guests.filter { $0.restartPriority == "restart" && watch.running[$0.name] == victim }
@@ -26,7 +26,7 @@ extension Outage {
         func restart(of vm: GuestPlan) -> Double? {
             timeline.first([.running]) { $0.vm == vm.name && $0.host != victim }
         }
-        _ = try drill.wait(seconds: seconds + Drill.patienceSeconds) {
+        _ = try drill.wait(seconds: seconds + LabDrill.timeoutSeconds) {
             lost.allSatisfy { restart(of: $0) != nil }
         }
         let certified = timeline.first([.certificate]) { $0.vm == victim } ?? timeline.elapsed
@@ -43,10 +43,10 @@ extension Outage {
             "no other host was reset",
             else: "boots \(boots ?? []) became \(after ?? [])"
         )
-        timeline.told = []
+        timeline.reported = []
         try drill.session.apply(.heal)
         drill.expect(
-            try drill.waitUntilWhole(seconds: Drill.patienceSeconds, vms: plan.guests),
+            try drill.waitUntilWhole(seconds: LabDrill.timeoutSeconds, vms: plan.guests),
             "\(victim) is back, and the pool is healthy",
             else: watch.obstacles(vms: plan.guests).joined(separator: "; ")
         )

@@ -1,4 +1,4 @@
-import AdminProtocol
+import DaemonAPI
 import LabPlatform
 import LabWorld
 
@@ -67,23 +67,23 @@ struct Outage {
     }
 
     /// Runs the outage on a healthy pool and checks that the pool recovers without a reset.
-    func play(_ drill: Drill, number: Int) throws(LabError) {
+    func play(_ drill: LabDrill, number: Int) throws(LabError) {
         let vms = drill.plan.guests
-        guard try drill.waitUntilWhole(seconds: Drill.patienceSeconds, vms: vms) else {
+        guard try drill.waitUntilWhole(seconds: LabDrill.timeoutSeconds, vms: vms) else {
             throw LabError(
                 "not healthy before the outage: \(drill.watch.obstacles(vms: vms).joined(separator: "; "))"
             )
         }
         if kind == .death { return try playDeath(drill, ofMaster: number.isMultiple(of: 2)) }
         drill.timeline.begin(title)
-        drill.timeline.told = [.fault, .fence, .decision, .certificate, .alive]
+        drill.timeline.reported = [.fault, .fence, .decision, .certificate, .alive]
         let before = Standing(drill)
         try begin(drill)
         try drill.watch(seconds: seconds)
         judgeOutage(drill)
         let mended = drill.timeline.elapsed
         try end(drill)
-        let isWhole = try drill.waitUntilWhole(seconds: Drill.patienceSeconds, vms: vms)
+        let isWhole = try drill.waitUntilWhole(seconds: LabDrill.timeoutSeconds, vms: vms)
         drill.timeline.flush()
         let took = Timeline.short(drill.timeline.elapsed - mended)
         drill.expect(
@@ -105,14 +105,14 @@ struct Outage {
         _ = drill.askChecker()
     }
 
-    private func begin(_ drill: Drill) throws(LabError) {
+    private func begin(_ drill: LabDrill) throws(LabError) {
         let all = Array(1...drill.plan.hostCount)
         try drill.session.apply(
             kind.fault.map { .breakServer($0) } ?? .cutStorage(hosts: all, failing: false)
         )
     }
 
-    private func end(_ drill: Drill) throws(LabError) {
+    private func end(_ drill: LabDrill) throws(LabError) {
         if let fault = kind.fault {
             try drill.session.apply(.mendServer(fault))
             return
@@ -124,15 +124,15 @@ struct Outage {
     }
 
     /// Checks the hosts' status at the end of the outage.
-    private func judgeOutage(_ drill: Drill) {
+    private func judgeOutage(_ drill: LabDrill) {
         let statuses = drill.watch.hosts.map(\.status)
         guard !kind.isHarmless else {
             let isLive = statuses.allSatisfy { $0?.statefile.isLive == true }
             drill.expect(isLive, "every host keeps using the statefile")
             return
         }
-        if let trouble = statuses.first??.statefile.trouble {
-            drill.timeline.note("·", "lab1 says: \(trouble)")
+        if let error = statuses.first??.statefile.error {
+            drill.timeline.note("·", "lab1 says: \(error)")
         }
         // A short outage may end before every host has noticed it.
         guard seconds >= 10 else { return }
@@ -148,7 +148,7 @@ struct Outage {
         let boots: [Int]
         let vms: [String: String]
 
-        init(_ drill: Drill) {
+        init(_ drill: LabDrill) {
             boots = drill.watch.hardware?.hosts.map(\.bootCount) ?? []
             vms = drill.watch.running
         }

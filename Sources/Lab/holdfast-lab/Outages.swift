@@ -71,7 +71,7 @@ struct Outages: ParsableCommand {
             let session = try LabSession.up(plan, isLeashed: true)
             var keepsFolder = true
             defer { session.down(keepsFolder: keepsFolder) }
-            let drill = Drill(session, interrupt: interrupt, style: .text)
+            let drill = LabDrill(session, interrupt: interrupt, style: .text)
             let wanted = kind.flatMap { kind in
                 seconds.map { Outage(kind: kind, seconds: $0, apart: apart, isTimed: timed) }
             }

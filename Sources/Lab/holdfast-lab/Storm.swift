@@ -24,7 +24,7 @@ struct Storm: ParsableCommand {
     var seed: UInt64?
 
     @Option(help: "Seconds that the pool may take to recover after each repair, plus Tm where it must wait.")
-    var patience = 90.0
+    var timeout = 90.0
 
     @Option(
         name: [.long, .customLong("machines")],
@@ -63,7 +63,7 @@ struct Storm: ParsableCommand {
             let session = try LabSession.up(plan, isLeashed: true)
             var keepsFolder = true
             defer { session.down(keepsFolder: keepsFolder) }
-            let drill = Drill(session, interrupt: interrupt, style: verbose ? .text : .quiet)
+            let drill = LabDrill(session, interrupt: interrupt, style: verbose ? .text : .quiet)
             let usual = ["vm-db": "lab1", "vm-web": "lab2", "vm-batch": "lab\(plan.hostCount)"]
             try drill.judged { () throws(LabError) in
                 try drill.form(home: vms == nil ? usual : [:])
@@ -97,7 +97,7 @@ struct Storm: ParsableCommand {
         var failures: [String]
     }
 
-    private func play(_ drill: Drill, _ drawn: StormFaults, seed: UInt64) throws(LabError) {
+    private func play(_ drill: LabDrill, _ drawn: StormFaults, seed: UInt64) throws(LabError) {
         var drawn = drawn
         for fault in drawn.clockRates() {
             try drill.session.apply(fault)
@@ -110,25 +110,25 @@ struct Storm: ParsableCommand {
             drill.timeline.begin("fault \(number) of \(faults): \(blow.sentence)")
             let before = bootCounts(drill)
             let waits = blow.mayWaitForMajorityLease(hostCount: drill.plan.hostCount)
-            let patience = patience + (waits ? drill.watch.majorityLeaseSeconds : 0)
+            let timeout = timeout + (waits ? drill.watch.majorityLeaseSeconds : 0)
             for fault in blow.faults { strike(fault, drill) }
             try drill.watch(seconds: blow.seconds)
             let mended = drill.timeline.elapsed
             try drill.session.apply(.heal)
             try stirring.end(drill)
-            let isWhole = try drill.waitUntilWhole(seconds: patience, vms: drill.plan.guests)
+            let isWhole = try drill.waitUntilWhole(seconds: timeout, vms: drill.plan.guests)
             let took = drill.timeline.elapsed - mended
             if !isWhole {
                 let missing = drill.watch.obstacles(vms: drill.plan.guests).joined(separator: "; ")
                 drill.fail(
-                    "fault \(number) (\(blow.sentence)): not healthy \(Timeline.short(patience)) after "
+                    "fault \(number) (\(blow.sentence)): not healthy \(Timeline.short(timeout)) after "
                         + "the repair: \(missing)"
                 )
             }
             judgeEnds(of: blow, number, before: before, drill)
             if isWhole, !withoutVMs { try judgeLedger(number, drill) }
             let report = drill.askChecker(says: false)
-            tell(
+            show(
                 Line(
                     number: number,
                     fault: blow.sentence,
@@ -143,7 +143,7 @@ struct Storm: ParsableCommand {
     }
 
     /// Checks that the ledger explains where each VM runs.
-    private func judgeLedger(_ number: Int, _ drill: Drill) throws(LabError) {
+    private func judgeLedger(_ number: Int, _ drill: LabDrill) throws(LabError) {
         var problems = ["no master returned the ledger"]
         // A moving VM appears in the ledger a moment before it writes on its new host.
         _ = try drill.wait(seconds: 10) {
@@ -154,13 +154,13 @@ struct Storm: ParsableCommand {
         for problem in problems { drill.fail("fault \(number): \(problem)") }
     }
 
-    private func bootCounts(_ drill: Drill) -> [Int] {
+    private func bootCounts(_ drill: LabDrill) -> [Int] {
         // Clones come after the hosts.
         drill.watch.hardware?.hosts.prefix(drill.plan.hostCount).map(\.bootCount) ?? []
     }
 
     /// Checks that a single fault reset only the hosts that it hit.
-    private func judgeEnds(of blow: Blow, _ number: Int, before: [Int], _ drill: Drill) {
+    private func judgeEnds(of blow: Blow, _ number: Int, before: [Int], _ drill: LabDrill) {
         guard let mayEnd = blow.mayEnd(hostCount: drill.plan.hostCount) else { return }
         let ended = zip(before, bootCounts(drill)).enumerated().filter { $0.element.1 > $0.element.0 }.map {
             $0.offset + 1
@@ -174,7 +174,7 @@ struct Storm: ParsableCommand {
     }
 
     /// Applies the fault, or skips it if it is impossible (for example, its target is not running).
-    private func strike(_ fault: LabFault, _ drill: Drill) {
+    private func strike(_ fault: LabFault, _ drill: LabDrill) {
         do {
             try drill.session.apply(fault)
         } catch {
@@ -182,7 +182,7 @@ struct Storm: ParsableCommand {
         }
     }
 
-    private func tell(_ line: Line) {
+    private func show(_ line: Line) {
         if json { return Terminal.say(LabJSON.line(line)) }
         let mark = line.failures.isEmpty ? "✓" : "✗"
         let number = String(repeating: " ", count: line.number < 10 ? 1 : 0) + "\(line.number)"

@@ -85,7 +85,7 @@ struct StormFaults {
 
     /// The clock drift of each host for the whole storm.
     mutating func clockRates() -> [LabFault] {
-        let most = HostClock.mostPartsPerMillion
+        let most = SkewedClock.mostPartsPerMillion
         return all.map {
             .driftClock(hosts: [$0], partsPerMillion: Int.random(in: -most...most, using: &random))
         }

@@ -1,6 +1,6 @@
-import AdminProtocol
 import LabPlatform
 import LabWorld
+import ManagerAPI
 
 /// Operator actions during a storm: VM moves and host maintenance.
 struct StormMoves {
@@ -27,7 +27,7 @@ struct StormMoves {
     }
 
     /// Requests a few moves or maintenance for one host, and waits briefly for them to begin.
-    mutating func begin(_ drill: Drill) throws(LabError) {
+    mutating func begin(_ drill: LabDrill) throws(LabError) {
         guard let master = drill.watch.actingMaster else { return }
         if Int.random(in: 0..<3, using: &random) == 0 {
             let host = "lab\(Int.random(in: 1...plan.hostCount, using: &random))"
@@ -46,7 +46,7 @@ struct StormMoves {
     }
 
     /// Takes the host out of maintenance, if there is one.
-    mutating func end(_ drill: Drill) throws(LabError) {
+    mutating func end(_ drill: LabDrill) throws(LabError) {
         guard let host = resting else { return }
         resting = nil
         var command = HostMaintenanceCommand(host: host, isOn: false)

@@ -3,10 +3,10 @@ import LabPlatform
 /// Writes lines to standard output and standard error.
 enum Terminal {
     static func say(_ text: String) {
-        Descriptor(duplicating: 1).write(text: text + "\n")
+        LabDescriptor(duplicating: 1).write(text: text + "\n")
     }
 
     static func complain(_ text: String) {
-        Descriptor(duplicating: 2).write(text: text + "\n")
+        LabDescriptor(duplicating: 2).write(text: text + "\n")
     }
 }

@@ -10,7 +10,7 @@ final class Timeline {
     private let style: Style
     private var title = ""
     /// The kinds that are currently printed; nil means all.
-    var told: Set<TimelineEntry.Kind>?
+    var reported: Set<TimelineEntry.Kind>?
 
     enum Style {
         case text, json, quiet
@@ -35,7 +35,7 @@ final class Timeline {
         start = LabClock.now
         topics = []
         entries = []
-        told = nil
+        reported = nil
         self.title = title
         if style == .text {
             Terminal.say("\n── \(title) " + String(repeating: "─", count: max(4, 96 - title.count)))
@@ -52,12 +52,13 @@ final class Timeline {
     func flush(upTo limit: Int64 = Int64.max) {
         let due = waiting.filter { $0.at <= limit }.sorted { $0.at < $1.at }
         waiting.removeAll { $0.at <= limit }
-        for entry in due where entry.at >= start - 200 * LabClock.millisecond { tell(entry) }
+        for entry in due where entry.at >= start - 200 * LabClock.millisecond { report(entry) }
     }
 
-    private func tell(_ entry: TimelineEntry) {
+    private func report(_ entry: TimelineEntry) {
         entries.append(entry)
-        guard entry.kind != .other, told?.contains(entry.kind) ?? true, topics.insert(entry.topic).inserted
+        guard entry.kind != .other, reported?.contains(entry.kind) ?? true,
+            topics.insert(entry.topic).inserted
         else {
             return
         }

@@ -1,5 +1,6 @@
-import AdminProtocol
+import DaemonAPI
 import LabWorld
+import ManagerAPI
 
 /// One line of a timeline.
 struct TimelineEntry {

@@ -174,12 +174,12 @@ struct VMCommand: ParsableCommand {
             isAsExpected: outcome.isAsExpected,
             writes: report.writeCount
         )
-        tell(line)
+        show(line)
         if obstacle != nil { try drill.powerCycle() }
         return outcome.isAsExpected
     }
 
-    private func tell(_ line: Line) {
+    private func show(_ line: Line) {
         if json { return Terminal.say(LabJSON.line(line)) }
         let name = line.trial + String(repeating: " ", count: max(1, 18 - line.trial.count))
         Terminal.say("\(line.isAsExpected ? "✓" : "✗") \(name)\(line.expected)")

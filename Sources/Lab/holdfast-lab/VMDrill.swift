@@ -1,4 +1,4 @@
-import AdminProtocol
+import DaemonAPI
 import LabPlatform
 import LabWorld
 import PoolModel
@@ -32,10 +32,10 @@ final class VMDrill {
     /// The factor for all timeouts.
     ///
     /// Hosts with steady clocks fall behind real time.
-    private var patience: Double { pool.plan.hasSteadyClocks ? 4 : 1 }
+    private var timeout: Double { pool.plan.hasSteadyClocks ? 4 : 1 }
 
     /// The lab time at which a timeout that starts now expires.
-    private func deadline(_ seconds: Double) -> Int64 { LabClock.now + Int64(seconds * patience * 1e9) }
+    private func deadline(_ seconds: Double) -> Int64 { LabClock.now + Int64(seconds * timeout * 1e9) }
 
     func host(_ number: Int) -> VMHost { pool.hosts[number - 1] }
 
@@ -43,9 +43,9 @@ final class VMDrill {
 
     /// The status of a host's daemon, or nil if there is no recent one.
     func status(of host: VMHost) -> StatusReport? {
-        let oldest = Int64(3 * patience * 1e9)
+        let oldest = Int64(3 * timeout * 1e9)
         let isFresh = { (host.newestReport?.at ?? 0) > LabClock.now - oldest }
-        guard pool.wait(seconds: 3 * patience, until: isFresh), let report = host.newestReport else {
+        guard pool.wait(seconds: 3 * timeout, until: isFresh), let report = host.newestReport else {
             return nil
         }
         return try? LabJSON.decode(StatusReport.self, from: report.line)
@@ -128,7 +128,7 @@ final class VMDrill {
                 "holdfast vm register \(guest.name) --memory \(guest.memoryMebibytes)MiB --host \(home)"
                 + " --ha-restart-priority \(guest.restartPriority) --by holdfast-lab"
                 + " -- /lab/bin/holdfast-lab-guest {guest} /lab"
-            guard let answer = pool.ask(host(1), command, seconds: 40 * patience), answer.status == 0 else {
+            guard let answer = pool.ask(host(1), command, seconds: 40 * timeout), answer.status == 0 else {
                 throw LabError("\(guest.name) could not be registered")
             }
         }
@@ -151,7 +151,7 @@ final class VMDrill {
 
     /// Runs a command that has to succeed.
     func order(_ host: VMHost, _ command: String, seconds: Double = 60) throws(LabError) {
-        guard let answer = pool.ask(host, command, seconds: seconds * patience) else {
+        guard let answer = pool.ask(host, command, seconds: seconds * timeout) else {
             throw LabError("\(host.name) does not answer")
         }
         guard answer.status == 0 else {

@@ -32,7 +32,7 @@ enum VMTrials {
             isSoftdog ? panicWithTimeout(drill) : panic(drill),
         ]
         trials += [storageOfOne(drill), storageOfAll(drill), memory(drill), hungFileSystem(drill)]
-        return trials + notices(drill) + [toldAfterwards(drill), watchdogTest(drill)]
+        return trials + notices(drill) + [reportedAfterwards(drill), watchdogTest(drill)]
     }
 
     /// The host that the trials target.
@@ -88,7 +88,7 @@ enum VMTrials {
         case .armed:
             outcome.seconds = Double(end.at - (host.line(with: "and not fed", since: since) ?? since)) / 1e9
         case .fence:
-            guard let told = host.line(with: fenceWords, since: since) else {
+            guard let reported = host.line(with: fenceWords, since: since) else {
                 outcome.seen += ", and its reason was not logged"
                 outcome.isAsExpected = false
                 return outcome
@@ -96,7 +96,7 @@ enum VMTrials {
             // Prefer the host's own clocks, because a busy computer delays the console output.
             outcome.seconds =
                 end.how.kernelWords.flatMap { host.seconds(from: fenceWords, toKernel: $0, since: since) }
-                ?? Double(end.at - told) / 1e9
+                ?? Double(end.at - reported) / 1e9
         }
         outcome.isAsExpected = outcome.isAsExpected && outcome.seconds <= bound
         return outcome

@@ -1,11 +1,11 @@
-import AdminProtocol
+import DaemonAPI
 import LabPlatform
 import LabWorld
 import PoolModel
 
 // Trials of what a host reports after it was fenced and has rebooted.
 extension VMTrials {
-    static func toldAfterwards(_ drill: VMDrill) -> VMTrial {
+    static func reportedAfterwards(_ drill: VMDrill) -> VMTrial {
         VMTrial(
             name: "told-afterwards",
             expected: "after a fence every host reports the reason and time, and the flight recording replays"
@@ -27,7 +27,7 @@ extension VMTrials {
             {
                 wrong.append("\(host.name) did not log the fence")
             }
-            if let trouble = try recordingTrouble(drill, host) { wrong.append(trouble) }
+            if let error = try recordingError(drill, host) { wrong.append(error) }
             return VMTrial.Outcome(
                 seen: wrong.isEmpty
                     ? "reported by all, replayed with the same decisions" : wrong.joined(separator: "; "),
@@ -38,7 +38,7 @@ extension VMTrials {
     }
 
     /// Replays the newest recording of a fence from the host's disk and returns the problem, if any.
-    private static func recordingTrouble(_ drill: VMDrill, _ host: VMHost) throws(LabError) -> String? {
+    private static func recordingError(_ drill: VMDrill, _ host: VMHost) throws(LabError) -> String? {
         let folder = "/state/holdfast/flight"
         let newest = "ls \(folder) 2>/dev/null | grep self-fence | tail -n 1"
         let listing = drill.pool.ask(host, newest)?.output ?? ""
@@ -93,10 +93,10 @@ extension VMTrials {
                 bound: bound
             )
             if let obstacle = try drill.obstacleAfterWaiting(seconds: 300) { outcome.seen += "; \(obstacle)" }
-            let told =
+            let reported =
                 drill.pool.ask(host, "holdfast watchdog info --config /lab/holdfast.toml")?.output ?? ""
-            let line = told.split(separator: "\n").first { $0.hasPrefix("last test: ") }.map(String.init)
-            outcome.seen += "; \(line ?? "'info' reports no test: \(told)")"
+            let line = reported.split(separator: "\n").first { $0.hasPrefix("last test: ") }.map(String.init)
+            outcome.seen += "; \(line ?? "'info' reports no test: \(reported)")"
             outcome.isAsExpected = outcome.isAsExpected && line?.contains("reset this host after") == true
             return outcome
         }

@@ -1,4 +1,4 @@
-import AdminProtocol
+import DaemonAPI
 import LabPlatform
 import LabWorld
 import PoolModel

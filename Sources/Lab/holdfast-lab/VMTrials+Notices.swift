@@ -1,4 +1,4 @@
-import AdminProtocol
+import DaemonAPI
 import LabPlatform
 import LabWorld
 import PoolModel
@@ -78,11 +78,11 @@ extension VMTrials {
             let adopted = peer.line(with: " adopted (", since: since)
         else { return VMTrial.Outcome(seen: "not removed within 90 s", seconds: 90, isAsExpected: false) }
         let seconds = Double(adopted - begun()) / 1e9
-        let isTold = peer.line(with: cause, since: since) != nil
+        let isReported = peer.line(with: cause, since: since) != nil
         return VMTrial.Outcome(
-            seen: "removed; \(peer.name) \(isTold ? "logged" : "did not log") '\(cause)'",
+            seen: "removed; \(peer.name) \(isReported ? "logged" : "did not log") '\(cause)'",
             seconds: seconds,
-            isAsExpected: isTold && seconds < leastSilence(drill)
+            isAsExpected: isReported && seconds < leastSilence(drill)
         )
     }
 }

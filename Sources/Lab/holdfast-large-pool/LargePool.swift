@@ -1,13 +1,11 @@
-import AdminJSON
-import AdminProtocol
-import AdminSocket
+import Control
+import DaemonAPI
 import FailoverPlanner
 import Glibc
-import HypervisorAPI
 import LinuxPlatform
+import ManagerAPI
 import ManagerCore
 import ManagerRuntime
-import Metrics
 import PoolModel
 
 /// Serves the sockets of one host of a simulated pool with 64 hosts and 2,000 VMs, for benchmarks.

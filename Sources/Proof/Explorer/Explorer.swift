@@ -71,7 +71,7 @@ package enum Explorer {
         limit: Duration? = nil,
         memoryLimit: Int = 5 << 30,
         watch: (ExplorerCase, SearchReport) -> Void = { _, _ in },
-        told: (ExplorerRow) -> Void = { _ in }
+        reported: (ExplorerRow) -> Void = { _ in }
     ) -> ExplorerReport {
         let began = ContinuousClock.now
         let isOver = { limit.map { ContinuousClock.now - began > $0 } ?? false }
@@ -86,7 +86,7 @@ package enum Explorer {
                 }
             }
             rows.append(ExplorerRow(tried: tried, report: report, time: ContinuousClock.now - beganCase))
-            if let row = rows.last { told(row) }
+            if let row = rows.last { reported(row) }
         }
         return ExplorerReport(rows: rows)
     }

@@ -1,5 +1,5 @@
+import Control
 import FlightFormat
-import JournalLog
 import LivesetEngine
 import PoolModel
 

@@ -1,6 +1,6 @@
+import Control
 import FlightFormat
 import FoundationEssentials
-import JournalLog
 import LivesetEngine
 import PoolModel
 
@@ -103,7 +103,7 @@ struct ReplayRun {
         begin(segment, state: player.stateHash(), player.engine.status(now: segment.begunAt), show)
         while true {
             guard let step = try player.next(in: bytes.span) else { break }
-            tell(step, player, show)
+            report(step, player, show)
         }
         ended = (segment.number, player.stateHash())
     }
@@ -142,8 +142,11 @@ struct ReplayRun {
         show("\(ReplayTime.offset(instant - beginning))  \(text)")
     }
 
-    private mutating func tell(_ step: PlayedStep, _ player: borrowing FlightPlayer, _ show: (String) -> Void)
-    {
+    private mutating func report(
+        _ step: PlayedStep,
+        _ player: borrowing FlightPlayer,
+        _ show: (String) -> Void
+    ) {
         outcome.stepCount += 1
         if !player.orders.list.isEmpty { outcome.orderingCount += 1 }
         if step.verdict == .different { outcome.differentCount += 1 }
@@ -152,9 +155,9 @@ struct ReplayRun {
         let words = sentences.of(step.entry.step, step.answer, now: now)
         guard window.contains(now) else { return }
         let status = player.engine.status(now: now)
-        let told = sentences.of(player.orders, status, formerGround: ground, now: now)
+        let reported = sentences.of(player.orders, status, formerGround: ground, now: now)
         ground = status.leaseGround
-        let decides = told.contains { $0.decides } || step.answer != nil
+        let decides = reported.contains { $0.decides } || step.answer != nil
         guard !options.decisionsOnly || decides || step.verdict == .different else { return }
         if options.json {
             show(
@@ -164,7 +167,7 @@ struct ReplayRun {
                         bootNanoseconds: now.nanoseconds,
                         wallMilliseconds: wall(of: now) / 1_000_000,
                         step: words,
-                        orders: told.map(\.text),
+                        orders: reported.map(\.text),
                         decides: decides,
                         verdict: "\(step.verdict)"
                     )
@@ -173,7 +176,7 @@ struct ReplayRun {
             return
         }
         show("\(ReplayTime.offset(now - beginning))  \(words)")
-        for order in told where !options.decisionsOnly || order.decides {
+        for order in reported where !options.decisionsOnly || order.decides {
             show("\(ReplayTime.margin)  \(order.decides ? "=> " : "   ")\(order.text)")
         }
         if step.verdict == .different {

@@ -31,7 +31,7 @@ public final class LoopHost<Authenticator: MessageAuthenticator & ~Copyable> {
     private var fenceLoop: FenceLoop<FakeClock, FakeWatchdog, FakeTrigger>
     private var statefileLoop: StatefileLoop<FakeClock, MemoryStatefile, Authenticator>
     private var nextFenceTurn = MonotonicInstant.distantPast
-    private var hasToldStop = false
+    private var hasReportedStop = false
 
     /// A host that starts now, with a flight recorder of `flightBytes` bytes.
     public init(
@@ -103,8 +103,8 @@ public final class LoopHost<Authenticator: MessageAuthenticator & ~Copyable> {
         }
         // Run this on every turn, because every command and every first lease wakes the real thread.
         nextFenceTurn = fenceLoop.turn()
-        if fenceLink.isGuestStopOrdered, !hasToldStop {
-            hasToldStop = true
+        if fenceLink.isGuestStopOrdered, !hasReportedStop {
+            hasReportedStop = true
             engineLink.post(.guestsStopped(proven: true), by: .guestStopper)
         }
         if hardware.fireCount > 0 || hardware.hasReset { runs = false }

@@ -43,7 +43,7 @@ struct ClockCourse: BitwiseCopyable, Sendable {
 }
 
 /// The boot clock of one host, as its daemon's loops read it.
-final class BootClock {
+final class SimulatedBootClock {
     private let time: WorldTime
     var course = ClockCourse()
 

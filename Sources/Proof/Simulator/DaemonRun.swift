@@ -44,7 +44,7 @@ final class DaemonRun {
     var isStoppingGuests = false
     var guestLedger = GuestLedger(mayHaveInherited: false)
     /// What the engine last heard about guests.
-    var toldGuests = false
+    var reportedGuests = false
     var lastTicket: UInt64 = 0
     var lastAnswer: EngineAnswer?
 

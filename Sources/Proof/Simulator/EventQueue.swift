@@ -1,5 +1,5 @@
 /// What happens at an instant of the simulated world.
-enum EventKind: UInt8, BitwiseCopyable, Sendable {
+enum SimulatedEventKind: UInt8, BitwiseCopyable, Sendable {
     /// The engine loop's next turn, unless it took one meanwhile.
     case engineTurn
     /// A datagram arrives; item: its index in the datagram pool.
@@ -53,7 +53,7 @@ struct WorldEvent: BitwiseCopyable, Sendable {
     var item: Int32
     /// The daemon run that it is meant for; entries of earlier runs are dropped.
     var run: UInt32
-    var kind: EventKind
+    var kind: SimulatedEventKind
     var host: UInt8
 
     func isBefore(_ other: WorldEvent) -> Bool {
@@ -71,7 +71,13 @@ struct EventQueue: Sendable {
     /// When the next event is due; nil when nothing is left to happen.
     var nextTime: Int64? { heap.first?.time }
 
-    mutating func schedule(_ kind: EventKind, at time: Int64, host: Int = 0, run: UInt32 = 0, item: Int = 0) {
+    mutating func schedule(
+        _ kind: SimulatedEventKind,
+        at time: Int64,
+        host: Int = 0,
+        run: UInt32 = 0,
+        item: Int = 0
+    ) {
         scheduled += 1
         let event = WorldEvent(
             time: time,

@@ -4,7 +4,7 @@ import PoolModel
 
 /// The boot clock of a simulated host.
 struct SimulatedClock: HostClock {
-    let clock: BootClock
+    let clock: SimulatedBootClock
 
     func now() -> MonotonicInstant { clock.now }
 }
@@ -33,16 +33,16 @@ struct SimulatedTransport: HeartbeatTransport {
 /// What a host sees of the carriers of its networks.
 struct SimulatedLinks: LinkPort {
     let shared: RunSharedState
-    private var told: Bool?
+    private var reported: Bool?
 
     init(shared: RunSharedState) { self.shared = shared }
 
     var areAllDown: Bool { shared.areAllCarriersLost }
 
     mutating func observe() -> Bool? {
-        guard shared.carriersUp != told else { return nil }
-        told = shared.carriersUp
-        return told
+        guard shared.carriersUp != reported else { return nil }
+        reported = shared.carriersUp
+        return reported
     }
 }
 

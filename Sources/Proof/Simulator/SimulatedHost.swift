@@ -48,7 +48,7 @@ final class SimulatedHost {
     var reachesOnlyStorage = false
     var settings: EngineSettings
     private let time: WorldTime
-    let bootClock: BootClock
+    let bootClock: SimulatedBootClock
     var hasPower = false
     var isUp = false
     var boot = BootID.none
@@ -138,7 +138,7 @@ final class SimulatedHost {
         self.place = place
         self.settings = settings
         self.time = time
-        bootClock = BootClock(time)
+        bootClock = SimulatedBootClock(time)
     }
 
     /// Every device works as it should again.

@@ -27,7 +27,7 @@ extension World {
 
     /// The digests of the records that `host` accepts although they are not signed with its current key.
     package func recordsUnderOtherKeys(of host: Int) -> Set<UInt64> {
-        var census = KeyCensus(inner: authenticator(of: hosts[host]))
+        var census = SimulatedKeyCensus(inner: authenticator(of: hosts[host]))
         var counters = RecordCounters()
         let (result, codec) = (RoundResult(hostCount: settings.hostCount), disk.codec)
         disk.medium.withBytes(in: codec.geometry.slotArea) { bytes in
@@ -52,7 +52,7 @@ extension World {
 }
 
 /// Notes each valid record that is not signed with the current key.
-private struct KeyCensus: MessageAuthenticator {
+private struct SimulatedKeyCensus: MessageAuthenticator {
     var inner: SumAuthenticator
     var digests: Set<UInt64> = []
 

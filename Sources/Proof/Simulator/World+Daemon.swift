@@ -25,7 +25,7 @@ extension World {
         host.descriptorKept = false
         let run = DaemonRun(of: host, in: self, start: start, hasDisarmedWatchdog: isDisarmed)
         host.run = run
-        tellGuests(host)
+        reportGuests(host)
         run.engineLoop.begin()
         run.shared.woken.insert([.engine, .fence])
     }
@@ -65,10 +65,10 @@ extension World {
     }
 
     /// Reports to the engine whether guests run on the host.
-    func tellGuests(_ host: SimulatedHost) {
+    func reportGuests(_ host: SimulatedHost) {
         guard let run = host.run else { return }
-        run.toldGuests = mayRunGuests(host)
-        run.engineLink.post(.guestsObserved(running: run.toldGuests), by: .bridge)
+        run.reportedGuests = mayRunGuests(host)
+        run.engineLink.post(.guestsObserved(running: run.reportedGuests), by: .bridge)
     }
 
     /// Updates the carrier state that the daemon sees.

@@ -83,7 +83,7 @@ extension World {
         if running { hosts[host].guests |= 1 << 63 } else { killGuests(hosts[host]) }
         // A host with an armed watchdog has a lease, and may run others at any time.
         if !running, !hosts[host].watchdog.isArmed { hosts[host].dangerous = nil }
-        tellGuests(hosts[host])
+        reportGuests(hosts[host])
         settle(hosts[host])
     }
 

@@ -81,7 +81,8 @@ extension World {
             settings.storage.latency.lowerBound,
             settings.storage.latency.upperBound * 4
         )
-        let kind: EventKind = operation.hasLanded || host.path == .erroring ? .ioCompletes : .ioReachesDisk
+        let kind: SimulatedEventKind =
+            operation.hasLanded || host.path == .erroring ? .ioCompletes : .ioReachesDisk
         queue.schedule(kind, at: time + latency.nanoseconds, host: host.place, item: index)
     }
 

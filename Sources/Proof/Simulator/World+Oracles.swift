@@ -36,7 +36,7 @@ extension World {
     }
 
     /// [SAFE-3], I4: all hosts adopt or record the same view for an epoch.
-    func checkHistory(_ view: borrowing View, told host: SimulatedHost) {
+    func checkHistory(_ view: borrowing View, reported host: SimulatedHost) {
         let epoch = Int(view.epoch.rawValue)
         while oracle.views.count <= epoch { oracle.views.append(nil) }
         guard let known = oracle.views[epoch] else {
@@ -49,7 +49,7 @@ extension World {
     /// [SAFE-1] and [SAFE-3] for a view that `host` adopted.
     func checkAdoption(_ view: borrowing View, by host: SimulatedHost) {
         let epoch = view.epoch
-        checkHistory(view, told: host)
+        checkHistory(view, reported: host)
         if view.epoch > oracle.published {
             broken("I5", "\(host.index) adopted view \(epoch), which stands on no disk")
         }

@@ -9,7 +9,7 @@ extension World {
     func checkSend(_ host: SimulatedHost) {
         host.number = oracle.heartbeat.incarnation.number
         checkNumber(host, oracle.heartbeat.incarnation.number)
-        if let view = oracle.heartbeat.view { checkTold(view, by: host) }
+        if let view = oracle.heartbeat.view { checkReported(view, by: host) }
         if oracle.heartbeat.phase.isTombstone { checkTombstone(host, oracle.heartbeat.incarnation.number) }
         let now = host.now
         let areLate = host.run?.shared.ordersAreLate ?? false
@@ -37,9 +37,9 @@ extension World {
     }
 
     /// I4 and [VIEW-2a]: a view that is sent is the only view of its epoch and is on disk.
-    private func checkTold(_ view: borrowing View, by host: SimulatedHost) {
+    private func checkReported(_ view: borrowing View, by host: SimulatedHost) {
         let epoch = view.epoch
-        checkHistory(view, told: host)
+        checkHistory(view, reported: host)
         if epoch > oracle.published {
             broken("VIEW-2a", "\(host.index) tells view \(epoch), which stands on no disk")
         }
@@ -125,7 +125,7 @@ extension World {
             ),
             on: host
         )
-        checkHistory(record.decided, told: host)
+        checkHistory(record.decided, reported: host)
         if record.decided.epoch > oracle.published { oracle.published = record.decided.epoch }
         guard record.instance > record.decided.epoch else { return }
         wakeRivals(of: host)

@@ -155,7 +155,7 @@ extension World {
 
     /// The thread sleeps until `instant` of its host's clock at most.
     private func schedule(
-        _ kind: EventKind,
+        _ kind: SimulatedEventKind,
         _ thread: inout ThreadStanding,
         at instant: MonotonicInstant,
         of host: SimulatedHost

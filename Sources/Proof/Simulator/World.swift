@@ -1,6 +1,6 @@
-import AdminProtocol
 import HeartbeatWire
 package import LivesetEngine
+import ManagerAPI
 import ManagerCore
 package import PoolModel
 import RuntimeFakes
@@ -41,7 +41,7 @@ package final class World {
     var managerRandom: SeededRandom
     var managersBusyUntil: Int64 = 0
     var managerLog: [(time: TimeSpan, host: String, text: String)] = []
-    var wishes = OperatorWishes()
+    var requests = OperatorRequests()
     /// How often each VM has begun to run.
     var vmRuns: [Int]
     var explainedOrders: Set<LedgerKey> = []

@@ -2,9 +2,8 @@ import LinuxPlatform
 import MessageAuthentication
 import NodeRuntime
 import PoolModel
-import StatefileISCSI
+import Statefile
 import StatefileLayout
-import StatefileMedium
 
 /// Rounds of three hosts' statefile on a logical unit, as the storage thread carries them out.
 struct ISCSIRounds: ~Copyable {
@@ -23,7 +22,7 @@ struct ISCSIRounds: ~Copyable {
             purpose: 1
         )
         var authenticator = HMACAuthenticator(current: key)
-        var device = ISCSIDevice(address: address, login: login, access: .exclusive, patience: .seconds(1))
+        var device = ISCSIDevice(address: address, login: login, access: .exclusive, timeout: .seconds(1))
         let plan = StatefilePlan(hostNames: ["lab1", "lab2", "lab3"], timing: .fast)
         let header = try StatefileFormatter.format(plan, on: &device, authenticator: &authenticator)
         statefile = StatefileLoop(
@@ -39,7 +38,7 @@ struct ISCSIRounds: ~Copyable {
                     lockPath: directory + "/lock",
                     bound: .untilTakenOver(orAfter: nil)
                 ),
-                report: StatefileReport()
+                report: StatefileProgress()
             ),
             authenticator: HMACAuthenticator(current: key)
         )

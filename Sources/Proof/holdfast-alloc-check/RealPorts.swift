@@ -4,9 +4,8 @@ import MessageAuthentication
 import NodeRuntime
 import PoolModel
 import RuntimeFakes
-import StatefileBlock
+import Statefile
 import StatefileLayout
-import StatefileMedium
 
 /// The real ports of Linux, each used as its loop uses it: sockets on loopback, a statefile in a file.
 struct RealPorts: ~Copyable {
@@ -66,7 +65,7 @@ struct RealPorts: ~Copyable {
                 codec: header.codec,
                 ioDeadline: .seconds(30),
                 staleWrites: lives,
-                report: StatefileReport()
+                report: StatefileProgress()
             ),
             authenticator: HMACAuthenticator(current: key)
         )

@@ -62,7 +62,7 @@ struct Exhaust: ParsableCommand {
             limit: minutes.map { .seconds($0 * 60) },
             memoryLimit: memory << 20,
             watch: ticker.show,
-            told: { if !json { tell($0, ticker) } }
+            reported: { if !json { show($0, ticker) } }
         )
         if json {
             print(try JSON.text(of: report.rows.map(Line.init)), terminator: "")
@@ -97,7 +97,7 @@ struct Exhaust: ParsableCommand {
         return all.filter { "\($0.name), \($0.bounds)".contains(only) }
     }
 
-    private func tell(_ row: ExplorerRow, _ ticker: Ticker) {
+    private func show(_ row: ExplorerRow, _ ticker: Ticker) {
         ticker.clear()
         print(Line(row).text)
         if row.report.end == .violated, !row.isAsExpected {

@@ -1,4 +1,5 @@
 import ArgumentParser
+import PoolModel
 
 /// The simulator's command line: pools of real engines under faults of every kind.
 @main
@@ -20,7 +21,7 @@ struct HoldfastSim: ParsableCommand {
 
             \(SimExit.help)
             """,
-        version: Version.text,
+        version: HoldfastVersion.text,
         subcommands: [
             RunScenarios.self, SwarmSeeds.self, Replay.self, Shrink.self, Matrix.self, PlayTemplates.self,
             Mutants.self, Exhaust.self, Language.self, XAPIStorms.self, ChangeStorms.self,

@@ -7,7 +7,7 @@ import Testing
 private final class WrittenLab {
     let directory: String
     let paths: LabPaths
-    private var logs: [String: Descriptor] = [:]
+    private var logs: [String: LabDescriptor] = [:]
 
     init(_ name: String, hostsHaveOwnClocks: Bool = false) throws {
         directory = "/tmp/holdfast-checker-\(Processes.ownPid)-\(name)"
@@ -23,7 +23,7 @@ private final class WrittenLab {
     deinit { FileTree.removeAll(directory) }
 
     func append(_ text: String, to host: String) throws {
-        let log = try logs[host] ?? Descriptor(path: paths.writeLog(host), flags: OpenFlags.appendToLog)
+        let log = try logs[host] ?? LabDescriptor(path: paths.writeLog(host), flags: OpenFlags.appendToLog)
         logs[host] = log
         #expect(log.write(text: text))
     }
@@ -68,12 +68,12 @@ private struct Writers {
         let vm = vms[index]
         var (host, run) = (vm.host, vm.run)
         // A second copy, a number left out, a foreign name: seldom, so that most stretches are clean.
-        let trouble = Int.random(in: 0..<300, using: &random)
-        if trouble == 0 { (host, run) = ((host + 1) % 3, hostsHaveOwnClocks ? run : 1000 + run) }
-        vms[index].counter += trouble == 1 ? 2 : 1
+        let error = Int.random(in: 0..<300, using: &random)
+        if error == 0 { (host, run) = ((host + 1) % 3, hostsHaveOwnClocks ? run : 1000 + run) }
+        vms[index].counter += error == 1 ? 2 : 1
         clock += Int64.random(in: 10...2000, using: &random)
         let record = GuestRecord(
-            vm: trouble == 2 ? "stranger" : vm.name,
+            vm: error == 2 ? "stranger" : vm.name,
             host: "lab\(host)",
             boot: "b\(host)",
             run: "r\(run)",

@@ -25,11 +25,11 @@ struct HardwareTests {
         let card = try lab.bench("hardware", "lab1")
         let (own, other) = (try host(lab, "lab1"), try host(lab, "lab2"))
         let path = lab.plan.directory + "/lab1/dev/watchdog"
-        let device = try Descriptor(path: path, flags: OpenFlags.writeOnly)
+        let device = try LabDescriptor(path: path, flags: OpenFlags.writeOnly)
         #expect(DeviceControl.call(device, 0xC004_5706, value: 1) == .success(1))
-        #expect(throws: LabError.self) { try Descriptor(path: path, flags: OpenFlags.writeOnly) }
+        #expect(throws: LabError.self) { try LabDescriptor(path: path, flags: OpenFlags.writeOnly) }
         for _ in 0..<5 {
-            Poller.wait(for: 300)
+            LabPoller.wait(for: 300)
             #expect(DeviceControl.call(device, 0x8004_5705, value: 0) == .success(0))
         }
         #expect(Processes.startTicks(own) != nil)
@@ -48,14 +48,14 @@ struct HardwareTests {
         let lab = try DiskLab("rq")
         let card = try lab.bench("hardware", "lab1")
         let own = try host(lab, "lab1")
-        let device = try Descriptor(
+        let device = try LabDescriptor(
             path: lab.plan.directory + "/lab1/dev/watchdog",
             flags: OpenFlags.writeOnly
         )
         #expect(DeviceControl.call(device, 0xC004_5706, value: 1) == .success(1))
         #expect(device.write(text: "V"))
         device.close()
-        Poller.wait(for: 1300)
+        LabPoller.wait(for: 1300)
         #expect(Processes.startTicks(own) != nil)
         #expect(FileTree.poke(lab.plan.directory + "/lab1/dev/sysrq", "b") == 0)
         #expect(Processes.waitForEnd(of: own) == .signalled(9))

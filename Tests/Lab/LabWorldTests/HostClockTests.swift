@@ -7,7 +7,7 @@ import Testing
 struct HostClockTests {
     private static let canPreload =
         FileTree.isExecutable(Programs.folder + "/holdfast-lab-host")
-        && FileTree.exists(Programs.folder + "/" + HostClock.library)
+        && FileTree.exists(Programs.folder + "/" + SkewedClock.library)
 
     /// What a program of the host reads, and the machine's clock before and after.
     private struct Look {
@@ -19,7 +19,7 @@ struct HostClockTests {
     private func look(_ page: String) throws -> Look {
         var start = ProgramStart(Programs.folder + "/holdfast-lab-host", ["clock"])
         start.environment = [
-            "LD_PRELOAD=" + Programs.folder + "/" + HostClock.library, "HOLDFAST_LAB_CLOCK=" + page,
+            "LD_PRELOAD=" + Programs.folder + "/" + SkewedClock.library, "HOLDFAST_LAB_CLOCK=" + page,
         ]
         let before = LabClock.now
         let (end, text) = try Processes.outcome(start)
@@ -42,7 +42,7 @@ struct HostClockTests {
     )
     func trueClock() throws {
         try withPage { page in
-            try HostClock.drift(page, partsPerMillion: 0)
+            try SkewedClock.drift(page, partsPerMillion: 0)
             let seen = try look(page)
             #expect((seen.before...seen.after).contains(seen.shown))
         }
@@ -56,13 +56,13 @@ struct HostClockTests {
         try withPage { page in
             // Ten times as fast: milliseconds are enough to see it.
             let earliest = LabClock.now
-            try HostClock.drift(page, partsPerMillion: 9_000_000)
+            try SkewedClock.drift(page, partsPerMillion: 9_000_000)
             let latest = LabClock.now
             let fast = try look(page)
             #expect(fast.shown >= latest + (fast.before - latest) * 10)
             #expect(fast.shown <= earliest + (fast.after - earliest) * 10)
 
-            try HostClock.drift(page, partsPerMillion: 0)
+            try SkewedClock.drift(page, partsPerMillion: 0)
             let kept = try look(page)
             #expect(kept.shown > fast.shown)
             #expect(kept.shown - kept.after >= fast.shown - fast.after)
@@ -76,7 +76,7 @@ struct HostClockTests {
     func missingPage() throws {
         var start = ProgramStart(Programs.folder + "/holdfast-lab-host", ["clock"])
         start.environment = [
-            "LD_PRELOAD=" + Programs.folder + "/" + HostClock.library,
+            "LD_PRELOAD=" + Programs.folder + "/" + SkewedClock.library,
             "HOLDFAST_LAB_CLOCK=/nonexistent/clock",
         ]
         let (end, _) = try Processes.outcome(start)

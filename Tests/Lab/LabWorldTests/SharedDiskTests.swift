@@ -88,7 +88,7 @@ struct SharedDiskTests {
         _ = try lab.bench("disk", "lab1")
         _ = try lab.bench("disk", "lab2")
         let guests = [try lab.guest("lab1"), try lab.guest("lab2")]
-        Poller.wait(for: 600)
+        LabPoller.wait(for: 600)
         for guest in guests { lab.end(guest) }
         let report = Checker.report(directory: lab.plan.directory)
         #expect(!report.isClean)
@@ -102,7 +102,7 @@ struct SharedDiskTests {
         _ = try lab.bench("disk", "lab2")
         for host in ["lab1", "lab2"] {
             let guest = try lab.guest(host)
-            Poller.wait(for: 400)
+            LabPoller.wait(for: 400)
             lab.end(guest)
         }
         let report = Checker.report(directory: lab.plan.directory)
@@ -117,13 +117,13 @@ struct SharedDiskTests {
         let disk = try lab.bench("disk", "lab1")
         #expect(disk.command("stalled") == "ok 0")
         let guest = try lab.guest("lab1")
-        Poller.wait(for: 300)
+        LabPoller.wait(for: 300)
         #expect(Checker.report(directory: lab.plan.directory).writeCount == 0)
         #expect(disk.command("heal in-order")?.hasPrefix("ok") == true)
-        Poller.wait(for: 300)
+        LabPoller.wait(for: 300)
         #expect(Checker.report(directory: lab.plan.directory).writeCount > 0)
         #expect(disk.command("stalled")?.hasPrefix("ok") == true)
-        Poller.wait(for: 200)
+        LabPoller.wait(for: 200)
         let before = Checker.report(directory: lab.plan.directory).writeCount
         Processes.end(guest)
         #expect(disk.command("drop") == "ok 0")

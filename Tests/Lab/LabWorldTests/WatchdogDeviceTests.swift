@@ -3,7 +3,7 @@ import Testing
 
 /// A card by reference, since `#expect` cannot call what changes a value.
 private final class Card {
-    private var device = WatchdogDevice()
+    private var device = EmulatedWatchdog()
     var isArmed: Bool { device.isArmed }
     var isOpen: Bool { device.isOpen }
     var deadline: Int64? { device.deadline }
@@ -15,7 +15,7 @@ private final class Card {
     func sleep(at now: Int64) { device.sleep(at: now) }
     func wake(at now: Int64) { device.wake(at: now) }
     func reset(byCard: Bool) { device.reset(byCard: byCard) }
-    func control(_ command: UInt32, input: [UInt8], at now: Int64) -> WatchdogDevice.Answer {
+    func control(_ command: UInt32, input: [UInt8], at now: Int64) -> EmulatedWatchdog.Answer {
         device.control(command, input: input, at: now)
     }
 }

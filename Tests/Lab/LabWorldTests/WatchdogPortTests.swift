@@ -14,7 +14,7 @@ import Testing
 struct WatchdogPortTests {
     private final class Sleeper: LoopWaker { func wake() {} }
 
-    private func port(_ path: String, _ inherited: consuming LinuxPlatform.WatchdogDevice? = nil)
+    private func port(_ path: String, _ inherited: consuming WatchdogDevice? = nil)
         -> LinuxWatchdogPort
     {
         LinuxWatchdogPort(
@@ -32,9 +32,9 @@ struct WatchdogPortTests {
         let lab = try DiskLab("wp")
         _ = try lab.bench("hardware", "lab1")
         let path = lab.plan.directory + "/lab1/dev/watchdog"
-        let former = try LinuxPlatform.WatchdogDevice.open(path, timeout: .seconds(15), allowSoftdog: false)
-        let kept = try LinuxPlatform.Descriptor(owning: former.release()).duplicate()
-        let device = try LinuxPlatform.WatchdogDevice.adopt(kept, path: path)
+        let former = try WatchdogDevice.open(path, timeout: .seconds(15), allowSoftdog: false)
+        let kept = try Descriptor(owning: former.release()).duplicate()
+        let device = try WatchdogDevice.adopt(kept, path: path)
         let before = device.timeout
         let isOldW = device.timeout(askedFor: .seconds(15)) == .seconds(15)
         let asFaster = device.timeout(askedFor: .seconds(2))

@@ -69,7 +69,7 @@ struct CoreSearchTests {
     }
 
     @Test("the path to a violation is reported tick by tick")
-    func pathsAreTold() {
+    func pathsAreReported() {
         let report = CoreSearch.run(CoreCases.h1(grace: 2, watchdog: 3))
         #expect(report.path.contains { $0.contains("B feeds its watchdog") })
         #expect(report.path.contains { $0.hasPrefix("t=5") })

@@ -7,7 +7,7 @@ import Testing
 @Suite("Clauses that are reached, and templates that hold")
 struct CoverageTests {
     @Test("clauses that no run reached are reported first in the table")
-    func unreachedIsTold() {
+    func unreachedIsReported() {
         var coverage = ClauseCoverage()
         var reached = ClauseSet()
         reached.insert(.view1Turn)
@@ -36,7 +36,7 @@ struct CoverageTests {
     }
 
     @Test("a run reports which clauses its hosts have passed, daemons that ended included")
-    func runsTell() {
+    func runsReport() {
         var plan = Swarm.Plan(seed: 5, hosts: 3)
         plan.faultTime = .seconds(20)
         let playback = Swarm.run(plan)

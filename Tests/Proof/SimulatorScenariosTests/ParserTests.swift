@@ -78,7 +78,7 @@ struct ParserTests {
     ]
 
     @Test("a mistake names file, line, word and what is allowed", arguments: mistakes)
-    func tellsMistakes(line: String, message: String) {
+    func reportsMistakes(line: String, message: String) {
         var lines = Self.sample.split(separator: "\n").map(String.init)
         lines[4] = line
         let mistake = #expect(throws: ScenarioMistake.self) {
@@ -88,7 +88,7 @@ struct ParserTests {
     }
 
     @Test("a line that begins with nothing known says how lines begin")
-    func tellsBeginnings() {
+    func reportsBeginnings() {
         let mistake = #expect(throws: ScenarioMistake.self) {
             try Scenario(text: "hosts 3\nwalk 3s", file: "f")
         }

@@ -54,7 +54,7 @@ struct PlayerTests {
     }
 
     @Test("a fence agent that is asked about a host with power confirms nothing")
-    func agentsTellTheTruth() throws {
+    func agentsReportTheTruth() throws {
         let text =
             "hosts 3\nat 30s ask all to confirm off lab3\nrun 60s\nexpect nobody is certified\nexpect whole at the end"
         #expect(try play(text).failures.isEmpty)

@@ -82,7 +82,7 @@ struct VocabularyTests {
 
     @Test("each request of an operator has a sentence")
     func requests() throws {
-        let text = try ScenarioFolder.text(of: "Sources/Core/LivesetEngine/EngineSettings.swift")
+        let text = try ScenarioFolder.text(of: "Sources/Engine/LivesetEngine/EngineSettings.swift")
         let after = text.firstRange(of: "public enum OperatorRequest").map { text[$0.upperBound...] } ?? ""
         let body = after.prefix { $0 != "}" }
         let requests = body.split(separator: "\n").compactMap { line -> String? in

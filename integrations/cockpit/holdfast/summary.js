@@ -96,7 +96,7 @@ function ownCard(report) {
             row("Watchdog", isArmed ? badge("good", `Armed, resets after ${span(fencing.timeoutMilliseconds)}`) : badge("warning", "Not armed")),
             row("Statefile", badge(statefile.isLive ? "good" : "bad", statefile.isLive ? "Reachable" : "Not reachable")),
             row("Networks", report.networks.length ? report.networks.map(network => {
-                const isUp = network.isOpen && !network.trouble && network.pingTargetAnswers !== false &&
+                const isUp = network.isOpen && !network.error && network.pingTargetAnswers !== false &&
                     (Object.keys(network.interfaces).length === 0 || Object.values(network.interfaces).includes(true));
                 return badge(isUp ? "good" : "bad", isUp ? network.name : `${network.name} is down`);
             }) : "None")),

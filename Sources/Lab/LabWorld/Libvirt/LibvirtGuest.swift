@@ -63,7 +63,7 @@ package struct LibvirtGuest: Sendable {
         let record = Array(text.utf8) + [UInt8](repeating: 0, count: 512 - text.utf8.count)
         let path = "\(folder)/\(name).img"
         FileTree.remove(path)
-        let file = try Descriptor(path: path, flags: OpenFlags.createNew)
+        let file = try LabDescriptor(path: path, flags: OpenFlags.createNew)
         // The BIOS wants a disk of at least a track.
         let outcome = file.resize(to: 1 << 20)
         guard outcome == 0, file.write(BootGuest.code + record, at: 0) == 0 else {

@@ -5,13 +5,13 @@ import LabPlatform
 /// The format is *newc*: a header of 110 characters, the name, the content, each padded to four bytes
 /// (Documentation/driver-api/early-userspace/buffer-format.rst of the kernel).
 struct CpioArchive {
-    private let file: Descriptor
+    private let file: LabDescriptor
     private var offset: Int64 = 0
     private var inode = 0
     private var folders: Set<String> = []
 
     init(path: String) throws(LabError) {
-        file = try Descriptor(path: path, flags: OpenFlags.createNew)
+        file = try LabDescriptor(path: path, flags: OpenFlags.createNew)
     }
 
     private enum Mode {
@@ -39,7 +39,7 @@ struct CpioArchive {
 
     /// Adds a copy of a local file.
     mutating func add(copyOf path: String, as name: String) throws(LabError) {
-        let source = try Descriptor(path: path, flags: OpenFlags.readOnly)
+        let source = try LabDescriptor(path: path, flags: OpenFlags.readOnly)
         guard case .success(let bytes) = source.read(at: 0, count: Int(source.size)) else {
             throw LabError("cannot read \(path) for the archive")
         }

@@ -11,7 +11,7 @@ package final class VMHost {
     package private(set) var bootCount = 0
     private let process: Int32
     private let console: LineConnection
-    private let log: Descriptor
+    private let log: LabDescriptor
     private let sockets: (monitor: String, shell: String, reports: String)
     private var monitor: QemuMonitor?
     private var shell: LineConnection?
@@ -35,9 +35,9 @@ package final class VMHost {
         name = "lab\(number)"
         let paths = LabPaths(root: plan.lab.directory).host(name)
         sockets = (paths.run + "/monitor.sock", paths.run + "/shell.sock", paths.run + "/reports.sock")
-        log = try Descriptor(path: paths.logs + "/console.log", flags: OpenFlags.appendToLog)
-        let errors = try Descriptor(path: paths.logs + "/qemu.log", flags: OpenFlags.appendToLog)
-        let from = try Descriptor.pipe()
+        log = try LabDescriptor(path: paths.logs + "/console.log", flags: OpenFlags.appendToLog)
+        let errors = try LabDescriptor(path: paths.logs + "/qemu.log", flags: OpenFlags.appendToLog)
+        let from = try LabDescriptor.pipe()
         let arguments = VMArguments(plan: plan, kernel: kernel, host: number, initrd: initrd)
         let start = ProgramStart(
             "/usr/bin/qemu-system-x86_64",

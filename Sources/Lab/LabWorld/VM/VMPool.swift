@@ -47,7 +47,7 @@ package final class VMPool {
     private func makeDisk(_ name: String) throws(LabError) -> BenchProcess {
         let host = paths.host(name)
         let image = host.root + "/state.img"
-        let file = try Descriptor(path: image, flags: OpenFlags.createNew)
+        let file = try LabDescriptor(path: image, flags: OpenFlags.createNew)
         guard file.resize(to: 16 << 20) == 0 else { throw LabError("cannot make \(image)") }
         try Processes.run("/usr/sbin/mkfs.ext4", ["-q", "-F", image])
         return try BenchProcess(
@@ -72,7 +72,7 @@ package final class VMPool {
     /// Waits briefly for output from the hosts and processes it.
     package func look(milliseconds: Int = 50) {
         for host in hosts { host.connect() }
-        let ready = Set(Poller.readable(hosts.flatMap(\.numbers), milliseconds: milliseconds))
+        let ready = Set(LabPoller.readable(hosts.flatMap(\.numbers), milliseconds: milliseconds))
         for host in hosts {
             for number in host.numbers where ready.contains(number) { host.take(number) }
         }

@@ -11,7 +11,7 @@ extension Pool {
         case .networkLost:
             for from in state.hosts {
                 for to in state.hosts where to.row != from.row {
-                    state.cutLinks |= PoolState.link(from.row, to.row)
+                    state.cutLinks |= ExploredPoolState.link(from.row, to.row)
                 }
             }
         case .networkMended: mendNetwork()
@@ -33,11 +33,11 @@ extension Pool {
         (state.cutLinks, state.slowLinks) = (0, 0)
         for row in state.hosts.indices where state.hosts[row].cableIsOut {
             state.hosts[row].cableIsOut = false
-            tellLinks(row)
+            reportLinks(row)
         }
     }
 
-    func tellLinks(_ row: Int) {
+    func reportLinks(_ row: Int) {
         let allUp = !state.hosts[row].cableIsOut
         step(row) { engine, now, orders in engine.linksObserved(allUp: allUp, now: now, into: &orders) }
     }
@@ -54,9 +54,9 @@ extension Pool {
         case .pathLost: state.hosts[row].pathIsLost = true
         case .cableOut:
             state.hosts[row].cableIsOut = true
-            tellLinks(row)
-        case .linkCut(let from, let to): state.cutLinks |= PoolState.link(from, to)
-        case .linkSlow(let from, let to): state.slowLinks |= PoolState.link(from, to)
+            reportLinks(row)
+        case .linkCut(let from, let to): state.cutLinks |= ExploredPoolState.link(from, to)
+        case .linkSlow(let from, let to): state.slowLinks |= ExploredPoolState.link(from, to)
         case .askedOut(let victim, let by):
             step(by.row) { engine, now, orders in
                 _ = engine.requested(.fence(victim), now: now, into: &orders)
@@ -65,7 +65,7 @@ extension Pool {
         }
     }
 
-    private func faults(of host: PoolHost) -> [Deviation] {
+    private func faults(of host: ExploredHost) -> [Deviation] {
         let row = host.row
         guard host.hasPower else { return [.boots(row)] }
         guard host.thinks else { return [.powerLost(row)] }
@@ -78,7 +78,7 @@ extension Pool {
         if !host.cableIsOut { faults.append(.cableOut(row)) }
         for other in state.hosts where other.row != row && !state.isCut(row, other.row) {
             faults.append(.linkCut(row, to: other.row))
-            if state.slowLinks & PoolState.link(row, other.row) == 0 {
+            if state.slowLinks & ExploredPoolState.link(row, other.row) == 0 {
                 faults.append(.linkSlow(row, to: other.row))
             }
         }

@@ -17,7 +17,7 @@ extension Pool {
             case .openWatchdog: answers.append(.opened(openWatchdog(row)))
             case .disarm(let permit): disarm(row, permit)
             case .selfFence(let reason):
-                tell("\(HostIndex(row)) fences itself (\(reason))")
+                report("\(HostIndex(row)) fences itself (\(reason))")
                 latch(row, firesAt: now + .seconds(1))
                 let isProven = !state.hosts[row].resetFails
                 if isProven { (state.hosts[row].hasGuests, state.hosts[row].dangerous) = (false, nil) }
@@ -48,7 +48,7 @@ extension Pool {
         let from = HostIndex(row)
         for to in state.hosts.indices where to != row && !state.isCut(from, HostIndex(to)) {
             guard state.hosts[to].hasPower else { continue }
-            let isSlow = state.slowLinks & PoolState.link(from, HostIndex(to)) != 0
+            let isSlow = state.slowLinks & ExploredPoolState.link(from, HostIndex(to)) != 0
             let post = PoolTimes.instant(step: state.step + 1, Moment.post)
             let mail = Mail(letter: letter, to: HostIndex(to), arrivesAt: isSlow ? post + Pool.late : post)
             state.mails.append(mail)
@@ -72,7 +72,7 @@ extension Pool {
     }
 
     private func disarm(_ row: Int, _ permit: DisarmPermit) {
-        tell("\(HostIndex(row)) disarms its watchdog (\(permit.ground))")
+        report("\(HostIndex(row)) disarms its watchdog (\(permit.ground))")
         checkDisarm(row, permit)
         (state.hosts[row].isOpen, state.hosts[row].resetsAt) = (false, nil)
         (state.hosts[row].lease, state.hosts[row].firesAt) = (.distantPast, nil)
@@ -84,18 +84,18 @@ extension Pool {
         case .started(let number, _):
             state.hosts[row].number = number
         case .viewAdopted(let view):
-            tell("\(host) adopts view \(view.epoch): members \(view.members), removed \(view.removed)")
+            report("\(host) adopts view \(view.epoch): members \(view.members), removed \(view.removed)")
             checkAdoption(view, by: row)
         case .certified(let certificate):
-            tell("\(host) certifies \(certificate.host) dead (\(certificate.clause))")
+            report("\(host) certifies \(certificate.host) dead (\(certificate.clause))")
             checkDead(certificate.host, upTo: certificate.number, says: host)
         case .mastershipChanged(let acting, let epoch):
-            tell("\(host) \(acting ? "acts" : "no longer acts") as master of view \(epoch)")
+            report("\(host) \(acting ? "acts" : "no longer acts") as master of view \(epoch)")
             state.hosts[row].isActing = acting
             if acting { checkActing(row, epoch) }
-        case .livingOnVouches: tell("\(host) lives on vouches")
-        case .livingOnAllLost: tell("\(host) lives on all-lost echoes")
-        case .livingOnMajority: tell("\(host) lives in a majority")
+        case .livingOnVouches: report("\(host) lives on vouches")
+        case .livingOnAllLost: report("\(host) lives on all-lost echoes")
+        case .livingOnMajority: report("\(host) lives in a majority")
         case .phaseChanged, .proposing, .ballotLost, .peerUnheard, .peerHeard, .peerSlotStale,
             .peerSlotFresh, .storageLost, .storageBack, .holdChanged, .netOKChanged, .waitingToJoin,
             .selfFence, .readBackMismatch, .watchdogRefused, .otherLife, .formerEndForgiven, .holdOutGaveWay:

@@ -98,7 +98,7 @@ extension Pool {
     func landLateWrites() {
         guard !state.lateWrites.isEmpty else { return }
         for write in state.lateWrites where write.landsAt <= now {
-            tell("a late write of \(write.host) lands")
+            report("a late write of \(write.host) lands")
             land(write.order.request, of: write.host)
         }
         let now = now

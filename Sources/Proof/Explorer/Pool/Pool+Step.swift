@@ -136,7 +136,7 @@ extension Pool {
     /// The fence loop never feeds again.
     func latch(_ row: Int, firesAt: MonotonicInstant) {
         guard state.hosts[row].firesAt == nil else { return }
-        tell("\(HostIndex(row)) stops feeding its watchdog")
+        report("\(HostIndex(row)) stops feeding its watchdog")
         state.hosts[row].firesAt = firesAt
         if pick([.resetFails(HostIndex(row))]) != nil { state.hosts[row].resetFails = true }
     }
@@ -147,7 +147,7 @@ extension Pool {
     }
 
     private func reset(_ row: Int, _ by: String) {
-        tell("\(HostIndex(row)) is reset by \(by)")
+        report("\(HostIndex(row)) is reset by \(by)")
         switchOff(row)
     }
 

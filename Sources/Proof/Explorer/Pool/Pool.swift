@@ -33,11 +33,11 @@ final class Pool {
             let birth: Birth
             let words: [UInt64]
         }
-        fileprivate let state: PoolState
+        fileprivate let state: ExploredPoolState
         fileprivate let runs: [Run?]
     }
 
-    var state: PoolState
+    var state: ExploredPoolState
     var runs: [Run?]
     /// The deviations of the current step.
     var script = Script(budget: 0)
@@ -63,7 +63,7 @@ final class Pool {
 
     /// Hosts without power and a freshly formatted statefile.
     init(hostCount: Int, mutation: Mutation = Mutation()) {
-        state = PoolState(hostCount: hostCount)
+        state = ExploredPoolState(hostCount: hostCount)
         runs = Array(repeating: nil, count: hostCount)
         orders = (0..<hostCount).map { Orders(own: HostIndex($0)) }
         results = (0..<hostCount).map { _ in RoundResult(hostCount: hostCount) }
@@ -152,7 +152,7 @@ final class Pool {
         settings.configuration = host.configuration
         runs[row] = Run(Birth(settings, start, at: now))
         step(row) { engine, now, orders in engine.begin(now: now, into: &orders) }
-        if host.cableIsOut { tellLinks(row) }
+        if host.cableIsOut { reportLinks(row) }
         // VMs outlive a daemon that crashes.
         guard host.hasGuests else { return }
         step(row) { engine, now, orders in
@@ -185,12 +185,12 @@ final class Pool {
     /// Chooses one of the possible deviations, or none.
     func pick(_ options: @autoclosure () -> [Deviation]) -> Deviation? {
         guard let deviation = script.pick(options()) else { return nil }
-        tell("*** \(deviation.words)")
+        report("*** \(deviation.words)")
         return deviation
     }
 
     /// Logs an event if tracing is on.
-    func tell(_ what: @autoclosure () -> String) {
+    func report(_ what: @autoclosure () -> String) {
         guard trace != nil else { return }
         trace?.append("step \(state.step) + \(state.moment): \(what())")
     }

@@ -84,7 +84,8 @@ package enum PoolStart: String, Hashable, Sendable, CaseIterable {
             let first = HostIndex(0)
             for host in pool.state.hosts.dropFirst() {
                 pool.state.hosts[host.row.row].pathIsLost = true
-                pool.state.cutLinks |= PoolState.link(first, host.row) | PoolState.link(host.row, first)
+                pool.state.cutLinks |=
+                    ExploredPoolState.link(first, host.row) | ExploredPoolState.link(host.row, first)
             }
             return true
         case .allLost:
@@ -105,7 +106,7 @@ extension Pool {
     }
 
     /// Runs steps without deviations until `isThere` holds; returns false if it never does.
-    fileprivate func run(until isThere: (PoolState) -> Bool) -> Bool {
+    fileprivate func run(until isThere: (ExploredPoolState) -> Bool) -> Bool {
         for _ in 0..<100 {
             if isThere(state) { return violation == nil }
             pass(steps: 1)
@@ -119,7 +120,7 @@ extension Pool {
     }
 }
 
-extension PoolState {
+extension ExploredPoolState {
     /// Every host is a member of the newest view, the pool is active, and one host acts as master.
     var isWhole: Bool {
         guard let view = views.last, view.state == .active,

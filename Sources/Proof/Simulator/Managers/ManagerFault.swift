@@ -1,5 +1,4 @@
-import AdminProtocol
-import HypervisorAPI
+import ManagerAPI
 import ManagerCore
 import PoolModel
 
@@ -38,11 +37,11 @@ extension World {
         case .failStart: host.hypervisor?.failsNextStart = true
         case .crashVM: host.hypervisor?.crashOne()
         case .cycleVMs:
-            wishes.stopped.formUnion(names)
-            wishes.requests += names.map { .stop(name: $0, isForced: managerRandom.oneIn(2)) }
-        case .migrateVMs: wishes.requests += names.map { .move(name: $0, host: nil) }
-        case .beginMaintenance: wishes.maintenance.insert(host.index)
-        case .endMaintenance: wishes.maintenance = wishes.maintenance.without(host.index)
+            requests.stopped.formUnion(names)
+            requests.requests += names.map { .stop(name: $0, isForced: managerRandom.oneIn(2)) }
+        case .migrateVMs: requests.requests += names.map { .move(name: $0, host: nil) }
+        case .beginMaintenance: requests.maintenance.insert(host.index)
+        case .endMaintenance: requests.maintenance = requests.maintenance.without(host.index)
         case .spoilRecord:
             if hosts.indices.contains(where: { $0 != row && record(in: $0)?.vms.count == vmNames.count }) {
                 disk.areas[row] = .damaged("simulated damage")
@@ -52,7 +51,7 @@ extension World {
     }
 
     func repairManagers() {
-        wishes.requests = []
+        requests.requests = []
         for row in hosts.indices {
             for repair in ManagerFault.repairs { strike(repair, on: row) }
         }

@@ -1,7 +1,7 @@
-import AdminProtocol
+import DaemonAPI
 import DaemonRules
-import HypervisorAPI
 import LivesetEngine
+import ManagerAPI
 import ManagerCore
 import NodeRuntime
 import PoolModel
@@ -16,14 +16,14 @@ final class SimulatedDaemonSocket: DaemonPort {
 
     init(of host: SimulatedHost, in world: World) { (self.host, self.world) = (host, world) }
 
-    private func answeringRun() throws(DaemonTrouble) -> DaemonRun {
+    private func answeringRun() throws(DaemonFailure) -> DaemonRun {
         guard let run = host.run, !run.isStoppedAtOrder, !host.isFrozen(.engine) else {
-            throw DaemonTrouble("the daemon does not answer")
+            throw DaemonFailure("the daemon does not answer")
         }
         return run
     }
 
-    func liveset() throws(DaemonTrouble) -> LivesetSnapshot {
+    func liveset() throws(DaemonFailure) -> LivesetSnapshot {
         // Like the real socket, it answers with the last published status, also while the engine hangs.
         if let published, published.run == host.runNumber,
             published.at > max(host.announcedAt, world.time - 2_000_000_000) || host.isFrozen(.engine)
@@ -38,10 +38,10 @@ final class SimulatedDaemonSocket: DaemonPort {
         return liveset
     }
 
-    func report(guestsRunning: Bool) throws(DaemonTrouble) {
+    func report(guestsRunning: Bool) throws(DaemonFailure) {
         let run = try answeringRun()
         run.guestLedger.managerReported(running: guestsRunning)
-        if world.mayRunGuests(host) != run.toldGuests { world.tellGuests(host) }
+        if world.mayRunGuests(host) != run.reportedGuests { world.reportGuests(host) }
     }
 
     func permit(epoch: UInt64, masterNumber: UInt32) throws(StartRefusal) -> MonotonicInstant {
@@ -64,8 +64,8 @@ final class SimulatedDaemonSocket: DaemonPort {
         }
     }
 
-    func leave(by: String) throws(DaemonTrouble) {
-        guard world.request(.leave, of: host) == .accepted else { throw DaemonTrouble("the daemon refuses") }
+    func leave(by: String) throws(DaemonFailure) {
+        guard world.request(.leave, of: host) == .accepted else { throw DaemonFailure("the daemon refuses") }
     }
 
     func takeMastership(host name: String, why: String) {
@@ -75,8 +75,8 @@ final class SimulatedDaemonSocket: DaemonPort {
         world.broken("LIVE-2", "the manager of \(name) fences it: \(why)")
     }
 
-    func rejoin() throws(DaemonTrouble) {
-        guard host.phase == .left else { throw DaemonTrouble("this host has not left") }
+    func rejoin() throws(DaemonFailure) {
+        guard host.phase == .left else { throw DaemonFailure("this host has not left") }
         world.restart(host)
     }
 }

@@ -1,7 +1,6 @@
-import AdminProtocol
+import DaemonAPI
 import DaemonRules
-import FastRecovery
-import HypervisorAPI
+import ManagerAPI
 import ManagerCore
 import NodeRuntime
 import PoolModel
@@ -40,7 +39,7 @@ final class SimulatedDiskServer: ShutOutPort {
         hasJustRefused = world.managerRandom.oneIn(5) && !hasJustRefused
         guard !hasJustRefused else { return .failed("the server is busy") }
         guard let run = host.run,
-            LivesReport(run.engineLoop.status(), hosts: world.hostNames).mayShutOut(life, at: host.now)
+            IncarnationsReport(run.engineLoop.status(), hosts: world.hostNames).mayShutOut(life, at: host.now)
         else { return .failed("it is no longer due") }
         for machine in world.hosts + world.clones where machine.index.row == life.row {
             if machine.hypervisor?.domains.contains(where: { $0.guest.incarnation.rawValue > life.number })

@@ -1,4 +1,4 @@
-import HypervisorAPI
+import ManagerAPI
 import PoolModel
 
 /// The hypervisor of one boot of a host.
@@ -34,7 +34,7 @@ final class SimulatedHypervisor: HypervisorDriver, EarlyStarter {
     /// Enough for all VMs of any world.
     let totalMiB = 64 * SimulatedOperator.memoryMiB
     let capabilities = HostCapabilities()
-    var trouble: String? { isDown ? "the hypervisor does not answer" : nil }
+    var error: String? { isDown ? "the hypervisor does not answer" : nil }
 
     init(of host: SimulatedHost, in world: World) { (self.host, self.world) = (host, world) }
 
@@ -172,7 +172,7 @@ final class SimulatedHypervisor: HypervisorDriver, EarlyStarter {
     private func index(of name: String) -> Int? { domains.firstIndex { $0.guest.name == name } }
 
     private func requireService(_ name: String) throws(HypervisorError) {
-        if let trouble { throw .preparing(name: name, reason: trouble) }
+        if let error { throw .preparing(name: name, reason: error) }
     }
 
     private func create(_ spec: GuestSpec, _ state: Guest.State) -> Domain {

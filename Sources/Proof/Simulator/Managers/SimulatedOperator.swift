@@ -1,11 +1,12 @@
-import AdminProtocol
+import DaemonAPI
+import ManagerAPI
 import ManagerCore
 import PoolModel
 
 /// What the operator of a world wants.
 ///
 /// It outlives every manager.
-struct OperatorWishes {
+struct OperatorRequests {
     /// Requests that are made once.
     var requests: [ManagerRequest.Kind] = []
     var maintenance = HostSet()
@@ -17,7 +18,7 @@ struct OperatorWishes {
     var isRegistered = false
 }
 
-/// An operator at the acting master, who registers the world's VMs and asks for what `OperatorWishes` holds.
+/// An operator at the acting master, who registers the world's VMs and asks for what `OperatorRequests` holds.
 final class SimulatedOperator: OperatorPort {
     static let memoryMiB = 1024
 
@@ -34,10 +35,10 @@ final class SimulatedOperator: OperatorPort {
     init(of host: SimulatedHost, in world: World) { (self.host, self.world) = (host, world) }
 
     func trial(now: MonotonicInstant) -> StatefileTrial? { nil }
-    func settle(_ answer: ManagerCore.RequestAnswer) { unanswered -= 1 }
+    func settle(_ answer: ManagerAnswer) { unanswered -= 1 }
     func publish(_ view: ManagerView) {
         record = view.core?.agent.record
-        guard !world.wishes.isRegistered, let core = view.core, let liveset = view.liveset else { return }
+        guard !world.requests.isRegistered, let core = view.core, let liveset = view.liveset else { return }
         haveAllReported =
             liveset.poolState == .active
             && liveset.members.keys.allSatisfy { core.payloads[$0]?.report.epoch == liveset.epoch }
@@ -45,24 +46,26 @@ final class SimulatedOperator: OperatorPort {
 
     func takeInbox(most count: Int) -> [(request: ManagerRequest, at: MonotonicInstant)] {
         guard host.isActing, unanswered == 0, let record else { return [] }
-        var kinds = world.wishes.requests
-        world.wishes.requests = []
-        if host.now >= nextLook, haveAllReported || world.wishes.isRegistered {
+        var kinds = world.requests.requests
+        world.requests.requests = []
+        if host.now >= nextLook, haveAllReported || world.requests.isRegistered {
             nextLook = host.now + .seconds(5)
             kinds += corrections(record)
         }
         return kinds.prefix(count).map { kind in
             unanswered += 1
-            world.wishes.requestCount += 1
-            return (ManagerRequest(id: "\(world.wishes.requestCount)", by: "operator", kind: kind), host.now)
+            world.requests.requestCount += 1
+            return (
+                ManagerRequest(id: "\(world.requests.requestCount)", by: "operator", kind: kind), host.now
+            )
         }
     }
 
     private func corrections(_ record: PoolRecord) -> [ManagerRequest.Kind] {
         var kinds: [ManagerRequest.Kind] = []
         // A record that loses VMs later is a bug, which a second registration would hide.
-        if record.vms.count == world.vmNames.count { world.wishes.isRegistered = true }
-        for name in world.vmNames where !world.wishes.isRegistered && record.vm(name) == nil {
+        if record.vms.count == world.vmNames.count { world.requests.isRegistered = true }
+        for name in world.vmNames where !world.requests.isRegistered && record.vm(name) == nil {
             var vm = Registration(name: name, memoryMiB: SimulatedOperator.memoryMiB, definition: "")
             vm.priority = .restart
             if world.startsEarly(name) {
@@ -71,11 +74,11 @@ final class SimulatedOperator: OperatorPort {
             }
             kinds.append(.register(vm))
         }
-        for vm in record.vms where !vm.isWantedOn && world.wishes.stopped.contains(vm.name) {
+        for vm in record.vms where !vm.isWantedOn && world.requests.stopped.contains(vm.name) {
             kinds.append(.start(name: vm.name, host: nil))
         }
         for host in world.all {
-            let isWanted = world.wishes.maintenance.contains(host)
+            let isWanted = world.requests.maintenance.contains(host)
             guard isWanted != record.isInMaintenance(host.row) else { continue }
             kinds.append(.maintenance(MaintenanceRequest(host: host.row, isOn: isWanted)))
         }

@@ -1,4 +1,4 @@
-import AdminProtocol
+import ManagerAPI
 import ManagerCore
 import PoolModel
 

@@ -1,6 +1,6 @@
-import AdminProtocol
-import HypervisorAPI
+import DaemonAPI
 import LivesetEngine
+import ManagerAPI
 import ManagerCore
 import PoolModel
 

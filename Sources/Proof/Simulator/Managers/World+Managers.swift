@@ -1,6 +1,6 @@
-import AdminProtocol
 import DaemonRules
 import LivesetEngine
+import ManagerAPI
 import ManagerCore
 import PoolModel
 
@@ -16,7 +16,7 @@ final class ManagerRun {
     var isStopped = false
 
     private struct Clocks: HostPort {
-        let clock: BootClock
+        let clock: SimulatedBootClock
         let time: WorldTime
 
         func now() -> MonotonicInstant { clock.now }

@@ -1,7 +1,7 @@
-import AdminProtocol
+import DaemonAPI
 import DaemonRules
-import FastRecovery
 import LivesetEngine
+import ManagerCore
 import PoolModel
 import Simulator
 
@@ -84,7 +84,8 @@ final class SimulatedAgents {
         let isDue = { [world] (call: Call) in call.caller == host && call.dueAt <= world.now }
         var events = calls.filter(isDue).map { FenceAgentDecider.Event.callEnded($0.call.id, $0.answer) }
         calls.removeAll(where: isDue)
-        events += deciders.map { .trustSeen($0.trust) } + [.livesSeen(LivesReport(status, hosts: names))]
+        events +=
+            deciders.map { .trustSeen($0.trust) } + [.livesSeen(IncarnationsReport(status, hosts: names))]
         var orders: [AgentOrder] = []
         for event in events { deciders[host].step(event, now: status.takenAt, into: &orders) }
         for order in orders {
@@ -92,7 +93,7 @@ final class SimulatedAgents {
             case .call(let call): begin(call, by: host)
             case .cancel(let id): calls.removeAll { $0.caller == host && $0.call.id == id }
             case .confirm(let proof): proofs.append((proof, host))
-            case .tell(let notice): notices.append(notice)
+            case .log(let notice): notices.append(notice)
             }
         }
     }

@@ -1,5 +1,5 @@
-import FastRecovery
 import LivesetEngine
+import ManagerCore
 import PoolModel
 import Simulator
 

@@ -106,8 +106,8 @@ extension Template {
                 "the newest view is back",
                 in: world
             )
-            let isTold = world.saw { if case .readBackMismatch(.wentBack) = $0 { true } else { false } }
-            stage.expect(isTold, "a host reports that the statefile went back", in: world)
+            let isReported = world.saw { if case .readBackMismatch(.wentBack) = $0 { true } else { false } }
+            stage.expect(isReported, "a host reports that the statefile went back", in: world)
             for host in 0..<hosts - 1 { world.powerOff(host) }
             world.run(for: .seconds(1))
             stage.mend(world)

@@ -216,8 +216,8 @@ struct FaultSource {
         for _ in 0..<4 {
             let host = anyHost()
             let wanted = HostIndex(chance.below(hosts))
-            let wish: OperatorRequest = chance.oneIn(6) ? .fence(wanted) : .moveMaster(wanted)
-            act(.ask(host, wish), after: span(.zero, timing.roundInterval * 6))
+            let request: OperatorRequest = chance.oneIn(6) ? .fence(wanted) : .moveMaster(wanted)
+            act(.ask(host, request), after: span(.zero, timing.roundInterval * 6))
         }
         guard chance.oneIn(2) else { return }
         strike(anyHost(), .powerOff, thenMend: .powerOn)

@@ -36,7 +36,7 @@ final class ChangingHost: ChangePort {
 
     func submit(_ request: ChangeRequest) {
         guard let now = status()?.takenAt else { return }
-        let basis: UInt32? = if case .settings = request.wish { inUse?.id } else { nil }
+        let basis: UInt32? = if case .settings = request.request { inUse?.id } else { nil }
         loop?.submit(request, basis: basis, now: now)
         dueAt = .distantPast
     }
@@ -100,7 +100,7 @@ final class ChangingHost: ChangePort {
     var wallSeconds: Int64 { world.now.nanoseconds / 1_000_000_000 }
     func newID() -> UInt32 { UInt32(truncatingIfNeeded: pool.chance.next()) | 2 }
     func newKey() -> String { "\(pool.chance.next())" }
-    func tell(_ text: String) { pool.log.append("\(world.now) lab row \(row): \(text)") }
+    func log(_ text: String) { pool.log.append("\(world.now) lab row \(row): \(text)") }
 
     func readNotes(rowCount: Int) -> [Int: FoundNote]? {
         guard world.reachesStorage(row) else { return nil }

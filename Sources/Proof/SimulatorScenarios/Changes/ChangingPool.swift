@@ -99,14 +99,14 @@ package final class ChangingPool {
     }
 
     /// An operator asks for a change on a host.
-    package func ask(_ wish: PoolWish, on host: Int) {
+    package func ask(_ requested: PoolChangeKind, on host: Int) {
         let request = ChangeRequest(
-            wish,
+            requested,
             ticket: "\(chance.next())",
             by: "simulator",
-            text: "\("\(wish)".prefix(60))"
+            text: "\("\(requested)".prefix(60))"
         )
-        guard case .join = wish else { return hosts[host].submit(request) }
+        guard case .join = requested else { return hosts[host].submit(request) }
         joining = ChangeNote()
         joining?.join = request
     }
@@ -116,7 +116,9 @@ package final class ChangingPool {
 
     /// Does what `holdfast pool join` does.
     private func pursueJoin() {
-        guard var note = joining, let request = note.join, case .join(let join) = request.wish else { return }
+        guard var note = joining, let request = note.join, case .join(let join) = request.request else {
+            return
+        }
         if let added = decided.values.first(where: {
             $0.hosts.contains { $0.publicKey == join.host.publicKey }
         }),

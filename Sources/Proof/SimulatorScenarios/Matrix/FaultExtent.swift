@@ -26,7 +26,7 @@ package enum FaultExtent: String, Sendable {
 extension Scenario {
     /// The extent of the scenario's faults, derived from its acts.
     package var extent: FaultExtent {
-        let faults = acts.map(\.act).filter { !$0.isMending && !$0.isWish }
+        let faults = acts.map(\.act).filter { !$0.isMending && !$0.isRequest }
         guard let first = faults.first else { return .none }
         return faults.count == 1 ? extent(of: first) : .several
     }
@@ -65,5 +65,5 @@ extension Scenario {
 
 extension Act {
     /// Whether the act is an operator request rather than a fault.
-    fileprivate var isWish: Bool { if case .ask = self { true } else { false } }
+    fileprivate var isRequest: Bool { if case .ask = self { true } else { false } }
 }

@@ -6,7 +6,7 @@ import Simulator
 enum ActSentences {
     static let all = Sentences<Act>(
         HostFault.allCases.map(each) + standstills + DeviceSentences.all + NetworkSentences.all + changes
-            + configurations + interruptions + wishes + mendings + managers
+            + configurations + interruptions + requests + mendings + managers
     )
 
     private static func each(_ fault: HostFault) -> Sentence<Act> {
@@ -165,7 +165,7 @@ enum ActSentences {
         [.number(UInt64(strike.passing + 1)), .phrase(Words.moment.phrase(for: strike.moment))]
     }
 
-    private static let wishes: [Sentence<Act>] = [
+    private static let requests: [Sentence<Act>] = [
         aboutPeer("ask {hosts} to fence {host}", OperatorRequest.fence) {
             if case .fence(let peer) = $0 { peer } else { nil }
         },

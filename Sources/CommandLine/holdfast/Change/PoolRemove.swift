@@ -1,0 +1,85 @@
+import ArgumentParser
+import Config
+import DaemonAPI
+import ManagerAPI
+import PoolChange
+
+/// `holdfast pool remove`.
+struct PoolRemove: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "remove",
+        abstract: "Remove a host from the pool for good; run it on another host.",
+        discussion: """
+            A member is first put into maintenance, so its VMs migrate away. A dead host is removed once it is \
+            certified dead. The pool stays protected. If you no longer trust the host, run 'holdfast pool key \
+            rotate' afterwards.
+
+            EXAMPLE: holdfast pool remove lab3
+            """
+    )
+
+    @Argument(help: "The host.")
+    var host: String
+
+    @OptionGroup var changing: PoolChanging
+
+    func run() throws {
+        _ = try changing.report().configuration.knownHost(host)
+        let status = try changing.connection.ask(.daemon, StatusCommand())
+        guard status.host != host else {
+            throw CommandFailure(.usage, "a host cannot remove itself; run this on another host of the pool")
+        }
+        let isMember = status.poolState == .active && status.members.contains(host)
+        let emptying = isMember ? "The VMs of \(host) migrate to other hosts, and it leaves. Then it" : host
+        try changing.announce(
+            "\(emptying) is removed from the pool for good. Protection stays on, and no daemon restarts."
+        )
+        if isMember {
+            var maintenance = try HostMaintenance.parse(["on", host])
+            (maintenance.connection, maintenance.asker) = (changing.connection, changing.asker)
+            maintenance.output = changing.output
+            var command = HostMaintenanceCommand(host: host, isOn: true)
+            command.by = changing.asker.name
+            let answer = try maintenance.handIn(command, wait: maintenance.waiting.wait)
+            if answer.state == .pending { try maintenance.conclude(answer) }
+            try maintenance.waitUntilLeft(host)
+        }
+        try changing.finish(.remove(host: host), "remove the host \(host)")
+        if !changing.output.json {
+            print("on \(host), run: systemctl disable --now holdfastd holdfast-manager")
+        }
+    }
+}
+
+/// `holdfast pool key rotate`.
+struct PoolKeyRotate: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "rotate",
+        abstract: "Replace the pool's key on all hosts, while the pool runs.",
+        discussion: """
+            All members first accept the new key, then sign with it, and then retire the old one. A host that \
+            is off gets the new key from the statefile when it returns. A host that was removed does not.
+
+            EXAMPLE: holdfast pool key rotate --yes
+            """
+    )
+
+    @OptionGroup var changing: PoolChanging
+
+    func run() throws {
+        _ = try changing.report()
+        try changing.announce(
+            "The pool's key is replaced in three steps. Protection stays on, and nothing restarts."
+        )
+        try changing.finish(.rotateKey, "rotate the key")
+    }
+}
+
+extension PoolConfiguration {
+    /// The host with this name.
+    func knownHost(_ name: String) throws(CommandFailure) -> PoolHost {
+        if let host = host(named: name) { return host }
+        let names = hosts.map(\.name).joined(separator: ", ")
+        throw CommandFailure(.missing, "there is no host '\(name)' in the pool, which has: \(names)")
+    }
+}

@@ -1,0 +1,142 @@
+import ArgumentParser
+import Config
+import LinuxPlatform
+import MessageAuthentication
+import PoolChange
+import PoolModel
+
+/// `holdfast pool tokens`.
+struct PoolTokens: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "tokens",
+        abstract: "List, make or revoke the tokens with which hosts join.",
+        subcommands: [List.self, New.self, Revoke.self],
+        defaultSubcommand: List.self
+    )
+
+    struct List: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "List the tokens; the pool does not keep the tokens themselves.",
+            discussion: "EXAMPLE: holdfast pool tokens list"
+        )
+
+        @OptionGroup var connection: Connection
+        @OptionGroup var output: Output
+
+        struct Entry: Encodable {
+            var id: String
+            var state: JoinToken.State
+            var expiresAtUnixSeconds: Int64
+            var usedBy: [String]
+        }
+
+        func run() throws {
+            let now = WallClock.secondsSince1970
+            let entries = try connection.ask(.daemon, ConfigurationCommand()).configuration.tokens.map {
+                Entry(
+                    id: $0.id,
+                    state: $0.state(at: now),
+                    expiresAtUnixSeconds: $0.expiresAt,
+                    usedBy: $0.usedBy
+                )
+            }
+            try output.show(["tokens": entries]) { ink in
+                var table = TextTable(["ID", "STATE", "EXPIRES (UTC)", "USED BY"])
+                for entry in entries {
+                    let cells = [entry.id, entry.state.rawValue, TimeText.minute(entry.expiresAtUnixSeconds)]
+                    table.add((cells + [entry.usedBy.joined(separator: ", ")]).map { TextTable.Cell($0) })
+                }
+                return table.text(ink)
+            }
+        }
+    }
+
+    struct New: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Make a token, and print the command that a new host runs.",
+            discussion: """
+                Whoever has the token and reaches the statefile can read the pool's key. Each host can use it once.
+
+                EXAMPLE: holdfast pool tokens new --uses 1 --expires 30min
+                """
+        )
+
+        @Option(help: ArgumentHelp("How long it is valid, from 1s to 168h.", valueName: "time"))
+        var expires = "4h"
+
+        @Option(help: ArgumentHelp("How many hosts may use it. (default: any number)", valueName: "count"))
+        var uses: Int?
+
+        @OptionGroup var changing: PoolChanging
+
+        func run() throws {
+            guard let life = UnitText.timeSpan(expires),
+                (TimeSpan.seconds(1) ... .seconds(168 * 3600)).contains(life)
+            else {
+                throw CommandFailure(
+                    .usage,
+                    "--expires \(expires) is not a time from 1s to 168h, such as 30min"
+                )
+            }
+            guard uses ?? 1 >= 1 else { throw CommandFailure(.usage, "--uses must be at least 1") }
+            let token = try NewToken(lasting: life, limit: uses)
+            let report = try changing.make(.addToken(token.record), "make the token \(token.record.id)")
+            try token.show(statefile: report.statefile, changing.output)
+        }
+    }
+
+    struct Revoke: ParsableCommand {
+        static let configuration = CommandConfiguration(
+            abstract: "Make a token useless.",
+            discussion: """
+                If a stranger may have used it to read the pool's key, run 'holdfast pool key rotate' afterwards.
+
+                EXAMPLE: holdfast pool tokens revoke 3f9a21c0
+                """
+        )
+
+        @Argument(help: "The token's id, as 'holdfast pool tokens' shows it.")
+        var id: String
+
+        @OptionGroup var changing: PoolChanging
+
+        func run() throws { try changing.finish(.revokeToken(id: id), "revoke the token \(id)") }
+    }
+}
+
+/// A token that was just made; this is the only place where it is known.
+struct NewToken {
+    static let usualLife = TimeSpan.seconds(4 * 3600)
+
+    private let text: String
+    let record: JoinToken
+
+    init(lasting life: TimeSpan, limit: Int?) throws(CommandFailure) {
+        text = HexDigits.text(Array(HexDigits.randomKey().prefix(16)))
+        guard let key = SealingKey(token: text) else {
+            throw CommandFailure(.refused, "libcrypto cannot make an X25519 key")
+        }
+        let end = WallClock.secondsSince1970 + life.nanoseconds / 1_000_000_000
+        record = JoinToken(publicKey: HexDigits.text(key.publicKey), expiresAt: end, limit: limit)
+    }
+
+    private struct Shown: Encodable {
+        var id: String
+        var token: String
+        var expiresAtUnixSeconds: Int64
+        var joinCommand: String
+    }
+
+    /// Prints the command for further hosts.
+    func show(statefile: String, _ output: Output) throws(CommandFailure) {
+        let quoted = statefile.split(separator: "'", omittingEmptySubsequences: false).joined(
+            separator: #"'\''"#
+        )
+        let command = "holdfast pool join '\(quoted)' --token \(text)"
+        try output.show(
+            Shown(id: record.id, token: text, expiresAtUnixSeconds: record.expiresAt, joinCommand: command)
+        ) { _ in
+            "\nRun this on each further host, before \(TimeText.minute(record.expiresAt)) UTC:\n\(command)"
+        }
+    }
+}

@@ -1,0 +1,122 @@
+import ArgumentParser
+import Glibc
+import ManagerAPI
+
+/// `holdfast fence`: the fence agents ([DEAD-4]).
+struct FenceCommands: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "fence",
+        abstract: "List and test the fence agents, which switch a failed host off.",
+        discussion: """
+            To have the pool stop a host, use 'holdfast host fence'.
+
+            EXAMPLE: holdfast fence list
+            """,
+        subcommands: [FenceList.self, FenceTest.self]
+    )
+}
+
+/// `holdfast fence list`.
+struct FenceList: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "list",
+        abstract: "List each host's fence agents and the result of their last check.",
+        discussion: """
+            Each host checks the agents of the other hosts; this list shows what this host found. The exit status \
+            is 3 if an agent fails or is distrusted.
+
+            EXAMPLE: holdfast fence list
+            """
+    )
+
+    @OptionGroup var connection: Connection
+    @OptionGroup var output: Output
+
+    func run() throws { try connection.ask(.manager, FenceListCommand()).show(output) }
+}
+
+/// `holdfast fence test`.
+struct FenceTest: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "test",
+        abstract: "Check a host's fence agents now, without switching anything.",
+        discussion: """
+            This host's manager runs each agent with the actions metadata, monitor and status. The test finds \
+            unknown options, wrong secrets, unreachable devices and agents that call a running host off. It cannot \
+            tell two running hosts apart; docs/RECOVERY.md describes a test that can. The exit status is 3 if an \
+            agent fails or is distrusted.
+
+            EXAMPLE: holdfast fence test lab2
+            """
+    )
+
+    @Argument(help: "The host, by its name in the pool; not this host.")
+    var host: String
+
+    @Flag(help: "Use distrusted agents again, if the host is a member and they say that it is on.")
+    var trust = false
+
+    @Option(help: ArgumentHelp("How many seconds to wait for the result.", valueName: "seconds"))
+    var wait: UInt16 = 120
+
+    @OptionGroup var connection: Connection
+    @OptionGroup var output: Output
+
+    func run() throws {
+        var report = try connection.ask(.manager, FenceTestCommand(host: host, trustsAgain: trust))
+        var pauses = Int(wait) * 5
+        while report.levels.contains(where: \.isBeingChecked) {
+            guard pauses > 0 else {
+                throw CommandFailure(
+                    .timedOut,
+                    "the test did not end within \(wait) s; it needs this host's daemon. See 'holdfast fence list'"
+                )
+            }
+            usleep(200_000)
+            pauses -= 1
+            report.levels = try connection.ask(.manager, FenceListCommand()).levels.filter { $0.host == host }
+        }
+        try report.show(output)
+    }
+}
+
+extension FenceListReport {
+    fileprivate func show(_ output: Output) throws {
+        try output.show(self) { text($0) }
+        guard levels.contains(where: { $0.state == .failing || $0.state == .distrusted }) else { return }
+        throw ExitCode(ExitStatus.reduced.rawValue)
+    }
+
+    /// The agents as a table, then their troubles.
+    func text(_ ink: Ink) -> String {
+        guard !levels.isEmpty else {
+            return
+                "no fence agents are configured, so only time proves a silent host dead; see holdfast.toml(5)"
+        }
+        var table = TextTable(["HOST", "LEVEL", "AGENTS", "STATE", "POWER", "ANSWERS IN", "CHECKED"])
+        var notes: [String] = []
+        for level in levels {
+            let state = TextTable.Cell(level.state.rawValue) { ink in
+                switch level.state {
+                case .working: ink.good
+                case .untested: ink.faint
+                case .failing, .distrusted: ink.bad
+                }
+            }
+            let (answer, age) = (level.answerMilliseconds, level.checkAgeMilliseconds)
+            let before: [String] = [level.host, "\(level.level)", level.agents.joined(separator: " + ")]
+            let after: [String] = [
+                level.power ?? "-", answer == nil ? "-" : TimeText.span(answer),
+                age == nil ? "-" : "\(TimeText.span(age)) ago",
+            ]
+            table.add(before.map { TextTable.Cell($0) } + [state] + after.map { TextTable.Cell($0) })
+            let distrust =
+                "they said off while the host ran, and are not used. Correct their settings, or repair the device"
+                + " and run 'holdfast fence test \(level.host) --trust' while the host is a member"
+            notes += [level.error, level.state == .distrusted ? distrust : nil].compactMap { $0 }.map {
+                ink.warning("! ") + "\(level.host), level \(level.level): \($0)"
+            }
+        }
+        return ([table.text(ink)] + notes).joined(separator: "\n")
+    }
+}

@@ -1,0 +1,42 @@
+import ArgumentParser
+import DaemonAPI
+import ManagerAPI
+
+/// `holdfast host confirm-off` ([DEAD-4]).
+struct HostConfirmOff: DaemonOrder {
+    static let configuration = CommandConfiguration(
+        commandName: "confirm-off",
+        abstract:
+            "Report that a fence agent saw a host's power off, or that its access to the disks is revoked.",
+        discussion: """
+            This command is for scripts that control a power switch, a management board or a storage target. \
+            It only shortens the wait for the death certificate. Report only what the device confirmed, never \
+            what it was asked to do.
+
+            EXAMPLE: holdfast host confirm-off lab3 --by ipmi --yes
+            """
+    )
+
+    @Argument(help: "The host, by its name in the pool.")
+    var host: String
+
+    @OptionGroup var asker: Operator
+    @OptionGroup var confirmation: Confirmation
+    @OptionGroup var connection: Connection
+    @OptionGroup var output: Output
+
+    func run() throws {
+        try confirmation.ask(
+            "You confirm that \(host) is off. Its VMs will be restarted at once."
+        )
+        let outcome = Result { try order(ConfirmOffCommand(host: host, by: asker.name)) }
+        // First starts of VMs wait for a host in maintenance, even if the liveset has forgotten it.
+        let report = try? connection.ask(.manager, HostEvacuationCommand(host: host))
+        guard report?.isInMaintenance == true, report?.isMember == false else { return try outcome.get() }
+        var command = HostMaintenanceCommand(host: host, isOn: true)
+        (command.confirmsOff, command.by) = (true, asker.name)
+        let status = try connection.ask(.manager, command)
+        guard case .failure = outcome else { return }
+        try output.show(status) { _ in "first starts of VMs no longer wait for \(host)" }
+    }
+}

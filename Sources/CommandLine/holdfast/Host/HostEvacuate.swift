@@ -1,0 +1,97 @@
+import ArgumentParser
+import DaemonAPI
+import Glibc
+import LinuxPlatform
+import ManagerAPI
+import PoolModel
+
+/// `holdfast host evacuate`.
+struct HostEvacuate: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "evacuate",
+        abstract: "Move the VMs off this host for a shutdown; a system shutdown runs this by itself.",
+        discussion: """
+            Each VM follows its setting on-host-shutdown. By default it migrates. If it cannot, it is shut down \
+            and restarted elsewhere, or here after the boot. The host takes VMs again after its next boot, or \
+            after 'holdfast host maintenance off'.
+
+            EXAMPLE: holdfast host evacuate --dry-run
+            """
+    )
+
+    @Flag(help: "Show what a shutdown would do, and change nothing.")
+    var dryRun = false
+
+    @OptionGroup var asker: Operator
+    @OptionGroup var connection: Connection
+    @OptionGroup var output: Output
+
+    func run() throws {
+        let status = try connection.ask(.daemon, StatusCommand())
+        guard status.phase == .member, status.poolState == .active else {
+            return print("\(status.host) is not a member of an active pool: nothing is moved")
+        }
+        try ShutdownEvacuation(host: status.host, connection: connection, output: output).run(
+            by: asker.name,
+            isDry: dryRun
+        )
+    }
+}
+
+/// Empties a host of the pool's VMs, and says what happens to each.
+struct ShutdownEvacuation {
+    let host: String
+    let connection: Connection
+    let output: Output
+
+    /// How long the master has to accept.
+    ///
+    /// It covers a change of master.
+    private static let timeoutSeconds = 45
+
+    func run(by: String?, isDry: Bool = false) throws(CommandFailure) {
+        var report = try look()
+        let (total, seconds) = (report.steps.count, report.shutdownSeconds ?? 0)
+        try output.show(report) { _ in
+            let lines = report.steps.map { "\($0.vm) \($0.atShutdown ?? "")" }
+            return total == 0
+                ? "no VM of the pool runs on \(host)"
+                : (lines + ["this takes at most \(seconds) s"]).joined(separator: "\n")
+        }
+        // An empty host announces its shutdown too, so that no VM is sent to it.
+        guard !isDry else { return }
+        var command = HostMaintenanceCommand(host: host, isOn: true)
+        (command.isShutdown, command.by) = (true, by)
+        _ = try connection.ask(.manager, command)
+        var progress = ProgressBar(output)
+        let begun = BootClock().now()
+        while true {
+            let held = report.heldVMs ?? []
+            if held.isEmpty, report.isInMaintenance || BootClock().now() - begun > .seconds(5) { return }
+            let limit = report.isInMaintenance ? seconds : ShutdownEvacuation.timeoutSeconds
+            guard BootClock().now() - begun < .seconds(Double(limit)) else {
+                let advice =
+                    report.isInMaintenance
+                    ? "'holdfast vm list' says why, and 'holdfast vm stop --force' ends a VM"
+                    : "the master has not accepted the shutdown, see 'holdfast status'"
+                throw CommandFailure(
+                    .timedOut,
+                    "VMs still run on \(host) after \(limit) s: \(held.joined(separator: ", ")); \(advice)"
+                )
+            }
+            usleep(300_000)
+            // The manager may be restarting.
+            report = (try? look()) ?? report
+            let done = max(0, total - report.steps.count)
+            guard total > 0 else { continue }
+            progress.show("\(ProgressBar.bar(done, of: total))  \(done) of \(total) VMs have left")
+        }
+    }
+
+    /// Unmanaged guests are left to libvirt-guests.
+    private func look() throws(CommandFailure) -> EvacuationReport {
+        var report = try connection.ask(.manager, HostEvacuationCommand(host: host))
+        report.steps.removeAll { $0.atShutdown == nil }
+        return report
+    }
+}

@@ -1,0 +1,174 @@
+import ArgumentParser
+import DaemonAPI
+import Glibc
+import LinuxPlatform
+import ManagerAPI
+import PoolModel
+
+/// `holdfast host leave` ([LEAVE-1]).
+struct HostLeave: DaemonOrder {
+    static let configuration = CommandConfiguration(
+        commandName: "leave",
+        abstract: "Take this host out of the liveset cleanly, for maintenance or shutdown.",
+        discussion: """
+            This works only while no guest runs here. Otherwise the daemon refuses and stays armed. After the \
+            host has left, its watchdog is disarmed. No VM is restarted and no alert is raised. 'holdfast host \
+            stay' cancels a leave that has not finished.
+
+            With --stop-vms the VMs that run here are stopped first, and stay off. With --wait the \
+            command ends only once the host has left. With --or-fence a host that has not left by then fences \
+            itself: its VMs are killed and it resets, so that they can be restarted elsewhere at once. A \
+            system shutdown uses --evacuate, --wait and --or-fence.
+
+            EXAMPLE: holdfast host leave
+            EXAMPLE: holdfast host leave --stop-vms --wait 180
+            """
+    )
+
+    @Flag(
+        name: [.customLong("stop-vms"), .customLong("stop-machines")],
+        help: "Stop the VMs that run on this host first; they stay off."
+    )
+    var stopVMs = false
+    @Flag(help: "Move the VMs away first, as 'holdfast host evacuate' does.")
+    var evacuate = false
+
+    @Option(help: ArgumentHelp("Seconds to wait until this host has left.", valueName: "seconds"))
+    var wait = 0.0
+
+    @Flag(help: "Fence this host if it has not left when --wait expires.")
+    var orFence = false
+
+    @OptionGroup var asker: Operator
+    @OptionGroup var connection: Connection
+    @OptionGroup var output: Output
+
+    func validate() throws {
+        guard wait >= 0, wait <= 3600 else {
+            throw ValidationError("--wait \(wait) is not between 0 and 3600 seconds")
+        }
+        guard wait > 0 || !orFence else {
+            throw ValidationError("--or-fence needs --wait: how long this host may take to leave")
+        }
+    }
+
+    func run() throws {
+        let status = try connection.ask(.daemon, StatusCommand())
+        // A host that never joined has nothing to leave. Do not delay its shutdown.
+        if status.phase != .member, status.phase != .leaving {
+            print("\(status.host) is not a member (\(status.phase.rawValue)): there is nothing to leave")
+            return
+        }
+        // After `host evacuate`, the VMs have had their time.
+        if evacuate, status.poolState == .active,
+            (try? connection.ask(.manager, HostEvacuationCommand(host: status.host)))?.isShuttingDown != true
+        {
+            do throws(CommandFailure) {
+                try ShutdownEvacuation(host: status.host, connection: connection, output: output).run(
+                    by: asker.name
+                )
+            } catch {
+                guard orFence else { throw error }
+                print(error.message)
+            }
+        }
+        var deadline = now + wait
+        var hasStopped = false
+        while true {
+            do {
+                if stopVMs { try stopAll(on: status.host, deadline: wait > 0 ? deadline : now + 60) }
+                // Stopping the VMs may have used up the whole timeout.
+                if !hasStopped { deadline = max(deadline, now + min(wait, 30)) }
+                hasStopped = true
+                // After an evacuation the manager asks to leave too.
+                if try connection.ask(.daemon, StatusCommand()).phase == .member {
+                    try order(LeaveCommand(by: asker.name))
+                }
+                return try waitUntilLeft(deadline)
+            } catch {
+                guard orFence else { throw error }
+                if now >= deadline { return try fence(status.host, error) }
+                usleep(1_000_000)
+            }
+        }
+    }
+
+    private func fence(_ host: String, _ error: any Error) throws {
+        let reason = (error as? CommandFailure)?.message ?? "\(error)"
+        print("\(host) cannot leave (\(reason)): it fences itself")
+        try order(FenceCommand(host: host, by: asker.name))
+    }
+
+    private func stopAll(on host: String, deadline: Double) throws {
+        var deadline = deadline
+        var asked: Set<String> = []
+        while true {
+            let mayRun = try connection.ask(.daemon, StatusCommand()).hasGuests
+            do {
+                let list = try connection.ask(.manager, VMListCommand())
+                let here = list.vms.filter { $0.host == host && $0.state != "off" }
+                if here.isEmpty, !mayRun { return }
+                // A guest always gets its full stop grace, even if --wait is shorter.
+                if here.contains(where: { !asked.contains($0.name) }) {
+                    deadline = max(deadline, now + Double(list.stopGraceSeconds ?? 60) + 20)
+                }
+                try stop(here, &asked)
+                guard now < deadline else {
+                    throw CommandFailure(
+                        .timedOut,
+                        "VMs still run on \(host): \(here.map(\.name)); the host has not left"
+                    )
+                }
+            } catch {
+                guard orFence, now < deadline else { throw error }
+                // The manager may be restarting. It is not needed if no guest runs here.
+                if !mayRun { return }
+            }
+            usleep(500_000)
+        }
+    }
+
+    private func stop(_ vms: [VMReport], _ asked: inout Set<String>) throws {
+        var failure: (any Error)?
+        for vm in vms where !asked.contains(vm.name) {
+            var command = VMStopCommand(vm: vm.name)
+            command.by = asker.name ?? "holdfast host leave"
+            do {
+                _ = try connection.ask(.manager, command)
+                asked.insert(vm.name)
+                print("\(vm.name) is being stopped")
+            } catch {
+                // Keep stopping the other VMs.
+                failure = failure ?? error
+            }
+        }
+        if let failure { throw failure }
+    }
+
+    private func waitUntilLeft(_ deadline: Double) throws {
+        while wait > 0 {
+            let status = try connection.ask(.daemon, StatusCommand())
+            if status.phase == .left, !status.fencing.isArmed {
+                print("\(status.host) has left, and is disarmed")
+                return
+            }
+            if status.phase == .left, status.fencing.isUnstoppable == true {
+                print(
+                    "\(status.host) has left; its watchdog cannot be stopped (nowayout) and is fed on: do not kill"
+                        + " holdfastd"
+                )
+                return
+            }
+            guard now < deadline else {
+                throw CommandFailure(
+                    .timedOut,
+                    "\(status.host) has not left after \(wait) s (\(status.phase.rawValue)): 'holdfast status' says why"
+                )
+            }
+            usleep(300_000)
+        }
+    }
+
+    /// Monotonic time in seconds.
+    private var now: Double { Double(BootClock().now().nanoseconds) / 1e9 }
+}

@@ -1,0 +1,64 @@
+import ArgumentParser
+import ManagerAPI
+
+/// `holdfast host list`.
+struct HostList: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "list",
+        abstract:
+            "List every host of the pool with its state, its capacity and its problems.",
+        discussion: """
+            Each host's manager describes its own host on the statefile, so the list is the same on all of \
+            them. 'holdfast status' shows how this host sees the others right now.
+
+            EXAMPLE: holdfast host list --json | jq -r '.hosts[] | select(.state != "member") | .name'
+            """
+    )
+
+    @OptionGroup var connection: Connection
+    @OptionGroup var output: Output
+
+    func run() throws {
+        let report = try connection.ask(.manager, HostListCommand())
+        try output.show(report) { HostListText.of(report, $0) }
+    }
+}
+
+/// The hosts as a table.
+enum HostListText {
+    static func of(_ report: HostListReport, _ ink: Ink) -> String {
+        var table = TextTable(["HOST", "STATE", "MACHINES", "MEMORY", "FREE", "VERSION", "NOTE"])
+        for host in report.hosts { table.add(row(of: host, among: report.hosts)) }
+        return ([table.text(ink)] + report.warnings.map { ink.warning("! ") + $0 }).joined(separator: "\n")
+    }
+
+    private static func row(of host: HostSummary, among hosts: [HostSummary]) -> [TextTable.Cell] {
+        let state = host.isMaster && host.state == "member" ? "master" : host.state
+        return [
+            .init(host.name) { $0.strong },
+            .init(state) { ink in { paint($0, host, ink) } },
+            .init("\(host.vmCount)"),
+            .init("\(host.totalMiB) MiB"),
+            .init("\(host.freeMiB) MiB"),
+            .init(host.facts?.version ?? "-"),
+            .init(note(of: host, among: hosts)),
+        ]
+    }
+
+    private static func paint(_ text: String, _ host: HostSummary, _ ink: Ink) -> String {
+        switch host.state {
+        case "member": ink.good(text)
+        case "silent", "removed", "lost", "fenced", "unguarded", "held-out": ink.bad(text)
+        default: ink.warning(text)
+        }
+    }
+
+    /// The host's problems or, if it has none, why it accepts no VMs.
+    private static func note(of host: HostSummary, among hosts: [HostSummary]) -> String {
+        if host.isInMaintenance { return "is in maintenance" }
+        let check = EnableCheck.Host(host, among: hosts)
+        let errors = check.obstacles + check.remarks
+        guard errors.isEmpty else { return errors.joined(separator: "; ") }
+        return host.state == "member" ? host.objection ?? "" : ""
+    }
+}

@@ -1,0 +1,130 @@
+import ArgumentParser
+import Glibc
+import ManagerAPI
+
+/// `holdfast host maintenance`.
+struct HostMaintenance: VMRequest {
+    static let configuration = CommandConfiguration(
+        commandName: "maintenance",
+        abstract: "Empty a host and take it out of the liveset, or bring it back.",
+        discussion: """
+            on: all VMs of the host migrate to other hosts, including unprotected VMs. Then the host leaves \
+            the liveset and disarms its watchdog. It can now reboot without causing restarts or alerts. The \
+            request is refused if a VM cannot migrate, or if the pool could no longer tolerate the configured \
+            failures. The refusal names each affected VM. A host in maintenance counts as one failure. \
+            --dry-run makes the same checks and changes nothing.
+            off: the host joins again; with --move-back its VMs return.
+
+            EXAMPLE: holdfast host maintenance on lab2 --dry-run
+            EXAMPLE: holdfast host maintenance on lab2 && systemctl reboot
+            EXAMPLE: holdfast host maintenance off lab2 --move-back
+            """
+    )
+
+    enum Switch: String, ExpressibleByArgument, CaseIterable {
+        case on
+        case off
+    }
+
+    @Argument(help: "on or off.")
+    var state: Switch
+
+    @Argument(help: "The host. (default: this one)")
+    var host: String?
+
+    @Flag(help: "Show where each VM would go, and change nothing.")
+    var dryRun = false
+
+    @Flag(help: "With 'off': migrate the evacuated VMs back.")
+    var moveBack = false
+
+    @Option(
+        help: ArgumentHelp(
+            "With 'on': show progress until the host has left, for at most this long.",
+            valueName: "seconds"
+        )
+    )
+    var untilLeft = 3600.0
+
+    @Flag(help: "Return once the master has accepted, instead of waiting until the host has left.")
+    var noWait = false
+
+    @OptionGroup var asker: Operator
+    @OptionGroup var waiting: Waiting
+    @OptionGroup var connection: Connection
+    @OptionGroup var output: Output
+
+    func validate() throws {
+        guard !dryRun || state == .on else {
+            throw ValidationError("--dry-run works only with 'on'")
+        }
+    }
+
+    func run() throws {
+        let name = try host ?? connection.ask(.manager, ManagerStatusCommand()).host
+        if dryRun {
+            let report = try connection.ask(.manager, HostEvacuationCommand(host: name))
+            try output.show(report) { EvacuationText.of(report, $0) }
+            if report.refusal != nil || report.steps.contains(where: { $0.target == nil }) {
+                throw ExitCode(ExitStatus.refused.rawValue)
+            }
+            return
+        }
+        var command = HostMaintenanceCommand(host: name, isOn: state == .on)
+        command.movesBack = moveBack
+        command.by = asker.name
+        try request(command)
+        if state == .on, untilLeft > 0, !noWait, waiting.wait > 0 { try waitUntilLeft(name) }
+    }
+
+    func waitUntilLeft(_ name: String) throws {
+        var waited = 0.0
+        var most = 0
+        var progress = ProgressBar(output)
+        while true {
+            let report = try connection.ask(.manager, HostEvacuationCommand(host: name))
+            if report.steps.isEmpty, !report.isMember {
+                if !output.json { print("\(name) is empty and has left") }
+                return
+            }
+            most = max(most, report.steps.count)
+            let line = EvacuationText.progress(report, of: most)
+            progress.show(line)
+            guard waited < untilLeft else {
+                throw CommandFailure(
+                    .timedOut,
+                    "\(name) has not left after \(untilLeft) s: \(line); it keeps trying; see 'holdfast why \(name)'"
+                )
+            }
+            usleep(500_000)
+            waited += 0.5
+        }
+    }
+}
+
+/// An evacuation as text.
+enum EvacuationText {
+    static func of(_ report: EvacuationReport, _ ink: Ink) -> String {
+        var lines = report.steps.map { step in
+            if let target = step.target { return "\(ink.strong(step.vm)) goes to \(target)" }
+            return ink.bad("! ") + "\(step.vm) cannot leave: \(step.reason ?? "no host can run it")"
+        }
+        if lines.isEmpty { lines.append("no VM runs on \(report.host)") }
+        if let refusal = report.refusal { lines.append(ink.bad("! ") + "it would be refused: \(refusal)") }
+        return lines.joined(separator: "\n")
+    }
+
+    /// `[######----]  3 of 5 VMs moved; moving: a, b`.
+    static func progress(_ report: EvacuationReport, of most: Int) -> String {
+        let done = most - report.steps.count
+        let moving = report.steps.filter(\.isMoving).map(\.vm)
+        let stuck = report.steps.filter { $0.target == nil }.map {
+            "\($0.vm): \($0.reason ?? "no place")"
+        }
+        var line = "\(ProgressBar.bar(done, of: most))  \(done) of \(most) VMs moved"
+        if !moving.isEmpty { line += "; moving: \(moving.joined(separator: ", "))" }
+        if !stuck.isEmpty { line += "; cannot move: \(stuck.joined(separator: "; "))" }
+        if report.steps.isEmpty { line += "; leaving the liveset" }
+        return line
+    }
+}

@@ -1,0 +1,104 @@
+import ManagerAPI
+import Statefile
+
+/// Checks from the hosts' own reports that every host can be armed.
+///
+/// The pool disables itself again if one host cannot arm. So all hosts are checked first, and all obstacles
+/// are reported together.
+struct EnableCheck: Encodable, Equatable {
+    /// What was found about one host.
+    struct Host: Encodable, Equatable {
+        var name: String
+        /// Why the pool cannot be armed with it, in sentences; empty when it can.
+        var obstacles: [String]
+        /// Findings that do not prevent arming.
+        var remarks: [String]
+    }
+
+    var hosts: [Host]
+    var isReady: Bool { hosts.allSatisfy(\.obstacles.isEmpty) }
+
+    /// The obstacles and remarks of each named host that has any.
+    func reasonsByHost(of names: [String]) -> [String: String] {
+        let reported = hosts.filter { names.contains($0.name) && !($0.obstacles + $0.remarks).isEmpty }
+        return reported.reduce(into: [:]) {
+            $0[$1.name] = ($1.obstacles + $1.remarks).joined(separator: "; ")
+        }
+    }
+
+    /// `reasonsByHost` as one line; nil if there are no reasons.
+    func reasons(of names: [String]) -> String? {
+        let reported = reasonsByHost(of: names).sorted { $0.key < $1.key }.map(\.value)
+        return reported.isEmpty ? nil : reported.joined(separator: "; ")
+    }
+
+    /// The hosts whose watchdog was refused since `former`, each with the reason and the next step.
+    ///
+    /// An error that `former` already shows may have been fixed. `Arming` reports it only if it persists.
+    static func refusals(in report: HostListReport, since former: HostListReport) -> [String] {
+        report.hosts.compactMap { host in
+            let known = former.hosts.first { $0.name == host.name }?.facts?.watchdogError
+            guard let error = host.facts?.watchdogError, error != known else { return nil }
+            return "\(host.name) could not be armed: \(error)"
+        }
+    }
+
+    /// Checks every host.
+    ///
+    /// All hosts must be configured with `statefile`, unless it is nil.
+    init(_ report: HostListReport, statefile: StatefileAddress? = nil) {
+        hosts = report.hosts.map { Host($0, among: report.hosts, statefile: statefile) }
+    }
+}
+
+extension EnableCheck.Host {
+    /// The clock difference above which a remark is added; the pool itself never compares clocks.
+    static let clockSeconds: Int64 = 15
+
+    /// Checks `host` against all `hosts` of the pool.
+    ///
+    /// A silent host is reported once, and not again by each peer that cannot hear it.
+    init(_ host: HostSummary, among hosts: [HostSummary], statefile: StatefileAddress? = nil) {
+        name = host.name
+        (obstacles, remarks) = ([], [])
+        guard let facts = host.facts else {
+            obstacles = [Self.silence(host)]
+            return
+        }
+        obstacles = facts.obstacles
+        let speaking = Set(hosts.filter { $0.facts?.phase.isEmpty == false }.map(\.name))
+        let unheard = facts.unheard.filter(speaking.contains)
+        if !unheard.isEmpty {
+            obstacles.append(
+                "it does not hear \(unheard.joined(separator: ", ")) over any heartbeat network"
+            )
+        }
+        if let statefile, !facts.phase.isEmpty, facts.statefile != "\(statefile)" {
+            obstacles.append(
+                "its configuration names the statefile \(facts.statefile), not \(statefile): change it there and"
+                    + " restart holdfastd"
+            )
+        }
+        if let error = facts.watchdogError { remarks.append("its watchdog failed last time: \(error)") }
+        if let ahead = host.clockAheadSeconds, abs(ahead) > Self.clockSeconds {
+            remarks.append(
+                "its clock is \(abs(ahead)) s \(ahead > 0 ? "ahead" : "behind"): times in logs will not match"
+            )
+        }
+        let versions = Set(hosts.compactMap { $0.facts?.version }.filter { !$0.isEmpty })
+        if versions.count > 1, facts.version != versions.max() {
+            remarks.append("it runs version \(facts.version), others \(versions.max() ?? "")")
+        }
+    }
+
+    private static func silence(_ host: HostSummary) -> String {
+        guard let age = host.reportAgeMilliseconds else {
+            return
+                "its manager has never reported: start holdfastd and holdfast-manager there; if they run,"
+                + " their journal says why they cannot write to the statefile"
+        }
+        return
+            "its manager has written nothing for \(TimeText.span(Int(age))): is the host up, does it reach the"
+            + " statefile, does holdfast-manager run there?"
+    }
+}

@@ -1,0 +1,124 @@
+import ArgumentParser
+import DaemonAPI
+import Glibc
+import LinuxPlatform
+import ManagerAPI
+import PoolModel
+
+/// `holdfast pool check`.
+struct PoolCheck: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "check",
+        abstract: "Audit the pool: what would fail, what follows, and what to do about it.",
+        discussion: """
+            Every host checks its cables and storage paths for single points of failure. It also checks its \
+            watchdog, clock, MTU, storage latency, libvirt's autostart, and its way to every other host for \
+            heartbeats and migration. For each VM it checks disks, firmware state and the definition. This \
+            changes nothing and is safe while VMs run.
+
+            A finding is critical, a warning or a note. The exit status is 3 if there is more than notes.
+
+            EXAMPLE: holdfast pool check
+            EXAMPLE: holdfast pool check --ignore one-portal --json
+            """
+    )
+
+    @Flag(help: "Check only whether each VM can start on each host, and migrate.")
+    var vms = false
+
+    @Option(
+        help: ArgumentHelp("Leave out findings that you accept; repeat it for several.", valueName: "code")
+    )
+    var ignore: [String] = []
+
+    @OptionGroup var connection: Connection
+    @OptionGroup var output: Output
+
+    /// How long the hosts may take, which is longer than all their probes together.
+    private static let timeout = TimeSpan.seconds(30)
+
+    func run() throws {
+        let report = try audit()
+        try output.show(report, report.text)
+        if report.isOff { throw ExitCode(ExitStatus.reduced.rawValue) }
+    }
+
+    /// Asks the hosts, and prints nothing.
+    func audit() throws(CommandFailure) -> AuditReport {
+        let hosts = vms ? nil : try auditHosts(connection.ask(.manager, PoolAuditCommand()))
+        let check = try connection.check(nil)
+        var report = AuditReport(checkedCount: check.checkedCount, unstartable: check.unstartable)
+        report.findings = AuditFinding.of(check)
+        if let hosts {
+            report.unanswered = hosts.unanswered
+            report.findings += hosts.findings
+            // A manager that has just started has no plan yet.
+            if let plan = try? connection.ask(.manager, PoolPlanCommand()) {
+                report.findings += AuditFinding.of(plan, vmCount: check.checkedCount)
+            }
+        }
+        for host in check.unanswered where !report.unanswered.contains(host) {
+            report.unanswered.append(host)
+            report.findings.append(AuditFinding(.noAnswer, hosts: [host], "it has not checked the VMs yet"))
+        }
+        report.arrange(ignoring: ignore)
+        return report
+    }
+
+    /// Waits for every host whose manager works.
+    private func auditHosts(_ request: AuditRequest) throws(CommandFailure) -> PoolAudit {
+        let deadline = BootClock().now() + PoolCheck.timeout
+        var list = try connection.ask(.manager, HostListCommand())
+        func isAwaited(_ host: HostSummary) -> Bool {
+            // A manager that has just started reports no facts for a moment.
+            guard let facts = host.facts else { return host.state == "member" }
+            return !facts.phase.isEmpty && !["removed", "lost"].contains(host.state)
+                && facts.audit?.answered.contains(request) == false
+        }
+        while list.hosts.contains(where: isAwaited), BootClock().now() < deadline {
+            usleep(200_000)
+            list = try connection.ask(.manager, HostListCommand())
+        }
+        return PoolAudit(
+            list,
+            request: request,
+            state: try connection.ask(.daemon, StatusCommand()).poolState,
+            vms: Set(try connection.ask(.manager, VMListCommand()).vms.map(\.name))
+        )
+    }
+}
+
+extension PoolCheckReport {
+    fileprivate var lines: [String] {
+        findings.map { "\($0.vm): \($0.text)" }
+            + unanswered.map { "\($0) has not checked yet; see 'holdfast why \($0)'" }
+    }
+}
+
+extension Connection {
+    /// Gives the hosts five seconds to finish their checks.
+    fileprivate func check(_ vm: String?) throws(CommandFailure) -> PoolCheckReport {
+        var report = try ask(.manager, PoolCheckCommand(vm: vm))
+        for _ in 0..<25 where !report.unanswered.isEmpty {
+            usleep(200_000)
+            report = try ask(.manager, PoolCheckCommand(vm: vm))
+        }
+        return report
+    }
+}
+
+extension VMRequest {
+    /// Warns of the hosts that could not start a VM with its new definition.
+    func showObstacles(of vm: String) throws(CommandFailure) {
+        guard waiting.wait > 0 else { return }
+        fflush(nil)
+        let report = try connection.check(vm)
+        for line in report.lines { StandardError.write("warning: \(line)\n") }
+        guard report.unstartable.isEmpty else {
+            throw CommandFailure(
+                .reduced,
+                "no host can start '\(vm)'; repair the hosts, or run 'holdfast vm edit'"
+            )
+        }
+    }
+}

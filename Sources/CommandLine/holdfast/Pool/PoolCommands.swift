@@ -1,0 +1,17 @@
+import ArgumentParser
+
+/// `holdfast pool`: commands that act on the whole pool.
+struct PoolCommands: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "pool",
+        abstract: "Manage the pool: hosts, configuration, high availability, key and backup.",
+        subcommands: [
+            PoolCreate.self, PoolJoin.self, PoolRemove.self, PoolTokens.self, PoolConfig.self,
+            PoolAddress.self,
+            PoolNetwork.self, PoolVersions.self,
+            PoolStatus.self, PoolCheck.self, PoolSet.self, PoolComputeMax.self, PoolExport.self,
+            PoolImport.self, PoolRehearsal.self,
+            PoolDisable.self, PoolEnable.self, PoolSetMaster.self, PoolForceForm.self, PoolKeyCommands.self,
+        ]
+    )
+}

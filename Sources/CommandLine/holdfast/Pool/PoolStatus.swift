@@ -1,0 +1,113 @@
+import ArgumentParser
+import ManagerAPI
+
+/// `holdfast pool status`.
+struct PoolStatus: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "status",
+        abstract: "Show how many host failures the pool can tolerate, what limits that, and what would help.",
+        discussion: """
+            The exit status is 3 if the pool cannot tolerate the configured number of failures, or if a \
+            protected VM is bound to its host and would stay down.
+
+            EXAMPLE: holdfast pool status
+            """
+    )
+
+    @OptionGroup var connection: Connection
+    @OptionGroup var output: Output
+
+    func run() throws {
+        let report = try connection.ask(.manager, PoolPlanCommand())
+        try output.show(report) { PoolStatusText(report: report, ink: $0).text }
+        if report.isOvercommitted || !report.exceptions.isEmpty {
+            throw ExitCode(ExitStatus.reduced.rawValue)
+        }
+    }
+}
+
+extension PoolPlanReport {
+    /// The protected VMs for which a promise does not hold, because they are bound to their hosts.
+    fileprivate var exceptions: [String] {
+        (failuresToTolerateNow ?? failuresToTolerate ?? 0) > 0 ? answer.notAgile : []
+    }
+}
+
+/// The pool's plan as text.
+struct PoolStatusText {
+    let report: PoolPlanReport
+    let ink: Ink
+
+    var text: String {
+        var lines = [promise, possible]
+        lines += report.answer.notRestartable.map { vm in
+            ink.bad("! ")
+                + "no place for \(vm): \(report.answer.reasons[vm] ?? "no reason is known")"
+        }
+        let bound = report.answer.notAgile.filter { !report.answer.notRestartable.contains($0) }
+        lines += bound.map { vm in
+            ink.warning("~ ") + "\(vm): \(report.answer.reasons[vm] ?? "it is not agile")"
+        }
+        if let breach = report.answer.breach {
+            lines.append("what breaks it \(breach.occasion): \(breach.sentence)")
+            lines += breach.remedies.map { "what would help: \($0)" }
+        }
+        if !report.maintenance.isEmpty {
+            lines.append("in maintenance: \(report.maintenance.joined(separator: ", "))")
+        }
+        return (lines + report.warnings.map { ink.warning("! ") + $0 }).joined(separator: "\n")
+    }
+
+    private var promise: String {
+        guard let failures = report.failuresToTolerate else {
+            return
+                "no host failures are promised; 'holdfast pool set ha-host-failures-to-tolerate=1' promises one"
+        }
+        let now = report.failuresToTolerateNow ?? failures
+        let less = now < failures ? " (\(failures) promised, minus the hosts in maintenance)" : ""
+        let words = PoolAnswer.Explanation.words(now) + less
+        let may = report.allowsOvercommit ? "; operations that break the plan are allowed" : ""
+        if !report.isOvercommitted, !report.exceptions.isEmpty {
+            let names = report.exceptions.joined(separator: ", ")
+            return ink.warning("the pool can tolerate \(words), except that \(names) would stay down") + may
+        }
+        return report.isOvercommitted
+            ? ink.bad("over-committed: the pool must tolerate \(words), but cannot") + may
+            : ink.good("the pool can tolerate \(words), as configured") + may
+    }
+
+    private var possible: String {
+        report.answer.holdsNow
+            ? "the most that it can tolerate: \(report.answer.maxFailures)"
+            : ink.bad("the most that it can tolerate: 0; a protected VM already has no place")
+    }
+}
+
+/// `holdfast pool ha-compute-max-host-failures-to-tolerate`.
+struct PoolComputeMax: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "ha-compute-max-host-failures-to-tolerate",
+        abstract: "Print how many host failures the pool can tolerate now.",
+        discussion: """
+            The output is a number. 0 can also mean that a protected VM already has no place. The command then \
+            reports that and exits with status 3.
+
+            EXAMPLE: holdfast pool ha-compute-max-host-failures-to-tolerate
+            """
+    )
+
+    @OptionGroup var connection: Connection
+    @OptionGroup var output: Output
+
+    func run() throws {
+        let report = try connection.ask(.manager, PoolPlanCommand())
+        let answer = report.answer
+        try output.show(answer) { _ in "\(answer.maxFailures)" }
+        guard !answer.holdsNow else { return }
+        let vms = answer.notRestartable.filter { !answer.notAgile.contains($0) }.joined(separator: ", ")
+        throw CommandFailure(
+            .reduced,
+            "even without a failure there is no place for \(vms); see 'holdfast pool status'"
+        )
+    }
+}

@@ -1,0 +1,236 @@
+import ArgumentParser
+import Config
+import DaemonAPI
+import FoundationEssentials
+import Glibc
+import LinuxPlatform
+import ManagerAPI
+import MessageAuthentication
+import PoolChange
+import PoolModel
+import Statefile
+
+/// Makes this host a host of a pool: checks it, writes its files and starts its services.
+struct HostSetup {
+    private let options: HostOptions
+    private var tree: ConfigTree
+    /// This host's own settings, without a pool configuration.
+    private(set) var settings: DaemonSettings
+    /// This host's key; it is new unless an interrupted command has left one.
+    let key: SealingKey
+    private let secret: [UInt8]
+
+    /// Checks what can be checked without the pool; nothing is written.
+    init(_ options: HostOptions, statefile: String) throws(CommandFailure) {
+        self.options = options
+        tree = try options.tree(statefile: statefile)
+        settings = try HostSetup.read(tree, options, nil)
+        let hasFile = SmallFile.exists(options.config)
+        guard !hasFile || options.force else {
+            throw CommandFailure(
+                .refused,
+                "\(options.config) exists, so this host may belong to a pool; nothing was changed. 'holdfast status'"
+                    + " shows that; pass --force to replace the file"
+            )
+        }
+        let left = hasFile ? nil : try? PoolKeys(contentsOf: settings.hostKeyFile ?? "").current
+        secret = left ?? HexDigits.randomKey()
+        guard let key = SealingKey(secret) else {
+            throw CommandFailure(.refused, "libcrypto cannot make an X25519 key")
+        }
+        self.key = key
+        if let status = try? connection.ask(.daemon, StatusCommand()),
+            status.fencing.isArmed || status.hasGuests
+        {
+            throw CommandFailure(
+                .refused,
+                "this host is armed or runs VMs of a pool; nothing was changed. Take it out of that pool with"
+                    + " 'holdfast pool remove', or stop its VMs and run 'holdfast pool ha-disable'"
+            )
+        }
+        let existing = sequence(first: options.folder) { path in
+            path.lastIndex(of: "/").map { String(path[..<$0]) }
+        }
+        guard
+            FileManager.default.isWritableFile(atPath: (existing.first(where: SmallFile.exists) ?? "") + "/")
+        else {
+            throw CommandFailure(
+                .forbidden,
+                "\(options.folder) cannot be written; run this command with sudo"
+            )
+        }
+    }
+
+    private static func read(
+        _ tree: ConfigTree,
+        _ options: HostOptions,
+        _ pool: PoolConfiguration?
+    ) throws(CommandFailure) -> DaemonSettings {
+        do throws(ConfigError) {
+            return try DaemonSettings(toml: tree.toml, file: options.config, shared: pool)
+        } catch {
+            throw CommandFailure(.usage, error.mistakes.map(\.description).joined(separator: "\n"))
+        }
+    }
+
+    /// The sockets of this host's services.
+    var connection: Connection {
+        var connection = Connection()
+        (connection.runDirectory, connection.timeout) = (settings.paths.runDirectory, 5)
+        return connection
+    }
+
+    /// This host as the pool lists it.
+    var host: PoolHost {
+        PoolHost(
+            row: 0,
+            name: settings.host.name,
+            publicKey: HexDigits.text(key.publicKey),
+            machine: settings.host.machine
+        )
+    }
+
+    /// Chooses a watchdog that suits the pool's times, and returns the settings that this host would have.
+    mutating func fit(into pool: PoolConfiguration) throws(CommandFailure) -> DaemonSettings {
+        let wanted = try HostSetup.read(tree, options, pool)
+        let isNamed = tree.flat["fencing.watchdog"] != nil || wanted.fencing.watchdog != "/dev/watchdog"
+        let numbered = ((try? Folder.names(in: "/dev")) ?? []).filter { $0.hasPrefix("watchdog") }.map {
+            "/dev/" + $0
+        }
+        let devices = isNamed || numbered.isEmpty ? [wanted.fencing.watchdog] : numbered.sorted()
+        guard let device = devices.first(where: { wanted.watchdogObstacles(of: $0).isEmpty }) else {
+            let reasons = devices.flatMap { wanted.watchdogObstacles(of: $0) }.joined(separator: "; ")
+            throw CommandFailure(
+                .refused,
+                "this host has no watchdog that can be used, so nothing was changed: \(reasons)"
+            )
+        }
+        tree.set("fencing.watchdog", toText: device)
+        settings = try HostSetup.read(tree, options, nil)
+        return try HostSetup.read(tree, options, pool)
+    }
+
+    /// What the operator confirms.
+    static func proposal(_ settings: DaemonSettings) -> [String] {
+        let device = settings.fencing.watchdog
+        let wait = TimeText.span(settings.timing.derived.certainlyDead.inMilliseconds)
+        let networks = settings.heartbeat.networks.map { network in
+            let ports =
+                network.interfaces.isEmpty ? "" : " over " + network.interfaces.joined(separator: ", ")
+            return "  network    \(network.name): \(network.bind)\(ports)"
+        }
+        return ["  host       \(settings.host.name)", "  statefile  \(settings.statefile.path)"] + networks
+            + [
+                "  watchdog   \(device)\(WatchdogSysfs(device).identity.map { " (\($0))" } ?? "")",
+                "  VMs        driver \(settings.manager.driver.rawValue), \(settings.manager.memoryMiB) MiB of memory",
+                "  timing     \(settings.timing.words): VMs restart about \(wait) after their host dies",
+            ]
+    }
+
+    /// Writes the host key.
+    ///
+    /// It comes first, so that an interrupted command can be run again.
+    func writeKey() throws(CommandFailure) {
+        do throws(SystemError) {
+            try Folder.make(options.folder)
+            if SmallFile.exists(options.config) {
+                try WholeFile.write(
+                    [try SmallFile.read(options.config)],
+                    as: fileName + ".old",
+                    in: options.folder
+                )
+                try SmallFile.remove(options.config)
+            }
+        } catch {
+            throw CommandFailure(.notWritten, "\(error)")
+        }
+        try TextFile.write(HexDigits.text(secret), to: settings.hostKeyFile ?? "")
+    }
+
+    private var fileName: String { String(options.config.dropFirst(options.folder.count + 1)) }
+
+    /// Writes the pool configuration, then the file that lets the services start.
+    func writeFiles(_ pool: PoolConfiguration) throws(CommandFailure) {
+        let heading = """
+            # What belongs to this host alone; see holdfast.toml(5).
+            # The settings of the whole pool are on the statefile: holdfast pool config show
+
+
+            """
+        do throws(SystemError) {
+            try settings.configurations.use(pool)
+            try WholeFile.write(
+                [Array((heading + tree.toml).utf8)],
+                as: fileName,
+                in: options.folder,
+                permissions: 0o644
+            )
+        } catch {
+            throw CommandFailure(.notWritten, "\(error); run this command again when that is repaired")
+        }
+    }
+
+    /// Starts the units, or says what to start where they would not read this file.
+    func startServices(_ progress: inout ProgressBar) throws(CommandFailure) {
+        guard options.config == DaemonSettings.defaultFile, SmallFile.exists("/run/systemd/system") else {
+            return progress.show("start holdfastd and holdfast-manager with --config \(options.config)")
+        }
+        let slice =
+            settings.fencing.guestCgroup == HostOptions.guestSlice ? "systemctl start machine.slice && " : ""
+        let script =
+            slice
+            + "systemctl -q enable holdfastd holdfast-manager && systemctl restart holdfastd holdfast-manager"
+        let ending = try? ChildProcess.start("/bin/sh", ["-c", script], errors: dup(2)).ending(
+            deadline: .distantFuture
+        )
+        guard ending == .exited(status: 0) else {
+            throw CommandFailure(
+                .unreachable,
+                "the files are written, but '\(script)' failed; see 'journalctl -u holdfastd'"
+            )
+        }
+    }
+
+    /// Waits until this host is in its pool with a working manager, and returns its state in words.
+    ///
+    /// With `enables`, it turns high availability on.
+    func waitUntilReady(enables: Bool, by: String?, _ progress: inout ProgressBar) throws(CommandFailure)
+        -> String
+    {
+        let clock = BootClock()
+        let deadline = clock.now() + .seconds(300)
+        var step = "waiting for holdfastd to start"
+        while clock.now() < deadline {
+            if let status = try? connection.ask(.daemon, StatusCommand()) {
+                let isOff = status.joinObstacle?.obstacle == .poolDisabled
+                if isOff, enables {
+                    _ = try? connection.ask(.daemon, EnableCommand(by: by))
+                } else if isOff || status.phase == .member && status.poolState == .active {
+                    let hosts = (try? connection.ask(.manager, HostListCommand()))?.hosts
+                    if hosts?.first(where: { $0.name == status.host })?.facts != nil {
+                        return isOff ? "is ready for 'holdfast pool ha-enable'" : "is armed"
+                    }
+                    step = "waiting for holdfast-manager"
+                } else {
+                    // Only an obstacle that lasts is worth telling.
+                    let lasts = status.daemonAgeMilliseconds > 5000
+                    step = (lasts ? status.joinObstacle?.sentence : nil) ?? "joining the liveset"
+                }
+            }
+            progress.show(step)
+            clock.sleep(until: clock.now() + .milliseconds(100))
+        }
+        throw CommandFailure(
+            .timedOut,
+            "this host is set up, but not ready after 5 minutes: \(step); see 'holdfast status'"
+        )
+    }
+
+    /// Prints the findings of `pool check`; they do not make the setup fail.
+    func runCheck() {
+        let check = try? PoolCheck.parse(["--run-directory", settings.paths.runDirectory])
+        do { try check?.run() } catch let failure as CommandFailure {
+            if !failure.message.isEmpty { print("holdfast pool check: \(failure.message)") }
+        } catch {}
+    }
+}

@@ -1,0 +1,147 @@
+import ByteFormat
+import FoundationEssentials
+import Glibc
+import LinuxPlatform
+import PoolModel
+import Statefile
+import StatefileLayout
+
+/// The location of a new statefile, which is inspected before anything is written.
+struct FormatTarget {
+    let path: String
+    /// Whether unknown data may be overwritten.
+    let isForced: Bool
+    let confirmation: Confirmation
+
+    /// The size of the file to create; nil if the target exists or can only be a device.
+    func sizeOfNewFile(
+        _ source: StatefileSource,
+        _ plan: StatefilePlan,
+        wanted: MemorySize?
+    ) throws(StatefileError) -> Int? {
+        switch source.address {
+        case .iscsi: return nil
+        case .path(let path):
+            if !isToBeMade(source) || path.hasPrefix("/dev/") { return nil }
+        case .nfs: break
+        }
+        if let wanted { return wanted.mebibytes << 20 }
+        return try StatefileFormatter.recommendedBytes(for: plan)
+    }
+
+    /// Whether the target is a path to a missing or empty file.
+    private func isToBeMade(_ source: StatefileSource) -> Bool {
+        guard let path = source.address.path else { return false }
+        do throws(SystemError) {
+            let status = try FileStatus.of(path)
+            return status.kind == .regular && status.byteCount == 0
+        } catch {
+            return error.code == 2
+        }
+    }
+
+    /// Inspects the existing content, asks for confirmation if needed, and refuses to destroy unknown data.
+    func mayDestroyContent(
+        _ source: StatefileSource,
+        besides generation: PoolGeneration? = nil,
+        authenticator: inout some MessageAuthenticator & ~Copyable
+    ) throws -> Bool {
+        guard !isToBeMade(source) else { return false }
+        var device = try source.device(for: StatefileUse(.read, .tool))
+        guard try isThere(&device) else { return false }
+        switch try device.recognise(until: ToolTimeouts.deadline) {
+        case .empty:
+            return false
+        case .ready(let header):
+            guard header.generation != generation else {
+                throw CommandFailure(
+                    .usage,
+                    "\(path) is already the pool's statefile; name another location"
+                )
+            }
+            if let moved = try? device.readMoveNote(
+                of: header,
+                authenticator: &authenticator,
+                until: ToolTimeouts.deadline
+            ), case .note(let note) = moved, note.step == .moved {
+                try confirmation.ask(
+                    "\(path) is the former statefile of a pool that moved to \(note.address). A host that still looks"
+                        + " for the pool here will not find it any more."
+                )
+                return true
+            }
+            let name =
+                "the statefile of pool \(header.generation.uuid) of \(header.hostList)"
+            let isBusy = isForced ? false : try isInUse(&device, header.geometry)
+            guard !isBusy else {
+                throw CommandFailure(
+                    .notWritten,
+                    "\(path) is \(name), and a host writes to it now. A new format would fence every host of that "
+                        + "pool. Run 'holdfast pool ha-disable' there, stop its daemons, then try again"
+                )
+            }
+            try confirmation.ask("\(path) is \(name). Its liveset, VMs and ledger will be gone.")
+        case .unfinishedFormat:
+            try confirmation.ask("\(path) is a statefile whose format was interrupted.")
+        case .damaged(let cause):
+            try confirmation.ask(
+                "\(path) is a statefile with a damaged header (\(RejectionWords.of(cause))). All of it will be gone."
+            )
+        case .newerFormat:
+            try refuse("a statefile of a newer Holdfast")
+        case .foreign:
+            try refuse("data that is not a statefile, such as a file system or a partition table")
+        }
+        return true
+    }
+
+    private func refuse(_ content: String) throws(CommandFailure) {
+        guard isForced else {
+            throw CommandFailure(
+                .notWritten,
+                "\(path) holds \(content); nothing was written. Inspect it with 'blkid \(path)' and 'wipefs"
+                    + " \(path)'; to overwrite it, pass --force"
+            )
+        }
+        try confirmation.ask("\(path) holds \(content). It will be destroyed.")
+    }
+
+    /// Opens the device; false if the transport reports that it does not exist.
+    private func isThere(_ device: inout TransportDevice) throws(StatefileError) -> Bool {
+        do throws(StatefileError) {
+            _ = try device.open(until: ToolTimeouts.deadline)
+            return true
+        } catch {
+            guard case .cannotOpen(let cause) = error, cause.code == 2, device.facts.kind == .nfs else {
+                throw error
+            }
+            return false
+        }
+    }
+
+    /// Whether a slot changes within a little more than the longest round interval.
+    private func isInUse(_ device: inout TransportDevice, _ geometry: StatefileGeometry) throws -> Bool {
+        guard geometry.slotArea.upperBound <= device.facts.byteCount else { return false }
+        let before = try fingerprint(&device, geometry)
+        for _ in 0..<12 {
+            usleep(250_000)
+            if try fingerprint(&device, geometry) != before { return true }
+        }
+        return false
+    }
+
+    private func fingerprint(
+        _ device: inout TransportDevice,
+        _ geometry: StatefileGeometry
+    ) throws(StatefileError) -> UInt64 {
+        let area = geometry.slotArea
+        var slots = AlignedBuffer(minimumByteCount: area.count)
+        try device.read(
+            offsetBytes: area.lowerBound,
+            byteCount: area.count,
+            into: &slots,
+            until: ToolTimeouts.deadline
+        )
+        return slots.withBytes(in: 0..<area.count) { Fingerprint.of($0) }
+    }
+}

@@ -1,0 +1,98 @@
+import ArgumentParser
+import DaemonAPI
+import Glibc
+
+/// `holdfast events`: what happened on this host since its daemon started, and the pool's alerts.
+struct Events: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        abstract: "Show what this host noticed and decided, and the alerts of its pool.",
+        discussion: """
+            The daemon reports events of this host and its liveset. The manager adds the pool's alerts: lost \
+            or fenced hosts, VMs that cannot start, and too little capacity for the configured failures. Both \
+            keep a limited history since their last start. For older events, run 'journalctl -u holdfastd -u \
+            holdfast-manager'. Alerts are in the master's journal.
+
+            EXAMPLE: holdfast events --follow
+            EXAMPLE: holdfast events --last 200 --level warning
+            """
+    )
+
+    @Flag(name: .shortAndLong, help: "Keep printing new events until interrupted.")
+    var follow = false
+
+    @Option(name: .shortAndLong, help: ArgumentHelp("Show this many recent events.", valueName: "count"))
+    var last = 50
+
+    @Option(help: ArgumentHelp("Show events from this sequence number on.", valueName: "number"))
+    var since: UInt64?
+
+    @Option(help: "The lowest level to show: debug, info, notice, warning, error or critical.")
+    var level = EventLevelOption.debug
+
+    @OptionGroup var connection: Connection
+    @OptionGroup var output: Output
+
+    func validate() throws {
+        guard last >= 0 else { throw ValidationError("--last \(last) is negative") }
+    }
+
+    func run() throws {
+        var daemon = EventStream(of: .daemon, connection, from: since ?? 0)
+        // Sequence numbers belong to the daemon. With --since, skip the manager's earlier events.
+        var manager = EventStream(of: .manager, connection, from: since == nil ? 0 : nil)
+        var events = try daemon.take() + manager.takeIfThere()
+        events.sort { $0.atNanoseconds < $1.atNanoseconds }
+        try show(since == nil ? Array(wanted(events).suffix(last)) : wanted(events), [])
+        while follow {
+            usleep(500_000)
+            var next = try daemon.take() + manager.takeIfThere()
+            next.sort { $0.atNanoseconds < $1.atNanoseconds }
+            try show(wanted(next), daemon.takeRemarks() + manager.takeRemarks())
+        }
+    }
+
+    private func wanted(_ events: [EventReport]) -> [EventReport] {
+        events.filter { (EventLevelOption(rawValue: $0.level) ?? .critical) >= level }
+    }
+
+    /// Prints the events; JSON has one event per line so that it can be streamed.
+    private func show(_ events: [EventReport], _ remarks: [String]) throws(CommandFailure) {
+        let ink = output.ink
+        if !output.json { for remark in remarks { print(ink.warning("-- " + remark)) } }
+        for event in events {
+            print(output.json ? try Output.json(event, isOneLine: true) : EventText.line(event, ink))
+        }
+        fflush(nil)
+    }
+}
+
+/// The severity of an event.
+enum EventLevelOption: String, CaseIterable, Comparable, ExpressibleByArgument {
+    case debug
+    case info
+    case notice
+    case warning
+    case error
+    case critical
+
+    private var rank: Int { EventLevelOption.allCases.firstIndex(of: self) ?? 0 }
+
+    /// Lower severity sorts first.
+    static func < (left: EventLevelOption, right: EventLevelOption) -> Bool { left.rank < right.rank }
+}
+
+/// An event as a line of text.
+enum EventText {
+    static func line(_ event: EventReport, _ ink: Ink) -> String {
+        let sentence =
+            switch EventLevelOption(rawValue: event.level) {
+            case .debug, .info: ink.faint(event.sentence)
+            case .notice: event.sentence
+            case .warning: ink.warning(event.sentence)
+            case .error, .critical, nil: ink.bad(event.sentence)
+            }
+        let time = ink.faint(TimeText.instant(wallMilliseconds: event.wallMilliseconds))
+        let level = event.level + String(repeating: " ", count: max(0, 8 - event.level.count))
+        return "\(time)  \(level)  \(sentence)"
+    }
+}

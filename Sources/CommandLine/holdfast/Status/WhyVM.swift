@@ -1,0 +1,33 @@
+import DaemonAPI
+import ManagerAPI
+
+/// Explains one VM's state from the local manager's report.
+struct WhyVM {
+    let name: String
+
+    func show(_ connection: Connection, _ output: Output) throws(CommandFailure) {
+        let report = try connection.ask(.manager, VMWhyCommand(vm: name))
+        try output.show(report) { WhyVM.text(report, $0) }
+    }
+
+    static func text(_ report: VMWhyReport, _ ink: Ink) -> String {
+        let vm = report.vm
+        let place = vm.host.map { " on \($0)" } ?? ""
+        let priority = vm.haRestartPriority.isEmpty ? "not protected" : vm.haRestartPriority
+        var lines = [
+            ink.strong("\(vm.name) is \(vm.state)\(place) (\(priority), order \(vm.order)).")
+        ]
+        lines += report.sentences.map { "  " + $0 }
+        let proofs = report.proofs.map(\.sentence).filter { proof in
+            !report.sentences.contains { $0.contains(proof) }
+        }
+        lines += proofs.map { "  proof: \($0)" }
+        lines += report.hosts.sorted { $0.key < $1.key }.map { "  \($0.key): \($0.value)" }
+        if !report.ledger.isEmpty {
+            lines.append("")
+            lines.append(ink.faint("The ledger, oldest first:"))
+            lines += report.ledger.flatMap { LedgerText.lines($0, hosts: [], ink) }.map { "  " + $0 }
+        }
+        return lines.joined(separator: "\n")
+    }
+}

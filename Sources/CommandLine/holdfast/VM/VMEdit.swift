@@ -1,0 +1,130 @@
+import ArgumentParser
+import FoundationEssentials
+import ManagerAPI
+import PoolModel
+
+/// `holdfast vm definition`.
+struct VMDefinition: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "definition",
+        abstract: "Print the definition from which a VM starts next.",
+        discussion: """
+            EXAMPLE: holdfast vm definition database >database.xml
+            """
+    )
+
+    @Argument(help: "The VM.")
+    var name: String
+
+    @OptionGroup var connection: Connection
+
+    func run() throws {
+        print(try connection.ask(.manager, VMDefinitionCommand(vm: name)).text, terminator: "")
+    }
+}
+
+/// `holdfast vm redefine`.
+struct VMRedefine: VMRequest {
+    static let configuration = CommandConfiguration(
+        commandName: "redefine",
+        abstract: "Replace a VM's definition; it applies from the next start.",
+        discussion: """
+            The UUID must stay the same. While the VM runs, the source of a disk cannot change.
+
+            EXAMPLE: holdfast vm redefine database database.xml
+            """
+    )
+
+    @Argument(help: "The VM.")
+    var name: String
+
+    @Argument(help: "The new definition; '-' for standard input.", completion: .file())
+    var file: String
+
+    @OptionGroup var asker: Operator
+    @OptionGroup var waiting: Waiting
+    @OptionGroup var connection: Connection
+    @OptionGroup var output: Output
+
+    func run() throws {
+        try redefine(name, NewDefinition(text: TextFile.read(file), basedOn: nil), by: asker)
+        try showObstacles(of: name)
+    }
+}
+
+/// `holdfast vm edit`.
+struct VMEdit: VMRequest {
+    static let configuration = CommandConfiguration(
+        commandName: "edit",
+        abstract: "Change a VM's definition in an editor; it applies from the next start.",
+        discussion: """
+            The editor is VISUAL, EDITOR or 'editor'. If the pool refuses the result, your text is kept in a file.
+
+            EXAMPLE: holdfast vm edit database
+            """
+    )
+
+    @Argument(help: "The VM.")
+    var name: String
+
+    @OptionGroup var asker: Operator
+    @OptionGroup var waiting: Waiting
+    @OptionGroup var connection: Connection
+    @OptionGroup var output: Output
+
+    func run() throws {
+        let former = try connection.ask(.manager, VMDefinitionCommand(vm: name))
+        let file = FileManager.default.temporaryDirectory.path + "/holdfast-\(UUID().uuidString).xml"
+        try TextFile.write(former.text, to: file)
+        do throws(CommandFailure) {
+            let before = try TextFile.read(file)
+            try TextFile.edit(file)
+            let text = try TextFile.read(file)
+            if text == before {
+                print("nothing was changed")
+            } else {
+                try redefine(name, NewDefinition(text: text, basedOn: former.basedOn), by: asker)
+            }
+        } catch { throw CommandFailure(error.status, "\(error.message); your text is in \(file)") }
+        try? FileManager.default.removeItem(atPath: file)
+        try showObstacles(of: name)
+    }
+}
+
+/// `holdfast vm rename`.
+struct VMRename: VMRequest {
+    static let configuration = CommandConfiguration(
+        commandName: "rename",
+        abstract: "Give a VM another name. Its identity is its UUID.",
+        discussion: """
+            EXAMPLE: holdfast vm rename database "Customer database"
+            """
+    )
+
+    @Argument(help: "The VM.")
+    var name: String
+
+    @Argument(help: "The new name.")
+    var newName: String
+
+    @OptionGroup var asker: Operator
+    @OptionGroup var waiting: Waiting
+    @OptionGroup var connection: Connection
+    @OptionGroup var output: Output
+
+    func run() throws {
+        var command = VMSetCommand(VMSettingsChange(name: name))
+        (command.change.newName, command.by) = (newName, asker.name)
+        try request(command)
+    }
+}
+
+extension VMRequest {
+    fileprivate func redefine(_ name: String, _ definition: NewDefinition, by asker: Operator)
+        throws(CommandFailure)
+    {
+        var command = VMSetCommand(VMSettingsChange(name: name))
+        (command.change.definition, command.by) = (definition, asker.name)
+        try conclude(handIn(command, wait: waiting.wait))
+    }
+}

@@ -1,0 +1,54 @@
+import ArgumentParser
+import ManagerAPI
+
+/// `holdfast vm list`.
+struct VMList: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "list",
+        abstract:
+            "List every VM of the pool: where it runs, how it is protected, and why it does not run.",
+        discussion: "EXAMPLE: holdfast vm list --json | jq -r '.vms[].name'"
+    )
+
+    @OptionGroup var connection: Connection
+    @OptionGroup var output: Output
+
+    func run() throws {
+        let report = try connection.ask(.manager, VMListCommand())
+        try output.show(report) { VMListText.of(report, $0) }
+    }
+}
+
+/// The VMs as a table.
+enum VMListText {
+    static func of(_ report: VMListReport, _ ink: Ink) -> String {
+        var table = TextTable(["MACHINE", "STATE", "HOST", "PRIORITY", "ORDER", "DELAY", "MEMORY", "NOTE"])
+        for vm in report.vms { table.add(row(of: vm)) }
+        let warnings = report.warnings.map { ink.warning("! ") + $0 }
+        let body =
+            report.vms.isEmpty
+            ? "no VM is registered; 'holdfast vm register' adds one" : table.text(ink)
+        return ([body] + warnings).joined(separator: "\n")
+    }
+
+    private static func row(of vm: VMReport) -> [TextTable.Cell] {
+        [
+            .init(vm.name) { $0.strong },
+            .init(vm.state) { ink in { paint($0, vm, ink) } },
+            .init(vm.host ?? "-"),
+            .init(vm.haRestartPriority.isEmpty ? "not protected" : vm.haRestartPriority),
+            .init("\(vm.order)"),
+            .init("\(vm.startDelaySeconds) s"),
+            .init("\(vm.memoryMiB) MiB"),
+            .init(vm.note),
+        ]
+    }
+
+    private static func paint(_ text: String, _ vm: VMReport, _ ink: Ink) -> String {
+        switch vm.state {
+        case "running": ink.good(text)
+        case "off": vm.isWantedOn ? ink.bad(text) : ink.faint(text)
+        default: ink.warning(text)
+        }
+    }
+}

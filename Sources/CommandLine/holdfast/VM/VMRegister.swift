@@ -1,0 +1,94 @@
+import ArgumentParser
+import ManagerAPI
+
+/// `holdfast vm register`.
+struct VMRegister: VMRequest {
+    static let configuration = CommandConfiguration(
+        commandName: "register",
+        abstract: "Add a VM to the pool and start it.",
+        discussion: """
+            With the process driver, a VM is a program on the host. Give the program and its arguments after \
+            '--'. The program must exist at the same path on every host, and its disk must be shared.
+
+            With the libvirt driver, a VM is a domain, and the domain XML is its definition. A domain that is \
+            already running keeps running. Its libvirt autostart is disabled.
+
+            EXAMPLES:
+              holdfast vm register database --memory 4GiB --ha-restart-priority restart -- /usr/bin/db /srv/db
+              virsh dumpxml --inactive --security-info web | holdfast vm register web --definition -
+            """
+    )
+
+    @Argument(help: "The VM's name, unique in the pool.")
+    var name: String
+
+    @Option(
+        help: ArgumentHelp(
+            "The VM's memory, such as 512MiB or 4GiB. (default: from the domain XML)",
+            valueName: "size"
+        )
+    )
+    var memory: MemorySize?
+
+    @Option(help: "What happens when its host is lost: restart, best-effort or none.")
+    var haRestartPriority = Priority.none
+
+    @Option(help: "Its group in a restart: 0 first, -1 last.")
+    var order = 0
+
+    @Option(help: ArgumentHelp("Delay before the next restart group starts: 30s, 2min.", valueName: "delay"))
+    var startDelay: StartDelay?
+
+    @Option(help: "The host to start it on. (default: the host with the most free memory)")
+    var host: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "A file with the driver's own definition, instead of a program; '-' for standard input.",
+            valueName: "file"
+        ),
+        completion: .file()
+    )
+    var definition: String?
+
+    @Flag(inversion: .prefixedNo, help: "Start it at once.")
+    var start = true
+
+    @Argument(
+        parsing: .postTerminator,
+        help: ArgumentHelp("The program and its arguments.", valueName: "program")
+    )
+    var program: [String] = []
+
+    @OptionGroup var asker: Operator
+    @OptionGroup var waiting: Waiting
+    @OptionGroup var connection: Connection
+    @OptionGroup var output: Output
+
+    func validate() throws {
+        guard program.isEmpty != (definition == nil) else {
+            throw ValidationError("give either a program after '--' or --definition FILE")
+        }
+        guard program.isEmpty || memory != nil else {
+            throw ValidationError("--memory is missing: it is required when the VM is a program")
+        }
+    }
+
+    func run() throws {
+        let text: String? = if let definition { try TextFile.read(definition) } else { nil }
+        var command = VMRegisterCommand(
+            vm: name,
+            memoryMiB: memory?.mebibytes ?? 0
+        )
+        command.haRestartPriority = haRestartPriority.rawValue
+        command.order = order
+        command.startDelaySeconds = startDelay?.seconds
+        command.host = host
+        command.start = start
+        command.by = asker.name
+        if let text { command.definition = text } else { command.command = program }
+        try request(command)
+        if text != nil { try showObstacles(of: name) }
+    }
+
+}

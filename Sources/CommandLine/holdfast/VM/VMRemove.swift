@@ -1,0 +1,31 @@
+import ArgumentParser
+import ManagerAPI
+
+/// `holdfast vm remove`.
+struct VMRemove: VMRequest {
+    static let configuration = CommandConfiguration(
+        commandName: "remove",
+        abstract: "Remove a stopped VM from the pool.",
+        discussion: """
+            The pool deletes the VM's definition. Its disks are not touched.
+
+            EXAMPLE: holdfast vm remove scratch
+            """
+    )
+
+    @Argument(help: "The VM.")
+    var name: String
+
+    @OptionGroup var confirmation: Confirmation
+    @OptionGroup var asker: Operator
+    @OptionGroup var waiting: Waiting
+    @OptionGroup var connection: Connection
+    @OptionGroup var output: Output
+
+    func run() throws {
+        try confirmation.ask("The pool will forget \(name): how to run it, and how it is protected.")
+        var command = VMRemoveCommand(vm: name)
+        command.by = asker.name
+        try request(command)
+    }
+}

@@ -1,0 +1,103 @@
+import ArgumentParser
+import Control
+import DaemonAPI
+import Glibc
+
+/// `holdfast feed`: the stream from which the Cockpit page draws.
+struct Feed: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        abstract: "Print the state of the pool as lines of JSON until interrupted, for the Cockpit page.",
+        discussion: """
+            Each line is an object with one key, and replaces the earlier line with that key. The feed \
+            'status' prints the key status twice a second. The feed 'pool' prints manager, vms, promise, hosts, \
+            events and incident whenever they change. There are two feeds so that a slow manager cannot delay \
+            the status. The format belongs to the page and may change with it.
+
+            EXAMPLE: holdfast feed status
+            """
+    )
+
+    enum Kind: String, ExpressibleByArgument, CaseIterable {
+        case status
+        case pool
+    }
+
+    @Argument(help: "status or pool.")
+    var kind: Kind
+
+    @Flag(help: "This changes nothing; the output is always JSON.")
+    var json = false
+
+    @OptionGroup var connection: Connection
+
+    private struct StatusLine: Encodable {
+        var report: StatusReport?
+        var shortcomings: [String] = []
+        /// Why there is no report.
+        var error: String?
+    }
+
+    private struct ManagerLine: Encodable, Equatable {
+        var answers: Bool
+        var faults: [String]
+    }
+
+    /// The page shows this many events.
+    private static let eventLimit = 300
+
+    func run() throws {
+        switch kind {
+        case .status: try feedStatus()
+        case .pool: feedPool()
+        }
+    }
+
+    private func feedStatus() throws(CommandFailure) {
+        let client = connection.client(of: .daemon)
+        repeat {
+            do throws(CommandFailure) {
+                let report = try client.ask(.daemon, StatusCommand())
+                send("status", StatusLine(report: report, shortcomings: Protection(of: report).shortcomings))
+            } catch {
+                guard error.status != .forbidden else { throw error }
+                send("status", StatusLine(error: error.message))
+            }
+        } while pause(milliseconds: 500)
+    }
+
+    private func feedPool() {
+        var watch = PoolWatch(connection)
+        var sent = PoolPicture()
+        var (manager, incident) = (ManagerLine?.none, WatchedIncident?.none)
+        func sendNews(_ picture: PoolPicture) {
+            let line = ManagerLine(answers: picture.managerAnswers, faults: picture.managerFaults)
+            if line != manager { send("manager", line) }
+            if picture.vms != sent.vms { send("vms", picture.vms) }
+            if picture.promise != sent.promise { send("promise", picture.promise) }
+            if picture.hosts != sent.hosts { send("hosts", picture.hosts) }
+            if picture.events != sent.events { send("events", Array(picture.events.suffix(Self.eventLimit))) }
+            if picture.events != sent.events || picture.ledger != sent.ledger, picture.incident != incident {
+                incident = picture.incident
+                send("incident", incident)
+            }
+            (sent, manager) = (picture, line)
+        }
+        repeat {
+            watch.refreshLists(changed: sendNews)
+            watch.refreshEvents()
+            sendNews(watch.picture)
+        } while pause(milliseconds: 1000)
+    }
+
+    private func send(_ key: String, _ value: some Encodable) {
+        guard let line = try? Output.json([key: value], isOneLine: true) else { return }
+        print(line)
+        fflush(nil)
+    }
+
+    /// Waits, and returns whether somebody still reads.
+    private func pause(milliseconds: UInt32) -> Bool {
+        usleep(milliseconds * 1000)
+        return StandardOutput.hasReader
+    }
+}

@@ -1,0 +1,52 @@
+package import DaemonAPI
+package import LivesetEngine
+package import PoolModel
+
+/// Whether a guest may be started here now, on a master's order ([ACT-1]).
+///
+/// The rule is pure and uses a published status. Any status taken after the engine learned of the guest is
+/// safe, however old. A lease is never revoked (docs/decisions/0005-leases-are-not-taken-back.md), and a host
+/// with a guest does not leave. If the epoch has changed since, the result is the same as for an order
+/// checked just before the change.
+package enum PermitRule {
+    /// The permit, or why there is none.
+    package static func decide(
+        _ command: PermitStartCommand,
+        status: EngineStatus?,
+        isFencing: Bool,
+        now: MonotonicInstant
+    ) throws(AdminFailure) -> StartPermit {
+        guard let status else {
+            throw AdminFailure(.notReady, "the daemon has no engine yet: the statefile's header was not read")
+        }
+        guard !isFencing else { throw refusal("this host is stopping itself") }
+        guard status.phase == .member else {
+            throw refusal("this host is not a member of the liveset (\(PhaseWord(status.phase).rawValue))")
+        }
+        guard status.view.state == .active else {
+            throw refusal("the pool is \(PoolStateWord(status.view.state).rawValue), not active")
+        }
+        let epoch = status.view.epoch.rawValue
+        guard command.epoch == epoch else {
+            throw refusal("the order carries epoch \(command.epoch), this host's newest view is \(epoch)")
+        }
+        guard let master = status.view.master, status.view.entries[master].standing == .member else {
+            throw refusal("view \(epoch) has no master")
+        }
+        let number = status.view.entries[master].number.rawValue
+        guard command.masterIncarnation == number else {
+            throw refusal(
+                "the order carries master incarnation \(command.masterIncarnation), that of view \(epoch) is"
+                    + " \(number)"
+            )
+        }
+        guard status.leaseUntil > now else {
+            throw refusal("this host's lease ran out \(now - status.leaseUntil) ago")
+        }
+        return StartPermit(leaseUntilNanoseconds: status.leaseUntil.nanoseconds)
+    }
+
+    private static func refusal(_ sentence: String) -> AdminFailure {
+        AdminFailure(.notPermitted, "no guest may be started: \(sentence)")
+    }
+}

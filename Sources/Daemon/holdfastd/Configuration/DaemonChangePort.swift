@@ -1,0 +1,215 @@
+import Config
+import Control
+import DaemonAPI
+import Glibc
+import LinuxPlatform
+import LivesetEngine
+import MessageAuthentication
+import NodeRuntime
+import PoolChange
+import PoolModel
+import Statefile
+import StatefileLayout
+import Synchronization
+
+/// Connects a `ChangeLoop` to the engine, the statefile and this host; it lives on the loop's thread.
+final class DaemonChangePort: ChangePort {
+    private let store: ConfigurationService
+    private let shared: DaemonSharedState
+    private let parts: RunningParts
+    private let log: DaemonLog
+    private let hostKey: SealingKey
+    private let row: Int
+    /// Open while the loop has work.
+    private var directory: PoolDirectory?
+    /// The result of each examination, and when a pending one fails.
+    private var examinations: [UInt32: (result: Examination, until: MonotonicInstant)] = [:]
+
+    /// How long a host waits for answers over new heartbeat paths.
+    private static let trialLimit = TimeSpan.seconds(8)
+
+    private init(
+        _ store: ConfigurationService,
+        _ shared: DaemonSharedState,
+        _ parts: RunningParts,
+        _ log: DaemonLog,
+        _ hostKey: SealingKey,
+        row: Int
+    ) {
+        (self.store, self.shared, self.parts, self.log) = (store, shared, parts, log)
+        (self.hostKey, self.row) = (hostKey, row)
+    }
+
+    /// Starts the loop's thread, which lives as long as the process.
+    static func start(
+        _ shared: DaemonSharedState,
+        _ parts: RunningParts,
+        log: DaemonLog,
+        hostKey: SealingKey,
+        own: HostIndex
+    ) throws(SystemError) {
+        guard let store = parts.configuration else { return }
+        let first = store.state.withLock { $0.applied }
+        _ = try PlatformThread.start(name: "hf-config", stackByteCount: 2 << 20) {
+            let port = DaemonChangePort(store, shared, parts, log, hostKey, row: own.row)
+            let loop = ChangeLoop(first, own: own, port: port)
+            while true { _ = store.waker.wait(until: port.turn(loop)) }
+        }
+    }
+
+    private func turn(_ loop: ChangeLoop) -> MonotonicInstant {
+        let now = BootClock().now()
+        let taken = store.state.withLock { $0.inbox }
+        for command in taken { loop.submit(command.request, basis: command.basis, now: now) }
+        let next = loop.turn(now: now)
+        let (open, refusals) = (loop.openTickets, loop.refusals.map { ($0.ticket, $0.text) })
+        store.state.withLock { state in
+            state.inbox.removeFirst(taken.count)
+            (state.openTickets, state.refusals) = (open, Dictionary(refusals) { $1 })
+        }
+        let warnings = loop.error.map { [WarningReport(code: "pool-configuration", message: $0)] }
+        _ = shared.replacePassing(warnings ?? [], of: .configuration)
+        if next > now + .seconds(5) { directory = nil }
+        return min(next, now + .seconds(3600))
+    }
+
+    func status() -> EngineStatus? { parts.engine.status.read() }
+    func request(_ request: OperatorRequest) -> Bool { parts.engineClient.request(request) }
+    var wallSeconds: Int64 { WallClock.secondsSince1970 }
+    func newID() -> UInt32 { UInt32.random(in: 1 ... .max) }
+    func newKey() -> String { HexDigits.text(HexDigits.randomKey()) }
+    func log(_ text: String) { log.note(.configuration, .notice, text, ["REASON": "pool-configuration"]) }
+
+    // MARK: The statefile
+
+    private func opened() throws(ChangeRefusal) -> PoolDirectory {
+        let open: PoolDirectory
+        if let directory {
+            open = directory
+        } else {
+            open = try PoolDirectory(shared.settings.statefile.source, .readWrite, keys: store.keys)
+        }
+        guard open.header.generation == parts.header.generation else {
+            throw ChangeRefusal("the statefile was formatted again")
+        }
+        directory = open
+        return open
+    }
+
+    // The rounds report a statefile that fails, and the loop tries again.
+    func readNotes(rowCount: Int) -> [Int: FoundNote]? { try? opened().notes(rowCount: rowCount) }
+    func write(_ note: ChangeNote) { try? opened().write(note, row: row) }
+    func recordsUnderOtherKeys() -> [String]? { try? opened().recordsUnderOtherKeys(store.keys) }
+
+    func publish(_ configuration: PoolConfiguration, isDecided: Bool) throws(ChangeRefusal) {
+        try opened().publish(configuration, row: row, isDecided: isDecided)
+    }
+
+    func fetch(row: Int, isDecided: Bool) -> Fetched {
+        (try? opened())?.fetch(row: row, isDecided: isDecided, with: hostKey) ?? .nothing
+    }
+
+    func knock() {
+        // Each network by itself, so that one without its address does not silence the others.
+        for endpoint in store.endpoints.value {
+            try? PathTrial([endpoint.onFreePort], keys: store.keys).step()
+        }
+    }
+
+    func takeKnock() -> Bool { store.hasKnock.exchange(false, ordering: .acquiringAndReleasing) }
+
+    // MARK: This host
+
+    func examine(_ configuration: PoolConfiguration, members: [String]) -> Examination {
+        let (id, now) = (configuration.id, BootClock().now())
+        if examinations[id] == nil {
+            examinations[id] = (.pending, now + DaemonChangePort.trialLimit)
+            do throws(ChangeRefusal) { try beginExamination(configuration, members) } catch {
+                examinations[id]?.result = .unfit(error.text)
+            }
+        }
+        let trial = store.state.withLock { $0.trials[id] }
+        // It keeps answering after this host has its result, because the others may not have theirs.
+        trial?.step()
+        guard let (result, until) = examinations[id], result == .pending else {
+            return examinations[id]?.result ?? .pending
+        }
+        let obstacle = trial?.obstacle(names: configuration.names)
+        if obstacle == nil || now > until { examinations[id]?.result = obstacle.map { .unfit($0) } ?? .fit }
+        return examinations[id]?.result ?? .pending
+    }
+
+    private func beginExamination(_ configuration: PoolConfiguration, _ members: [String])
+        throws(ChangeRefusal)
+    {
+        let next = try store.settings(with: configuration)
+        // The first step of a change is refused if its last step would be.
+        var last = configuration
+        if case .settings(let goal, _) = configuration.work { last.settings = goal }
+        let (present, final) = (shared.settings, try store.settings(with: last))
+        let known = present.heartbeat.networks.map(\.bind)
+        var mistakes = ((try? OwnPorts()).map(final.foreignAddresses) ?? []).filter { mistake in
+            !known.contains { mistake.value == "\"\($0.address)\"" }
+        }.map { "\($0.value ?? "") \($0.problem)" }
+        if final.timing != present.timing || final.fencing != present.fencing {
+            mistakes += final.watchdogObstacles(of: present.fencing.watchdog)
+        }
+        if final.fencing.watchdog != present.fencing.watchdog {
+            mistakes.append("an armed host cannot change its watchdog; set fencing.watchdog in its own file")
+        }
+        // An agent of a former machine would say that the new one is off.
+        for host in configuration.hosts
+        where present.pool?.hosts.contains(host) == false
+            && final.fencing.agents.contains(where: { $0.host == host.name })
+        {
+            mistakes.append(
+                "a fence agent names \(host.name), and may belong to a former machine; remove that"
+                    + " [[fencing.agent]], join, and then add the agent of the new machine"
+            )
+        }
+        guard mistakes.isEmpty else { throw ChangeRefusal(mistakes.joined(separator: "; ")) }
+        let paths = newPaths(next.endpoints(configuration.names.map { members.contains($0) ? $0 : "" }))
+        do throws(SystemError) {
+            try present.configurations.keep(configuration)
+            let trial = paths.isEmpty ? nil : try PathTrial(paths, keys: store.keys)
+            store.state.withLock { $0.trials[configuration.id] = trial }
+        } catch {
+            throw ChangeRefusal("\(error)")
+        }
+    }
+
+    /// The networks on which an address changes, or all if one is dropped.
+    ///
+    /// A socket that the daemon has is left to it.
+    private func newPaths(_ next: [NetworkEndpoint]) -> [NetworkEndpoint] {
+        let present = store.endpoints.value
+        return next.compactMap { network in
+            guard let former = present.first(where: { $0.bind == network.bind }) else { return network }
+            let isSame = network.peers.allSatisfy { former.peers[$0.key] == $0.value }
+            return isSame && next.count >= present.count ? nil : network.onFreePort
+        }
+    }
+
+    func endExaminations(except ids: Set<UInt32>) {
+        examinations = examinations.filter { ids.contains($0.key) }
+        store.state.withLock { $0.trials = $0.trials.filter { ids.contains($0.key) } }
+    }
+
+    func stored(_ id: UInt32) -> PoolConfiguration? {
+        let applied = store.state.withLock { $0.applied }
+        return applied.id == id ? applied : shared.settings.configurations.proposal(id)
+    }
+
+    func apply(_ configuration: PoolConfiguration) throws(ChangeRefusal) -> Bool {
+        try store.apply(configuration)
+    }
+    func restart() { store.state.withLock { $0.wantsRestart = true } }
+
+    func retire() {
+        log("this host is no longer in the pool: it forgets the pool's keys, and the daemon stops")
+        // Without this file the manager stops too; another host may get this row.
+        try? SmallFile.remove(shared.settings.configurations.path)
+        kill(getpid(), SIGTERM)
+        BootClock().sleep(until: BootClock().now() + .seconds(10))
+    }
+}

@@ -1,0 +1,70 @@
+import Config
+import LinuxPlatform
+import MessageAuthentication
+import PoolChange
+import PoolModel
+import Statefile
+
+/// Compares this host's copy of the pool configuration with the statefile, before an engine runs ([CONF-2]).
+enum PoolCatchUp {
+    /// What to tell a host whose file holds the whole configuration; nil for any other.
+    static func advice(_ settings: DaemonSettings) -> String? {
+        guard settings.hostKeyFile == nil, settings.xapi == nil else { return nil }
+        return
+            "this pool has a full configuration file on each host. That keeps working, but its hosts, addresses"
+            + " and key cannot change while it runs; 'holdfast help pool create' tells how to convert it"
+    }
+
+    private static let removal = ChangeRefusal(
+        "this host was removed from the pool or replaced by another machine, so it stays out; run 'systemctl"
+            + " disable --now holdfastd holdfast-manager', or 'holdfast pool join --force' with a new token"
+    )
+
+    /// Stores and returns a newer configuration from the statefile; nil if there is none.
+    static func fetch(
+        _ settings: DaemonSettings,
+        from source: StatefileSource
+    ) throws(ChangeRefusal) -> PoolConfiguration? {
+        let key: SealingKey
+        do throws(ConfigError) { key = try settings.hostKey() } catch {
+            throw ChangeRefusal(error.description)
+        }
+        let directory = try PoolDirectory(source, .read, keys: nil)
+        switch try directory.newest(after: settings.pool?.epoch ?? 0, with: key) {
+        case .nothing: return nil
+        case .excluded: throw removal
+        case .found(let newer):
+            do throws(SystemError) {
+                try settings.configurations.use(newer)
+            } catch {
+                throw ChangeRefusal(
+                    "the pool configuration cannot be stored: \(error); repair that file system"
+                )
+            }
+            return newer
+        }
+    }
+
+    /// Waits for the pool configuration if this host has lost its copy; without it, it has no key.
+    static func completing(_ settings: DaemonSettings) throws(ConfigError) -> DaemonSettings {
+        guard settings.hostKeyFile != nil, settings.pool == nil else { return settings }
+        // An error shows when the configuration is stored.
+        try? OwnDirectories.make(settings.paths)
+        let source = ((try? settings.followingMoves()) ?? settings).statefile.source
+        var reported = ""
+        while true {
+            var failure = "no host has written it to \(source) yet"
+            var found: PoolConfiguration?
+            do throws(ChangeRefusal) { found = try fetch(settings, from: source) } catch {
+                failure = error.text
+            }
+            if failure == removal.text { throw ConfigError(settings.file, failure) }
+            if let found { return try settings.with(found) }
+            if failure != reported {
+                StandardError.write("holdfastd: waiting for the pool configuration: \(failure)\n")
+            }
+            reported = failure
+            BootClock().sleep(until: BootClock().now() + .seconds(1))
+        }
+    }
+}

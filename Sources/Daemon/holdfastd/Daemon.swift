@@ -1,0 +1,348 @@
+import ClusterStack
+import Config
+import Control
+import DaemonAPI
+import DaemonRules
+import LinuxPlatform
+import LivesetEngine
+import MessageAuthentication
+import NodeRuntime
+import PoolModel
+import StatefileLayout
+
+/// Runs the daemon's startup and shutdown in the required order.
+///
+/// Signals are set up before threads, and the log before anything that can fail. The control socket opens
+/// before the statefile, so that a host can report a missing statefile. The engine starts once the header is
+/// read. Then the bridge runs on this thread.
+struct Daemon {
+    let settings: DaemonSettings
+    let keys: LiveKeys
+    let signals: StopSignals
+    let log: DaemonLog
+    private let logWaker: Waker
+    /// Wakes once the last line was written.
+    private let logEnd: Waker
+    let notice: @Sendable (String, Int32?) -> Void
+
+    /// Prepares what everything else needs: signals, log.
+    init(settings: DaemonSettings, keys: LiveKeys) throws(StartFailure) {
+        self.settings = settings
+        self.keys = keys
+        do {
+            signals = try StopSignals()
+            let waker = try Waker()
+            logWaker = waker
+            let queue = LogQueue { waker.wake() }
+            log = DaemonLog(queue: queue, history: EventHistory(), host: settings.host.name)
+            let environment = OwnProcess.environment
+            let writer = LogWriter(queue: queue, destination: DaemonOutlets.log(environment))
+            let end = try Waker()
+            logEnd = end
+            _ = try PlatformThread.start(name: "hf-log") {
+                while writer.drain() { _ = waker.wait(until: BootClock().now() + .seconds(60)) }
+                end.wake()
+            }
+            notice = DaemonOutlets.serviceNotice(environment)
+        } catch {
+            throw StartFailure(.system, "the daemon cannot start: \(error)")
+        }
+    }
+
+    /// Runs until the daemon may exit, and always logs the reason.
+    func run() -> DaemonExitStatus {
+        let status: DaemonExitStatus
+        do throws(StartFailure) {
+            status = try serve()
+        } catch {
+            log.note(.daemonStopping, .critical, error.description, ["EXIT": "\(error.status.rawValue)"])
+            status = error.status
+        }
+        notice("STOPPING=1", nil)
+        log.queue.close()
+        // A stalled journal must not block the exit, especially during a restart.
+        _ = logEnd.wait(until: BootClock().now() + .seconds(1))
+        return status
+    }
+
+    private func serve() throws(StartFailure) -> DaemonExitStatus {
+        let startedAt = BootClock().now()
+        try OwnDirectories.make(settings.paths)
+        guard let boot = BootID(readingFrom: settings.host.bootIDFile) else {
+            throw StartFailure(
+                .configuration,
+                "host.boot-id-file = \(settings.host.bootIDFile): holds no boot id (a UUID); without it a new"
+                    + " boot cannot be distinguished from a daemon restart"
+            )
+        }
+        let returns = ReturnStore(
+            directory: settings.paths.stateDirectory,
+            policy: ReturnPolicy(
+                removalLimit: settings.policy.removalLimit,
+                selfFenceLimit: settings.policy.selfFenceLimit
+            ),
+            log: log
+        )
+        let former = FormerLife(reading: settings.paths.stateDirectory, log)
+        let resumes = former.resumes(in: boot)
+        let shared = DaemonSharedState(
+            settings: settings,
+            startedAt: startedAt,
+            guests: GuestLedger(mayHaveInherited: resumes)
+        )
+        reportStart(shared)
+        if let record = former.found?.record, record.mark == .held, record.boot != boot {
+            returns.noteUncleanEnd(record.number)
+        }
+        let (server, serverThread) = try startServer(shared, returns)
+        defer {
+            server.stop()
+            serverThread.join()
+        }
+        // Only now is this the only daemon. Any earlier, a second daemon would be counted as a crash.
+        let runs = RunStore(
+            directory: settings.paths.runDirectory,
+            boot: String(boot.rawValue, radix: 16),
+            isResuming: resumes,
+            limit: settings.policy.crashLimit,
+            log: log
+        )
+        defer { runs.noteEnd() }  // An orderly exit is not a crash.
+        let stack = settings.xapi.map { StackService($0, shared: shared, log: log) }
+        do throws(StartFailure) {
+            try stack?.start()
+            // A disarmed host under XAPI must not resume its membership after a crash.
+            let restarts =
+                stack?.rule().memory.isDisarmed == true
+                ? false : try guardHost(shared, boot, former, returns, runs)
+            if !restarts { stack?.finish(nil) }
+        } catch {
+            stack?.finish(error)
+            throw error
+        }
+        return .stopped
+    }
+
+    /// Runs the engine until the daemon may exit; returns true for a graceful restart.
+    private func guardHost(
+        _ shared: DaemonSharedState,
+        _ boot: BootID,
+        _ former: FormerLife,
+        _ returns: ReturnStore,
+        _ runs: RunStore
+    ) throws(StartFailure) -> Bool {
+        let resumes = former.resumes(in: boot)
+        prepareRehearsal(shared, runs)
+        if !resumes, try !hasPorts(shared) { return false }
+        notice("READY=1\nSTATUS=reading the statefile's header", nil)
+        let disarmed = DisarmedWatchdog(settings: settings, log: log)
+        let stored = stored(DisarmedWatchdog.storedName)
+        try disarmed.takeOver(stored: stored, isResuming: resumes || former.found == nil)
+        var restartsGracefully = false
+        defer { if !restartsGracefully { disarmed.leaveFeeder(ifHeldBy: shared.parts?.fence) } }
+        let bridgeWaker = try waker()
+        guard let found = try waitForHeader(shared, bridgeWaker, disarmed) else { return false }
+        if shared.rehearsal.isRehearsing {
+            try rehearse(found, shared, boot, bridgeWaker, disarmed)
+            return false
+        }
+        let recordings = FlightFolder(
+            directory: settings.paths.flightDirectory,
+            limit: settings.flight.fileLimit
+        )
+        let formerEnd = FormerEnd(
+            former.found?.record,
+            presentBoot: boot,
+            returns: returns.current,
+            recordings: recordings
+        )
+        let run = runStart(boot, former, pool: found.header.generation.uuid, returns, disarmed)
+        shared.use(found.statefile)
+        try Assembly(shared: shared, log: log, keys: keys, bridgeWaker: bridgeWaker).start(found, run: run)
+        let isHeldOut = run.engine.holdOut != nil
+        restartsGracefully = try bridge(shared, returns, runs, bridgeWaker, isHeldOut: isHeldOut, formerEnd)
+        if !restartsGracefully { commitRehearsal(shared) }
+        return restartsGracefully
+    }
+
+    /// Locks the memory, and logs the start and any safety warnings.
+    private func reportStart(_ shared: DaemonSharedState) {
+        log.note(
+            .daemonStarted,
+            .info,
+            "holdfastd \(HoldfastVersion.text) starts on \(settings.host.name), \(settings.timing.words), D ="
+                + " \(settings.timing.derived.certainlyDead), configuration \(settings.file)"
+        )
+        // Pages that only the loader and the parsers used need not be locked.
+        Heap.trim()
+        if let error = MemoryLock.lockUsed() {
+            shared.warn(SafetyWarnings.notLocked(error))
+        }
+        for warning in shared.warnings { log.weakened(warning) }
+        if let advice = PoolCatchUp.advice(settings) {
+            log.note(.configuration, .warning, advice, ["REASON": "fixed-hosts"])
+        }
+    }
+
+    // MARK: socket
+
+    private func startServer(_ shared: DaemonSharedState, _ returns: ReturnStore) throws(StartFailure)
+        -> (AdminServer, PlatformThread)
+    {
+        let requests = OperatorRequests(shared: shared, log: log)
+        let router = DaemonRouter.make(requests: requests) { returns.clear() }
+        let server = AdminServer(
+            path: settings.paths.daemonSocket,
+            router: router,
+            lookers: DaemonSettings.lookers
+        )
+        do throws(AdminServerError) {
+            try server.probe()
+        } catch {
+            throw StartFailure(.alreadyRuns, error.description)
+        }
+        let log = self.log
+        do throws(SystemError) {
+            let thread = try PlatformThread.start(name: "hf-admin", stackByteCount: 2 << 20) {
+                do throws(AdminServerError) { try server.run() } catch {
+                    log.note(.weakenedSafety, .error, "\(error): this host accepts no commands")
+                }
+            }
+            return (server, thread)
+        } catch {
+            throw StartFailure(.system, "the daemon cannot start: \(error)")
+        }
+    }
+
+    private func waker() throws(StartFailure) -> Waker {
+        do throws(SystemError) { return try Waker() } catch {
+            throw StartFailure(.system, "the daemon cannot start: \(error)")
+        }
+    }
+
+    // MARK: the main thread's waits
+
+    /// Waits for the ports that the configuration names; false when the daemon was asked to stop meanwhile.
+    private func hasPorts(_ shared: DaemonSharedState) throws(StartFailure) -> Bool {
+        let ports = NamedPorts(shared: shared, log: log, notice: notice)
+        return try ports.wait(signals, try poller(try waker()))
+    }
+
+    func poller(_ waker: Waker) throws(StartFailure) -> Poller {
+        do throws(SystemError) {
+            let poller = try Poller(waker: waker)
+            try poller.watch(signals.descriptor)
+            return poller
+        } catch {
+            throw StartFailure(.system, "the daemon cannot start: \(error)")
+        }
+    }
+
+    /// Waits for the statefile's header; nil when the daemon was asked to stop meanwhile.
+    private func waitForHeader(
+        _ shared: DaemonSharedState,
+        _ waker: Waker,
+        _ disarmed: DisarmedWatchdog
+    ) throws(StartFailure) -> HeaderFound? {
+        let reading = HeaderReading(waker: waker)
+        do throws(SystemError) {
+            try reading.start(StatefileSearch(settings, log: log, keys: keys), keys: keys)
+        } catch {
+            throw StartFailure(.system, "the daemon cannot start: \(error)")
+        }
+        var poller = try poller(waker)
+        var reported: String?
+        while true {
+            switch reading.current {
+            case .found(let found): return found
+            case .reconfigured:
+                log.note(
+                    .daemonStopping,
+                    .notice,
+                    "the pool configuration has changed: the daemon restarts to use it"
+                )
+                return nil
+            case .moving(let words):
+                shared.note(statefileError: words)
+                guard reported != words else { break }
+                reported = words
+                notice("STATUS=\(words)", nil)
+            case .waiting(let failure):
+                shared.note(statefileError: failure)
+                guard reported != failure, reported != nil || failure != HeaderReading.notYet else { break }
+                reported = failure
+                log.note(
+                    .waitingToJoin,
+                    .error,
+                    "\(JoinSentence.noStatefile) \(failure)",
+                    ["REASON": "no-statefile"]
+                )
+                notice("STATUS=cannot access the heartbeat disk: \(failure)", nil)
+            }
+            if let signal = signals.next() {
+                let state =
+                    shared.guests.mayHaveInherited
+                    ? "it could not resume; a watchdog that a former daemon armed resets this host"
+                    : "it was not a member"
+                log.note(.daemonStopping, .notice, "the daemon stops (\(signal)): \(state)")
+                return nil
+            }
+            let now = BootClock().now()
+            poller.wait(until: min(now + .seconds(5), disarmed.feed(now: now)))
+        }
+    }
+
+    /// Runs the bridge until the daemon may exit; returns true for a graceful restart.
+    private func bridge(
+        _ shared: DaemonSharedState,
+        _ returns: ReturnStore,
+        _ runs: RunStore,
+        _ waker: Waker,
+        isHeldOut: Bool,
+        _ formerEnd: FormerEnd?
+    ) throws(StartFailure) -> Bool {
+        guard let parts = shared.parts else {
+            preconditionFailure("the assembly has put the parts into the shared state")
+        }
+        var bridge = Bridge(
+            shared: shared,
+            parts: parts,
+            log: log,
+            returns: returns,
+            runs: runs,
+            isHeldOut: isHeldOut,
+            formerEnd: formerEnd,
+            notice: notice
+        )
+        var carriers = CarrierDisplay(settings, now: BootClock().now())
+        var poller = try poller(waker)
+        while true {
+            switch bridge.turn(now: BootClock().now()) {
+            case .goOn: break
+            case .stop:
+                log.note(.daemonStopping, .info, "the daemon stops: nothing here needs it")
+                return false
+            case .restartGracefully:
+                log.note(
+                    .daemonStopping,
+                    .notice,
+                    "the daemon exits for a graceful restart: membership and watchdog are unchanged; it must"
+                        + " be back within \(settings.timing.derived.restartBudget)"
+                )
+                return true
+            }
+            carriers.show(on: shared, log, now: BootClock().now())
+            MachineTwins.show(parts.engine.status.read(), bridge.hostNames, on: shared, log)
+            if let signal = signals.next() {
+                // systemd's last signals to all processes include SIGHUP.
+                if signal == StopSignals.handOver, !EndSigns.isSystemEnding {
+                    bridge.askForGracefulRestart()
+                } else {
+                    bridge.askToStop(signal: signal)
+                }
+                continue
+            }
+            poller.wait(until: BootClock().now() + settings.pace.bridge)
+        }
+    }
+}

@@ -1,0 +1,119 @@
+import Config
+import HeartbeatWire
+import LinuxPlatform
+import LivesetEngine
+import MessageAuthentication
+import NodeRuntime
+import PoolChange
+import PoolModel
+import Statefile
+import StatefileLayout
+
+/// What a rehearsal puts in the place of the statefile, the watchdog and the host's own file.
+struct RehearsalStage: Sendable {
+    let terms: RehearsalTerms
+    let sharedState: RehearsalSharedState
+    let watchdog: RehearsalWatchdog<BootClock>.Counter
+    let start: EngineStart
+    let file: IncarnationFile
+}
+
+// The three real loops around the real engine. Nothing here opens the watchdog or sysrq, or stops a guest.
+extension Assembly {
+    func rehearse(_ found: HeaderFound, on stage: RehearsalStage) throws(StartFailure) -> RunningParts {
+        var settings = try engineSettings(found)
+        // The rehearsal's views begin at view 0, and its configuration never changes.
+        (settings.configuration, settings.vacantAtFirst) = (0, shared.settings.pool?.vacant ?? HostSet())
+        let device = try device(settings)
+        do throws(SystemError) {
+            return try rehearse(found, device, settings, stage)
+        } catch {
+            throw StartFailure(.system, "the daemon cannot start: \(error)")
+        }
+    }
+
+    private func rehearse(
+        _ found: HeaderFound,
+        _ device: consuming sending TransportDevice,
+        _ settings: EngineSettings,
+        _ stage: RehearsalStage
+    ) throws(SystemError) -> RunningParts {
+        let (wakers, header) = (try Wakers(), found.header)
+        let generation = stage.terms.generation(beside: header.generation)
+        let exchange = RoundExchange(
+            hostCount: settings.hostCount,
+            storage: wakers.storage,
+            engine: wakers.engine
+        )
+        let transport = try LiveTransport(LiveValue(shared.settings.endpoints(header.hostNames)), keys: keys)
+        {}
+        let parts = try makeParts(header, wakers, transport.counters, device.paths, wasInherited: false, nil)
+        try startFence(parts.fence, wakers.fence, settings.timing, stage)
+        var threads = LoopThreads()
+        try threads.startStorage(
+            exchange: exchange,
+            waker: wakers.storage,
+            port: RehearsalStatefile(
+                port(device, found, settings, parts.statefile),
+                header: header,
+                own: settings.own,
+                terms: stage.terms,
+                sharedState: stage.sharedState,
+                authenticator: HMACAuthenticator(following: keys)
+            ),
+            codec: StatefileCodec(geometry: header.geometry, generation: generation),
+            ioDeadline: settings.timing.ioDeadline,
+            authenticator: HMACAuthenticator(following: keys),
+            statistics: parts.storage
+        )
+        _ = try ServiceThreads.startPersister(
+            link: parts.engine,
+            waker: wakers.persister,
+            file: stage.file,
+            log: log
+        )
+        let targets = pingTargets()
+        try ServiceThreads.startPingTargets(
+            targets,
+            link: parts.engine,
+            shared: shared,
+            timing: settings.timing
+        )
+        let engineParts = EngineParts(
+            settings: settings,
+            start: stage.start,
+            codec: HeartbeatCodec(generation: generation, hostCount: settings.hostCount),
+            authenticator: HMACAuthenticator(following: keys),
+            transport: DrilledTransport(transport, shared.drill),
+            links: try CarrierWatch(networks: shared.settings.heartbeat.networks.map(\.interfaces)),
+            exchange: exchange,
+            fence: parts.fence,
+            engine: parts.engine,
+            hasPingTargets: !targets.isEmpty,
+            flight: nil,
+            publicationInterval: shared.settings.pace.status
+        )
+        try threads.startEngine(engineParts, waker: wakers.engine)
+        reportGrants(threads)
+        reportStatefile(found)
+        return parts
+    }
+
+    private func startFence(_ link: FenceLink, _ waker: Waker, _ timing: Timing, _ stage: RehearsalStage)
+        throws(SystemError)
+    {
+        let (poller, main) = (Handover(try Poller(waker: waker)), bridgeWaker)
+        _ = try PlatformThread.start(name: "hf-fence", priority: LoopPriority.fence) {
+            let device = RehearsalWatchdog(counter: stage.watchdog, clock: BootClock(), waker: main)
+            var loop = FenceLoop(
+                link: link,
+                clock: BootClock(),
+                watchdog: device,
+                trigger: device,
+                timing: timing
+            )
+            var poller = poller.take()
+            while true { poller.wait(until: loop.turn()) }
+        }
+    }
+}

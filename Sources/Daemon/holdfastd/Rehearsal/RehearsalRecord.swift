@@ -1,0 +1,67 @@
+import Control
+import DaemonAPI
+import LinuxPlatform
+import PoolModel
+
+/// What a host remembers of its present or last rehearsal, in `rehearsal/record.json` of its state directory.
+///
+/// Only a run that exits disarmed writes one that is on. So no watchdog is armed while it is ([REH-2]).
+struct RehearsalRecord: Codable, Equatable, Sendable {
+    var terms: RehearsalTerms
+    /// The generation of the pool's statefile.
+    var generation: String
+    /// What the real engine told the manager last.
+    ///
+    /// The manager hears the same throughout the rehearsal.
+    var liveset: LivesetReport
+    var beganWallSeconds: Int64
+    /// Why it ended; nil while it is on.
+    var endReason: String?
+    /// The hosts whose slots have carried it, as the bits of a `HostSet`.
+    var participants: UInt64 = 0
+    /// How often this host would have been reset.
+    ///
+    /// Each time begins another simulated boot.
+    var resets: UInt64 = 0
+    var tallies: [String: RehearsalTally] = [:]
+    private(set) var decisions: [RehearsalDecision] = []
+    /// For each kind of decision and host, the incarnation that it was last about.
+    private var reported: [String: UInt32] = [:]
+
+    private static let name = "record.json"
+    private static let decisionLimit = 200
+
+    init(terms: RehearsalTerms, generation: String, liveset: LivesetReport, beganWallSeconds: Int64) {
+        (self.terms, self.generation) = (terms, generation)
+        (self.liveset, self.beganWallSeconds) = (liveset, beganWallSeconds)
+    }
+
+    var isOn: Bool { endReason == nil }
+
+    /// Adds and counts a decision of `own`; false if it was made for this incarnation before.
+    mutating func add(_ decision: RehearsalDecision, about number: IncarnationNumber?, by own: String) -> Bool
+    {
+        if let number {
+            let topic = "\(decision.kind.rawValue) \(decision.host)"
+            guard reported.updateValue(number.rawValue, forKey: topic) != number.rawValue else {
+                return false
+            }
+        }
+        var decision = decision
+        decision.number = (decisions.last?.number ?? 0) + 1
+        decisions = (decisions + [decision]).suffix(Self.decisionLimit)
+        tallies[own, default: RehearsalTally()].counts[decision.kind.rawValue, default: 0] += 1
+        return true
+    }
+
+    /// The record in `folder`; nil if there is none, or it cannot be read, which ends a rehearsal.
+    static func read(in folder: String) -> RehearsalRecord? {
+        guard let bytes = try? SmallFile.read(folder + "/" + name, limit: 1 << 20) else { return nil }
+        return try? RehearsalRecord(jsonBytes: bytes)
+    }
+
+    func write(in folder: String) throws {
+        try Folder.make(folder)
+        try WholeFile.write([try jsonBytes()], as: Self.name, in: folder)
+    }
+}

@@ -1,0 +1,158 @@
+import Config
+import DaemonAPI
+import DaemonRules
+import LinuxPlatform
+import LivesetEngine
+import NodeRuntime
+import PoolModel
+import StatefileLayout
+import Synchronization
+
+/// What the daemon's ordinary threads share about rehearsals.
+final class RehearsalRequests: Sendable {
+    struct State: Sendable {
+        var record: RehearsalRecord?
+        /// Who has asked this host to begin one, and until when the request holds.
+        var request: (by: String, until: MonotonicInstant)?
+        var obstacle: String?
+        /// The rehearsal that the next run takes part in, if this run exits disarmed.
+        var next: RehearsalRecord?
+        /// This run rehearses, or is about to.
+        ///
+        /// It never starts the real engine.
+        var isRehearsing = false
+        /// The rehearsal's engine.
+        ///
+        /// It is kept from `DaemonSharedState.parts`, so no command can reach it.
+        var parts: RunningParts?
+    }
+
+    /// Holds the record, and the own file of the rehearsal's engine.
+    let folder: String
+    let state: Mutex<State>
+    private let saving = Mutex(())
+
+    init(stateDirectory: String) {
+        folder = stateDirectory + "/rehearsal"
+        state = Mutex(State(record: RehearsalRecord.read(in: folder)))
+    }
+
+    var record: RehearsalRecord? { state.withLock { $0.record } }
+    var parts: RunningParts? { state.withLock { $0.parts } }
+    var isRehearsing: Bool { state.withLock { $0.isRehearsing } }
+
+    /// Writes the record to its file.
+    func save() throws { try saving.withLock { _ in try record?.write(in: folder) } }
+
+    /// Ends this host's rehearsal, or its request for one; false if none was on.
+    @discardableResult
+    func end(_ reason: String) -> Bool {
+        state.withLock { state in
+            (state.request, state.next) = (nil, nil)
+            guard state.record?.isOn == true else { return false }
+            state.record?.endReason = reason
+            return true
+        }
+    }
+
+    /// Makes the next run rehearse, if one is planned.
+    ///
+    /// Call it only when the daemon exits disarmed.
+    func commit() throws {
+        guard let next = state.withLock({ $0.next }) else { return }
+        try? SmallFile.remove(IncarnationFile(directory: folder).path)
+        state.withLock { $0.record = next }
+        try save()
+    }
+}
+
+// While a host rehearses, its reports say what is true of the pool: it is disabled and nobody is dead.
+extension RehearsalRequests {
+    static let warning = WarningReport(
+        code: RehearsalReport.warningCode,
+        message: "the pool rehearses: no host is armed and no VM is restarted; see 'holdfast pool rehearsal'"
+    )
+
+    /// The refusal of a command that needs the real engine.
+    static let refusal = AdminFailure(
+        .wrongPhase,
+        "the pool rehearses, so high availability is off and nothing was changed; 'holdfast pool ha-enable' goes"
+            + " live, and 'holdfast pool rehearsal --end' only ends the rehearsal"
+    )
+
+    /// The report for the manager; nil unless the rehearsal's engine runs.
+    ///
+    /// Nothing in it comes from that engine. A manager would kill its guests for a higher incarnation number.
+    func liveset(now: MonotonicInstant) -> LivesetReport? {
+        guard let parts, var report = record?.liveset else { return nil }
+        let status = Glance(parts)
+        (report.phase, report.poolState) = (.disabled, .disabled)
+        (report.isActingMaster, report.isFencing, report.leaseUntilNanoseconds) = (false, false, nil)
+        (report.isStorageLive, report.takenAtNanoseconds) = (status.isStorageLive, now.nanoseconds)
+        // A clone must not write the record area ([REC-1]).
+        if !status.hasNumber { report.incarnation.number = 0 }
+        return report
+    }
+
+    /// `status` with only what a rehearsal's engine hears and reads, and none of what it decides.
+    func masked(_ status: StatusReport) -> StatusReport {
+        guard let real = liveset(now: BootClock().now()) else { return status }
+        var report = status
+        let tallies = record?.tallies ?? [:]
+        report.fencing = FencingReport()
+        report.fencing.path = status.fencing.path
+        (report.phase, report.poolState, report.epoch) = (real.phase, real.poolState, real.epoch)
+        (report.incarnation, report.lease, report.joinObstacle) = (real.incarnation, LeaseReport(), nil)
+        (report.master, report.isActingMaster, report.hold) = (
+            real.master.map { real.hosts[$0] }, false, false
+        )
+        report.members = real.members.map { real.hosts[$0] }
+        report.liveset = real.liveset.map { real.hosts[$0] }
+        report.hosts = report.hosts.map { seen in
+            var host = HostReport()
+            (host.name, host.index, host.isOwn) = (seen.name, seen.index, seen.isOwn)
+            host.standing = real.members.contains(seen.index) ? .member : .absent
+            (host.isInLiveset, host.phase, host.epoch) = (
+                real.liveset.contains(seen.index), .disabled, real.epoch
+            )
+            (host.heartbeatAgeMilliseconds, host.isHeard) = (seen.heartbeatAgeMilliseconds, seen.isHeard)
+            (host.slotAgeMilliseconds, host.isStorageLive) = (seen.slotAgeMilliseconds, seen.isStorageLive)
+            (host.netOK, host.hears, host.slotVerdict) = (seen.netOK, seen.hears, seen.slotVerdict)
+            host.incarnation.number = real.memberNumbers[seen.index] ?? 0
+            host.hasGuests = tallies[seen.name]?.hasGuests ?? false
+            return host
+        }
+        return report
+    }
+
+    /// `generation` is that of the pool's statefile; nil before its header was read.
+    func report(_ timing: TimingSettings, generation: String?) -> RehearsalReport {
+        var report = RehearsalReport()
+        report.obstacle = state.withLock { $0.obstacle }
+        report.timing = TimingReport(timing.derived, choice: timing.words, largestD: nil)
+        guard let record, generation ?? record.generation == record.generation else { return report }
+        report.state = record.isOn ? .beginning : .ended
+        if record.isOn, let parts, let members = Glance(parts).members {
+            report.state = .running
+            report.members = members.map { record.liveset.hosts[$0.row] }
+        }
+        (report.beganWallSeconds, report.endReason) = (record.beganWallSeconds, record.endReason)
+        report.hosts = record.liveset.hosts.filter { !$0.isEmpty }
+        (report.tallies, report.decisions) = (record.tallies, record.decisions)
+        return report
+    }
+}
+
+/// The little that reports need of an engine's status, which is too large to keep on the socket's stack.
+private struct Glance {
+    var isStorageLive = false
+    var hasNumber = false
+    /// Nil unless this host is a member of an active view.
+    var members: HostSet?
+
+    init(_ parts: RunningParts) {
+        guard let status = parts.engine.status.read() else { return }
+        (isStorageLive, hasNumber) = (status.isStorageLive, status.incarnation.number != .none)
+        if status.phase == .member, status.view.state == .active { members = status.view.members }
+    }
+}

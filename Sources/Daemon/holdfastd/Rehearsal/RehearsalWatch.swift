@@ -1,0 +1,80 @@
+import ByteFormat
+import DaemonAPI
+import DaemonRules
+import LinuxPlatform
+import LivesetEngine
+import MessageAuthentication
+import NodeRuntime
+import PoolModel
+import Statefile
+import StatefileLayout
+import Synchronization
+
+/// Looks for a rehearsal that a disarmed host should begin or join ([REH-2]).
+///
+/// The thread of `MoveWatch` owns it, so an armed host spends nothing on it.
+struct RehearsalWatch {
+    private let shared: DaemonSharedState
+    private let parts: RunningParts
+    private var nextLook = MonotonicInstant.distantPast
+
+    init(_ shared: DaemonSharedState, _ parts: RunningParts) { (self.shared, self.parts) = (shared, parts) }
+
+    /// Plans the next run's rehearsal if one is due, and returns why the daemon should restart for it.
+    mutating func look(_ device: inout TransportDevice, _ authenticator: inout HMACAuthenticator)
+        throws(StatefileError) -> String?
+    {
+        let (now, queue, header) = (BootClock().now(), shared.rehearsal, parts.header)
+        guard now >= nextLook, let status = parts.engine.status.read() else { return nil }
+        nextLook = now + .seconds(1)
+        let rows = try rows(&device, &authenticator)
+        let former = queue.record.flatMap { $0.generation == header.generation.uuid ? $0.terms.id : nil } ?? 0
+        let newest = rows.compactMap(\.terms).max { $0.id < $1.id }
+        let request = queue.state.withLock { $0.request.flatMap { now < $0.until ? $0.by : nil } }
+        guard request != nil || newest?.id ?? 0 > former else { return nil }
+        let view = try MoveLook.read(&device, header, authenticator: &authenticator).newest
+        var terms = RehearsalTerms(id: max(former, newest?.id ?? 0) + 1, epoch: view.epoch.rawValue)
+        if let newest, newest.id > former, newest.epoch == terms.epoch { terms = newest }
+        guard request != nil || terms == newest else { return nil }
+        var obstacle = RehearsalTerms.obstacle(newest: view, rows: rows, geometry: header.geometry)
+        if obstacle == nil, !rows.contains(where: { $0.slot.incarnation == status.incarnation }) {
+            obstacle = "this host has not written its slot yet; 'holdfast status' says why"
+        }
+        queue.state.withLock { [obstacle] in $0.obstacle = obstacle }
+        guard obstacle == nil, let liveset = LivesetReport(shared.facts(), isFencing: false) else {
+            return nil
+        }
+        var record = RehearsalRecord(
+            terms: terms,
+            generation: header.generation.uuid,
+            liveset: liveset,
+            beganWallSeconds: WallClock.secondsSince1970
+        )
+        let others = rows.filter { $0.terms == terms && $0.slot.owner != status.own }
+        record.participants = others.reduce(HostSet()) { $0.union(HostSet($1.slot.owner)) }.bits
+        queue.state.withLock { [record] in $0.next = record }
+        return request.map { "\($0) begins a rehearsal" } ?? "the pool begins a rehearsal"
+    }
+
+    private func rows(_ device: inout TransportDevice, _ authenticator: inout HMACAuthenticator)
+        throws(StatefileError) -> [RehearsalTerms.Row]
+    {
+        let (codec, area) = (parts.header.codec, parts.header.geometry.slotArea)
+        var buffer = AlignedBuffer(minimumByteCount: area.count)
+        let deadline = ToolTimeouts.deadline
+        try device.read(offsetBytes: area.lowerBound, byteCount: area.count, into: &buffer, until: deadline)
+        var rows: [RehearsalTerms.Row] = []
+        for (row, name) in parts.header.hostNames.enumerated() where !name.isEmpty {
+            let (host, size) = (HostIndex(row), codec.geometry.slotBytes)
+            var slot = Slot(emptyFor: host)
+            buffer.withBytes(in: row * size..<(row + 1) * size) { bytes in
+                guard codec.decodeSlot(bytes, of: host, into: &slot, authenticator: &authenticator) == nil
+                else {
+                    return
+                }
+                rows.append(.init(name: name, slot: slot, terms: RehearsalAppendix(of: bytes, codec)?.terms))
+            }
+        }
+        return rows
+    }
+}

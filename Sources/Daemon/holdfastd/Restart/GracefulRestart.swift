@@ -1,0 +1,93 @@
+import Config
+import LinuxPlatform
+import LivesetEngine
+import PoolModel
+
+/// Decides whether the daemon may exit for a graceful restart (SIGHUP, which `systemctl restart` sends).
+///
+/// The watchdog is not fed during the restart, so the new daemon must start and take over the membership.
+/// `RestartCheck` tests that first. While there is an obstacle, this daemon keeps running and the restart
+/// waits. Main thread only.
+struct GracefulRestart {
+    private let settings: DaemonSettings
+    private var check: RestartCheck?
+    private var nextLook = MonotonicInstant.distantPast
+    /// Why the new daemon would fail; nil if no obstacle has been found.
+    private(set) var obstacle: String?
+
+    /// Whether only a change of the pool configuration asks for it, which may put it off.
+    var isOptional = true
+
+    init(settings: DaemonSettings) { self.settings = settings }
+
+    enum Verdict {
+        /// Not yet.
+        case wait
+        /// The restart may begin.
+        case begin
+        /// The restart was cancelled.
+        case takenBack
+    }
+
+    /// Starts a check at most every two seconds, and polls it without blocking.
+    mutating func look(isArmed: Bool, now: MonotonicInstant, status: () -> EngineStatus?) -> Verdict {
+        if let check {
+            guard let outcome = check.outcome(now: now) else { return .wait }
+            self.check = nil
+            nextLook = now + .seconds(2)
+            obstacle =
+                GracefulRestart.obstacle(outcome, isArmed: isArmed)
+                ?? GracefulRestart.storageObstacle(status(), isArmed: isArmed)
+            guard obstacle == nil else { return .wait }
+            // The check took seconds. The restart may have been cancelled or replaced by a shutdown.
+            return GracefulRestart.isStillWanted() ? .begin : .takenBack
+        }
+        guard now >= nextLook else { return .wait }
+        nextLook = now + .seconds(2)
+        if obstacle != nil, !GracefulRestart.isStillWanted() { return .takenBack }
+        if let failure = GracefulRestart.storageObstacle(status(), isArmed: isArmed) {
+            obstacle = failure
+            return .wait
+        }
+        do throws(SystemError) { check = try RestartCheck(settings) } catch {
+            obstacle = "the installed program cannot be started: \(error)"
+        }
+        return .wait
+    }
+
+    /// The obstacle in `outcome`; a disarmed host can safely restart and wait for its statefile or peers.
+    static func obstacle(_ outcome: RestartCheck.Outcome, isArmed: Bool) -> String? {
+        switch outcome {
+        case .fit: nil
+        case .refuses(let why): why
+        case .unfit(let why): isArmed ? why : nil
+        }
+    }
+
+    /// Whether systemd will start a new daemon after this one exits; true if systemd cannot be asked.
+    ///
+    /// A stopping unit gets no second signal when its job changes, so the daemon must ask.
+    private static func isStillWanted() -> Bool {
+        guard OwnProcess.environment["NOTIFY_SOCKET"] != nil else { return true }
+        let question = """
+            state=$(systemctl show -p ActiveState --value holdfastd) || exit 0
+            [ "$state" = deactivating ] || exit 0
+            systemctl list-jobs --no-legend | grep -Eq 'holdfastd\\.service +restart'
+            """
+        do throws(SystemError) {
+            let answer = try ChildProcess.start("/bin/sh", ["-c", question])
+            let ending = answer.ending(deadline: BootClock().now() + .seconds(5))
+            if ending == nil { answer.signal(9) }
+            return ending != .exited(status: 1)
+        } catch {
+            return true
+        }
+    }
+
+    /// Blocks a restart without storage, because a vouched or all-lost lease does not pass to a new daemon.
+    static func storageObstacle(_ status: EngineStatus?, isArmed: Bool) -> String? {
+        guard isArmed, let status, !status.isStorageLive else { return nil }
+        return
+            "the statefile does not answer, and without it the new daemon could not take over the membership"
+    }
+}

@@ -1,0 +1,316 @@
+import Config
+import Control
+import DaemonAPI
+import DaemonRules
+import Glibc
+import LinuxPlatform
+import LivesetEngine
+import NodeRuntime
+import PoolModel
+
+/// Handles the commands of the daemon's control socket.
+enum DaemonRouter {
+    /// Builds the router; `clearReturns` clears the host's failure history for `clear-hold-out`.
+    static func make(
+        requests: OperatorRequests,
+        clearReturns: @escaping @Sendable () -> Void
+    ) -> AdminRouter {
+        var router = AdminRouter()
+        addReports(&router, requests.shared, requests.log)
+        addFlight(&router, requests)
+        addManager(&router, requests)
+        addLives(&router, requests)
+        addHostRequests(&router, requests)
+        addOwnRequests(&router, requests)
+        addReturnRequests(&router, requests, clearReturns)
+        addPoolRequests(&router, requests)
+        addRehearsal(&router, requests)
+        addDrills(&router, requests)
+        ConfigurationRouter.add(to: &router, requests)
+        if requests.shared.settings.xapi != nil {
+            router.refuse(
+                [
+                    LivesetCommand.name, GuestsCommand.name, PermitStartCommand.name, MoveMasterCommand.name,
+                    LeaveCommand.name, EmergencyDisableCommand.name, DisableCommand.name, EnableCommand.name,
+                    RehearsalBeginCommand.name, DrillOutlookCommand.name, DrillOrder.name,
+                ],
+                with: AdminFailure(
+                    .wrongPhase,
+                    "XAPI controls this pool; nothing was changed; use 'xe' instead"
+                )
+            )
+        }
+        return router
+    }
+
+    private static func addReports(_ router: inout AdminRouter, _ shared: DaemonSharedState, _ log: DaemonLog)
+    {
+        router.on(FiguresCommand.self) { _, _ throws(AdminFailure) in FiguresReport(shared.facts()) }
+        router.on(StatusCommand.self) { _, _ throws(AdminFailure) in
+            shared.rehearsal.masked(StatusReport(shared.facts()))
+        }
+        router.on(EventsCommand.self) { command, _ throws(AdminFailure) in
+            log.history.report(since: command.since, limit: command.limit)
+        }
+    }
+
+    private static func addFlight(_ router: inout AdminRouter, _ requests: OperatorRequests) {
+        router.on(FlightSaveCommand.self) { _, peer throws(AdminFailure) in
+            guard let flight = try requests.parts().flight else {
+                throw AdminFailure(
+                    .wrongPhase,
+                    "this host records nothing: flight-recorder.memory = \"off\" in its configuration"
+                )
+            }
+            let saved = try flight.store.save()
+            requests.log.note(
+                .flightRecording,
+                .info,
+                "user \(peer.userID) had the flight recording saved: \(saved.path)"
+            )
+            return saved
+        }
+    }
+
+    private static func addManager(_ router: inout AdminRouter, _ requests: OperatorRequests) {
+        let shared = requests.shared
+        router.on(LivesetCommand.self) { _, _ throws(AdminFailure) in
+            if let report = shared.rehearsal.liveset(now: BootClock().now()) { return report }
+            let parts = try requests.parts()
+            let isFencing = parts.fence.isGuestStopOrdered || parts.fence.fenceReason != nil
+            guard let report = LivesetReport(shared.facts(), isFencing: isFencing) else {
+                throw AdminFailure(
+                    .notReady,
+                    "the daemon does not know the liveset and its hosts yet; ask again"
+                )
+            }
+            return report
+        }
+        router.on(GuestsCommand.self) { command, _ throws(AdminFailure) in
+            let mayRun = shared.withGuests { guests in
+                guests.managerReported(running: command.running)
+                return guests.mayRun
+            }
+            if let parts = shared.parts, !parts.engineClient.post(.guestsObserved(running: mayRun)) {
+                throw AdminFailure(.timedOut, "the engine's inbox is full; report again")
+            }
+            return Accepted(message: mayRun ? "guests run here" : "no guest runs here")
+        }
+        router.on(PermitStartCommand.self) { command, _ throws(AdminFailure) in
+            try permit(command, requests)
+        }
+    }
+
+    /// Decides a start permit.
+    ///
+    /// The permit enters the ledger first, so that a concurrent fence finds it.
+    ///
+    /// It is decided twice. The first decision keeps a leaving host from recording a guest that never starts.
+    /// The second uses a status taken after the engine knows of the guest. From then on the engine neither
+    /// leaves nor disarms.
+    private static func permit(
+        _ command: PermitStartCommand,
+        _ requests: OperatorRequests
+    ) throws(AdminFailure) -> StartPermit {
+        let parts = try requests.parts()
+        let before = requests.shared.withGuests { guests in
+            let before = guests
+            guests.permitted(until: parts.engine.status.read()?.leaseUntil ?? .distantPast)
+            return before
+        }
+        do throws(AdminFailure) {
+            _ = try decide(command, parts)
+        } catch {
+            requests.shared.withGuests { $0.refused(since: before) }
+            throw error
+        }
+        do throws(AdminFailure) {
+            guard parts.engineClient.post(.guestsObserved(running: true)) else {
+                throw AdminFailure(.timedOut, "the engine's inbox is full; ask again")
+            }
+            guard parts.engineClient.refreshStatus() else {
+                throw AdminFailure(
+                    .timedOut,
+                    "the engine gave no answer within \(EngineClient.timeout); ask again"
+                )
+            }
+            return try decide(command, parts)
+        } catch {
+            let mayRun = requests.shared.withGuests { guests in
+                guests.refused(since: before)
+                return guests.mayRun
+            }
+            _ = parts.engineClient.post(.guestsObserved(running: mayRun))
+            throw error
+        }
+    }
+
+    private static func decide(
+        _ command: PermitStartCommand,
+        _ parts: RunningParts
+    ) throws(AdminFailure) -> StartPermit {
+        let isFencing = parts.fence.isGuestStopOrdered || parts.fence.fenceReason != nil
+        let status = parts.engine.status.read()
+        return try PermitRule.decide(command, status: status, isFencing: isFencing, now: BootClock().now())
+    }
+
+    private static func addHostRequests(_ router: inout AdminRouter, _ requests: OperatorRequests) {
+        router.on(FenceCommand.self) { command, peer throws(AdminFailure) in
+            let host = try requests.host(command.host, try requests.parts())
+            return try requests.ask(
+                .fence(host),
+                "fence \(command.host)",
+                by: command.by,
+                peer: peer,
+                message:
+                    "the pool removes \(command.host); it fences itself, or is certified dead when its lease expires"
+            )
+        }
+        router.on(ConfirmOffCommand.self) { command, peer throws(AdminFailure) in
+            let host = try requests.host(command.host, try requests.parts())
+            return try requests.ask(
+                .confirmOff(host),
+                "confirm that \(command.host) is off",
+                by: command.by,
+                peer: peer,
+                message: "\(command.host) counts as dead now [DEAD-4]; its VMs are restarted"
+            )
+        }
+        router.on(ConfirmDeadCommand.self) { command, peer throws(AdminFailure) in
+            try requests.mustConfirm(true, by: command.by, "")
+            let host = try requests.host(command.host, try requests.parts())
+            let isOwn = command.host == requests.shared.settings.host.name
+            return try requests.ask(
+                .confirmDead(host),
+                "confirm that \(command.host) is dead",
+                by: command.by,
+                peer: peer,
+                message: isOwn
+                    ? "\(command.by) confirmed that no other host is called \(command.host), and no earlier"
+                        + " life of it runs [INC-2]; this host joins"
+                    : "\(command.host) counts as dead, as confirmed by \(command.by) [DEAD-5]; its VMs are"
+                        + " restarted"
+            )
+        }
+        router.on(MoveMasterCommand.self) { command, peer throws(AdminFailure) in
+            let host = try requests.host(command.host, try requests.parts())
+            return try requests.ask(
+                .moveMaster(host),
+                "make \(command.host) master",
+                by: command.by,
+                peer: peer,
+                message: "\(command.host) becomes master with the next view"
+            )
+        }
+    }
+
+    private static func addOwnRequests(_ router: inout AdminRouter, _ requests: OperatorRequests) {
+        router.on(LeaveCommand.self) { command, peer throws(AdminFailure) in
+            try requests.ask(
+                .leave,
+                "leave the liveset",
+                by: command.by,
+                peer: peer,
+                message: "this host leaves with the next view and disarms; 'status' shows when it has left"
+            )
+        }
+        router.on(StayCommand.self) { command, peer throws(AdminFailure) in
+            try requests.ask(
+                .stay,
+                "stay in the liveset",
+                by: command.by,
+                peer: peer,
+                message: "this host stays"
+            )
+        }
+        router.on(RejoinCommand.self) { _, _ throws(AdminFailure) in
+            let status = try requests.parts().engine.status.read()
+            guard status?.phase == .left else {
+                throw AdminFailure(
+                    .wrongPhase,
+                    "this host has not left the liveset: there is nothing to join again"
+                )
+            }
+            // A new run takes a new incarnation; the unit, or the lab, starts it at once.
+            requests.log.note(.operatorRequest, .notice, "this host joins again: its daemon restarts")
+            kill(getpid(), SIGTERM)
+            return Accepted(message: "this host joins the liveset again; 'holdfast status' shows when it has")
+        }
+        router.on(EmergencyDisableCommand.self) { command, peer throws(AdminFailure) in
+            try requests.mustConfirm(
+                command.isConfirmed,
+                by: command.by,
+                "this host would run without a watchdog, and nobody restarts its VMs until it is"
+                    + " confirmed dead"
+            )
+            return try requests.ask(
+                .emergencyDisable,
+                "emergency disable of this host",
+                by: command.by,
+                peer: peer,
+                message:
+                    "this host announces that it is unguarded. It disarms once that is on the statefile or"
+                    + " every other host has heard it. Until then it still resets if its lease expires"
+            )
+        }
+    }
+
+    private static func addReturnRequests(
+        _ router: inout AdminRouter,
+        _ requests: OperatorRequests,
+        _ clearReturns: @escaping @Sendable () -> Void
+    ) {
+        router.on(ClearHoldOutCommand.self) { command, peer throws(AdminFailure) in
+            clearReturns()
+            return try requests.ask(
+                .clearHoldOut,
+                "clear the hold-out",
+                by: command.by,
+                peer: peer,
+                message: "the counters are cleared; this host joins as soon as it can"
+            )
+        }
+        router.on(ForceFormCommand.self) { command, peer throws(AdminFailure) in
+            try requests.mustConfirm(
+                command.isConfirmed,
+                by: command.by,
+                "you confirm that no other member of the last view runs anything; if one does, its VMs will"
+                    + " run twice"
+            )
+            return try requests.ask(
+                .forceForm,
+                "form the liveset by force",
+                by: command.by,
+                peer: peer,
+                message: "this host forms the liveset, as confirmed by \(command.by)"
+            )
+        }
+    }
+
+    private static func addPoolRequests(_ router: inout AdminRouter, _ requests: OperatorRequests) {
+        router.on(DisableCommand.self) { command, peer throws(AdminFailure) in
+            try requests.ask(
+                .disable,
+                "disable the pool",
+                by: command.by,
+                peer: peer,
+                message: "the pool is disabled with the next view; each host disarms when it adopts it"
+            )
+        }
+        router.on(EnableCommand.self) { command, peer throws(AdminFailure) in
+            // The timer of 'ha-disable --for' asks again, so a rehearsal does not keep the pool disabled.
+            if try requests.endRehearsal("\(command.by ?? "user \(peer.userID)") turns high availability on")
+            {
+                throw AdminFailure(.notReady, "the rehearsal ends first; ask again in a few seconds")
+            }
+            return try requests.ask(
+                .enable,
+                "enable the pool",
+                by: command.by,
+                peer: peer,
+                message:
+                    "the pool is enabled once every configured host has joined; 'status' shows who is missing"
+            )
+        }
+    }
+}

@@ -1,0 +1,348 @@
+import Config
+import Control
+import DaemonAPI
+import DaemonRules
+import HeartbeatWire
+import LinuxPlatform
+import LivesetEngine
+import MessageAuthentication
+import NodeRuntime
+import PoolModel
+import Statefile
+import StatefileLayout
+
+/// The state with which a daemon run starts its engine.
+struct RunStart: Sendable {
+    var engine: EngineStart
+    /// The host, pool and hardware to which this run's records belong.
+    var binding: IncarnationBinding
+    /// A watchdog descriptor that outlived the former daemon.
+    var inheritedWatchdog: Int32?
+    /// A disarmed watchdog that cannot be stopped and is fed from the start (`DisarmedWatchdog`).
+    var disarmedWatchdog: Int32?
+}
+
+/// Builds the running parts after the header is read: links, then loops, then service threads.
+struct Assembly {
+    let shared: DaemonSharedState
+    let log: DaemonLog
+    let keys: LiveKeys
+    let bridgeWaker: Waker
+
+    /// Builds everything and starts the threads.
+    func start(_ found: HeaderFound, run: RunStart) throws(StartFailure) {
+        let engineSettings = try engineSettings(found)
+        let device = try device(engineSettings)
+        var hostKey: SealingKey?
+        do throws(ConfigError) {
+            if shared.settings.pool != nil { hostKey = try shared.settings.hostKey() }
+        } catch {
+            throw StartFailure(.configuration, error.description)
+        }
+        do throws(SystemError) {
+            try start(found, device, engineSettings, run)
+            if let hostKey, let parts = shared.parts {
+                try DaemonChangePort.start(shared, parts, log: log, hostKey: hostKey, own: engineSettings.own)
+            }
+        } catch {
+            throw StartFailure(.system, "the daemon cannot start: \(error)")
+        }
+    }
+
+    func engineSettings(_ found: HeaderFound) throws(StartFailure) -> EngineSettings {
+        let settings = shared.settings
+        var engineSettings: EngineSettings
+        do throws(ConfigError) {
+            engineSettings = try settings.engineSettings(
+                header: HeaderFacts(found.header)
+            )
+        } catch {
+            throw StartFailure(.configuration, error.description)
+        }
+        engineSettings.release = Release(HoldfastVersion.text)
+        engineSettings.origin = MachineIdentity.origin(settings)
+        engineSettings.pathMayRepeatWrites = settings.statefile.pathMayRepeatWrites(found.facts)
+        return engineSettings
+    }
+
+    func device(_ engineSettings: EngineSettings) throws(StartFailure) -> sending TransportDevice {
+        do throws(StatefileError) {
+            let use = StatefileUse(.readWrite, .rounds, timeout: engineSettings.timing.ioDeadline)
+            return try shared.settings.statefile.source.device(for: use)
+        } catch {
+            throw StartFailure(.configuration, error.description)
+        }
+    }
+
+    /// One waker per thread.
+    struct Wakers {
+        let engine: Waker
+        let fence: Waker
+        let storage: Waker
+        let persister: Waker
+        let guestStopper: Waker
+        let flight: Waker
+
+        init() throws(SystemError) {
+            engine = try Waker()
+            fence = try Waker()
+            storage = try Waker()
+            persister = try Waker()
+            guestStopper = try Waker()
+            flight = try Waker()
+        }
+    }
+
+    private func start(
+        _ found: HeaderFound,
+        _ device: consuming sending TransportDevice,
+        _ engineSettings: EngineSettings,
+        _ run: RunStart
+    ) throws(SystemError) {
+        let wakers = try Wakers()
+        let rows = engineSettings.hostCount
+        let exchange = RoundExchange(hostCount: rows, storage: wakers.storage, engine: wakers.engine)
+        let endpoints = LiveValue(shared.settings.endpoints(found.header.hostNames))
+        let store = try ConfigurationService(shared, keys: keys, endpoints: endpoints)
+        let transport = try LiveTransport(endpoints, keys: keys) { store?.knock() }
+        var parts = try makeParts(
+            found.header,
+            wakers,
+            transport.counters,
+            device.paths,
+            wasInherited: run.inheritedWatchdog != nil,
+            try makeFlight(found.header, wakers, engineSettings.own)
+        )
+        parts.configuration = store
+        var threads = LoopThreads()
+        try threads.startFence(
+            link: parts.fence,
+            waker: wakers.fence,
+            settings: shared.settings,
+            inherited: run.disarmedWatchdog ?? run.inheritedWatchdog,
+            isDisarmed: run.disarmedWatchdog != nil,
+            mayBeCounting: shared.guests.mayHaveInherited,
+            report: parts.watchdog,
+            timing: fenceTiming(engineSettings, run),
+            fire: makeTrigger()
+        )
+        try threads.startStorage(
+            exchange: exchange,
+            waker: wakers.storage,
+            port: DrilledStatefile(port(device, found, engineSettings, parts.statefile), shared.drill),
+            codec: found.header.codec,
+            ioDeadline: engineSettings.timing.ioDeadline,
+            authenticator: HMACAuthenticator(following: keys),
+            statistics: parts.storage
+        )
+        let pingTargets = pingTargets()
+        try startServices(parts, wakers, pingTargets, engineSettings.timing, run.binding)
+        let engineParts = EngineParts(
+            settings: engineSettings,
+            start: run.engine,
+            codec: HeartbeatCodec(generation: found.header.generation, hostCount: engineSettings.hostCount),
+            authenticator: HMACAuthenticator(following: keys),
+            transport: DrilledTransport(transport, shared.drill),
+            links: try CarrierWatch(networks: shared.settings.heartbeat.networks.map(\.interfaces)),
+            exchange: exchange,
+            fence: parts.fence,
+            engine: parts.engine,
+            hasPingTargets: !pingTargets.isEmpty,
+            flight: parts.flight?.ring,
+            publicationInterval: shared.settings.pace.status
+        )
+        _ = parts.engineClient.post(.guestsObserved(running: shared.guests.mayRun))
+        shared.begin(parts)
+        try threads.startEngine(engineParts, waker: wakers.engine)
+        if shared.settings.xapi == nil {
+            try MoveWatch(shared: shared, log: log, keys: keys).start(parts, switchesOn: found.switchesOn)
+        }
+        try NoticeService.start(shared, log: log, keys: keys)
+        reportGrants(threads)
+        reportSendRoom(parts.counters)
+        reportStatefile(found)
+    }
+
+    func makeParts(
+        _ header: StatefileHeader,
+        _ wakers: Wakers,
+        _ counters: [NetworkCounters],
+        _ paths: [PathFigures],
+        wasInherited: Bool,
+        _ flight: FlightParts?
+    ) throws(SystemError) -> RunningParts {
+        let link = EngineLink(engine: wakers.engine, bridge: bridgeWaker, persister: wakers.persister)
+        return RunningParts(
+            header: header,
+            engine: link,
+            fence: FenceLink(
+                fence: wakers.fence,
+                engine: wakers.engine,
+                guestStopper: WakerPair(wakers.guestStopper, wakers.flight)
+            ),
+            engineClient: try EngineClient(link: link),
+            storage: Snapshot(),
+            statefile: StatefileProgress(bridge: bridgeWaker, paths: paths),
+            watchdog: WatchdogReport(bridge: bridgeWaker),
+            counters: counters,
+            wasWatchdogInherited: wasInherited,
+            flight: flight
+        )
+    }
+
+    private func makeFlight(
+        _ header: StatefileHeader,
+        _ wakers: Wakers,
+        _ own: HostIndex
+    ) throws(SystemError) -> FlightParts? {
+        let rowCount = header.hostNames.count
+        guard let bytes = shared.settings.flight.byteCount(forRows: rowCount) else { return nil }
+        let ring = FlightRing(byteCount: bytes, hostCount: rowCount)
+        let folder = FlightFolder(
+            directory: shared.settings.paths.flightDirectory,
+            limit: shared.settings.flight.fileLimit
+        )
+        let store = try FlightStore(
+            ring: ring,
+            folder: folder,
+            own: own,
+            hostNames: header.hostNames.indices.map(header.name),
+            log: log,
+            waker: wakers.flight
+        )
+        return FlightParts(ring: ring, store: store)
+    }
+
+    private func startServices(
+        _ parts: RunningParts,
+        _ wakers: Wakers,
+        _ pingTargets: [(network: Int, pingTarget: SocketAddress, source: SocketAddress)],
+        _ timing: Timing,
+        _ binding: IncarnationBinding
+    ) throws(SystemError) {
+        let file = IncarnationFile(directory: shared.settings.paths.stateDirectory, binding: binding)
+        _ = try ServiceThreads.startPersister(
+            link: parts.engine,
+            waker: wakers.persister,
+            file: file,
+            log: log
+        )
+        _ = try ServiceThreads.startGuestStopper(
+            parts: parts,
+            shared: shared,
+            waker: wakers.guestStopper,
+            log: log
+        )
+        try ServiceThreads.startPingTargets(
+            pingTargets,
+            link: parts.engine,
+            shared: shared,
+            timing: timing
+        )
+        let fence = parts.fence
+        try parts.flight?.store.start(pollingEvery: shared.settings.pace.flight) {
+            fence.isGuestStopOrdered || fence.fenceReason != nil
+        }
+    }
+
+    /// The times with the read-back W of an inherited device, if any.
+    private func fenceTiming(_ settings: EngineSettings, _ run: RunStart) -> Timing {
+        run.engine.inheritedWatchdog.map { settings.timing.withWatchdog(readBack: $0) } ?? settings.timing
+    }
+
+    func port(
+        _ device: consuming sending TransportDevice,
+        _ found: HeaderFound,
+        _ engineSettings: EngineSettings,
+        _ report: StatefileProgress
+    ) -> sending DeviceStatefile<TransportDevice> {
+        DeviceStatefile(
+            device: device,
+            own: engineSettings.own,
+            codec: found.header.codec,
+            ioDeadline: engineSettings.timing.ioDeadline,
+            staleWrites: StaleWriteGuard(
+                lockPath: shared.settings.paths.runDirectory + "/holdfastd.lock",
+                bound: shared.settings.statefile.source.formerWritesBound(found.facts)
+            ),
+            report: report
+        )
+    }
+
+    // MARK: networks
+
+    func pingTargets() -> [(network: Int, pingTarget: SocketAddress, source: SocketAddress)] {
+        shared.settings.heartbeat.networks.enumerated().compactMap { index, network in
+            guard let pingTarget = network.pingTarget, let source = SocketAddress(network.bind) else {
+                return nil
+            }
+            guard let address = SocketAddress(bytes: pingTarget.bytes, port: 0, zone: pingTarget.zone) else {
+                return nil
+            }
+            return (index, address, source)
+        }
+    }
+
+    // MARK: warnings
+
+    private func makeTrigger() -> sending SystemFire {
+        let path = shared.settings.fencing.sysrq
+        let end = shared.settings.fencing.end
+        let trigger = SystemFire(sysrqPath: path, end: end)
+        if !trigger.hasSysrq { warn(SafetyWarnings.noSysrq(path)) }
+        if end == .crashDump, !SystemFire.hasCrashKernel { warn(SafetyWarnings.noCrashKernel) }
+        return trigger
+    }
+
+    func reportGrants(_ threads: LoopThreads) {
+        for (thread, grant) in threads.grants {
+            if let warning = SafetyWarnings.notRealtime(thread, grant) { warn(warning) }
+        }
+    }
+
+    private func reportSendRoom(_ counters: [NetworkCounters]) {
+        for (network, counters) in zip(shared.settings.heartbeat.networks, counters) {
+            let figures = counters.figures
+            let peers = network.peers.count
+            guard figures.openError == 0,
+                let warning = SafetyWarnings.smallSendRoom(
+                    network.name,
+                    bytes: figures.sendRoom,
+                    peers: peers
+                )
+            else { continue }
+            warn(warning)
+        }
+    }
+
+    func reportStatefile(_ found: HeaderFound) {
+        let header = found.header
+        log.note(
+            .statefileError,
+            .info,
+            "statefile \(shared.settings.statefile.path) read: hosts"
+                + " \(header.hostList),"
+                + " largest D = \(header.largestD)"
+        )
+        if let warning = SafetyWarnings.otherTimes(shared.settings.timing, pool: header.timing) {
+            warn(warning)
+        }
+        if let warning = SafetyWarnings.otherMajorityLease(shared.settings, header) { warn(warning) }
+        if let warning = SafetyWarnings.moved(shared.settings) { warn(warning) }
+        if let warning = SafetyWarnings.repeatsDenied(shared.settings.statefile, found.facts) {
+            warn(warning)
+        }
+        guard !found.facts.isDirect else { return }
+        warn(
+            WarningReport(
+                code: "no-direct-io",
+                message:
+                    "statefile \(shared.settings.statefile.path): its filesystem refuses O_DIRECT, so reads"
+                    + " go through the page cache, which is dropped before each read; use a block device or"
+                    + " another filesystem"
+            )
+        )
+    }
+
+    private func warn(_ warning: WarningReport) { if shared.warn(warning) { log.weakened(warning) } }
+}

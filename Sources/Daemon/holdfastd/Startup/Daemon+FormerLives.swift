@@ -1,0 +1,87 @@
+import Config
+import Control
+import DaemonAPI
+import LinuxPlatform
+import LivesetEngine
+import PoolModel
+
+// What a run takes over from earlier runs and boots.
+extension Daemon {
+    func runStart(
+        _ boot: BootID,
+        _ former: FormerLife,
+        pool: String,
+        _ returns: ReturnStore,
+        _ disarmed: DisarmedWatchdog
+    ) -> RunStart {
+        let binding = IncarnationBinding(
+            host: settings.host.name,
+            pool: pool,
+            hardware: MachineIdentity.hardware(settings.host.hardwareIDFile)
+        )
+        let proof =
+            former.isReadable
+            ? FormerLifeProof.of(former.found, present: binding, boot: boot) : FormerLifeProof.unreadable
+        var engine = EngineStart(boot: boot, nonce: RunNonce(KernelRandom.bits64()), persisted: proof.record)
+        engine.isPersistedReadable = proof.isReadable
+        engine.isPersistedHere = proof.isOfThisMachine
+        engine.wasHeldElsewhere = proof.wasHeldElsewhere
+        engine.endedUncleanly = proof.record.map { returns.endedUncleanly($0.number) } ?? false
+        let decision = returns.decide()
+        engine.holdOut = decision.holdOut
+        engine.earlierHoldOut = decision.earlierHoldOut
+        engine.recentRemovals = decision.recentRemovals
+        engine.selfFences = decision.selfFences
+        if let holdOut = decision.holdOut {
+            let reason = holdOut == .bootLoop ? "boot-loop" : "flapping"
+            log.note(
+                .heldOut,
+                .error,
+                "this host stays out, with fencing disarmed (\(reason)): \(decision.recentRemovals) unclean"
+                    + " ends within an hour, \(decision.selfFences) self-fences in a row; find the cause,"
+                    + " then run 'holdfast host clear-hold-out'",
+                ["REASON": reason]
+            )
+        }
+        engine.bootedAtWallSeconds =
+            WallClock.secondsSince1970 - BootClock().now().nanoseconds / 1_000_000_000
+        // The engine treats a disarmed watchdog as closed, even if it could not be stopped.
+        if let number = disarmed.handOver() {
+            return RunStart(engine: engine, binding: binding, disarmedWatchdog: number)
+        }
+        let inherited = inheritedWatchdog()
+        engine.inheritedWatchdog = inherited?.timeout
+        return RunStart(engine: engine, binding: binding, inheritedWatchdog: inherited?.number)
+    }
+
+    /// The descriptor that systemd kept under this name across a restart.
+    func stored(_ name: String) -> Int32? {
+        let environment = OwnProcess.environment
+        return InheritedDescriptors.number(named: name, in: environment, ownProcess: OwnProcess.number)
+    }
+
+    /// The watchdog that systemd kept across a restart; it is fed only with a lease ([LEASE-2]).
+    private func inheritedWatchdog() -> (number: Int32, timeout: TimeSpan)? {
+        guard let number = stored("watchdog") else { return nil }
+        let kept = Descriptor(owning: number)
+        do {
+            let device = try WatchdogDevice.adopt(
+                try kept.duplicate(),
+                path: settings.fencing.watchdog,
+                isTimeMeasured: settings.fencing.isWatchdogTimeMeasured
+            )
+            let timeout = device.timeout(askedFor: settings.timing.derived.watchdog)
+            log.note(
+                .watchdogArmed,
+                .notice,
+                "the watchdog \(settings.fencing.watchdog) is still armed from before the restart, W ="
+                    + " \(timeout); it is fed once this host has a lease"
+            )
+            return (kept.release(), timeout)
+        } catch {
+            log.note(.watchdogFailed, .error, "\(error)", ["REASON": "watchdog"])
+            return nil
+        }
+    }
+
+}

@@ -1,0 +1,111 @@
+import Config
+import Control
+import Glibc
+import LinuxPlatform
+import LivesetEngine
+import MessageAuthentication
+import NodeRuntime
+import PoolModel
+import Statefile
+import StatefileLayout
+
+/// Restarts the daemon when the statefile moves or is formatted, because an engine cannot switch statefiles.
+///
+/// See docs/decisions/0055. It polls only while this host is disarmed, as in a disabled pool. It runs on a
+/// separate thread, because the storage may hang.
+struct MoveWatch: Sendable {
+    let shared: DaemonSharedState
+    let log: DaemonLog
+    let keys: LiveKeys
+
+    /// How soon an announced move is seen.
+    private static let interval = TimeSpan.milliseconds(250)
+
+    /// Starts the thread, which lives as long as the process.
+    ///
+    /// `switchesOn` means that high availability was on before a move that has now ended.
+    func start(_ parts: RunningParts, switchesOn: Bool) throws(SystemError) {
+        _ = try PlatformThread.start(name: "hf-move") {
+            if switchesOn { self.switchOn(parts) }
+            self.run(parts)
+        }
+    }
+
+    /// Enables the pool; every host does this, so it does not depend on the host that ordered the move.
+    private func switchOn(_ parts: RunningParts) {
+        let clock = BootClock()
+        let deadline = clock.now() + .seconds(60)
+        while clock.now() < deadline {
+            // The engine refuses until this run has its incarnation number.
+            if parts.engineClient.ask(.enable) == .accepted { return }
+            clock.sleep(until: clock.now() + MoveWatch.interval)
+        }
+    }
+
+    private func run(_ parts: RunningParts) {
+        let clock = BootClock()
+        while true {
+            clock.sleep(until: clock.now() + shared.settings.pace.move)
+            guard isDisarmed(parts) else { continue }
+            watch(parts, clock)
+        }
+    }
+
+    private func isDisarmed(_ parts: RunningParts) -> Bool {
+        guard parts.fence.phase.isDisarmed, let status = parts.engine.status.read() else { return false }
+        return status.phase != .member && status.phase != .leaving
+    }
+
+    /// Keeps one path to the statefile open as long as this host is disarmed.
+    private func watch(_ parts: RunningParts, _ clock: BootClock) {
+        var authenticator = HMACAuthenticator(following: keys)
+        do throws(StatefileError) {
+            var device = try shared.settings.statefile.source.device(for: StatefileUse(.read, .tool))
+            var rehearsals = RehearsalWatch(shared, parts)
+            while isDisarmed(parts) {
+                _ = try device.open(until: ToolTimeouts.deadline)
+                let header = try device.readHeader(
+                    authenticator: &authenticator,
+                    until: ToolTimeouts.deadline
+                )
+                guard header.generation == parts.header.generation else {
+                    return restart("was formatted again", clock)
+                }
+                let reading = try device.readMoveNote(
+                    of: parts.header,
+                    authenticator: &authenticator,
+                    until: ToolTimeouts.deadline
+                )
+                if case .note = reading {
+                    let look = try MoveLook.read(&device, parts.header, authenticator: &authenticator)
+                    if look.standing != .stay {
+                        return restart("moves to \(look.note?.address ?? "another place")", clock)
+                    }
+                }
+                if let reason = try rehearsals.look(&device, &authenticator) {
+                    log.note(.rehearsal, .notice, "\(reason): the daemon restarts to take part")
+                    return restart(clock)
+                }
+                clock.sleep(until: clock.now() + MoveWatch.interval)
+            }
+        } catch {
+            // The rounds report storage failures. Just retry here.
+            clock.sleep(until: clock.now() + .seconds(1))
+        }
+    }
+
+    private func restart(_ change: String, _ clock: BootClock) {
+        log.note(
+            .statefileMove,
+            .notice,
+            "the pool's statefile \(change): the daemon restarts to follow it"
+        )
+        restart(clock)
+    }
+
+    private func restart(_ clock: BootClock) {
+        // The unit, or the lab, starts the next run at once.
+        kill(getpid(), SIGTERM)
+        clock.sleep(until: clock.now() + .seconds(10))
+    }
+}

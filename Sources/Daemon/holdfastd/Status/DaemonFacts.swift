@@ -1,0 +1,105 @@
+import Config
+import DaemonAPI
+import HeartbeatWire
+import LinuxPlatform
+import LivesetEngine
+import NodeRuntime
+import PoolChange
+import PoolModel
+import Statefile
+import StatefileLayout
+
+/// What is known of one heartbeat network besides its configuration.
+struct NetworkFacts: Sendable {
+    /// The errno from opening the socket; 0 while it is open.
+    var openError: Int32 = 0
+    /// errno of the last send; 0 when it succeeded.
+    var lastSendError: Int32 = 0
+    /// Heartbeats that did not leave this host.
+    var notSent = NotSentReport()
+    /// Each physical port and whether it has carrier.
+    var carriers: [String: Bool] = [:]
+    /// Whether its ping target answers; nil without one, or before the first answer.
+    var pingTargetAnswers: Bool?
+}
+
+/// What is known of the watchdog on this host.
+struct DaemonWatchdogState: Sendable {
+    /// What the fence loop does.
+    var phase = FencePhase.disarmed
+    /// What was opened or adopted last.
+    var facts: WatchdogFacts?
+    /// What went wrong last.
+    var error: String?
+    /// The descriptor came from systemd's store.
+    var wasInherited = false
+}
+
+/// Keeps a large value on the heap, so that a copy of its owner needs little of a thread's stack.
+@propertyWrapper
+enum Boxed<Value: Sendable>: Sendable {
+    indirect case box(Value)
+
+    init(wrappedValue: Value) { self = .box(wrappedValue) }
+
+    var wrappedValue: Value {
+        get {
+            switch self {
+            case .box(let value): value
+            }
+        }
+        set { self = .box(newValue) }
+    }
+}
+
+/// A snapshot of what the daemon's threads published, from which all reports are built.
+struct DaemonFacts: Sendable {
+    @Boxed var settings: DaemonSettings
+    /// What the statefile's header says; nil before it was read.
+    @Boxed var header: StatefileHeader?
+    /// The engine's status; nil before it runs.
+    @Boxed var engine: EngineStatus?
+    /// What the engine loop counted.
+    @Boxed var loop: EngineLoopStatistics?
+    /// What the storage loop counted.
+    @Boxed var storage: StatefileStatistics?
+    /// What went wrong with the statefile last.
+    var statefileError: String?
+    /// What is known of the statefile's device; nil before it was opened.
+    var device: DeviceFacts?
+    /// The paths to the statefile.
+    var paths: [PathFigures] = []
+    /// What the storage thread does now, and since when.
+    var activity: (doing: StatefileProgress.Activity, since: MonotonicInstant)?
+    /// In the order of the configuration.
+    var networks: [NetworkFacts] = []
+    var watchdog = DaemonWatchdogState()
+    /// Whether guests may be running here.
+    var hasGuests = false
+    /// What weakens protection.
+    var warnings: [WarningReport] = []
+    var now: MonotonicInstant
+    /// When the daemon started.
+    var startedAt: MonotonicInstant
+    var version = HoldfastVersion.text
+
+    /// The host table; this host alone before the header was read.
+    ///
+    /// A vacant row has an empty name.
+    var hosts: [String] { settings.pool?.names ?? header?.hostNames ?? [settings.host.name] }
+
+    /// The names of a set of hosts.
+    func names(_ set: HostSet) -> [String] { set.map { name($0) } }
+
+    /// The name of a row.
+    func name(_ host: HostIndex) -> String { host.row < hosts.count ? hosts[host.row] : host.description }
+
+    /// How long ago, in milliseconds; nil for never.
+    func age(_ instant: MonotonicInstant?) -> Int? {
+        guard let instant, instant > .distantPast + .seconds(1) else { return nil }
+        return (now - instant).inMilliseconds
+    }
+
+    /// The pool generation's UUID, empty before the header was read.
+    var generation: String { header?.generation.uuid ?? "" }
+}

@@ -1,0 +1,40 @@
+import Control
+import DaemonAPI
+import LivesetEngine
+import PoolModel
+
+/// Names the hosts that have this host's machine-id: one disk was cloned for both ([INC-2]).
+enum MachineTwins {
+    /// Keeps the warning in the status while there is such a host, and logs a new one.
+    static func show(
+        _ status: EngineStatus?,
+        _ hosts: [String],
+        on shared: DaemonSharedState,
+        _ log: DaemonLog
+    ) {
+        let names = status.map { twins(in: $0) }?.map { hosts[$0.row] } ?? []
+        let warnings = names.isEmpty ? [] : [warning(names)]
+        for warning in shared.replacePassing(warnings, of: .clones) { log.weakened(warning) }
+    }
+
+    /// The other hosts whose slots show the machine-id of this one.
+    static func twins(in status: EngineStatus) -> HostSet {
+        let own = status.peers[status.own].origin.machine
+        var twins = HostSet()
+        for row in 0..<HostIndex.limit where own != 0 && row != status.own.row {
+            let host = HostIndex(row)
+            if status.peers[host].origin.machine == own { twins.insert(host) }
+        }
+        return twins
+    }
+
+    private static func warning(_ names: [String]) -> WarningReport {
+        WarningReport(
+            code: "same-machine-id",
+            message:
+                "this host has the same machine-id as \(names.joined(separator: ", ")): they are clones of"
+                + " one disk. systemd, DHCP and libvirt can mistake them for one machine. Give this host a"
+                + " new one: remove /etc/machine-id, run 'systemd-machine-id-setup', and reboot"
+        )
+    }
+}

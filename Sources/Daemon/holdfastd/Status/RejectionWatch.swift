@@ -1,0 +1,27 @@
+import DaemonAPI
+import PoolModel
+
+/// Summarises the rejection counters in at most one log line per minute (docs/PROTOCOL.md, section 11).
+struct RejectionWatch: Sendable {
+    private var reported: [String: UInt64] = [:]
+    private var nextWord = MonotonicInstant.distantPast
+
+    /// How long it stays silent after a line.
+    static let pause = TimeSpan.seconds(60)
+
+    /// The sentence about what was refused since the last one; nil when nothing was, or it is too soon.
+    mutating func news(_ counters: [RejectionReport], now: MonotonicInstant) -> String? {
+        guard now >= nextWord else { return nil }
+        var parts: [String] = []
+        for counter in counters {
+            let key = "\(counter.place) \(counter.cause)"
+            let new = counter.count - (reported[key] ?? 0)
+            guard new > 0 else { continue }
+            reported[key] = counter.count
+            parts.append("\(new) \(key)")
+        }
+        guard !parts.isEmpty else { return nil }
+        nextWord = now + RejectionWatch.pause
+        return "refused and not used: \(parts.joined(separator: ", ")); 'holdfast status' shows all counters"
+    }
+}

@@ -1,0 +1,240 @@
+import Config
+import Control
+import DaemonAPI
+import DaemonRules
+import HeartbeatWire
+import LinuxPlatform
+import LivesetEngine
+import NodeRuntime
+import PoolModel
+import StatefileLayout
+
+extension StatusReport {
+    /// The whole report of one moment.
+    init(_ facts: DaemonFacts) {
+        self.init()
+        version = facts.version
+        host = facts.settings.host.name
+        index = facts.engine?.own.row ?? 0
+        generation = facts.generation
+        takenAtNanoseconds = facts.now.nanoseconds
+        daemonAgeMilliseconds = (facts.now - facts.startedAt).inMilliseconds
+        statefile = StatefileReport(facts)
+        networks = NetworkReport.all(facts)
+        fencing = FencingReport(facts)
+        let times = facts.engine?.timing ?? facts.settings.timing.derived
+        timing = TimingReport(times, choice: facts.settings.timing.words, largestD: facts.header?.largestD)
+        timing.majorityLeaseMilliseconds = facts.header.map {
+            min(facts.settings.timing.majorityLease, $0.majorityLease).inMilliseconds
+        }
+        hasGuests = facts.hasGuests
+        rejections = RejectionReport.all(facts)
+        warnings = facts.warnings
+        if facts.settings.xapi != nil { isUnderXAPI = true }
+        guard let engine = facts.engine else {
+            phase = .joining
+            joinObstacle = JoinObstacleReport(
+                obstacle: .noStatefile,
+                hosts: [],
+                sentence: JoinSentence.of(.noStatefile, names: "none")
+            )
+            return
+        }
+        take(engine, facts)
+    }
+
+    private mutating func take(_ engine: EngineStatus, _ facts: DaemonFacts) {
+        phase = PhaseWord(engine.phase)
+        poolState = PoolStateWord(engine.view.state)
+        epoch = engine.view.epoch.rawValue
+        incarnation = IncarnationReport(engine.incarnation)
+        members = facts.names(engine.view.members)
+        liveset = facts.names(engine.liveset)
+        master = engine.view.master.map { facts.name($0) }
+        isActingMaster = engine.isActingMaster
+        // A sole member's lease needs no peer ([LEASE-A]). Do not report a loss while its storage works.
+        let isAlone = engine.view.members.count == 1 && engine.isStorageLive
+        let ground = isAlone && engine.leaseGround == .allLost ? LeaseGround.storage : engine.leaseGround
+        lease.ground = LeaseGroundWord(ground)
+        if engine.leaseUntil > .distantPast + .seconds(1) {
+            lease.untilNanoseconds = engine.leaseUntil.nanoseconds
+            lease.leftMilliseconds = (engine.leaseUntil - facts.now).inMilliseconds
+        }
+        if ground == .majority {
+            lease.partners = facts.names(engine.partners)
+            lease.majorityLeftMilliseconds = max(0, (engine.majorityLeaseEnd - facts.now).inMilliseconds)
+        }
+        netOK = engine.netOK
+        hold = engine.hold
+        if !engine.elsewhere.isEmpty {
+            let names = facts.names(engine.elsewhere).joined(separator: ", ")
+            warnings.append(WarningReport(code: "statefile-divided", message: DoubtSentence.divided(names)))
+        }
+        if let warning = SafetyWarnings.storageStall(facts) { warnings.append(warning) }
+        hosts = facts.hosts.enumerated().filter { !$0.element.isEmpty }.map(\.offset).map {
+            HostReport(HostIndex($0), engine, facts)
+        }
+        guard let obstacle = engine.joinObstacle else { return }
+        let about = facts.names(engine.joinObstacleHosts)
+        let names = about.isEmpty ? "none" : about.joined(separator: ", ")
+        joinObstacle = JoinObstacleReport(
+            obstacle: JoinObstacleWord(obstacle),
+            hosts: about,
+            sentence: engine.otherLife.map { JoinSentence.otherLife($0) }
+                ?? JoinSentence.of(obstacle, names: names, isUnderXAPI: isUnderXAPI == true)
+        )
+    }
+}
+
+extension NetworkReport {
+    fileprivate static func all(_ facts: DaemonFacts) -> [NetworkReport] {
+        facts.settings.heartbeat.networks.enumerated().map { index, network in
+            var report = NetworkReport()
+            report.name = network.name
+            report.bind = network.bind.description
+            report.pingTarget = network.pingTarget?.description
+            report.peers = network.peers.mapValues(\.description)
+            guard index < facts.networks.count else { return report }
+            let found = facts.networks[index]
+            report.isOpen = found.openError == 0
+            report.interfaces = found.carriers
+            report.pingTargetAnswers = network.pingTarget == nil ? nil : found.pingTargetAnswers ?? false
+            report.heartbeatAgesMilliseconds = ages(index, facts)
+            report.error = error(network, found, report.heartbeatAgesMilliseconds, facts)
+            report.notSent = found.notSent == NotSentReport() ? nil : found.notSent
+            return report
+        }
+    }
+
+    private static func ages(_ network: Int, _ facts: DaemonFacts) -> [String: Int] {
+        var ages: [String: Int] = [:]
+        guard let loop = facts.loop, let engine = facts.engine, network < 4 else { return ages }
+        for row in 0..<facts.hosts.count where row != engine.own.row && !facts.hosts[row].isEmpty {
+            ages[facts.hosts[row]] = facts.age(loop.lastHeard[HostIndex(row)][network])
+        }
+        return ages
+    }
+
+    /// The socket's error, or else the peers that are heard only over other networks.
+    private static func error(
+        _ network: HeartbeatNetwork,
+        _ found: NetworkFacts,
+        _ ages: [String: Int],
+        _ facts: DaemonFacts
+    ) -> String? {
+        if found.openError != 0 {
+            return SystemError(call: "bind", subject: network.bind.description, code: found.openError)
+                .description
+        }
+        if found.lastSendError != 0 {
+            return SystemError(call: "sendto", subject: network.name, code: found.lastSendError).description
+        }
+        guard let engine = facts.engine else { return nil }
+        let limit = engine.timing.networkTimeout.inMilliseconds
+        var silent: [String] = []
+        for row in 0..<facts.hosts.count where row != engine.own.row && engine.peers[HostIndex(row)].isHeard {
+            let name = facts.hosts[row]
+            if network.peers[name] != nil, (ages[name] ?? .max) > limit { silent.append(name) }
+        }
+        guard !silent.isEmpty else { return nil }
+        return "not heard over this network, only over another: \(silent.joined(separator: ", "))"
+    }
+}
+
+extension FencingReport {
+    fileprivate init(_ facts: DaemonFacts) {
+        self.init()
+        path = facts.settings.fencing.watchdog
+        identity = facts.watchdog.facts?.identity
+        isSoftdog = facts.watchdog.facts?.isSoftdog ?? false
+        wasInherited = facts.watchdog.wasInherited
+        error = facts.watchdog.error
+        switch facts.watchdog.phase {
+        case .disarmed: isArmed = false
+        case .waiting, .feeding, .fencing, .fired, .unstoppable: isArmed = true
+        }
+        if facts.watchdog.phase == .unstoppable { isUnstoppable = true }
+        if isArmed {
+            timeoutMilliseconds =
+                (facts.engine?.watchdog ?? facts.settings.timing.derived.watchdog).inMilliseconds
+        }
+    }
+}
+
+extension RejectionReport {
+    /// Every cause that was counted.
+    static func all(_ facts: DaemonFacts) -> [RejectionReport] {
+        var list: [RejectionReport] = []
+        func add(_ place: String, _ cause: String, _ count: UInt64) {
+            if count > 0 { list.append(RejectionReport(place: place, cause: kebab(cause), count: count)) }
+        }
+        if let counters = facts.loop?.heartbeats {
+            for cause in RejectionCause.allCases { add("heartbeat", "\(cause)", counters[cause]) }
+        }
+        if let storage = facts.storage {
+            // A sub-block that was not used since *format* holds zeros: nothing was rejected.
+            for cause in RecordRejection.allCases where cause != .blank {
+                add("statefile", "\(cause)", storage.slots[cause] + storage.ballots[cause])
+            }
+        }
+        return list
+    }
+
+    /// `wrongCode` as `wrong-code`.
+    static func kebab(_ name: String) -> String {
+        name.reduce(into: "") { text, letter in
+            if letter.isUppercase { text += "-" + letter.lowercased() } else { text.append(letter) }
+        }
+    }
+}
+
+extension HostReport {
+    fileprivate init(_ host: HostIndex, _ engine: EngineStatus, _ facts: DaemonFacts) {
+        self.init()
+        let row = engine.peers[host]
+        let entry = engine.view.entries[host]
+        name = facts.name(host)
+        index = host.row
+        isOwn = host == engine.own
+        standing = StandingWord(entry.standing)
+        removedFor = entry.reason.map { RemovalWord($0) }
+        removedIn = entry.reason == nil ? nil : entry.removedIn.rawValue
+        isInLiveset = engine.liveset.contains(host)
+        phase = PhaseWord(row.phase)
+        incarnation = IncarnationReport(row.incarnation)
+        epoch = row.epoch.rawValue
+        heartbeatAgeMilliseconds = facts.age(row.lastHeartbeat)
+        slotAgeMilliseconds = facts.age(isOwn ? engine.lastGoodRound : row.lastSlotChange)
+        isHeard = row.isHeard
+        isStorageLive = row.isStorageLive
+        netOK = row.netOK
+        hasGuests = row.hasGuests
+        hears = facts.names(row.hears)
+        vouches = facts.names(row.vouches)
+        slotVerdict = SlotVerdictWord(row.slotVerdict)
+        certificate = row.certificate.map {
+            CertificateReport($0, name: facts.name($0.host), by: facts.settings.host.name)
+        }
+        majorityWaitMilliseconds = row.majorityWaitEnd.map { max(0, ($0 - facts.now).inMilliseconds) }
+        recentRemovals = Int(row.recentRemovals)
+        selfFences = Int(row.selfFences)
+        lastFence = row.lastFence.map { SelfFenceWord($0) }
+        lastWords = row.lastWords.text
+    }
+}
+
+extension LivesetReport {
+    /// The report for the manager; nil while there is no engine.
+    init?(_ facts: DaemonFacts, isFencing: Bool) {
+        guard let engine = facts.engine else { return nil }
+        // A master must read the record area of every host that was ever a member ([REC-1]).
+        guard
+            engine.view.entries.hosts(where: { $0.number != .none }).isSubset(
+                of: HostSet(first: facts.hosts.count)
+            )
+        else { return nil }
+        self.init(engine, hosts: facts.hosts, isFencing: isFencing)
+        (statefilePath, generation) = (facts.settings.statefile.path, facts.generation)
+        losses = LossReport.all(facts)
+    }
+}

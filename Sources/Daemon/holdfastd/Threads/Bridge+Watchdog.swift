@@ -1,0 +1,58 @@
+import Config
+import Control
+import DaemonAPI
+import LinuxPlatform
+import NodeRuntime
+import PoolModel
+
+// Logs what happens to the watchdog.
+extension Bridge {
+    func reportFencePhase(from: FencePhase, to: FencePhase, _ facts: WatchdogFacts?) {
+        let path = shared.settings.fencing.watchdog
+        switch to {
+        case .waiting, .feeding:
+            guard from.isDisarmed else { return }
+            let device =
+                facts.map { "\($0.path) (\($0.identity)), W = \($0.timeoutSeconds) s read back" } ?? path
+            log.note(
+                .watchdogArmed,
+                .notice,
+                "fencing is armed: watchdog \(device); it resets this host unless it is fed"
+            )
+            if let facts { warn(about: facts) }
+            if let facts, facts.causedLastReset {
+                log.note(.watchdogArmed, .warning, "the watchdog \(facts.path) caused this host's last reset")
+            }
+        case .disarmed:
+            log.note(.watchdogDisarmed, .notice, "fencing is disarmed: watchdog \(path) is closed")
+        case .fencing:
+            log.note(
+                .selfFence,
+                .critical,
+                "the watchdog is not fed any more: this host is about to be reset"
+            )
+        case .fired:
+            log.note(.selfFence, .critical, "this host resets itself now")
+        case .unstoppable:
+            log.note(
+                .watchdogDisarmed,
+                .warning,
+                "fencing is disarmed, but the watchdog \(path) cannot be stopped (nowayout): it is fed without a"
+                    + " lease, by this daemon, and by a process that it leaves behind when it is stopped"
+            )
+        }
+    }
+
+    private func warn(about facts: WatchdogFacts) {
+        var warnings: [WarningReport?] = []
+        if facts.isSoftdog { warnings.append(SafetyWarnings.softdog(facts)) }
+        let panic = SmallFile.firstLine(of: "/proc/sys/kernel/panic")
+        warnings.append(SafetyWarnings.panicStandsStill(facts, kernelPanic: panic))
+        warnings.append(SafetyWarnings.noWayOut(facts))
+        warnings.append(SafetyWarnings.resetsNothing(facts, facts.findLimit()))
+        if shared.settings.fencing.watchdogPretimeout > .zero, facts.pretimeoutSeconds ?? 0 == 0 {
+            warnings.append(SafetyWarnings.noPretimeout(facts))
+        }
+        for warning in warnings.compactMap({ $0 }) where shared.warn(warning) { log.weakened(warning) }
+    }
+}

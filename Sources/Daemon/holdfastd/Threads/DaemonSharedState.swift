@@ -1,0 +1,218 @@
+import Config
+import Control
+import DaemonAPI
+import DaemonRules
+import LinuxPlatform
+import LivesetEngine
+import NodeRuntime
+import PoolChange
+import PoolModel
+import Statefile
+import StatefileLayout
+import Synchronization
+
+/// The parts of the daemon that exist once the statefile's header was read.
+struct RunningParts: Sendable {
+    /// The statefile's header, with the present hosts.
+    var header: StatefileHeader
+    let engine: EngineLink
+    let fence: FenceLink
+    let engineClient: EngineClient
+    let storage: Snapshot<StatefileStatistics>
+    let statefile: StatefileProgress
+    let watchdog: WatchdogReport
+    let counters: [NetworkCounters]
+    let wasWatchdogInherited: Bool
+    let flight: FlightParts?
+    /// Nil if this host's file holds the whole configuration.
+    var configuration: ConfigurationService?
+}
+
+/// The sources of warnings that disappear with their cause.
+enum PassingWarnings: CaseIterable {
+    /// Ports and ping targets whose state is unknown.
+    case links
+    /// A restart that waits.
+    case restart
+    /// Hosts with the machine-id of this one.
+    case clones
+    /// XAPI on this host.
+    case toolstack
+    /// A pool configuration that this host cannot follow.
+    case configuration
+}
+
+/// The state that the daemon's ordinary threads share, behind one briefly held lock.
+///
+/// The engine, fence and storage threads never touch it; they publish through their own links.
+final class DaemonSharedState: Sendable {
+    private struct State {
+        var settings: DaemonSettings
+        var parts: RunningParts?
+        var statefileError: String?
+        var carriers: [[String: Bool]]
+        var pingTargetAnswers: [Bool?]
+        var warnings: [WarningReport]
+        var passing: [PassingWarnings: [WarningReport]] = [:]
+        var guests: GuestLedger
+
+        var allWarnings: [WarningReport] { warnings + PassingWarnings.allCases.flatMap { passing[$0] ?? [] } }
+    }
+
+    /// What the configuration says, with the statefile that the pool uses now.
+    var settings: DaemonSettings { state.withLock { $0.settings } }
+    /// When the daemon started.
+    let startedAt: MonotonicInstant
+    let rehearsal: RehearsalRequests
+    let drill = DrillSwitch()
+    private let state: Mutex<State>
+    let endSigns = EndSigns()
+    private let hasRecordedFence = Atomic<Bool>(false)
+
+    init(settings: DaemonSettings, startedAt: MonotonicInstant, guests: GuestLedger) {
+        self.startedAt = startedAt
+        rehearsal = RehearsalRequests(stateDirectory: settings.paths.stateDirectory)
+        // Networks may be added while the daemon runs.
+        let count = 4
+        state = Mutex(
+            State(
+                settings: settings,
+                parts: nil,
+                statefileError: nil,
+                carriers: Array(repeating: [:], count: count),
+                pingTargetAnswers: Array(repeating: nil, count: count),
+                warnings: SafetyWarnings.ofConfiguration(settings) + SafetyWarnings.ofHost(settings),
+                guests: guests
+            )
+        )
+    }
+
+    /// Whether the reason of a self-fence is in the log and in the return record.
+    var isFenceRecorded: Bool { hasRecordedFence.load(ordering: .acquiring) }
+
+    /// Notes that the bridge has recorded the reason for the self-fence.
+    func noteFenceRecorded() { hasRecordedFence.store(true, ordering: .releasing) }
+
+    /// The running parts, nil before the header was read.
+    var parts: RunningParts? { state.withLock { $0.parts } }
+
+    /// Sets the statefile's location, which changes after a move.
+    func use(_ statefile: StatefileSettings) { state.withLock { $0.settings.statefile = statefile } }
+
+    /// Takes the hosts and networks of a new pool configuration; the rest waits for a restart.
+    func use(pool next: DaemonSettings) {
+        state.withLock { state in
+            (state.settings.pool, state.settings.heartbeat) = (next.pool, next.heartbeat)
+            guard let header = state.parts?.header else { return }
+            state.parts?.header = header.naming(
+                next.pool?.names ?? [],
+                largestD: header.largestD,
+                majorityLease: header.majorityLease,
+                timing: header.timing
+            )
+        }
+    }
+
+    /// The engine runs from now on.
+    func begin(_ parts: RunningParts) {
+        state.withLock { state in
+            state.parts = parts
+            state.statefileError = nil
+        }
+    }
+
+    /// What keeps the header from being read; nil when nothing does.
+    func note(statefileError: String?) { state.withLock { $0.statefileError = statefileError } }
+
+    /// The carrier of each physical port of a network.
+    func note(carriers: [String: Bool], of network: Int) {
+        state.withLock { $0.carriers[network] = carriers }
+    }
+
+    /// Whether a network's ping target answers; nil before its first answer.
+    func note(pingTargetAnswers: Bool?, of network: Int) {
+        state.withLock { $0.pingTargetAnswers[network] = pingTargetAnswers }
+    }
+
+    /// Whether each network's ping target answers; nil without one, or before its first answer.
+    var pingTargetAnswers: [Bool?] { state.withLock { $0.pingTargetAnswers } }
+
+    /// Adds a warning; false when the same one is there already.
+    @discardableResult
+    func warn(_ warning: WarningReport) -> Bool {
+        state.withLock { state in
+            guard !state.warnings.contains(warning) else { return false }
+            state.warnings.append(warning)
+            return true
+        }
+    }
+
+    /// Replaces the warnings from one source that hold only while their cause lasts; returns the new ones.
+    func replacePassing(_ warnings: [WarningReport], of source: PassingWarnings) -> [WarningReport] {
+        state.withLock { state in
+            let former = state.passing[source] ?? []
+            state.passing[source] = warnings
+            return warnings.filter { !former.contains($0) }
+        }
+    }
+
+    /// The carrier of each physical port, by network.
+    var carriers: [[String: Bool]] { state.withLock { $0.carriers } }
+
+    var warnings: [WarningReport] { state.withLock { $0.allWarnings } }
+
+    var guests: GuestLedger { state.withLock { $0.guests } }
+
+    /// Changes what is known of guests.
+    func withGuests<Result>(_ body: (inout GuestLedger) -> sending Result) -> sending Result {
+        state.withLock { body(&$0.guests) }
+    }
+
+    /// A snapshot of the whole daemon; in a rehearsal, with that engine (see `RehearsalRequests.masked`).
+    func facts(now: MonotonicInstant = BootClock().now()) -> DaemonFacts {
+        let copy = state.withLock { $0 }
+        var facts = DaemonFacts(settings: copy.settings, now: now, startedAt: startedAt)
+        facts.statefileError = copy.statefileError
+        facts.hasGuests = copy.guests.mayRun
+        facts.warnings = copy.allWarnings
+        facts.networks = copy.settings.heartbeat.networks.indices.map { index in
+            var network = NetworkFacts()
+            network.carriers = copy.carriers[index]
+            network.pingTargetAnswers = copy.pingTargetAnswers[index]
+            return network
+        }
+        guard let parts = copy.parts ?? rehearsal.parts else { return facts }
+        facts.take(parts)
+        return facts
+    }
+}
+
+extension DaemonFacts {
+    fileprivate mutating func take(_ parts: RunningParts) {
+        header = parts.header
+        engine = parts.engine.status.read()
+        loop = parts.engine.statistics.read()
+        storage = parts.storage.read()
+        let statefile = parts.statefile.current
+        device = statefile.facts
+        paths = parts.statefile.paths
+        activity = parts.statefile.activity
+        statefileError =
+            statefile.error?.description ?? statefile.quarantine?.description ?? statefile.openPath
+        for (index, counters) in parts.counters.enumerated() where index < networks.count {
+            let figures = counters.figures
+            networks[index].openError = figures.openError
+            networks[index].lastSendError = figures.lastSendError
+            networks[index].notSent.noRoom = figures.full
+            networks[index].notSent.noRoute = figures.unreachable
+            networks[index].notSent.failed = figures.failed
+        }
+        let report = parts.watchdog.current
+        watchdog = DaemonWatchdogState(
+            phase: parts.fence.phase,
+            facts: report.facts,
+            error: report.error?.description,
+            wasInherited: parts.wasWatchdogInherited
+        )
+    }
+}

@@ -1,0 +1,155 @@
+import ClusterStack
+import Config
+import Control
+import DaemonAPI
+import Dom0
+import LinuxPlatform
+import LivesetEngine
+import PoolModel
+
+/// Turns the events of `EventRule` into messages for XAPI.
+///
+/// It has its own thread, because the local disk can hang with the storage. The command line makes the calls.
+struct EventReporter: ~Copyable {
+    private let service: StackService
+    private var rule: EventRule
+    private var sender: ChildProcess?
+    /// When the outbox is looked at next; an earlier run may have left messages there.
+    private var sendAt = MonotonicInstant.distantPast
+    private var hasFailed = false
+
+    private static let retryInterval = TimeSpan.seconds(10)
+
+    init(service: StackService) {
+        self.service = service
+        rule = EventRule(memory: EventMemory(pairs: (try? Self.file(service.shared.settings).read()) ?? [:]))
+    }
+
+    /// A host that was disarmed must not report its own end, or what it misses from now on.
+    static func forget(_ settings: DaemonSettings) { try? SmallFile.remove(file(settings).path) }
+
+    private static func file(_ settings: DaemonSettings) -> OwnFile {
+        OwnFile(directory: settings.paths.stateDirectory, name: "reported", kind: "holdfast-reported 1")
+    }
+
+    mutating func run() {
+        while true {
+            let stack = service.rule()
+            if stack.isOnline, let status = stack.status { report(status) }
+            send(now: stack.now)
+            BootClock().sleep(until: stack.now + EventRule.interval)
+        }
+    }
+
+    private mutating func report(_ status: EngineStatus) {
+        let former = rule.memory
+        do {
+            for (event, instant) in rule.step(status) {
+                var message = message(event, status)
+                message.wallSeconds = WallClock.secondsSince1970 - Int64((status.takenAt - instant).inSeconds)
+                try Outbox.add(message)
+                sendAt = .distantPast
+            }
+            if rule.memory != former { try Self.file(service.shared.settings).write(rule.memory.pairs) }
+        } catch {
+            complain(
+                "XAPI may miss a message, because \(Dom0.stateDirectory) cannot be written; check that disk"
+            )
+        }
+    }
+
+    private mutating func send(now: MonotonicInstant) {
+        if sender != nil {
+            guard let ending = sender?.ending(deadline: now) else { return }
+            sender = nil
+            let isFailure = ending != .exited(status: 0)
+            if isFailure, !hasFailed {
+                complain("XAPI takes no messages now; they are sent later; 'holdfast xapi send' shows why")
+            }
+            hasFailed = isFailure
+        }
+        guard now >= sendAt else { return }
+        guard !Outbox.files.isEmpty else { return sendAt = .distantFuture }
+        sendAt = now + Self.retryInterval
+        do throws(SystemError) {
+            sender = try ChildProcess.start(OwnProgram.sibling("holdfast"), ["xapi", "send"])
+        } catch { complain("XAPI gets no messages: \(error); install the package again") }
+    }
+
+    private func message(_ event: StackEvent, _ status: EngineStatus) -> XAPIMessage {
+        let uuids = service.xapi.hosts
+        func about(_ host: HostIndex?, _ name: XAPIMessage.Name, _ text: String) -> XAPIMessage {
+            XAPIMessage(name, host: host.map { uuids[$0.row] }, text, wallSeconds: nil)
+        }
+        switch event {
+        case .fenced(let host, let reason, let words, let hadStorage):
+            let name = uuids[host.row]
+            let cause = reason == .knownDead ? nil : reason.map(ProtocolWords.sentence)
+            return about(
+                host,
+                .hostFenced,
+                "Host \(name) is fenced, so its VMs can restart. Reason: \(cause ?? "it was reset, or confirmed dead")."
+                    + (hadStorage ? "" : " It had lost the statefile.")
+                    + (words.isEmpty ? "" : " Its last words: \(words).") + " See 'holdfast why \(name)'."
+            )
+        case .storageLost(nil):
+            return about(
+                nil,
+                .statefileLost,
+                "No host reaches the statefile. No VM is restarted meanwhile, and a host's failure can reset all"
+                    + " hosts. Repair the heartbeat SR."
+            )
+        case .storageLost(let host?):
+            // One host of two loses its lease, whatever the setting says.
+            let bound = status.view.members.count > 2 ? .forever : status.timing.stallLimit
+            let limit = min(service.shared.settings.policy.storageLossLimit, bound)
+            let outlook =
+                limit == .forever
+                ? "It stays, as \(Dom0.extrasName) says, and XAPI can still start VMs on it."
+                : "It is fenced when that has lasted for \(Int(limit.inSeconds)) s."
+            return about(
+                host,
+                .statefileLost,
+                "Host \(uuids[host.row]) has lost the statefile, but other hosts have it. \(outlook) Repair its"
+                    + " path to the heartbeat SR."
+            )
+        case .lockMoved(let from, let to, let isHandover):
+            let cause =
+                isHandover
+                ? "handed its role over, because its XAPI kept failing. See /var/log/xensource.log there."
+                : "has left the liveset."
+            return about(
+                to,
+                .coordinatorChanged,
+                "Host \(uuids[to.row]) is the new coordinator. Host \(uuids[from.row]) \(cause)"
+            )
+        }
+    }
+
+    private func complain(_ sentence: String) { service.log.note(.toolstack, .warning, sentence) }
+}
+
+extension EventMemory {
+    /// A value that is missing counts as never seen.
+    fileprivate init(pairs: [String: String]) {
+        self.init()
+        withoutStorage = HostSet(bits: UInt64(pairs["without-storage"] ?? "") ?? 0)
+        holderNumber = UInt64(pairs["holder-number"] ?? "") ?? 0
+        for host in HostSet(first: HostIndex.limit) {
+            if pairs["holder"] == "\(host.row)" { holder = host }
+            guard let number = UInt64(pairs["life-\(host.row)"] ?? "") else { continue }
+            lives[host] = Life(number: number, formerWords: pairs["words-\(host.row)"] ?? "")
+        }
+    }
+
+    fileprivate var pairs: [(key: String, value: String)] {
+        var pairs = [
+            ("without-storage", "\(withoutStorage.bits)"), ("holder", holder.map { "\($0.row)" } ?? ""),
+            ("holder-number", "\(holderNumber)"),
+        ]
+        for (host, life) in lives {
+            pairs += [("life-\(host.row)", "\(life.number)"), ("words-\(host.row)", life.formerWords)]
+        }
+        return pairs
+    }
+}

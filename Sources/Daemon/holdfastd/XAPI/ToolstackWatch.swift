@@ -1,0 +1,201 @@
+import ClusterStack
+import Config
+import Control
+import DaemonAPI
+import Dom0
+import Glibc
+import LinuxPlatform
+import LivesetEngine
+import PoolModel
+import Synchronization
+
+/// Checks XAPI's health, restarts it, and hands mastership on if that does not help ([XAPI-3]).
+struct ToolstackWatch {
+    let service: StackService
+    private let clock = BootClock()
+    private var xapi: XAPISettings { service.xapi }
+
+    /// How long XAPI's processes may take to end after SIGKILL.
+    private static let killTimeout = TimeSpan.seconds(30)
+
+    func run() {
+        while !service.rule().isOnline { pause(.milliseconds(200)) }
+        do throws(OwnFileError) { try ProtectionMark.set() } catch { note(.warning, "\(error)") }
+        if service.rule().memory.isHandingOver { handOver() } else { awaitRecovery() }
+        var remedies = ToolstackRule(attempts: xapi.restartAttempts, fences: xapi.fencesOnFailure)
+        while true {
+            pause(xapi.checkInterval)
+            guard service.rule().isOnline else { continue }
+            guard let failure = check() else {
+                noteDomains()
+                continue
+            }
+            let rule = service.rule()
+            guard rule.isOnline, let status = rule.status else { continue }
+            let isMaster = status.view.master == status.own
+            switch remedies.checkFailed(
+                isMaster: isMaster,
+                hasSuccessor: status.view.members.count > 1
+                    && (status.isStorageLive || status.leaseGround == .vouched),
+                now: rule.now
+            ) {
+            case .restart: restart()
+            case .report: break
+            case .handOver: handOver()
+            case .fence: fence("XAPI keeps failing (\(failure)), and xapi.on-failure is \"fence\"")
+            }
+        }
+    }
+
+    /// Runs XAPI's own health check, and returns why it failed.
+    private func check() -> String? {
+        let begun = clock.now()
+        service.health.withLock { $0.checkingSince = begun }
+        let error = Dom0.failure(running: Dom0.healthCheck, within: xapi.checkTimeout)
+        let former = service.health.withLock { health in
+            health.checkingSince = nil
+            if error == nil {
+                health.latency.note(clock.now() - begun)
+                health.restartedAt = nil
+            }
+            return exchange(&health.error, with: error)
+        }
+        let warning = error.map {
+            WarningReport(
+                code: "xapi-failed",
+                message:
+                    "XAPI does not answer on this host: \($0); VMs keep running; see /var/log/xensource.log"
+            )
+        }
+        for new in service.shared.replacePassing(warning.map { [$0] } ?? [], of: .toolstack) {
+            note(.error, new.message)
+        }
+        if former != nil, error == nil { note(.notice, "XAPI answers again") }
+        return error
+    }
+
+    /// Supporters keep the record too, because each can become the coordinator.
+    private func noteDomains() {
+        guard let status = service.rule().status, case (let domains, nil) = Dom0.guestDomains() else {
+            return
+        }
+        var record = StackSession.domainRecord
+        record.xapiAnswered(
+            domains: domains,
+            canRecord: !record.unknown(among: domains).isEmpty && canRecord(status)
+        )
+        StackSession.domainRecord = record
+    }
+
+    /// Whether the coordinator's XAPI answers, and its host has storage for the redo log.
+    private func canRecord(_ status: EngineStatus) -> Bool {
+        guard let master = status.view.master, status.peers[master].isStorageLive else { return false }
+        // A supporter passes its health check alone. This command needs the coordinator's database.
+        return master == status.own
+            || Dom0.failure(
+                running: OwnProgram.sibling("holdfast"),
+                ["xapi", "status"],
+                within: .seconds(20)
+            ) == nil
+    }
+
+    private func restart() {
+        note(.warning, "this host restarts XAPI")
+        service.health.withLock { $0.restartedAt = $0.restartedAt ?? clock.now() }
+        if let error = Dom0.failure(
+            running: Dom0.systemctl,
+            ["restart", "xapi.service"],
+            within: xapi.restartTimeout
+        ) {
+            note(.error, "XAPI was not restarted: \(error)")
+        }
+    }
+
+    /// Releases the master lock once no XAPI that was told TRUE can run.
+    ///
+    /// From the first step on, `ha_propose_master` waits. So an XAPI that starts meanwhile cannot act.
+    private func handOver() {
+        _ = service.rule { $0.isHandingOver = true }
+        note(.error, "XAPI keeps failing on the coordinator; this host ends it and hands mastership on")
+        guard endXAPI() else {
+            return fence(
+                "XAPI did not end within \(ToolstackWatch.killTimeout), and could still restart VMs"
+            )
+        }
+        var storageSeenAt = clock.now()
+        while case let rule = service.rule(), rule.memory.isHandingOver, !rule.memory.isDisarmed {
+            if rule.status?.leaseGround != .vouched { storageSeenAt = rule.now }
+            guard rule.now - storageSeenAt < service.shared.settings.timing.derived.stallWaiver else {
+                return fence(
+                    "this host has lost XAPI and the statefile, so it cannot release the master lock"
+                )
+            }
+            _ = service.shared.parts?.engineClient.ask(.releaseMaster)
+            pause(.milliseconds(200))
+        }
+        restart()
+        awaitRecovery()
+    }
+
+    /// Fences this host if XAPI does not recover from a handover, and may have left a VM unrecorded.
+    ///
+    /// Only a working XAPI can report such a VM.
+    /// The new coordinator waits 30 minutes for that, and then starts the VM again.
+    private func awaitRecovery() {
+        let memory = service.rule().memory
+        guard memory.isRecovering else { return }
+        defer { _ = service.rule { $0.isRecovering = false } }
+        let deadline = memory.declinesUntil - StackRule.declineTime + xapi.restartTimeout
+        while let error = check() {
+            guard clock.now() < deadline else {
+                return settle("XAPI did not recover after the handover (\(error))")
+            }
+            pause(.seconds(5))
+        }
+    }
+
+    private func settle(_ failure: String) {
+        let (domains, error) = Dom0.guestDomains()
+        let unknown = StackSession.domainRecord.unknown(among: domains).joined(separator: ", ")
+        if let doubt = error
+            ?? (unknown.isEmpty ? nil : "it may not have recorded the domains [\(unknown)]")
+        {
+            return fence("\(failure), and the pool could start a VM of this host again: \(doubt)")
+        }
+        note(
+            .error,
+            "\(failure); the pool knows this host's VMs, so they keep running; repair XAPI, because the new"
+                + " coordinator waits up to 30 minutes for it before it restarts any VM"
+        )
+    }
+
+    /// Kills processes until a search finds none, because XAPI's own watchdog process starts new ones.
+    private func endXAPI() -> Bool {
+        let deadline = clock.now() + ToolstackWatch.killTimeout
+        while clock.now() < deadline {
+            let found = try? ProcessIdentity.all(named: "xapi")
+            if found?.isEmpty == true, !isXAPIListening { return true }
+            for process in found ?? [] { kill(process.pid, SIGKILL) }
+            pause(.milliseconds(20))
+        }
+        return false
+    }
+
+    /// Shows an XAPI whose process has an unexpected name.
+    private var isXAPIListening: Bool {
+        do throws(LocalError) {
+            _ = try UnixStream.connect(to: Dom0.xapiSocket)
+            return true
+        } catch { return error.wouldWait }
+    }
+
+    private func fence(_ reason: String) {
+        note(.critical, "\(reason); this host fences itself")
+        while service.shared.parts?.engineClient.ask(.fenceForToolstack) == nil { pause(.milliseconds(200)) }
+    }
+
+    private func pause(_ span: TimeSpan) { clock.sleep(until: clock.now() + span) }
+    private func note(_ level: EventLevel, _ sentence: String) {
+        service.log.note(.toolstack, level, sentence)
+    }
+}

@@ -1,0 +1,69 @@
+package import ManagerAPI
+package import PoolModel
+
+/// Which hosts of a saved pool a VM could run on, whatever memory they have.
+package struct HostFilter {
+    /// What one host offers; nil means unknown or everything, and never rules the host out.
+    private struct Offer {
+        var name: String
+        var cpuCount: Int?
+        var cpuModels: Set<String>?
+        var storages: Set<String>?
+        var networks: Set<String>?
+    }
+    private let offers: [Offer]
+
+    package init(_ hosts: [SavedPool.Host]) {
+        offers = hosts.map { host in
+            Offer(
+                name: host.id,
+                cpuCount: host.cpuCount,
+                cpuModels: host.cpuModels.map(Set.init),
+                storages: host.storages.map(Set.init),
+                networks: host.networks.map(Set.init)
+            )
+        }
+    }
+
+    /// The hosts that could run the VM, ignoring memory.
+    package func allowed(_ vm: SavedPool.VM) -> HostSet {
+        var set = HostSet()
+        for row in offers.indices where obstacle(vm, on: row) == nil { set.insert(HostIndex(row)) }
+        return set
+    }
+
+    /// Why the VM cannot run on the host in this row, ignoring memory; nil if it can.
+    package func obstacle(_ vm: SavedPool.VM, on row: Int) -> String? {
+        let offer = offers[row]
+        if let has = offer.storages, let lacks = vm.storages.first(where: { !has.contains($0) }) {
+            return Self.noStorage(lacks)
+        }
+        if let has = offer.networks, let lacks = vm.networks.first(where: { !has.contains($0) }) {
+            return Self.noNetwork(lacks)
+        }
+        if let has = offer.cpuCount, let needs = vm.cpuCount, needs > has {
+            return Self.fewCPUs(has, needs)
+        }
+        if let has = offer.cpuModels, let needs = vm.cpuModel, !has.contains(needs) {
+            return Self.noModel(needs)
+        }
+        return vm.obstacles?[offer.name]
+    }
+
+    /// Why no second host could take a VM over; nil when one could, if it had the memory.
+    package func migrationBlocker(of vm: SavedPool.VM) -> String? {
+        guard vm.agile else {
+            return vm.agileObstacle ?? "it is not agile (local disk, or a device passed through)"
+        }
+        let obstacles = offers.indices.compactMap { row in
+            obstacle(vm, on: row).map { "\(offers[row].name) \($0)" }
+        }
+        guard offers.count > 1, obstacles.count >= offers.count - 1 else { return nil }
+        return obstacles.joined(separator: "; ")
+    }
+
+    package static func noStorage(_ storage: String) -> String { "does not reach \(storage)" }
+    package static func noNetwork(_ network: String) -> String { "is not on the network \(network)" }
+    package static func fewCPUs(_ has: Int, _ needs: Int) -> String { "has \(has) CPUs, \(needs) are needed" }
+    package static func noModel(_ model: String) -> String { "does not support the CPU model \(model)" }
+}

@@ -1,0 +1,163 @@
+import LinuxPlatform
+import ManagerAPI
+import PoolModel
+import Synchronization
+
+/// One domain of this host, from the order to start it until nothing of it is left.
+final class DomainRun {
+    enum Step: Equatable {
+        /// libvirt was asked to create it paused.
+        case creating
+        /// It exists, is paused, and was never resumed.
+        case parked
+        /// libvirt was asked to resume it and has not confirmed that.
+        case released
+        /// It runs, or did when libvirt last answered.
+        case running
+        /// It is expected, arriving or has arrived from another host, and is paused.
+        case incoming
+        /// It is being sent to another host and runs here until libvirt says that it is gone.
+        case migratingOut
+        /// Its start failed, and its remains are being removed.
+        case failing(HypervisorError)
+        /// It is not wanted any more.
+        case leaving
+    }
+    var record: DomainRecord
+    var step: Step
+    /// Domain lists requested before this instant are out of date for it.
+    var changedAt: MonotonicInstant
+    /// When its start was asked for last.
+    var askedAt: MonotonicInstant
+    var wasStopped = false
+    var killAt: MonotonicInstant?
+    /// When libvirt was last asked to shut it down or to end it.
+    var pressedAt = MonotonicInstant.distantPast
+    /// A libvirt call for it is in flight.
+    var isAwaited = false
+    /// libvirt has confirmed that it created the domain for this driver.
+    var isMade = false
+    /// It was found without a start order, and has no file.
+    private(set) var isUnmanaged: Bool
+
+    init(_ record: DomainRecord, _ step: Step, now: MonotonicInstant, isUnmanaged: Bool = false) {
+        self.record = record
+        self.step = step
+        self.isUnmanaged = isUnmanaged
+        changedAt = now
+        askedAt = now
+    }
+
+    /// A domain that somebody else started.
+    convenience init(unmanaged domain: LibvirtDomain, process: ProcessIdentity?, now: MonotonicInstant) {
+        let record = DomainRecord(
+            name: domain.name,
+            uuid: domain.uuid,
+            boot: "",
+            orderID: "",
+            incarnation: .none,
+            memoryMiB: domain.memoryMiB,
+            startedAt: now,
+            phase: .running,
+            process: process
+        )
+        self.init(record, .running, now: now, isUnmanaged: true)
+    }
+
+    /// It runs by `order` from now on, as if that had started it.
+    func follow(_ order: GuestSpec, boot: String) {
+        (record.orderID, record.incarnation, record.boot) = (order.orderID, order.incarnation, boot)
+        isUnmanaged = false
+    }
+
+    /// Since when nothing of it is left, and libvirt has not said how it ended.
+    var goneSince: MonotonicInstant?
+    var unsent = UnsentWrites()
+    var units: Units = [:]
+    /// Whether its units were taken over from the source of its migration; nil before that has begun.
+    var hasUnits: LiveValue<Bool>?
+    var early = EarlyStartState()
+    var isPaused = false
+    var pause: Guest.Pause?
+    /// When a disk error last had it paused.
+    var diskErrorAt = MonotonicInstant.distantPast
+    var hadDiskErrors = false
+    /// This run of the manager made it and has never asked libvirt to resume it.
+    var isNeverResumed = false
+    let gate = CreationGate()
+    /// Since when its start is being broken off by force, and the libvirtd that has it.
+    var stuck: (since: MonotonicInstant, daemon: ProcessIdentity?)?
+    /// Nothing is left that could carry its start on.
+    var isCutOff = false
+    /// Until when its disks are known not to have changed; nil before the first list that has it.
+    var watchedAt: MonotonicInstant?
+    /// The first list without it came long after `watchedAt`.
+    var hasEndedUnwatched: Bool?
+    var agent: (dueAt: MonotonicInstant, answeredAt: MonotonicInstant?, isSilent: Bool) = (
+        .distantPast, nil, true
+    )
+    /// All of it was sent to another host.
+    var hasMigratedOut = false
+    /// Why its migration failed; kept until a list shows whether it is still here.
+    var migrationFailure: String?
+    /// An interrupted migration left it paused.
+    var isStranded = false
+    /// Where another host has to send it.
+    var address: String?
+    /// Why no other host can take it over.
+    var migrationBlocker: String?
+    /// Why libvirt would refuse to migrate it now, although another host could restart it.
+    var hindrance: String?
+
+    var state: Guest.State {
+        if wasStopped || unsent.mayArrive { return .stopping }
+        return switch step {
+        case .creating, .parked, .released, .failing: .starting
+        case .running: isPaused ? .paused : .running
+        case .incoming: .incoming
+        case .migratingOut: .leaving
+        case .leaving: .stopping
+        }
+    }
+
+    /// It must be destroyed at once.
+    var isCondemned: Bool {
+        switch step {
+        case .failing, .leaving: true
+        case .creating, .parked, .released, .running, .incoming, .migratingOut: false
+        }
+    }
+
+    var guest: Guest {
+        var guest = Guest(
+            name: record.name,
+            state: state,
+            memoryMiB: record.memoryMiB,
+            orderID: isUnmanaged ? nil : record.orderID,
+            incarnation: record.incarnation,
+            detail: record.process.map { "pid \($0.pid)" } ?? "domain \(record.uuid)"
+        )
+        (guest.address, guest.migrationBlocker) = (address, migrationBlocker)
+        guest.uuid = record.uuid.isEmpty ? nil : record.uuid
+        if step == .running, !isStranded { (guest.pause, guest.hadDiskErrors) = (pause, hadDiskErrors) }
+        guest.hasUnsentWrites = unsent.mayArrive
+        (guest.hasLinksDown, guest.diskFences) = (record.hasLinksDown, early.fences)
+        guest.linkError = early.linkError
+        return guest
+    }
+}
+
+/// Settles the race between creating a domain and giving its start up: only the first to ask succeeds.
+final class CreationGate: Sendable {
+    private let isOpen = Mutex<Bool?>(nil)
+
+    func pass() -> Bool { settle(true) }
+    func close() -> Bool { settle(false) }
+
+    private func settle(_ request: Bool) -> Bool {
+        isOpen.withLock { isOpen in
+            isOpen = isOpen ?? request
+            return isOpen == request
+        }
+    }
+}

@@ -1,0 +1,266 @@
+import LinuxPlatform
+import ManagerAPI
+import PoolModel
+import Synchronization
+
+/// Checks whether this host could start each VM of the pool, on a thread of its own.
+final class Inspector: Sendable {
+    private struct SharedState {
+        var knowledge = DiskKnowledge()
+        var vms: [String: TrackedVM] { knowledge.vms }
+        /// When each VM is checked next; `distantPast` for one that has changed.
+        var due: [String: MonotonicInstant] = [:]
+        var changed: Set<String> = []
+        /// The VMs whose present definition the register does not know.
+        var unregistered: Set<String> = []
+        var files: [String: [String]] = [:]
+        var inspection = Inspection()
+        var edits: [String: LiveDefinition] = [:]
+        var volumes: [String: VolumePlace] = [:]
+        /// By UUID: the processors with which other hosts run the VMs.
+        var processors: [String: String] = [:]
+        var isClosed = false
+
+        /// `files` is nil while they have not been looked at.
+        mutating func register(_ vm: TrackedVM, paths: [(path: String, isRaw: Bool)], files: [DiskFile]?) {
+            guard vms[vm.uuid]?.definition == vm.definition else { return }
+            knowledge.register.paths[vm.uuid] = paths
+            if let files { knowledge.register.set(files, of: vm.uuid) }
+        }
+    }
+
+    private let shared = Mutex(SharedState())
+    /// Held while new VMs are registered, so that a second caller waits for them too.
+    private let registering = Mutex(())
+    private let waker: Waker
+    private let watch: LibvirtWatch
+    private let ownStore: String
+    private let runDirectory: String?
+
+    private static let interval = TimeSpan.seconds(300)
+    /// For a VM that this host cannot start, so that a repair is noticed soon.
+    private static let retryInterval = TimeSpan.seconds(5)
+    /// One VM's dead file server must not keep the others from starting.
+    private static let registerTimeout = TimeSpan.seconds(3)
+
+    init(watch: LibvirtWatch, ownStore: String, runDirectory: String?) throws(SystemError) {
+        (self.watch, self.ownStore, self.runDirectory) = (watch, ownStore, runDirectory)
+        waker = try Waker()
+        _ = try PlatformThread.start(name: "hf-inspect") { [self] in
+            while !shared.withLock({ $0.isClosed }) {
+                while let connection = watch.connection, let vm = next() { inspect(vm, connection) }
+                _ = waker.wait(
+                    until: BootClock().now() + (hasInspectedAll ? Inspector.retryInterval : .seconds(1))
+                )
+            }
+        }
+    }
+
+    var inspection: Inspection { shared.withLock { $0.inspection } }
+    var edits: [String: LiveDefinition] { shared.withLock { $0.edits } }
+    var volumes: [String: VolumePlace] { shared.withLock { $0.volumes } }
+    var hasInspectedAll: Bool { shared.withLock { $0.changed.isEmpty } }
+    func plan(of uuid: String) -> FirmwarePlan? { shared.withLock { $0.vms[uuid]?.firmware } }
+    func startsEarly(_ uuid: String) -> Bool { shared.withLock { $0.vms[uuid]?.startsEarly == true } }
+    func close() { shared.withLock { $0.isClosed = true } }
+
+    func track(_ vms: [TrackedVM], disks: PoolDisks) {
+        shared.withLock { shared in
+            shared.knowledge.pool = disks
+            let former = exchange(&shared.knowledge.vms, with: Dictionary(vms.map { ($0.uuid, $0) }) { $1 })
+            for vm in vms where former[vm.uuid] != vm {
+                shared.due[vm.uuid] = .distantPast
+                shared.changed.insert(vm.uuid)
+                if former[vm.uuid]?.definition != vm.definition { shared.unregistered.insert(vm.uuid) }
+            }
+            shared.edits = shared.edits.filter { text, _ in vms.contains { $0.definition == text } }
+            for uuid in former.keys where shared.vms[uuid] == nil {
+                shared.knowledge.register.paths[uuid] = nil
+                shared.knowledge.register.set([], of: uuid)
+                shared.inspection.note(uuid, homes: nil, isSaved: false)
+                shared.inspection.note(uuid, Mobility())
+                (shared.due[uuid], shared.inspection.obstacles[uuid]) = (nil, nil)
+                shared.changed.remove(uuid)
+                for path in shared.files.removeValue(forKey: uuid) ?? [] {
+                    shared.inspection.firmware[path] = nil
+                }
+            }
+        }
+        waker.wake()
+    }
+
+    func track(processors: [String: String]) {
+        let former = shared.withLock { exchange(&$0.processors, with: processors) }
+        for uuid in Set(former.keys).union(processors.keys) where former[uuid] != processors[uuid] {
+            checkAgain(uuid)
+        }
+    }
+
+    func checkAgain(_ uuid: String) {
+        shared.withLock { if $0.vms[uuid] != nil { $0.due[uuid] = .distantPast } }
+        waker.wake()
+    }
+
+    /// What this host knows about the disks of every tracked VM, inspected or not.
+    ///
+    /// It may block for some seconds. If storage hangs, some VMs are known by their paths only.
+    func knowledge(_ connection: LibvirtConnection) -> DiskKnowledge {
+        registering.withLock { _ in
+            // More VMs can be tracked while some are being registered.
+            while true {
+                let (knowledge, new) = shared.withLock { shared in
+                    let uuids = exchange(&shared.unregistered, with: [])
+                    // The VMs that may be writing come first.
+                    let first = uuids.intersection(shared.knowledge.pool.ordered)
+                    return (
+                        shared.knowledge,
+                        (Array(first) + uuids.subtracting(first)).compactMap { shared.vms[$0] }
+                    )
+                }
+                guard !new.isEmpty else { return knowledge }
+                register(new, connection)
+            }
+        }
+    }
+
+    private func register(_ vms: [TrackedVM], _ connection: LibvirtConnection) {
+        let parsed = vms.map { ($0, try? DomainXML($0.definition)) }
+        for (vm, domain) in parsed {
+            let paths = domain?.diskPaths(volumes: [:]) ?? []
+            shared.withLock { $0.register(vm, paths: paths, files: nil) }
+        }
+        _ = BoundedCall.within(Inspector.registerTimeout) { [self] in
+            for case (let vm, let domain?) in parsed {
+                let checks = StartChecks(domain: domain, connection: connection)
+                let (paths, files) = (domain.diskPaths(volumes: checks.volumes()), checks.diskFiles)
+                shared.withLock { $0.register(vm, paths: paths, files: files) }
+            }
+        }
+    }
+
+    /// VMs that should run come first.
+    private func next() -> TrackedVM? {
+        let now = BootClock().now()
+        return shared.withLock { shared in
+            let due = shared.due.filter { $0.value <= now }.compactMap { uuid, instant in
+                shared.vms[uuid].map { (vm: $0, rank: ($0.isWantedOn ? 0 : 1, instant)) }
+            }
+            guard let vm = due.min(by: { $0.rank < $1.rank })?.vm else { return nil }
+            shared.due[vm.uuid] = nil
+            return vm
+        }
+    }
+
+    /// Compares libvirt's definition of a domain that does not run here with the one seen before.
+    private func edit(of vm: TrackedVM, _ connection: LibvirtConnection) -> LiveDefinition? {
+        guard let stored = try? connection.text(of: vm.uuid, .stored) else { return nil }
+        let name = vm.uuid + ".stored"
+        let before = (try? SmallFile.read(ownStore + "/" + name)).map { String(decoding: $0, as: UTF8.self) }
+        guard before != stored else { return nil }
+        if vm.isAtRest, let old = RecordedDomain(text: before), let new = RecordedDomain(text: stored),
+            let edited = RecordedDomain(text: vm.definition)?.editing(from: old, to: new)
+        {
+            return LiveDefinition(edited.text)
+        }
+        try? WholeFile.write([Array(stored.utf8)], as: name, in: ownStore)
+        return nil
+    }
+
+    /// A volume keeps its last target, because libvirt stops a storage pool that it cannot refresh.
+    private func note(_ volumes: [String: VolumePlace]) {
+        shared.withLock {
+            $0.volumes.merge(volumes) { old, new in
+                new.isListed ? new : VolumePlace(target: old.target, isListed: false)
+            }
+        }
+    }
+
+    private func mobility(of uuid: String, _ checks: StartChecks) -> Mobility {
+        guard let sight = watch.sight, let name = sight.domain(uuid)?.name else {
+            let processor = shared.withLock { $0.processors[uuid] }
+            return Mobility(refusal: processor.flatMap(checks.refusal(ofProcessor:)))
+        }
+        return Mobility(
+            hindrance: runDirectory.flatMap { checks.tpmHindrance(statusFile: "\($0)/\(name).xml") },
+            processor: checks.chosenProcessor(state: sight.texts[uuid]?.state)
+        )
+    }
+
+    private func inspect(_ vm: TrackedVM, _ connection: LibvirtConnection) {
+        let domain = try? DomainXML(vm.definition)
+        let runsHere = watch.sight?.domain(vm.uuid) != nil
+        let checks = domain.map { StartChecks(domain: $0, connection: connection) }
+        let volumes = checks?.volumes() ?? [:]
+        // Noted first, because the other checks read the disks and may hang.
+        note(volumes)
+        let obstacle = checks?.obstacle(runsHere: runsHere, knowledge(connection))
+        let files = checks?.diskFiles ?? []
+        var homes = runsHere ? vm.ownRun : nil
+        if homes != nil { homes?.files = checks?.diskHomes ?? [:] }
+        let isSaved = !runsHere && connection.hasManagedSave(vm.uuid)
+        let serials =
+            domain?.firmwareFiles(vm.firmware, ownStore: ownStore).map { ($0.path, $0.bestSerial) } ?? []
+        let edit = runsHere ? nil : edit(of: vm, connection)
+        let mobility = checks.flatMap { runsHere || obstacle == nil ? self.mobility(of: vm.uuid, $0) : nil }
+        let isFit =
+            obstacle == nil && !isSaved && volumes.values.allSatisfy(\.isListed)
+            && serials.allSatisfy { $1 >= vm.firmware.serials[$0] ?? 0 }
+        let next =
+            BootClock().now() + (isFit || !vm.isWantedOn ? Inspector.interval : Inspector.retryInterval)
+        shared.withLock { shared in
+            guard shared.vms[vm.uuid] == vm else { return }
+            shared.edits[vm.definition] = edit
+            shared.register(vm, paths: domain?.diskPaths(volumes: volumes) ?? [], files: files)
+            shared.inspection.note(vm.uuid, homes: homes, isSaved: isSaved)
+            shared.inspection.note(vm.uuid, mobility ?? Mobility())
+            shared.inspection.obstacles[vm.uuid] = obstacle.map { String($0.prefix(300)) }
+            for path in shared.files.updateValue(serials.map(\.0), forKey: vm.uuid) ?? [] {
+                shared.inspection.firmware[path] = nil
+            }
+            for (path, serial) in serials where serial > 0 { shared.inspection.firmware[path] = serial }
+            shared.changed.remove(vm.uuid)
+            if vm.isWantedOn || !isFit, shared.due[vm.uuid] == nil { shared.due[vm.uuid] = next }
+        }
+    }
+}
+
+extension DomainXML {
+    fileprivate func diskPaths(volumes: [String: VolumePlace]) -> [(path: String, isRaw: Bool)] {
+        disks.compactMap { disk in
+            (disk.path ?? disk.identity.flatMap { volumes[$0]?.target }).map { ($0, disk.format == "raw") }
+        }
+    }
+}
+
+/// What this host knows about the migration of one VM.
+private struct Mobility {
+    /// Why it cannot leave this host.
+    var hindrance: String?
+    /// The processor that libvirt has chosen for it here.
+    var processor: String?
+    /// Why it cannot come to this host.
+    var refusal: String?
+}
+
+extension Inspection {
+    fileprivate mutating func note(_ uuid: String, _ mobility: Mobility) {
+        func setting(_ reason: String?, in reasons: [String: String]?) -> [String: String]? {
+            var all = reasons ?? [:]
+            all[uuid] = reason.map { String($0.prefix(300)) }
+            return all.isEmpty ? nil : all
+        }
+        unmovable = setting(mobility.hindrance, in: unmovable)
+        unreceivable = setting(mobility.refusal, in: unreceivable)
+        var all = (processors ?? [:]).mapValues { $0.filter { $0 != uuid } }.filter { !$0.value.isEmpty }
+        if let text = mobility.processor { all[text] = ((all[text] ?? []) + [uuid]).sorted() }
+        processors = all.isEmpty ? nil : all
+    }
+
+    fileprivate mutating func note(_ uuid: String, homes own: DiskHomes?, isSaved: Bool) {
+        var all = homes ?? [:]
+        all[uuid] = own
+        homes = all.isEmpty ? nil : all
+        let uuids = (saved ?? []).filter { $0 != uuid } + (isSaved ? [uuid] : [])
+        saved = uuids.isEmpty ? nil : uuids.sorted()
+    }
+}

@@ -1,0 +1,151 @@
+import LinuxPlatform
+package import ManagerAPI
+package import PoolModel
+
+/// Live migration, from libvirtd to libvirtd.
+///
+/// With libvirt alone, both copies can run if the reply to its second-last step is lost. The destination's
+/// copy therefore always arrives paused. Only `resume` starts it, after the source's manager has confirmed
+/// that its copy is gone.
+extension LibvirtDriver {
+    /// Expects a domain, which libvirt creates when the source sends it.
+    package func prepareIncoming(_ order: GuestSpec) throws(HypervisorError) {
+        let definition = try definition(of: order)
+        if let run = runs[definition.uuid] {
+            guard run.step == .incoming, run.record.orderID == order.orderID else {
+                throw .stillRuns(name: order.name, detail: run.guest.detail)
+            }
+            return
+        }
+        let now = clock.now()
+        let record = DomainRecord(
+            order,
+            uuid: definition.uuid,
+            boot: settings.boot,
+            now: now,
+            phase: .incoming
+        )
+        let run = DomainRun(record, .incoming, now: now)
+        (run.address, run.units) = (address.migrationURI, definition.units)
+        _ = watch.takeEnding(definition.uuid)
+        files.remove(definition.uuid)
+        try files.write(record)
+        runs[definition.uuid] = run
+    }
+
+    /// Asks libvirt to migrate the domain; returns at once.
+    package func migrateOut(_ name: String, to address: String) throws(HypervisorError) {
+        guard let run = run(name), run.step == .running, !run.wasStopped else {
+            throw .failed(name: name, reason: "it does not run here, so it cannot be migrated")
+        }
+        guard let connection = watch.connection else {
+            throw .failed(name: name, reason: "libvirt does not answer, so it cannot be migrated now")
+        }
+        let now = clock.now()
+        var record = run.record
+        record.sentAt = now
+        // Persist this, so that a restarted manager knows that the pool ordered the migration.
+        try files.write(record)
+        (run.record, run.step, run.isAwaited, run.changedAt) = (record, .migratingOut, true, now)
+        let (answers, watch, uuid, orderID) = (answers, watch, record.uuid, record.orderID)
+        queue.add {
+            var failure: LibvirtError?
+            // A domain that somebody else started would need its ISO on the destination.
+            let live = try? DomainXML(connection.text(of: uuid, .live))
+            let lenient = live.flatMap {
+                $0.withOptionalMedia == $0.tree ? nil : $0.withOptionalMedia.document
+            }
+            do throws(LibvirtError) { try connection.migrate(uuid, to: address, as: lenient) } catch {
+                failure = error
+            }
+            answers.put(Answers.Letter(uuid: uuid, orderID: orderID, answer: .migratedOut(failure)))
+            watch.look()
+        }
+    }
+
+    func migratedOut(_ run: DomainRun, _ failure: LibvirtError?) {
+        guard let failure else {
+            run.hasMigratedOut = true
+            return
+        }
+        // A lost reply is also an error, so only the next list shows whether the domain is still here.
+        run.migrationFailure = failure.description
+    }
+
+    /// Handles a failed migration: the domain continues here, and the destination's copy never runs.
+    func stay(_ run: DomainRun, _ domain: LibvirtDomain) {
+        guard let reason = run.migrationFailure else { return }
+        run.migrationFailure = nil
+        (run.step, run.record.sentAt) = (.running, nil)
+        // If the write fails, the file marks the domain as sent by the pool for an hour.
+        try? files.write(run.record)
+        lostMigrations.append(FailedMigration(name: run.record.uuid, text: reason))
+        // libvirt resumes the domain itself, unless libvirt was interrupted too.
+        if domain.state == .paused, domain.pause != .diskError { run.isStranded = true }
+    }
+
+    /// Resumes a domain that an interrupted migration left paused.
+    ///
+    /// It retries until the domain runs. The destination's copy may hold the disk locks until the master has
+    /// it killed.
+    func wake(_ run: DomainRun, _ now: MonotonicInstant) {
+        guard run.isStranded, !run.wasStopped else { return }
+        guard run.isPaused else {
+            run.isStranded = false
+            return
+        }
+        guard now - run.pressedAt > .seconds(1), let connection = watch.connection else { return }
+        run.pressedAt = now
+        let (watch, uuid) = (watch, run.record.uuid)
+        queue.add {
+            try? connection.resume(uuid)
+            watch.look()
+        }
+    }
+
+    /// The migrations that failed since the last call.
+    package func failedMigrations() -> [FailedMigration] {
+        defer { lostMigrations = [] }
+        return lostMigrations
+    }
+
+    /// Resumes an incoming domain.
+    package func resume(_ name: String, permit: () throws(StartRefusal) -> MonotonicInstant)
+        throws(HypervisorError)
+    {
+        takeAnswers()
+        guard let run = run(name), run.step == .incoming || run.step == .released, !run.wasStopped else {
+            throw .failed(name: name, reason: "it has not arrived")
+        }
+        guard run.step == .incoming else {
+            throw .preparing(name: name, reason: "libvirt does not say whether it runs; it counts as running")
+        }
+        guard hasArrived(run) else {
+            throw .preparing(name: name, reason: "libvirt has not finished its transfer")
+        }
+        run.isMade = true
+        do throws(HypervisorError) { try enclose(run) } catch {
+            try kill(name)
+            throw error
+        }
+        try LeaseCheck.require(for: name, permit, now: clock.now)
+        guard takeUnitsOver(for: run) else {
+            throw .preparing(name: name, reason: "the reservations of its disks are being taken over")
+        }
+        try release(run, permit)
+    }
+
+    /// Whether the transfer is complete; polls briefly, because the source's confirmation may arrive first.
+    private func hasArrived(_ run: DomainRun) -> Bool {
+        let deadline = clock.now() + LibvirtDriver.releaseLimit
+        while true {
+            if let domain = watch.sight?.domain(run.record.uuid), !domain.isIncoming {
+                run.record.name = domain.name
+                return true
+            }
+            guard clock.now() < deadline else { return false }
+            watch.look()
+            clock.sleep(until: clock.now() + .milliseconds(50))
+        }
+    }
+}

@@ -1,0 +1,29 @@
+import LinuxPlatform
+package import ManagerAPI
+import PoolModel
+
+/// Watching the guests of other hosts.
+extension LibvirtDriver {
+    package func watchPeers(_ addresses: Set<String>, polling: Set<String>) {
+        for address in peers.keys where !addresses.contains(address) {
+            peers.removeValue(forKey: address)?.close()
+        }
+        for address in addresses {
+            if peers[address] == nil { peers[address] = try? PeerWatch(uri: address) }
+            peers[address]?.set(polls: polling.contains(address))
+        }
+        let now = clock.now()
+        peerLives = peerLives.filter { now - $0.value.askedAt < .seconds(10) }
+    }
+
+    package func liveDefinition(of guest: PeerGuest, recorded: String) -> LiveDefinition? {
+        guard let seen = peers[guest.address]?.seen(guest.uuid), seen.listedAt > guest.reportedAt else {
+            return nil
+        }
+        let now = clock.now()
+        let live = peerLives[guest.uuid] ?? LiveDomain(uuid: guest.uuid, directory: nil, now: now)
+        (peerLives[guest.uuid], live.askedAt) = (live, now)
+        _ = live.take(seen.texts, hasLinksDown: guest.isEarly)
+        return live.definition(recorded: recorded)
+    }
+}

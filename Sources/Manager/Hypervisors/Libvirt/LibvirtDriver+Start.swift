@@ -1,0 +1,264 @@
+import LinuxPlatform
+package import ManagerAPI
+package import PoolModel
+import StorageAccess
+
+/// Starting.
+extension LibvirtDriver {
+    /// Begins a start, or continues it.
+    ///
+    /// Throws `preparing` until the VM runs. The daemon is asked twice: before libvirt opens the VM's disks,
+    /// and before the domain is resumed.
+    package func start(_ order: GuestSpec, permit: () throws(StartRefusal) -> MonotonicInstant)
+        throws(HypervisorError)
+    {
+        takeAnswers()
+        let definition = try definition(of: order)
+        guard let run = runs[definition.uuid] else {
+            try begin(order, definition, permit)
+            throw .preparing(name: order.name, reason: "libvirt is creating its domain")
+        }
+        let now = clock.now()
+        guard !run.isUnmanaged, run.record.orderID == order.orderID, !run.wasStopped else {
+            throw .stillRuns(name: order.name, detail: run.guest.detail)
+        }
+        run.askedAt = now
+        switch run.step {
+        case .creating:
+            throw .preparing(name: order.name, reason: "libvirt is creating its domain")
+        case .parked:
+            // Its own hold on the disks keeps the failed host from opening them again.
+            if order.hasLinksDown, let obstacle = run.early.fences?.obstacle {
+                run.step = .failing(
+                    .failed(name: order.name, reason: "it cannot start early here: \(obstacle)")
+                )
+                throw .preparing(name: order.name, reason: obstacle)
+            }
+            try release(run, permit)
+        case .released:
+            throw .preparing(
+                name: order.name,
+                reason: "libvirt does not say whether it runs; it counts as running"
+            )
+        case .failing(let error):
+            // Report the failure only after the cleanup, because another host may then try.
+            throw .preparing(
+                name: order.name,
+                reason: "its remains are being removed after a failed start (\(error))"
+            )
+        case .running, .incoming, .migratingOut, .leaving:
+            throw .stillRuns(name: order.name, detail: run.guest.detail)
+        }
+    }
+
+    // MARK: Creating
+
+    private func begin(
+        _ order: GuestSpec,
+        _ definition: DomainXML,
+        _ permit: () throws(StartRefusal) -> MonotonicInstant
+    )
+        throws(HypervisorError)
+    {
+        if let failure = failures.removeValue(forKey: definition.uuid), failure.orderID == order.orderID {
+            throw failure.error
+        }
+        let now = clock.now()
+        guard let connection = watch.connection, watch.error(now: now) == nil else {
+            throw silence(order.name, now)
+        }
+        if let other = watch.sight?.domain(definition.uuid) {
+            throw .stillRuns(name: order.name, detail: "as the domain '\(other.name)', which has its uuid")
+        }
+        try LeaseCheck.require(for: order.name, permit, now: clock.now)
+        let record = DomainRecord(
+            order,
+            uuid: definition.uuid,
+            boot: settings.boot,
+            now: now,
+            phase: .starting
+        )
+        files.remove(definition.uuid)
+        try files.write(record)
+        let run = DomainRun(record, .creating, now: now)
+        run.migrationBlocker = definition.migrationBlocker
+        // Discard a late event from an earlier run of this domain.
+        _ = watch.takeEnding(definition.uuid)
+        (run.isAwaited, run.isNeverResumed) = (true, true)
+        (runs[definition.uuid], run.units) = (run, definition.units)
+        followUnits()
+        let (answers, watch, gate, inspector) = (answers, watch, run.gate, inspector)
+        let firmware = definition.firmwareFiles(order.firmware, ownStore: settings.directory)
+        let (emulator, findFence, store) = (emulator, findFence, store)
+        queue.add {
+            let checks = StartChecks(domain: definition, connection: connection)
+            let result = Result { () throws(HypervisorError) in
+                let knowledge = inspector.knowledge(connection)
+                let xml = try checks.prepare(order, firmware: firmware, knowledge: knowledge)
+                guard connection.isAlive, gate.pass() else {
+                    let reason =
+                        connection.isAlive
+                        ? "the start was withdrawn while it waited for libvirt or its disks; check them and"
+                        : "the connection to libvirt broke before the start; see"
+                    throw .failed(name: order.name, reason: reason + " 'systemctl status libvirtd'")
+                }
+                try store?.prepare(
+                    definition.units,
+                    of: order.name,
+                    for: order.hasLinksDown ? .earlyStart : .start,
+                    startsEarly: order.startsEarly
+                )
+                do throws(LibvirtError) { return try connection.createPaused(xml) } catch {
+                    throw error.atStart(of: order.name)
+                }
+            }
+            if order.hasLinksDown, let name = try? result.get().name {
+                let answer = Answers.Early.surveyed(checks.fences(emulator.process(of: name)?.pid, findFence))
+                answers.put(
+                    Answers.Letter(uuid: record.uuid, orderID: record.orderID, answer: .early(answer))
+                )
+            }
+            answers.put(Answers.Letter(uuid: record.uuid, orderID: record.orderID, answer: .made(result)))
+            watch.look()
+        }
+    }
+
+    func definition(of order: GuestSpec) throws(HypervisorError) -> DomainXML {
+        let definition: DomainXML
+        do throws(DomainXMLError) { definition = try DomainXML(order.definition) } catch {
+            throw .badDefinition(name: order.name, reason: error.description)
+        }
+        guard definition.memoryMiB <= order.memoryMiB else {
+            throw .badDefinition(
+                name: order.name,
+                reason:
+                    "it takes \(definition.memoryMiB) MiB, and the pool reserves \(order.memoryMiB) MiB for it; "
+                    + "run 'holdfast vm set' with memory=\(definition.memoryMiB)MiB"
+            )
+        }
+        return definition
+    }
+
+    /// The error for an unresponsive libvirt; after `silenceLimit` the start fails, so another host can try.
+    private func silence(_ name: String, _ now: MonotonicInstant) -> HypervisorError {
+        let error = watch.error(now: now) ?? ("it was not reached yet", .zero)
+        let reason = "libvirt on this host does not answer: \(error.text); see 'systemctl status libvirtd'"
+        return error.span > LibvirtDriver.silenceLimit
+            ? .failed(name: name, reason: reason) : .notPermitted(reason)
+    }
+
+    // MARK: Resuming
+
+    func release(_ run: DomainRun, _ permit: () throws(StartRefusal) -> MonotonicInstant)
+        throws(HypervisorError)
+    {
+        let name = run.record.name
+        guard let connection = watch.connection else { throw silence(name, clock.now()) }
+        try LeaseCheck.require(for: name, permit, now: clock.now)
+        // From here on it may run, whatever libvirt answers.
+        (run.step, run.isAwaited, run.changedAt) = (.released, true, clock.now())
+        run.isNeverResumed = false
+        let (answers, watch, record) = (answers, watch, run.record)
+        queue.add {
+            var failure: LibvirtError?
+            do throws(LibvirtError) { try connection.resume(record.uuid) } catch { failure = error }
+            answers.put(
+                Answers.Letter(uuid: record.uuid, orderID: record.orderID, answer: .released(failure))
+            )
+            watch.look()
+        }
+        let deadline = clock.now() + LibvirtDriver.releaseLimit
+        while run.isAwaited, clock.now() < deadline {
+            clock.sleep(until: clock.now() + .milliseconds(2))
+            takeAnswers()
+        }
+        guard run.step == .running else {
+            throw .preparing(name: name, reason: "libvirt does not say whether it runs; it counts as running")
+        }
+    }
+
+    // MARK: Answers
+
+    func takeAnswers() {
+        for letter in answers.takeAll() {
+            guard let run = runs[letter.uuid], run.record.orderID == letter.orderID else { continue }
+            if case .agent(let hasAnswered) = letter.answer {
+                agentAnswered(run, hasAnswered)
+                continue
+            }
+            if case .early(let answer) = letter.answer {
+                take(answer, for: run)
+                continue
+            }
+            (run.isAwaited, run.changedAt) = (false, clock.now())
+            do throws(HypervisorError) {
+                switch letter.answer {
+                case .made(let result): try made(run, result)
+                case .released(let failure): try released(run, failure)
+                case .migratedOut(let failure): migratedOut(run, failure)
+                case .unpaused, .agent, .early: break
+                }
+            } catch {
+                if run.stuck == nil { run.step = .failing(error) }
+            }
+            // The list that counts is one that was begun after this.
+            watch.look()
+        }
+    }
+
+    private func made(_ run: DomainRun, _ result: Result<LibvirtDomain, HypervisorError>)
+        throws(HypervisorError)
+    {
+        run.record.name = try result.get().name
+        run.isMade = true
+        try enclose(run)
+        if !run.isCondemned { run.step = run.wasStopped ? .leaving : .parked }
+    }
+
+    /// Finds the domain's emulator, ensures that a fence stops it, and records its process identity.
+    func enclose(_ run: DomainRun) throws(HypervisorError) {
+        let name = run.record.name
+        if let directory = address.runDirectory {
+            guard let process = emulator.process(of: name) else {
+                throw .failed(
+                    name: name,
+                    reason: "its emulator has ended, or has no pid file in \(directory)"
+                )
+            }
+            run.record.process = process
+            try emulator.enclose(process, name: name, uuid: run.record.uuid)
+        }
+        try files.write(run.record)
+    }
+
+    private func released(_ run: DomainRun, _ failure: LibvirtError?) throws(HypervisorError) {
+        if let failure {
+            // After a broken connection the outcome is unknown until the next list.
+            guard failure.kind != .connection else { return }
+            throw .failed(name: run.record.name, reason: "libvirt did not resume it: \(failure)")
+        }
+        try confirm(run)
+    }
+
+    /// It was seen running.
+    func confirm(_ run: DomainRun) throws(HypervisorError) {
+        (run.step, run.record.phase) = (.running, .running)
+        // The last list may still show it parked.
+        (run.isPaused, run.pause) = (false, nil)
+        // A failed write is harmless: the next run of the manager checks whether the domain runs.
+        try? files.write(run.record)
+    }
+}
+
+extension LibvirtError {
+    fileprivate func atStart(of name: String) -> HypervisorError {
+        if kind == .definition { return .badDefinition(name: name, reason: description) }
+        let reason =
+            "libvirt could not create it: \(description.split(separator: "\n").joined(separator: " ").prefix(600))"
+        // QEMU's words, then those of virtlockd. libvirt has no error code for the first.
+        let isLock =
+            description.contains("Is another process using the image")
+            || description.contains("Lockspace resource")
+        return isLock ? .locked(name: name, reason: reason) : .failed(name: name, reason: reason)
+    }
+}

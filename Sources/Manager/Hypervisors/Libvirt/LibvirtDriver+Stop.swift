@@ -1,0 +1,179 @@
+import LinuxPlatform
+package import ManagerAPI
+package import PoolModel
+
+/// Stopping, and following what libvirt says.
+extension LibvirtDriver {
+    /// Presses the power button, repeatedly, and ends the domain after `grace`.
+    package func stop(_ name: String, grace: TimeSpan) throws(HypervisorError) {
+        guard let run = run(name), !run.wasStopped else { return }
+        let now = clock.now()
+        (run.wasStopped, run.killAt) = (true, now + grace)
+        if run.step == .parked { run.step = .leaving }
+        press(run, now)
+    }
+
+    /// Ends the emulator's process, and the domain.
+    package func kill(_ name: String) throws(HypervisorError) {
+        guard let run = run(name) else { return }
+        (run.wasStopped, run.killAt) = (true, nil)
+        press(run, clock.now())
+    }
+
+    /// Asks libvirt to shut down or destroy the domain.
+    private func press(_ run: DomainRun, _ now: MonotonicInstant) {
+        guard run.step != .creating else { return }
+        run.pressedAt = now
+        let isAsked = run.killAt != nil && !run.isCondemned
+        if !isAsked { Emulator.kill(run.record.process) }
+        guard let connection = watch.connection else { return }
+        let (watch, uuid) = (watch, run.record.uuid)
+        queue.add {
+            // What fails is tried again, until the domain is gone.
+            if isAsked { try? connection.shutDown(uuid) } else { try? connection.destroy(uuid) }
+            watch.look()
+        }
+    }
+
+    /// Updates a domain's state from its timeouts and libvirt's newest list.
+    func follow(_ run: DomainRun, _ sight: Sight?, _ now: MonotonicInstant) {
+        if run.step == .parked, now - run.askedAt > LibvirtDriver.parkingLimit { run.step = .leaving }
+        if let killAt = run.killAt, now >= killAt {
+            (run.killAt, run.pressedAt) = (nil, .distantPast)
+        }
+        breakStuckStart(run, now)
+        if let sight { noteWatch(run, sight) }
+        guard let sight, sight.begun > run.changedAt, !run.isAwaited else { return }
+        let domain = sight.domain(run.record.uuid)
+        take(domain, for: run, now)
+        if run.step == .incoming, let domain {
+            run.isMade = true
+            // It was resumed manually or by an earlier run of the manager.
+            if domain.state == .running { try? confirm(run) }
+        }
+        if run.step == .migratingOut, let domain { stay(run, domain) }
+        wake(run, now)
+        if run.step == .released, let domain {
+            if domain.state == .paused {
+                run.step = .failing(.failed(name: run.record.name, reason: "libvirt did not resume it"))
+            } else {
+                try? confirm(run)
+            }
+        }
+        // A running domain that this driver did not create is unmanaged.
+        if run.isCondemned, !run.isMade, let domain, domain.state != .paused {
+            return disown(run, domain, now)
+        }
+        let isOver = domain?.state == .crashed
+        guard run.wasStopped || run.isCondemned || isOver else { return }
+        if isOver { run.killAt = nil }
+        if now - run.pressedAt > LibvirtDriver.pressInterval { press(run, now) }
+    }
+
+    private func noteWatch(_ run: DomainRun, _ sight: Sight) {
+        if sight.domain(run.record.uuid) != nil {
+            (run.watchedAt, run.hasEndedUnwatched) = (sight.confirmed, nil)
+        } else if run.hasEndedUnwatched == nil, run.record.phase == .running {
+            run.hasEndedUnwatched = sight.begun - (run.watchedAt ?? run.record.startedAt) > .seconds(3)
+        }
+    }
+
+    private func take(_ domain: LibvirtDomain?, for run: DomainRun, _ now: MonotonicInstant) {
+        run.isPaused = domain?.state == .paused
+        if domain?.pause == .diskError { run.diskErrorAt = now }
+        // A guest that was resumed too early pauses again at once. That is still the same trouble.
+        run.pause = domain?.pause ?? (!run.isPaused && now - run.diskErrorAt < .seconds(3) ? .diskError : nil)
+        guard let domain else { return }
+        (run.record.name, run.hadDiskErrors) = (domain.name, watch.hadDiskErrors(domain.uuid))
+        run.record.memoryMiB = max(run.record.memoryMiB, domain.memoryMiB)
+        // Somebody has ended it and started it again. A fence must stop the new emulator too.
+        guard run.step == .running, run.record.process?.isRunning != true,
+            let process = emulator.process(of: domain.name),
+            process.isRunning
+        else { return }
+        _ = watch.takeEnding(domain.uuid)
+        if run.isUnmanaged { run.record.process = process } else { try? enclose(run) }
+    }
+
+    private func disown(_ run: DomainRun, _ domain: LibvirtDomain, _ now: MonotonicInstant) {
+        if case .failing(let error) = run.step { failures[run.record.uuid] = (run.record.orderID, error) }
+        files.remove(run.record.uuid)
+        let process = emulator.process(of: domain.name)
+        runs[run.record.uuid] = DomainRun(unmanaged: domain, process: process, now: now)
+    }
+
+    /// Nothing of it is left: libvirt does not list it, and its emulator has ended.
+    func isGone(_ run: DomainRun, _ sight: Sight?) -> Bool {
+        if hasDiedInSilence(run, clock.now()) { return true }
+        guard !run.isAwaited, let sight, sight.begun > run.changedAt else { return false }
+        // One that is expected may not have come yet.
+        if run.step == .incoming, !run.isMade, !run.wasStopped { return false }
+        return sight.domain(run.record.uuid) == nil && run.record.process?.isRunning != true
+    }
+
+    /// Whether libvirt has reported how the domain ended, or the wait has timed out.
+    ///
+    /// The event can arrive after a list without the domain. Without this wait, a manually migrated domain
+    /// would look crashed and be started a second time.
+    func isReportedOrLate(_ run: DomainRun, _ now: MonotonicInstant) -> Bool {
+        guard !run.isNeverResumed else { return true }
+        let since = run.goneSince ?? now
+        run.goneSince = since
+        guard now - since <= LibvirtDriver.endLimit else { return true }
+        // The next host needs the last firmware state.
+        guard carrier.hasPassed(since) else { return false }
+        guard let how = watch.ending(of: run.record.uuid) else {
+            return now - since > LibvirtDriver.wordLimit
+        }
+        return how != .destroyed || run.wasStopped || run.isUnmanaged
+    }
+
+    /// Whether a write of a domain that is gone can still reach its disk.
+    ///
+    /// A migration completes all writes first.
+    func mayStillWrite(_ run: DomainRun, _ now: MonotonicInstant) -> Bool {
+        guard run.record.hasNetworkDisk, !run.hasMigratedOut, watch.ending(of: run.record.uuid) != .migrated
+        else { return false }
+        run.unsent.look(now: now)
+        return run.unsent.mayArrive
+    }
+
+    /// The end to report for a domain that is gone; nil if none is reported.
+    func ending(of run: DomainRun, _ now: MonotonicInstant) -> GuestEnd? {
+        let record = run.record
+        let how = watch.takeEnding(record.uuid) ?? .unknown
+        guard !run.isUnmanaged else { return nil }
+        if case .failing(let error) = run.step, !run.wasStopped {
+            // The agent asks for the start again, and is given the reason.
+            failures[record.uuid] = (record.orderID, error)
+            return nil
+        }
+        guard run.step != .leaving || run.wasStopped else { return nil }
+        let cause = cause(of: run, how, now)
+        let isTaken = how == .migrated && cause == .saved
+        var end = GuestEnd(
+            name: record.name,
+            orderID: record.orderID,
+            cause: cause,
+            ran: now - record.startedAt,
+            text: isTaken ? "was sent to another host by somebody, and may run there" : how.rawValue
+        )
+        if run.step == .incoming, run.wasStopped { end.text = "the migration was given up" }
+        if run.hasEndedUnwatched == true { end.unwatched = now - (run.watchedAt ?? record.startedAt) }
+        return end
+    }
+
+    private func cause(of run: DomainRun, _ how: DomainEnding.How, _ now: MonotonicInstant) -> GuestEnd.Cause
+    {
+        if run.hasMigratedOut { return .migratedOut }
+        // Without an order it was 'virsh migrate', to a host that the pool may not even know.
+        if how == .migrated { return run.record.isSent(now) ? .migratedOut : .saved }
+        if run.wasStopped { return .stopped }
+        return switch how {
+        case .shutDown: .shutDown
+        case .saved: .saved
+        case .destroyed: .destroyed
+        case .crashed, .migrated, .failed, .unknown: .crashed
+        }
+    }
+}

@@ -1,0 +1,62 @@
+import LinuxPlatform
+import ManagerAPI
+import PoolModel
+
+/// Starts that hang inside libvirt.
+///
+/// Such a start can still open the VM's disks at any time. Its order may therefore leave this host only when
+/// nothing is left that could carry it on: no emulator, and not the libvirtd that has received it.
+extension LibvirtDriver {
+    /// How long libvirt has to return after the emulator of a stuck start was killed.
+    private static let unwindLimit = TimeSpan.seconds(5)
+
+    /// How long libvirt may take to create a domain; a large VM needs time to get its memory.
+    private static func creationLimit(memoryMiB: Int) -> TimeSpan {
+        .milliseconds(min(60 + memoryMiB / 512, 280) * 1000)
+    }
+
+    func breakStuckStart(_ run: DomainRun, _ now: MonotonicInstant) {
+        guard run.record.phase == .starting, !run.isCutOff else { return }
+        let limit = LibvirtDriver.creationLimit(memoryMiB: run.record.memoryMiB)
+        let isLate = now - run.record.startedAt > limit
+        if run.step == .creating, isLate {
+            let reason =
+                "libvirt did not create it within \(limit); see 'journalctl -u libvirtd' on this host"
+            run.step = .failing(.failed(name: run.record.name, reason: reason))
+        }
+        guard run.isCondemned || run.wasStopped, run.isAwaited || error != nil else { return }
+        guard run.record.process == nil else {
+            if run.isNeverResumed { Emulator.kill(run.record.process) }
+            return
+        }
+        // Somebody else may have started a domain with this UUID.
+        guard isLate, !(run.isNeverResumed && run.gate.close()), address.runDirectory != nil,
+            watch.sight?.domain(run.record.uuid)?.state != .running
+        else { return }
+        let stuck = run.stuck ?? (since: now, daemon: emulator.daemon)
+        run.stuck = stuck
+        // The daemon is looked at first. Once it is dead, no further emulator can appear.
+        let isDaemonGone = stuck.daemon.map { !$0.isRunning } ?? (watch.connection == nil)
+        let processes = Emulator.processes(uuid: run.record.uuid)
+        processes.forEach(Emulator.kill)
+        run.isCutOff = isDaemonGone && processes.isEmpty
+        guard !isDaemonGone, let daemon = stuck.daemon, now - stuck.since > LibvirtDriver.unwindLimit else {
+            return
+        }
+        Emulator.kill(daemon)
+        run.stuck?.since = now
+        notices.append(
+            "libvirt has hung in the start of '\(run.record.name)' for \(limit), so its daemon (process"
+                + " \(daemon.pid)) was killed and another host can start the VM; running guests are not affected"
+        )
+    }
+
+    /// Whether the emulator's death proves the end of a domain, because libvirt cannot say so.
+    func hasDiedInSilence(_ run: DomainRun, _ now: MonotonicInstant) -> Bool {
+        // Only libvirt knows the outcome of a migration.
+        guard let silence = watch.error(now: now)?.span, run.step != .migratingOut,
+            run.wasStopped || run.isCondemned || run.step == .running && silence > LibvirtDriver.silenceLimit
+        else { return false }
+        return run.record.process?.isRunning == false && Emulator.processes(uuid: run.record.uuid).isEmpty
+    }
+}

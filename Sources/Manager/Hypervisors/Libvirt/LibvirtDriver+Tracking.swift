@@ -1,0 +1,169 @@
+import LinuxPlatform
+package import ManagerAPI
+package import PoolModel
+
+extension LibvirtDriver: GuestTracker {
+    private static let agentInterval = TimeSpan.seconds(2)
+
+    package func accept(_ definition: String, named name: String, replacing former: FormerDefinition?)
+        throws(HypervisorError) -> String
+    {
+        let domain: DomainXML
+        do throws(DomainXMLError) {
+            domain = try DomainXML(definition)
+            guard domain.tree["os"]?["type"] != nil else { throw .missing("os><type") }
+        } catch { throw .badDefinition(name: name, reason: error.description) }
+        guard let former, let old = try? DomainXML(former.text) else { return domain.renamed(name).document }
+        guard domain.name == name || domain.name == old.name else {
+            throw .badDefinition(
+                name: name,
+                reason: "its <name> is '\(domain.name)'; 'holdfast vm rename' renames a VM"
+            )
+        }
+        for disk in old.disks where former.isRunning && !disk.isRemovable {
+            guard let new = domain.disks.first(where: { $0.target == disk.target }),
+                new.identity != disk.identity
+            else { continue }
+            throw .badDefinition(
+                name: name,
+                reason:
+                    "the running VM uses \(disk.identity ?? "nothing") as \(disk.target); stop it first, or use"
+                    + " 'virsh blockcopy'"
+            )
+        }
+        return RecordedDomain(old.tree).replaced(by: RecordedDomain(domain.renamed(name))).text
+    }
+
+    /// Finds XML that libvirt cannot read, and another VM's disk under any name.
+    ///
+    /// Every start checks again.
+    package func objection(to definition: String) -> String? {
+        let (inspector, begun) = (inspector, clock.now())
+        if begun - looking.since > .seconds(10) { looking = (begun, .zero) }
+        guard looking.spent < .seconds(1), let connection = watch.connection,
+            let domain = try? DomainXML(definition)
+        else { return nil }
+        defer { looking.spent = looking.spent + (clock.now() - begun) }
+        let reason = BoundedCall.within(.seconds(1)) { () -> String? in
+            let knowledge = inspector.knowledge(connection)
+            let files = StartChecks(domain: domain, connection: connection).diskFiles
+            let clash = knowledge.register.clash(files, of: domain.uuid) { knowledge.vms[$0]?.name }
+            guard clash == nil else { return clash }
+            do throws(LibvirtError) { try connection.validate(definition) } catch {
+                if error.kind == .definition { return error.description }
+            }
+            return nil
+        }
+        return reason ?? nil
+    }
+
+    package func hasListed(since instant: MonotonicInstant) -> Bool {
+        if listedAt < instant { watch.look() }
+        return listedAt >= instant
+    }
+
+    package func liveDefinition(orderID: String, recorded: String) -> LiveDefinition? {
+        lives[orderID]?.askedAt = clock.now()
+        return lives[orderID]?.currentDefinition(recorded: recorded, now: clock.now())
+    }
+
+    package func track(_ vms: [TrackedVM], disks: PoolDisks) {
+        inspector.track(vms, disks: disks)
+        trackUnits(of: vms)
+    }
+    package func track(processors: [String: String]) { inspector.track(processors: processors) }
+    package var edits: [String: LiveDefinition] { inspector.edits }
+    package var inspection: Inspection {
+        var inspection = inspector.inspection
+        // What hangs the carrier may hang the inspector too.
+        inspection.firmware.merge(carrier.outdated, uniquingKeysWith: max)
+        if !unmanaged.isEmpty {
+            inspection.unmanaged = unmanaged.values.map(\.guest).sorted { $0.uuid < $1.uuid }
+        }
+        let unmovable = runs.compactMapValues(\.hindrance).merging(inspection.unmovable ?? [:]) { own, _ in
+            own
+        }
+        if !unmovable.isEmpty { inspection.unmovable = unmovable }
+        return inspection
+    }
+    package var volumes: [String: VolumePlace] { inspector.volumes }
+    package var hasInspectedAll: Bool { inspector.hasInspectedAll }
+
+    package func unpause(_ uuid: String, permit: () throws(StartRefusal) -> MonotonicInstant)
+        throws(HypervisorError)
+    {
+        guard let run = runs[uuid], run.step == .running, !run.isAwaited, let connection = watch.connection
+        else { return }
+        try LeaseCheck.require(for: run.record.name, permit, now: clock.now)
+        run.isAwaited = true
+        let (answers, watch, orderID, sleeps) = (answers, watch, run.record.orderID, run.pause == .asleep)
+        queue.add {
+            // The next list shows whether it has worked.
+            if sleeps { try? connection.wake(uuid) } else { try? connection.resume(uuid) }
+            answers.put(Answers.Letter(uuid: uuid, orderID: orderID, answer: .unpaused))
+            watch.look()
+        }
+    }
+
+    package func cancelMigration(_ uuid: String) {
+        guard let run = runs[uuid], clock.now() - run.pressedAt > .seconds(1),
+            let connection = watch.connection
+        else { return }
+        run.pressedAt = clock.now()
+        sideQueue.add { try? connection.abortJob(uuid) }
+    }
+
+    package func askAgent(_ uuid: String) -> MonotonicInstant? {
+        guard let run = runs[uuid] else { return nil }
+        let now = clock.now()
+        if now >= run.agent.dueAt, let connection = watch.connection {
+            run.agent.dueAt = .distantFuture
+            let (answers, orderID) = (answers, run.record.orderID)
+            sideQueue.add {
+                answers.put(
+                    Answers.Letter(
+                        uuid: uuid,
+                        orderID: orderID,
+                        answer: .agent(connection.agentAnswers(uuid))
+                    )
+                )
+            }
+        }
+        // A question that waits behind other guests' silent agents must not count against this one.
+        return run.agent.isSilent ? run.agent.answeredAt : now
+    }
+
+    func agentAnswered(_ run: DomainRun, _ hasAnswered: Bool) {
+        (run.agent.dueAt, run.agent.isSilent) = (clock.now() + LibvirtDriver.agentInterval, !hasAnswered)
+        if hasAnswered { run.agent.answeredAt = clock.now() }
+    }
+
+    /// Notes the definitions in `sight`, and tells the carrier which firmware files are in use.
+    func followDefinitions(_ sight: Sight?, _ now: MonotonicInstant) {
+        var jobs: [FirmwareCarrier.Job: Int] = [:]
+        for (uuid, run) in runs where !run.isUnmanaged && run.record.phase == .running {
+            let orderID = run.record.orderID
+            let live = lives[orderID] ?? LiveDomain(uuid: uuid, directory: settings.directory, now: now)
+            (lives[orderID], live.askedAt) = (live, now)
+            if let texts = sight?.texts[uuid], live.take(texts, hasLinksDown: run.record.hasLinksDown) {
+                run.migrationBlocker = live.state?.migrationBlocker
+                run.hindrance = live.hindrance
+                run.units = live.state?.units ?? [:]
+                followUnits()
+                if live.state?.hasNetworkDisk == true, !run.record.hasNetworkDisk {
+                    run.record.hasNetworkDisk = true
+                    try? files.write(run.record)
+                }
+            }
+            live.note(seenAt: sight?.texts[uuid] == nil ? nil : sight?.confirmed, now: now)
+            surveyDisks(of: run, live.state, now)
+            guard let plan = inspector.plan(of: uuid) else { continue }
+            for file in live.state?.firmwareFiles(plan, ownStore: settings.directory) ?? [] {
+                jobs[FirmwareCarrier.Job(file: file, orderID: orderID)] = plan.serials[file.path] ?? 0
+            }
+        }
+        carrier.set(jobs)
+        if carrier.beginsToHang(now: now) { sideQueue.add { [carrier] in carrier.outdateCopies() } }
+        lives = lives.filter { now - $0.value.askedAt < .seconds(60) }
+    }
+}

@@ -1,0 +1,71 @@
+import LinuxPlatform
+package import ManagerAPI
+import PoolModel
+
+/// Unmanaged guests: domains that no start order started.
+///
+/// Each counts as running here and is left alone, whether or not it is registered. A second copy would
+/// destroy its disks.
+extension LibvirtDriver {
+    /// Finds libvirt's domains that have no start order.
+    func findUnmanaged(_ sight: Sight?, _ now: MonotonicInstant) {
+        for domain in sight?.domains ?? [] where !domain.isIncoming {
+            // Drop the entry that libvirt's files gave without a UUID.
+            if runs[domain.name]?.record.uuid == "" { runs[domain.name] = nil }
+            guard runs[domain.uuid] == nil else { continue }
+            let process = emulator.process(of: domain.name)
+            runs[domain.uuid] = DomainRun(unmanaged: domain, process: process, now: now)
+        }
+    }
+
+    /// Notes their disks, so that no host starts a VM on one of them.
+    func noteUnmanagedDisks(_ sight: Sight?) {
+        let former = exchange(&unmanaged, with: [:])
+        for (uuid, texts) in sight?.texts ?? [:] where runs[uuid]?.isUnmanaged == true {
+            if let known = former[uuid], known.text == texts.state {
+                unmanaged[uuid] = known
+            } else if let domain = try? DomainXML(texts.state) {
+                let guest = UnmanagedGuest(name: domain.name, uuid: uuid, disks: domain.needs.disks ?? [:])
+                unmanaged[uuid] = (texts.state, guest)
+            }
+        }
+    }
+
+    /// Lists what runs while libvirt has not answered this manager yet.
+    ///
+    /// An earlier run may have reported these guests. If they were omitted now, another host would start
+    /// them.
+    func meetUnlisted() -> [String] {
+        emulator.domains().compactMap { name in
+            let uuid = emulator.uuid(of: name)
+            guard run(uuid ?? name) == nil, let process = emulator.process(of: name), process.isRunning else {
+                return nil
+            }
+            let domain = LibvirtDomain(name: name, uuid: uuid ?? "", id: 0, state: .running)
+            let found = DomainRun(unmanaged: domain, process: process, now: clock.now())
+            runs[uuid ?? name] = found
+            return "'\(name)' runs as process \(process.pid), as libvirt's files say; it does not answer yet"
+        }
+    }
+
+    /// Records the order and ensures that a fence stops the domain.
+    ///
+    /// If the file is not written, the next run of the manager finds the domain unmanaged and adopts it
+    /// again.
+    package func adopt(_ order: GuestSpec) throws(HypervisorError) {
+        let definition = try? DomainXML(order.definition)
+        guard let run = runs[definition?.uuid ?? order.id], watch.sight != nil else {
+            throw .preparing(name: order.name, reason: "libvirt does not list a domain with its uuid")
+        }
+        guard run.isUnmanaged else { return }
+        files.remove(run.record.uuid)
+        run.follow(order, boot: settings.boot)
+        run.migrationBlocker = definition?.migrationBlocker
+        try enclose(run)
+    }
+}
+
+extension DomainXML {
+    /// What keeps the domain on its host, as a sentence; nil when nothing does.
+    var migrationBlocker: String? { migrationBlockers.first.map { "it has a \($0)" } }
+}

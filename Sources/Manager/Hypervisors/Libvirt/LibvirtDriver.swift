@@ -1,0 +1,249 @@
+import LinuxPlatform
+package import ManagerAPI
+import PoolModel
+package import StorageAccess
+import Synchronization
+
+/// The hypervisor of plain Linux hosts: QEMU/KVM guests through libvirt.
+///
+/// A protected VM is a transient domain. libvirt forgets it when it ends, so only a start order can start it.
+/// A start has two steps, each with its own call of `start`. First libvirt creates the domain paused. Then
+/// the driver resumes it, with the daemon's permit and a valid lease. No call here waits for libvirt longer
+/// than `releaseLimit`. While libvirt does not answer, every guest that may run counts as running.
+package final class LibvirtDriver: HypervisorDriver {
+    let address: LibvirtAddress
+    let settings: DriverSettings
+    let files: DomainFiles
+    let emulator: Emulator
+    let watch: LibvirtWatch
+    let queue: CallQueue
+    let clock = BootClock()
+    /// For calls that must neither wait for starts and migrations, nor hold them up.
+    let sideQueue: CallQueue
+    /// For looks at disks, which hang with their server.
+    let diskQueue: CallQueue
+    let findFence: DiskFenceFinder
+    let store: ReservationService?
+    /// By UUID, for the VMs that start early.
+    var earlyUnits: [String: (definition: String, units: Units)] = [:]
+    let inspector: Inspector
+    let carrier: FirmwareCarrier
+    /// By start order.
+    var lives: [String: LiveDomain] = [:]
+    /// By the other host's address.
+    var peers: [String: PeerWatch] = [:]
+    /// The guests of other hosts that this host reports, by UUID.
+    var peerLives: [String: LiveDomain] = [:]
+    /// When the list that `runs` reflects was asked for.
+    var listedAt = MonotonicInstant.distantPast
+    /// By UUID.
+    var runs: [String: DomainRun] = [:]
+    /// Starts that failed, until they are asked for again.
+    var failures: [String: (orderID: String, error: HypervisorError)] = [:]
+    /// Failed migrations that are not yet reported.
+    var lostMigrations: [FailedMigration] = []
+    /// Sentences for the log.
+    var notices: [String] = []
+    /// By UUID, each with the text that it was read from.
+    var unmanaged: [String: (text: String, guest: UnmanagedGuest)] = [:]
+    /// How long `objection` has looked at disks, counted from when.
+    var looking = (since: MonotonicInstant.distantPast, spent: TimeSpan.zero)
+    /// What libvirt answered since the last turn.
+    let answers = Answers()
+
+    /// How long a start waits for libvirt to resume a domain; it never waits for the creation.
+    static let releaseLimit = TimeSpan.seconds(3)
+    /// How long libvirt may be silent before an order is given back, to be tried on another host.
+    static let silenceLimit = TimeSpan.seconds(30)
+    /// A parked domain is destroyed if its start is not requested again within this time.
+    static let parkingLimit = TimeSpan.seconds(20)
+    /// How long libvirt has to say how a domain ended, once nothing is left of it.
+    static let wordLimit = TimeSpan.seconds(1)
+    /// How long the report of an end waits for a `virsh create` after `virsh destroy`, or for a firmware
+    /// copy.
+    static let endLimit = TimeSpan.seconds(3)
+    /// How often libvirt is asked again to shut a domain down or to end it.
+    static let pressInterval = TimeSpan.seconds(5)
+
+    /// A driver that begins to connect to libvirt; `changed` is called on another thread when a domain
+    /// changes.
+    package init(
+        _ address: LibvirtAddress,
+        _ settings: DriverSettings,
+        changed: @escaping @Sendable () -> Void = {},
+        store: ReservationService? = nil,
+        findFence: @escaping DiskFenceFinder = { _, _ throws(EarlyStartObstacle) in
+            throw EarlyStartObstacle("this driver was given no way to examine disks")
+        }
+    ) throws(HypervisorError) {
+        self.address = address
+        self.settings = settings
+        (self.findFence, self.store) = (findFence, store)
+        files = DomainFiles(directory: settings.directory)
+        emulator = Emulator(runDirectory: address.runDirectory, guestCgroup: settings.guestCgroup)
+        do throws(SystemError) {
+            watch = try LibvirtWatch(address, changed: changed)
+            queue = try CallQueue(threadCount: 8)
+            sideQueue = try CallQueue(threadCount: 4)
+            diskQueue = try CallQueue(threadCount: 1)
+            inspector = try Inspector(
+                watch: watch,
+                ownStore: settings.directory,
+                runDirectory: address.runDirectory
+            )
+            carrier = try FirmwareCarrier { [inspector] in inspector.checkAgain($0) }
+        } catch {
+            throw .unusable("no threads for libvirt: \(error)")
+        }
+    }
+
+    deinit {
+        watch.close()
+        queue.close()
+        sideQueue.close()
+        diskQueue.close()
+        inspector.close()
+        carrier.close()
+        for peer in peers.values { peer.close() }
+    }
+
+    /// A description for log and status.
+    package var summary: String {
+        let group =
+            settings.guestCgroup.map { "a fence kills \($0)" }
+            ?? "without a cgroup: their end cannot be proved"
+        return
+            "libvirt driver at \(address.uri), \(settings.totalMiB) MiB for guests, files in \(settings.directory),"
+            + " \(group)"
+    }
+
+    /// As configured.
+    package var totalMiB: Int { settings.totalMiB }
+
+    /// Its processors, their models, and the networks that are up.
+    package var capabilities: HostCapabilities { watch.capabilities }
+
+    /// What the domain XML names.
+    package func needs(of definition: String) -> GuestNeeds {
+        (try? DomainXML(definition).needs) ?? GuestNeeds()
+    }
+
+    /// The run with this UUID.
+    ///
+    /// A VM that an earlier version registered is asked for by name.
+    func run(_ id: String) -> DomainRun? { runs[id] ?? runs.values.first { $0.record.name == id } }
+
+    /// What is wrong with libvirt; what ran counts as running meanwhile.
+    package var error: String? {
+        watch.error(now: clock.now()).map {
+            "libvirt does not answer at \(address.uri) (\($0.text)): what ran on this host counts as running, and "
+                + "nothing is started here; see 'systemctl status libvirtd'"
+        }
+    }
+
+    /// Turns off libvirt's autostart for these VMs.
+    package func disableAutostart(_ vms: Set<String>) -> [String] {
+        watch.guardNames(vms)
+        return watch.takeSentences() + carrier.takeSentences() + exchange(&notices, with: [])
+    }
+
+    // MARK: Adopting
+
+    /// Recovers the domains of an earlier run from their files, and drops those of an earlier boot.
+    ///
+    /// It waits briefly for libvirt. Without an answer, it uses libvirt's files to see what runs.
+    package func recoverGuests() throws(HypervisorError) -> [String] {
+        try settings.prepare(
+            "with systemd it is /sys/fs/cgroup/machine.slice, which is there when a first domain has run:"
+                + " 'systemctl start machine.slice' makes it"
+        )
+        var sentences: [String] = []
+        for name in try files.names() {
+            if let sentence = try recoverGuests(name) { sentences.append(sentence) }
+        }
+        let deadline = clock.now() + .seconds(5)
+        while watch.sight == nil, clock.now() < deadline {
+            clock.sleep(until: clock.now() + .milliseconds(50))
+        }
+        if watch.sight == nil { sentences += meetUnlisted() }
+        return sentences
+    }
+
+    private func recoverGuests(_ name: String) throws(HypervisorError) -> String? {
+        guard let record = files.read(name) else {
+            throw .unusable(
+                "the file \(settings.directory)/\(name).domain is damaged, so it is unknown whether '\(name)' runs; "
+                    + "make sure that it does not ('virsh list'), then remove the file"
+            )
+        }
+        guard record.boot == settings.boot else {
+            files.remove(name)
+            return nil
+        }
+        // A domain that was starting is checked later. If it is still paused, it was never resumed.
+        let steps: [DomainRecord.Phase: DomainRun.Step] = [.running: .running, .incoming: .incoming]
+        let run = DomainRun(record, steps[record.phase] ?? .released, now: clock.now())
+        if record.phase == .incoming { run.address = address.migrationURI }
+        runs[record.uuid] = run
+        if record.phase == .running, record.process?.isRunning == false {
+            // It ended while no manager copied its firmware state.
+            let text =
+                LiveDomain(uuid: record.uuid, directory: settings.directory, now: clock.now()).baseline ?? ""
+            for file in (try? DomainXML(text))?.firmwareFiles(FirmwarePlan(), ownStore: settings.directory)
+                ?? []
+            { file.outdateCopies() }
+        }
+        if name != record.uuid, (try? files.write(record)) != nil { files.remove(name) }
+        return "'\(record.name)' may still run as domain \(record.uuid), order \(record.orderID)"
+    }
+
+    // MARK: Listing
+
+    /// Every domain that runs or may run, including unmanaged ones.
+    package func guests() -> [Guest] {
+        runs.values.filter { !$0.isCutOff && !isAbandoned($0) }.map(\.guest).sorted { $0.name < $1.name }
+    }
+
+    /// A start that was given up before libvirt got it opens no disk, so its order need not wait for libvirt.
+    private func isAbandoned(_ run: DomainRun) -> Bool {
+        run.isNeverResumed && (run.isCondemned || run.wasStopped) && (run.isAwaited || error != nil)
+            && run.gate.close()
+    }
+
+    /// The guests that are gone since the last call.
+    package func ended() -> [GuestEnd] {
+        takeAnswers()
+        let now = clock.now()
+        let sight = watch.sight
+        if sight?.begun != listedAt {
+            findUnmanaged(sight, now)
+            noteUnmanagedDisks(sight)
+        }
+        watch.takeDefined().forEach(inspector.checkAgain)
+        followUnits()
+        defer { followUnits() }
+        followDefinitions(sight, now)
+        listedAt = sight?.begun ?? listedAt
+        var ends: [GuestEnd] = []
+        for (id, run) in runs {
+            follow(run, sight, now)
+            guard isGone(run, sight) else {
+                (run.goneSince, run.unsent) = (nil, UnsentWrites())
+                continue
+            }
+            guard isReportedOrLate(run, now), !mayStillWrite(run, now) else { continue }
+            runs[id] = nil
+            if !run.isUnmanaged { files.remove(id) }
+            inspector.checkAgain(id)
+            // libvirt has deleted the TPM of an adopted transient domain.
+            for file in lives[run.record.orderID]?.state?.firmwareFiles(
+                FirmwarePlan(),
+                ownStore: settings.directory
+            ) ?? [] {
+                sideQueue.add { try? file.restore() }
+            }
+            if let end = ending(of: run, now) { ends.append(end) }
+        }
+        return ends
+    }
+}

@@ -1,0 +1,235 @@
+import LinuxPlatform
+import ManagerAPI
+import PoolModel
+import Synchronization
+
+/// Everything that libvirt had running at one moment.
+struct Sight: Sendable {
+    /// When it was asked for: what was begun later may be missing.
+    let begun: MonotonicInstant
+    /// Until when no domain is known to have changed.
+    var confirmed: MonotonicInstant
+    let domains: [LibvirtDomain]
+    /// By UUID.
+    let texts: [String: DomainTexts]
+
+    func domain(_ uuid: String) -> LibvirtDomain? { domains.first { $0.uuid == uuid } }
+}
+
+/// Keeps the connection to libvirt and a list of what runs, on a thread of its own.
+///
+/// The list is made again for each event that libvirt sends, and every ten seconds in case one was lost.
+/// A disk snapshot sends no event. But libvirt then rewrites the domain's file in its run directory, so the
+/// time of that directory is checked twice a second.
+final class LibvirtWatch: Sendable {
+    private struct SharedState {
+        var connection: LibvirtConnection?
+        var sight: Sight?
+        var endings: [String: DomainEnding.How] = [:]
+        var error: String? = "it was not reached yet"
+        var errorSince: MonotonicInstant
+        /// When a call was begun that has not ended; nil between calls.
+        var askedAt: MonotonicInstant?
+        var guarded: Set<String> = []
+        var sentences: [String] = []
+        var capabilities = HostCapabilities()
+        var isClosed = false
+        var diskErrors: Set<String> = []
+        var defined: Set<String> = []
+        var isListWanted = false
+    }
+    private let uri: String
+    private let runDirectory: String?
+    private let changed: @Sendable () -> Void
+    private let shared: Mutex<SharedState>
+    private let waker: Waker
+    private let clock = BootClock()
+
+    private static let resyncInterval = TimeSpan.seconds(10)
+    private static let retryInterval = TimeSpan.seconds(1)
+    /// A libvirtd that takes longer for an answer counts as one that does not answer.
+    private static let silenceLimit = TimeSpan.seconds(10)
+    private static let endingLimit = 1000
+
+    init(_ address: LibvirtAddress, changed: @escaping @Sendable () -> Void) throws(SystemError) {
+        (uri, runDirectory, self.changed) = (address.uri, address.runDirectory, changed)
+        shared = Mutex(SharedState(errorSince: BootClock().now()))
+        waker = try Waker()
+        _ = try PlatformThread.start(name: "hf-virt-watch") { [self] in run() }
+    }
+
+    /// Refreshes the list at once.
+    func look() {
+        shared.withLock { $0.isListWanted = true }
+        waker.wake()
+    }
+
+    func close() {
+        shared.withLock { $0.isClosed = true }
+        waker.wake()
+    }
+
+    /// The connection, while there is one.
+    var connection: LibvirtConnection? { shared.withLock { $0.connection } }
+    /// The newest list; it stays when the connection is lost.
+    var sight: Sight? { shared.withLock { $0.sight } }
+
+    /// What the host had for domains when it was last asked.
+    var capabilities: HostCapabilities { shared.withLock { $0.capabilities } }
+
+    /// What is wrong with libvirt, and for how long; nil when it answers.
+    func error(now: MonotonicInstant) -> (text: String, span: TimeSpan)? {
+        shared.withLock { shared in
+            if let text = shared.error { return (text, now - shared.errorSince) }
+            guard let asked = shared.askedAt, now - asked > LibvirtWatch.silenceLimit else { return nil }
+            return ("it does not answer", now - asked)
+        }
+    }
+
+    /// How a domain ended, if libvirt has said so.
+    func ending(of uuid: String) -> DomainEnding.How? { shared.withLock { $0.endings[uuid] } }
+
+    /// The domains that somebody has defined since the last call.
+    func takeDefined() -> Set<String> { shared.withLock { exchange(&$0.defined, with: []) } }
+
+    func hadDiskErrors(_ uuid: String) -> Bool { shared.withLock { $0.diskErrors.contains(uuid) } }
+
+    /// Removes and returns how a domain ended, if libvirt reported it.
+    func takeEnding(_ uuid: String) -> DomainEnding.How? {
+        shared.withLock { $0.endings.removeValue(forKey: uuid) }
+    }
+
+    /// Sentences for the log since the last call.
+    func takeSentences() -> [String] {
+        shared.withLock { shared in
+            defer { shared.sentences = [] }
+            return shared.sentences
+        }
+    }
+
+    /// The VMs that libvirt must never start by itself.
+    func guardNames(_ names: Set<String>) {
+        let isNew = shared.withLock { shared in
+            defer { shared.guarded = names }
+            return shared.guarded != names
+        }
+        if isNew { look() }
+    }
+
+    // MARK: The thread
+
+    private func run() {
+        while !shared.withLock({ $0.isClosed }) {
+            do throws(LibvirtError) {
+                let connection = try connect()
+                var surroundings = LibvirtSurroundings()
+                while connection.isAlive, !shared.withLock({ $0.isClosed }) {
+                    let modified = directoryTime
+                    try list(connection)
+                    let capabilities = surroundings.capabilities(connection)
+                    shared.withLock { $0.capabilities = capabilities }
+                    var lookedAt = clock.now()
+                    let due = lookedAt + LibvirtWatch.resyncInterval
+                    while clock.now() < due, connection.isAlive, directoryTime == modified,
+                        !shared.withLock({ exchange(&$0.isListWanted, with: false) })
+                    {
+                        shared.withLock { $0.sight?.confirmed = lookedAt }
+                        _ = waker.wait(until: clock.now() + .milliseconds(500))
+                        lookedAt = clock.now()
+                    }
+                }
+                lose("the connection to \(uri) was closed")
+            } catch {
+                lose(error.description)
+            }
+            _ = waker.wait(until: clock.now() + LibvirtWatch.retryInterval)
+        }
+        shared.withLock { $0.connection = nil }
+    }
+
+    private func connect() throws(LibvirtError) -> LibvirtConnection {
+        ask()
+        return try LibvirtConnection(uri: uri) { [weak self] event in self?.heard(event) }
+    }
+
+    private func ask() {
+        let now = clock.now()
+        shared.withLock { $0.askedAt = now }
+    }
+
+    private var directoryTime: Int64? { runDirectory.flatMap { try? FileStatus.of($0).modified } }
+
+    private func heard(_ event: DomainEvent) {
+        switch event {
+        case .ended(let ending):
+            shared.withLock { shared in
+                if shared.endings.count >= LibvirtWatch.endingLimit { shared.endings = [:] }
+                shared.endings[ending.uuid] = ending.how
+                shared.diskErrors.remove(ending.uuid)
+            }
+        case .diskError(let uuid):
+            guard shared.withLock({ $0.diskErrors.insert(uuid).inserted }) else { return }
+        case .changed: break
+        case .defined(let uuid):
+            shared.withLock { _ = $0.defined.insert(uuid) }
+            changed()
+        }
+        look()
+    }
+
+    private func texts(of domain: LibvirtDomain, _ connection: LibvirtConnection) throws(LibvirtError)
+        -> DomainTexts
+    {
+        var texts = sight?.texts[domain.uuid] ?? DomainTexts(state: "", live: "")
+        let state = try connection.text(of: domain.uuid, .state)
+        if state != texts.state {
+            (texts.state, texts.live) = (state, try connection.text(of: domain.uuid, .live))
+        }
+        texts.stored = domain.isPersistent ? try connection.text(of: domain.uuid, .stored) : nil
+        texts.snapshotCount = connection.snapshotCount(of: domain.uuid)
+        return texts
+    }
+
+    private func list(_ connection: LibvirtConnection) throws(LibvirtError) {
+        ask()
+        let begun = clock.now()
+        let (former, domains) = (self.sight, try connection.domains())
+        var found: [String: DomainTexts] = [:]
+        for domain in domains { found[domain.uuid] = try? texts(of: domain, connection) }
+        if found != former?.texts {
+            // A persistent domain that has just ended answers with its stored definition, which may be stale.
+            let active = Set(try connection.domains().map(\.uuid))
+            found = found.filter { active.contains($0.key) }
+        }
+        let sight = Sight(begun: begun, confirmed: begun, domains: domains, texts: found)
+        shared.withLock { shared in
+            (shared.connection, shared.sight, shared.error, shared.askedAt) = (connection, sight, nil, nil)
+        }
+        if domains != former?.domains || found != former?.texts { changed() }
+        try forbidAutostart(connection)
+    }
+
+    /// A host that comes back after its VMs were started elsewhere must not start them by itself.
+    private func forbidAutostart(_ connection: LibvirtConnection) throws(LibvirtError) {
+        let guarded = shared.withLock { $0.guarded }
+        guard !guarded.isEmpty else { return }
+        for domain in try connection.autostarted()
+        where guarded.contains(domain.uuid) || guarded.contains(domain.name) {
+            try connection.forbidAutostart(domain.uuid)
+            shared.withLock {
+                $0.sentences.append(
+                    "libvirt would have started '\(domain.name)' by itself when this host boots, perhaps as a second "
+                        + "one: its autostart is switched off; only the pool starts it now"
+                )
+            }
+        }
+    }
+
+    private func lose(_ text: String) {
+        let now = clock.now()
+        shared.withLock { shared in
+            if shared.error == nil { shared.errorSince = now }
+            (shared.connection, shared.error, shared.askedAt) = (nil, text, nil)
+        }
+    }
+}

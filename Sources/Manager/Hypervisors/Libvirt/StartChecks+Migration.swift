@@ -1,0 +1,40 @@
+import LinuxPlatform
+import ManagerAPI
+
+/// What libvirt would otherwise find out only in a migration.
+extension StartChecks {
+    /// Why libvirt refuses to migrate the running domain with its TPM; nil if it does not.
+    ///
+    /// `statusFile` is libvirt's own file for the domain. No call of libvirt shows what it has noted there.
+    func tpmHindrance(statusFile: String) -> String? {
+        let isShared = domain.firmware.filter { $0.hasSuffix(".permall") }.contains { path in
+            DiskFile.home(of: path).map { $0.localDevice == nil } == true
+        }
+        guard isShared, let status = try? SmallFile.read(statusFile, limit: 1 << 20),
+            !String(decoding: status, as: UTF8.self).contains("can_migrate_shared_storage='yes'")
+        else { return nil }
+        return "its TPM state is on shared storage, where its swtpm cannot migrate; install swtpm 0.8 or"
+            + " later and restart the VM, or use guest-state-directory instead"
+    }
+
+    /// The processor that libvirt has chosen for a running `host-model` domain; nil for any other.
+    func chosenProcessor(state: String?) -> String? {
+        guard domain.tree["cpu"]?.attributes["mode"] == "host-model",
+            let cpu = state.flatMap({ try? XMLTree(parsing: $0) })?["cpu"], cpu.attributes["mode"] == "custom"
+        else { return nil }
+        var chosen = XMLTree("cpu", cpu.attributes)
+        chosen.children = ["model", "vendor", "feature"].flatMap(cpu.all)
+        // The check is wrong if it fails on the host that runs this processor.
+        return refusal(ofProcessor: chosen.document) == nil ? chosen.document : nil
+    }
+
+    /// Why this host cannot receive the domain while it runs with that processor; nil if it can.
+    func refusal(ofProcessor text: String) -> String? {
+        guard var cpu = try? XMLTree(parsing: text) else { return nil }
+        var tree = domain.tree
+        cpu.children += ["topology", "numa"].flatMap { tree["cpu"]?.all($0) ?? [] }
+        cpu.attributes["check"] = "partial"
+        tree["cpu"] = cpu
+        return emulatorRefusal(of: tree).map { "does not have the processor that the VM runs with: \($0)" }
+    }
+}

@@ -1,0 +1,136 @@
+import LinuxPlatform
+import ManagerAPI
+
+/// Compares a definition with this host's files and emulator.
+///
+/// Every call may block.
+struct StartChecks {
+    let domain: DomainXML
+    let connection: LibvirtConnection
+
+    /// Why a start would fail on this host, as a sentence about the host; nil if nothing is known against it.
+    func obstacle(runsHere: Bool, _ knowledge: DiskKnowledge) -> String? {
+        // The images themselves say what they build on.
+        let listed = domain.disks.flatMap { $0.chain.dropFirst() }
+        var paths = domain.storages.filter { !listed.contains($0) }
+        for disk in domain.disks where !disk.isOptional {
+            do throws(LibvirtError) {
+                if let path = try path(of: disk), disk.format == "qcow2" {
+                    guard !DiskImages.isSurelyNotQCOW2(path) else {
+                        return "finds no qcow2 image in \(path), although the definition says so"
+                    }
+                    paths += DiskImages.chain(of: path)
+                }
+            } catch { return "does not have \(disk.identity ?? ""): \(error)" }
+        }
+        if let path = paths.first(where: DiskImages.isMissing) { return "does not reach \(path)" }
+        if let wrong = wrongDisk(knowledge) { return wrong }
+        guard !runsHere else { return nil }
+        if let firmwareRival { return firmwareRival }
+        if let size = domain.hugePageMiB, case let free = StartChecks.freeHugeMiB(size),
+            free < domain.memoryMiB
+        {
+            return "has \(free) MiB in free huge pages, \(domain.memoryMiB) are needed"
+        }
+        return hostLack() ?? emulatorRefusal(of: domain.tree).map { "cannot run its definition: \($0)" }
+    }
+
+    /// Where this host has the domain's volumes, by their identities.
+    func volumes() -> [String: VolumePlace] {
+        domain.volumes.reduce(into: [:]) { places, disk in
+            guard let identity = disk.identity, let pool = disk.volume?.pool else { return }
+            do throws(LibvirtError) {
+                let path = try path(of: disk)
+                places[identity] = VolumePlace(target: path ?? servers(ofPool: pool), isListed: true)
+            } catch { places[identity] = VolumePlace(target: nil, isListed: false) }
+        }
+    }
+
+    private func servers(ofPool name: String) -> String? {
+        connection.text(ofPool: name).flatMap { try? XMLTree(parsing: $0) }.flatMap(DiskServers.text(ofPool:))
+    }
+
+    /// Puts the firmware state in place, makes sure that the disks are current, and returns the XML to start.
+    func prepare(_ order: GuestSpec, firmware: [FirmwareFile], knowledge: DiskKnowledge)
+        throws(HypervisorError)
+        -> String
+    {
+        if !order.overrides.trustsRecord {
+            if let wrong = wrongDisk(knowledge) {
+                throw .failed(name: order.name, reason: "this host \(wrong)")
+            }
+            if let doubt = doubt(knowledge) { throw .doubted(name: order.name, reason: doubt) }
+        }
+        if let firmwareRival { throw .failed(name: order.name, reason: "this host \(firmwareRival)") }
+        for file in firmware {
+            do throws(SystemError) { try file.restore() } catch {
+                throw .failed(name: order.name, reason: "its firmware state cannot be restored: \(error)")
+            }
+            guard
+                order.overrides.acceptsStaleFirmware
+                    || file.ownSerial >= order.firmware.serials[file.path] ?? 0
+            else {
+                throw .failed(name: order.name, reason: "this host does not have the current \(file.path)")
+            }
+        }
+        var tree = domain.forStart(named: name(for: order), isProtected: order.isProtected)
+        tree["devices"]?.changeAll("disk") { element in
+            let disk = DomainDisk(element)
+            if disk.isRemovable, !StartChecks.isReadable(disk) {
+                (element["source"], element["backingStore"], element["auth"]) = (nil, nil, nil)
+                return element.attributes["type"] = "file"
+            }
+            guard let path = disk.path else { return }
+            // The chain may have changed since it was recorded. libvirt then reads it from the
+            // images.
+            if disk.format == "qcow2", DiskImages.chain(of: path) != disk.chain {
+                element["backingStore"] = nil
+            }
+        }
+        return (order.hasLinksDown ? tree.withLinksDown : tree).document
+    }
+
+    /// libvirt names the file of UEFI variables after the domain, so a namesake can have the same one.
+    private var firmwareRival: String? {
+        guard !domain.firmware.isEmpty else { return nil }
+        for uuid in (try? connection.allUUIDs()) ?? [] where uuid != domain.uuid {
+            guard let other = try? DomainXML(connection.text(of: uuid, .state)),
+                let path = other.firmware.first(where: domain.firmware.contains)
+            else { continue }
+            return "has another domain, '\(other.name)', that uses \(path)"
+        }
+        return nil
+    }
+
+    /// libvirt refuses a name that another domain has, and another name for a UUID that it knows.
+    private func name(for order: GuestSpec) -> String {
+        guard order.uuid != nil else { return order.name }
+        if let known = connection.name(of: domain.uuid) { return known }
+        return connection.hasDomain(named: order.name)
+            ? "\(order.name.prefix(50))-\(domain.uuid)" : order.name
+    }
+
+    func path(of disk: DomainDisk) throws(LibvirtError) -> String? {
+        guard let volume = disk.volume else { return disk.path }
+        let path = try connection.path(ofVolume: volume.name, in: volume.pool)
+        return path.hasPrefix("/") ? path : nil
+    }
+
+    private static func freeHugeMiB(_ size: Int) -> Int {
+        let lines = String(decoding: (try? SmallFile.read("/proc/meminfo")) ?? [], as: UTF8.self).split(
+            separator: "\n"
+        )
+        let usual = lines.first { $0.hasPrefix("Hugepagesize:") }.flatMap { Int($0.filter(\.isNumber)) } ?? 0
+        let kibibytes = size == 0 ? usual : size << 10
+        let free = SmallFile.firstLine(of: "/sys/kernel/mm/hugepages/hugepages-\(kibibytes)kB/free_hugepages")
+        return (free.flatMap { Int($0) } ?? 0) * kibibytes / 1024
+    }
+}
+
+extension DomainXML {
+    func firmwareFiles(_ plan: FirmwarePlan, ownStore: String) -> [FirmwareFile] {
+        firmware.map {
+            FirmwareFile(path: $0, uuid: uuid, stores: [ownStore] + (plan.directory.map { [$0] } ?? []))
+        }
+    }
+}

@@ -1,0 +1,159 @@
+import FoundationEssentials
+import LinuxPlatform
+import ManagerAPI
+import PoolModel
+import Synchronization
+
+/// Looks for a file that took a disk's place while no manager watched (docs/decisions/0102).
+///
+/// Every call may block.
+struct SuccessorSearch: Sendable {
+    let unwatched: ClosedRange<Int64>
+    /// Further folders to search.
+    var folders: [String] = []
+    /// The files of the pool's VMs.
+    var known: [DiskFile] = []
+    /// The paths of all guests' disks, also of those that are not in `known`.
+    var foreign: Set<String> = []
+    /// The disks that VMs were seen to leave, and when.
+    var left: [String: Int64] = [:]
+    var listings = Listings()
+
+    /// A working manager gives a sign of life more often than this, in seconds.
+    private static let silence: Int64 = 8
+    private static let timeout = TimeSpan.seconds(3)
+    private static let entryLimit = 20_000
+
+    /// The folders that were read for one period, so that the VMs of a lost host share that work.
+    final class Listings: Sendable {
+        fileprivate let all = Mutex<(period: ClosedRange<Int64>?, folders: [String: Listing])>((nil, [:]))
+    }
+
+    fileprivate struct Listing: Sendable {
+        var entryCount = 0
+        var folders: [String] = []
+        /// The files that may have become a disk in the period.
+        var suspects: [String] = []
+    }
+
+    /// Why the disk at `path` may be stale; nil if nothing was found in time.
+    func doubt(about path: String, isQCOW2: Bool) -> String? {
+        guard let disk = DiskImages.freshStatus(of: path) else { return nil }
+        // The time of a device's node says nothing about its content.
+        let written = disk.kind == .regular ? disk.modified : 0
+        for base in isQCOW2 ? DiskImages.chain(of: path).dropFirst() : [] {
+            guard let status = DiskImages.freshStatus(of: base), status.kind == .regular,
+                status.modified > written, unwatched.contains(status.modifiedSeconds)
+            else { continue }
+            return
+                "\(base) was written later than its overlay \(path), as after a block commit that no manager saw"
+        }
+        let size = isQCOW2 ? DiskImages.virtualSize(of: path) : disk.byteCount
+        let below = isQCOW2 ? bases(of: path) : []
+        let finds = Finds()
+        _ = BoundedCall.within(SuccessorSearch.timeout) {
+            walk(from: roots(of: path, disk)) { other in
+                guard let status = DiskImages.freshStatus(of: other), status.modified >= written,
+                    !isKnown(other, status), DiskFile.Key(status) != DiskFile.Key(disk)
+                else { return }
+                let bases = bases(of: other)
+                if bases.contains(DiskFile.Key(disk)) {
+                    finds.all.withLock { $0.overlays.append(other) }
+                } else if disk.kind == .regular, bases.isSubset(of: below),
+                    DiskImages.virtualSize(of: other) == size
+                {
+                    finds.all.withLock { $0.copies.append(other) }
+                }
+            }
+        }
+        let (overlays, copies) = finds.all.withLock { $0 }
+        if let overlay = overlays.first { return SuccessorSearch.sentence(overlay: overlay, of: path) }
+        guard !copies.isEmpty else { return nil }
+        return
+            "\(copies.prefix(3).joined(separator: " or ")) has the size of its disk \(path) and was written later,"
+            + " as after a block copy that no manager saw"
+    }
+
+    static func sentence(overlay: String, of path: String) -> String {
+        "\(overlay) is an overlay of its disk \(path), and may hold newer data"
+    }
+
+    /// What was found counts even if the search then hangs.
+    private final class Finds: Sendable {
+        let all = Mutex<(overlays: [String], copies: [String])>(([], []))
+    }
+
+    private func bases(of path: String) -> Set<DiskFile.Key> {
+        Set(DiskImages.chain(of: path).dropFirst().compactMap { DiskFile($0, use: .read)?.key })
+    }
+
+    private func isKnown(_ path: String, _ status: FileStatus) -> Bool {
+        if foreign.contains(path) || status.isUnchanged(since: left[path]) { return true }
+        // Two mounts of one share have different device numbers.
+        let name = path.dropFirst(DiskImages.folder(of: path).count)
+        return known.contains {
+            $0.key == DiskFile.Key(status) || $0.key.inode == status.inode && $0.path.hasSuffix(name)
+        }
+    }
+
+    /// The nearest folders come first.
+    private func roots(of path: String, _ disk: FileStatus) -> [String] {
+        let own = [path, DiskImages.resolved(path)].map(DiskImages.folder)
+        let above = own.map(DiskImages.folder).filter { folder in
+            (try? FileStatus.of(folder)).map { $0.filesystem == disk.filesystem } == true
+        }
+        let others = Set(known.filter { $0.use == .write }.map { DiskImages.folder(of: $0.path) }).sorted()
+        return (own + above + folders + others).filter { $0.count > 1 && !($0 + "/").hasPrefix("/dev/") }
+    }
+
+    /// Visits folders level by level, and shows their suspects to `judge`.
+    private func walk(from roots: [String], judge: (String) -> Void) {
+        var (queue, seen, entries) = (roots[...], Set<String>(), 0)
+        let deadline = BootClock().now() + SuccessorSearch.timeout
+        while let folder = queue.popFirst(), entries < SuccessorSearch.entryLimit,
+            BootClock().now() < deadline
+        {
+            guard seen.insert(DiskImages.resolved(folder)).inserted else { continue }
+            let listing = listing(of: folder)
+            listing.suspects.forEach(judge)
+            entries += listing.entryCount
+            queue += listing.folders
+        }
+    }
+
+    private func listing(of folder: String) -> Listing {
+        if let known = listings.all.withLock({ $0.period == unwatched ? $0.folders[folder] : nil }) {
+            return known
+        }
+        var listing = Listing()
+        guard let own = DiskImages.freshStatus(of: folder) else { return listing }
+        let names = (try? FileManager.default.contentsOfDirectory(atPath: folder)) ?? []
+        listing.entryCount = names.count
+        // A backup writes files of a disk's size too. So a file counts only if it can be new, or if it was
+        // written while the manager was clearly silent and has been left alone since.
+        let mayBeNew = own.modifiedSeconds >= unwatched.lowerBound
+        for path in names.sorted().map({ folder + "/" + $0 }) {
+            guard let status = try? FileStatus.of(path), status.filesystem == own.filesystem else { continue }
+            if status.kind == .directory { listing.folders.append(path) }
+            let time = status.modifiedSeconds
+            guard status.kind == .regular, unwatched.contains(time) else { continue }
+            if mayBeNew
+                || time > unwatched.lowerBound + SuccessorSearch.silence && time < unwatched.upperBound - 1
+            {
+                listing.suspects.append(path)
+            }
+        }
+        listings.all.withLock { all in
+            if all.period != unwatched { all = (unwatched, [:]) }
+            all.folders[folder] = listing
+        }
+        return listing
+    }
+}
+
+extension FileStatus {
+    var modifiedSeconds: Int64 { modified / 1_000_000_000 }
+
+    /// Whether a disk was not written after a VM was seen to leave it at `time`.
+    func isUnchanged(since time: Int64?) -> Bool { kind == .regular && modifiedSeconds <= time ?? .min }
+}

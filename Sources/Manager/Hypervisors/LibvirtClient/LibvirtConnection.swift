@@ -1,0 +1,233 @@
+import CLibvirt
+private import Glibc
+import ManagerAPI
+
+/// A connection to libvirt; any thread may call it, and each call waits for libvirt.
+///
+/// If libvirtd is silent for `timeoutSeconds`, the connection and all pending calls fail. Only `init` can
+/// wait longer: as long as libvirtd hangs. Each call looks up its domain by uuid, so the connection is the
+/// only libvirt object that outlives a call.
+@safe package final class LibvirtConnection: @unchecked Sendable {
+    // libvirt guards its connections with locks of its own: "all APIs are thread safe" (libvirt.org/threads).
+    let connection: OpaquePointer
+
+    /// How long libvirtd may be silent.
+    package static let timeoutSeconds = 15
+    private static let keepaliveInterval: Int32 = 3
+    private static let keepaliveCount: UInt32 = 4
+
+    /// Connects, for a few questions.
+    ///
+    /// The corresponding C function is `virConnectOpen`.
+    package init(uri: String) throws(LibvirtError) {
+        try LibvirtEvents.begin()
+        guard let connection = unsafe virConnectOpen(uri) else {
+            throw LibvirtError.last("connect to \(uri)")
+        }
+        unsafe self.connection = connection
+        // Not every driver has keepalive: the test driver is not a daemon, and cannot hang.
+        _ = unsafe virConnectSetKeepAlive(
+            connection,
+            LibvirtConnection.keepaliveInterval,
+            LibvirtConnection.keepaliveCount
+        )
+    }
+
+    /// Connects; `changed` is called on a thread of libvirt's for each change of a domain's life.
+    package convenience init(
+        uri: String,
+        changed: @escaping @Sendable (DomainEvent) -> Void
+    ) throws(LibvirtError) {
+        try self.init(uri: uri)
+        let listener = unsafe Unmanaged.passRetained(DomainListener(changed))
+        let number = unsafe hf_libvirt_watch(
+            connection,
+            DomainListener.callback,
+            listener.toOpaque(),
+            DomainListener.release
+        )
+        guard number >= 0 else {
+            // The registration failed, so release the listener here. `deinit` closes the connection.
+            unsafe listener.release()
+            throw LibvirtError.last("watch domains")
+        }
+        for id in [
+            VIR_DOMAIN_EVENT_ID_DEVICE_ADDED, VIR_DOMAIN_EVENT_ID_DEVICE_REMOVED,
+            VIR_DOMAIN_EVENT_ID_BLOCK_JOB_2, VIR_DOMAIN_EVENT_ID_IO_ERROR,
+        ] {
+            // Each registration holds the listener once.
+            unsafe hf_libvirt_watch_also(
+                connection,
+                id,
+                DomainListener.callback,
+                listener.retain().toOpaque(),
+                DomainListener.release
+            )
+        }
+    }
+
+    deinit { _ = unsafe virConnectClose(connection) }
+
+    /// Whether libvirtd still answers, as far as is known.
+    package var isAlive: Bool { unsafe virConnectIsAlive(connection) == 1 }
+
+    // MARK: Listing
+
+    /// The active domains, including incoming ones.
+    ///
+    /// The corresponding C function is `virConnectListAllDomains`.
+    package func domains() throws(LibvirtError) -> [LibvirtDomain] {
+        try unsafe list(VIR_CONNECT_LIST_DOMAINS_ACTIVE.rawValue) { domain in
+            unsafe LibvirtConnection.describe(domain)
+        }
+    }
+
+    /// The definitions that libvirt would start by itself.
+    package func autostarted() throws(LibvirtError) -> [AutostartedDomain] {
+        let flags = VIR_CONNECT_LIST_DOMAINS_PERSISTENT.rawValue | VIR_CONNECT_LIST_DOMAINS_AUTOSTART.rawValue
+        return try unsafe list(flags) { domain in
+            guard let uuid = unsafe LibvirtConnection.uuid(of: domain),
+                let name = unsafe virDomainGetName(domain)
+            else { return nil }
+            return unsafe AutostartedDomain(name: String(cString: name), uuid: uuid)
+        }
+    }
+
+    /// Those of all domains, running or not.
+    package func allUUIDs() throws(LibvirtError) -> [String] {
+        try unsafe list(0) { unsafe LibvirtConnection.uuid(of: $0) }
+    }
+
+    private func list<Item>(_ flags: UInt32, _ take: (OpaquePointer) -> Item?) throws(LibvirtError) -> [Item]
+    {
+        var found: UnsafeMutablePointer<virDomainPtr?>?
+        let count = unsafe virConnectListAllDomains(connection, &found, flags)
+        guard count >= 0, let list = unsafe found else { throw LibvirtError.last("list domains") }
+        // This function must free each of the `count` domains, and then the list.
+        defer { unsafe free(list) }
+        var items: [Item] = []
+        for index in 0..<Int(count) {
+            guard let domain = unsafe list[index] else { continue }
+            if let item = unsafe take(domain) { items.append(item) }
+            unsafe virDomainFree(domain)
+        }
+        return items
+    }
+
+    /// The domain; nil when it ended meanwhile.
+    private static func describe(_ domain: OpaquePointer) -> LibvirtDomain? {
+        guard let uuid = unsafe uuid(of: domain), let name = unsafe virDomainGetName(domain) else {
+            return nil
+        }
+        var (state, reason): (Int32, Int32) = (0, 0)
+        guard unsafe virDomainGetState(domain, &state, &reason, 0) == 0 else { return nil }
+        let known: LibvirtDomain.State
+        switch virDomainState(rawValue: UInt32(bitPattern: state)) {
+        case VIR_DOMAIN_PAUSED, VIR_DOMAIN_PMSUSPENDED: known = .paused
+        case VIR_DOMAIN_SHUTDOWN: known = .shuttingDown
+        case VIR_DOMAIN_CRASHED: known = .crashed
+        case VIR_DOMAIN_SHUTOFF: return nil
+        default: known = .running
+        }
+        let isIncoming = known == .paused && reason == Int32(VIR_DOMAIN_PAUSED_MIGRATION.rawValue)
+        var described = unsafe LibvirtDomain(
+            name: String(cString: name),
+            uuid: uuid,
+            id: Int32(bitPattern: virDomainGetID(domain)),
+            state: known,
+            isIncoming: isIncoming,
+            memoryMiB: Int(virDomainGetMaxMemory(domain) / 1024)
+        )
+        described.isPersistent = unsafe virDomainIsPersistent(domain) == 1
+        if state == VIR_DOMAIN_PMSUSPENDED.rawValue {
+            described.pause = .asleep
+        } else if known == .paused {
+            if reason == VIR_DOMAIN_PAUSED_IOERROR.rawValue { described.pause = .diskError }
+            if reason == VIR_DOMAIN_PAUSED_USER.rawValue { described.pause = .person }
+        }
+        return described
+    }
+
+    static func uuid(of domain: OpaquePointer) -> String? {
+        // libvirt writes 36 characters and a zero byte: VIR_UUID_STRING_BUFLEN is 37.
+        var text = [CChar](repeating: 0, count: 37)
+        guard unsafe virDomainGetUUIDString(domain, &text) == 0 else { return nil }
+        return String(decoding: text.prefix(36).map { UInt8(bitPattern: $0) }, as: UTF8.self)
+    }
+
+    // MARK: Doing
+
+    /// Creates a paused transient domain, which leaves nothing behind when it ends.
+    ///
+    /// The corresponding C function is `virDomainCreateXML`.
+    package func createPaused(_ xml: String) throws(LibvirtError) -> LibvirtDomain {
+        guard let domain = unsafe virDomainCreateXML(connection, xml, VIR_DOMAIN_START_PAUSED.rawValue) else {
+            throw LibvirtError.last("create a domain")
+        }
+        defer { unsafe virDomainFree(domain) }
+        guard let described = unsafe LibvirtConnection.describe(domain) else {
+            throw LibvirtError(.connection, "it ended as soon as it was there")
+        }
+        return described
+    }
+
+    /// Resumes a paused domain.
+    ///
+    /// The corresponding C function is `virDomainResume`.
+    package func resume(_ uuid: String) throws(LibvirtError) {
+        try unsafe call(uuid, "resume") { unsafe virDomainResume($0) }
+    }
+
+    /// Presses the power button.
+    ///
+    /// The corresponding C function is `virDomainShutdown`.
+    package func shutDown(_ uuid: String) throws(LibvirtError) {
+        try unsafe call(uuid, "shut down") { unsafe virDomainShutdown($0) }
+    }
+
+    /// Ends it at once.
+    ///
+    /// The corresponding C function is `virDomainDestroy`.
+    package func destroy(_ uuid: String) throws(LibvirtError) {
+        try unsafe call(uuid, "destroy") { unsafe virDomainDestroy($0) }
+    }
+
+    /// Turns off the domain's autostart.
+    ///
+    /// The corresponding C function is `virDomainSetAutostart`.
+    package func forbidAutostart(_ uuid: String) throws(LibvirtError) {
+        try unsafe call(uuid, "autostart") { unsafe virDomainSetAutostart($0, 0) }
+    }
+
+    /// Migrates a running domain to another host's libvirtd, where it arrives paused.
+    ///
+    /// On return the domain has left or still runs here. After an error it may also be paused here. `resume`
+    /// is then safe, because the destination's copy was never resumed. The corresponding C function is
+    /// `virDomainMigrateToURI3`.
+    package func migrate(_ uuid: String, to uri: String, as definition: String? = nil) throws(LibvirtError) {
+        let flags =
+            VIR_MIGRATE_LIVE.rawValue | VIR_MIGRATE_PEER2PEER.rawValue | VIR_MIGRATE_PAUSED.rawValue
+            | VIR_MIGRATE_ABORT_ON_ERROR.rawValue | VIR_MIGRATE_AUTO_CONVERGE.rawValue
+        var parameters: virTypedParameterPtr?
+        var (count, room): (Int32, Int32) = (0, 0)
+        // libvirt copies the text into a list that this function must free.
+        defer { unsafe virTypedParamsFree(parameters, count) }
+        if let definition {
+            unsafe virTypedParamsAddString(&parameters, &count, &room, VIR_MIGRATE_PARAM_DEST_XML, definition)
+        }
+        try unsafe call(uuid, "migrate") {
+            unsafe virDomainMigrateToURI3($0, uri, parameters, UInt32(count), flags)
+        }
+    }
+
+    func call(_ uuid: String, _ attempt: String, _ body: (OpaquePointer) -> Int32) throws(LibvirtError) {
+        guard let domain = unsafe virDomainLookupByUUIDString(connection, uuid) else {
+            throw LibvirtError.last("look up \(uuid)")
+        }
+        let outcome = unsafe body(domain)
+        // The error is the thread's last: it is read before the next call.
+        let error = outcome < 0 ? LibvirtError.last(attempt) : nil
+        unsafe virDomainFree(domain)
+        if let error { throw error }
+    }
+}

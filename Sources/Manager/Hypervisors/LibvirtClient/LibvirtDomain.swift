@@ -1,0 +1,101 @@
+import CLibvirt
+package import ManagerAPI
+
+/// A domain that is active on a host: libvirt's word for a guest.
+package struct LibvirtDomain: Hashable, Sendable {
+    /// The current state.
+    package enum State: String, Hashable, Sendable {
+        /// Its processors run, or wait for something.
+        case running
+        /// It is paused until somebody resumes it.
+        case paused
+        /// It was asked to shut down, or does so by itself.
+        case shuttingDown = "shutting down"
+        /// It crashed and is kept for inspection.
+        case crashed
+    }
+    /// Its name, unique on the host.
+    package var name: String
+    /// Its identity, the same on every host.
+    package var uuid: String
+    /// The number of this run on this host.
+    package var id: Int32
+    /// The current state.
+    package var state: State
+    /// It is being received from another host.
+    package var isIncoming: Bool
+    /// The most memory that it may take, in MiB.
+    package var memoryMiB: Int
+    /// Nil also while libvirt has paused it for work of its own, such as a snapshot.
+    package var pause: Guest.Pause?
+    /// libvirt keeps a definition of it.
+    package var isPersistent = false
+
+    package init(
+        name: String,
+        uuid: String,
+        id: Int32,
+        state: State,
+        isIncoming: Bool = false,
+        memoryMiB: Int = 0
+    ) {
+        self.name = name
+        self.uuid = uuid
+        self.id = id
+        self.state = state
+        self.isIncoming = isIncoming
+        self.memoryMiB = memoryMiB
+    }
+}
+
+/// A definition that libvirt keeps on a host and starts by itself when the host boots.
+package struct AutostartedDomain: Hashable, Sendable {
+    package let name: String
+    /// Its identity.
+    package let uuid: String
+}
+
+/// How a domain ended, which libvirt reports only once.
+package struct DomainEnding: Hashable, Sendable {
+    package let uuid: String
+    package let how: How
+
+    /// How a run ended.
+    package enum How: String, Sendable {
+        /// It was shut down from inside or by the power button.
+        case shutDown = "shut itself down"
+        /// Somebody destroyed it through libvirt.
+        case destroyed = "was ended by somebody through libvirt"
+        /// The guest crashed.
+        case crashed = "crashed"
+        /// It runs on another host now, or may.
+        case migrated = "was handed over to another host"
+        /// Its memory was saved to a file.
+        case saved = "was saved to a file"
+        /// Its emulator ended.
+        case failed = "ended because its emulator did"
+        /// libvirt did not say.
+        case unknown = "ended, and libvirt did not say how"
+    }
+
+    static func how(detail: Int32) -> How {
+        switch virDomainEventStoppedDetailType(rawValue: UInt32(bitPattern: detail)) {
+        case VIR_DOMAIN_EVENT_STOPPED_SHUTDOWN: .shutDown
+        case VIR_DOMAIN_EVENT_STOPPED_DESTROYED: .destroyed
+        case VIR_DOMAIN_EVENT_STOPPED_CRASHED: .crashed
+        case VIR_DOMAIN_EVENT_STOPPED_MIGRATED: .migrated
+        case VIR_DOMAIN_EVENT_STOPPED_SAVED: .saved
+        case VIR_DOMAIN_EVENT_STOPPED_FAILED: .failed
+        default: .unknown
+        }
+    }
+}
+
+package enum DomainEvent: Sendable {
+    case ended(DomainEnding)
+    /// The guest was given an I/O error, instead of being paused.
+    case diskError(uuid: String)
+    /// Somebody has defined or edited it.
+    case defined(uuid: String)
+    case changed
+}

@@ -1,0 +1,57 @@
+import DaemonAPI
+
+/// `vm-definition`: the definition from which a VM starts next.
+///
+/// It may hold secrets, so only root may ask.
+package struct VMDefinitionCommand: AdminCommand {
+    package typealias Reply = NewDefinition
+    package static let name = "vm-definition"
+    package var vm: String
+
+    package init(vm: String) { self.vm = vm }
+}
+
+/// `pool-check`: which hosts could start which VMs.
+package struct PoolCheckCommand: AdminQuestion {
+    package typealias Reply = PoolCheckReport
+    package static let name = "pool-check"
+    /// Only this VM; nil for all.
+    package var vm: String?
+
+    package init(vm: String?) { self.vm = vm }
+}
+
+package struct PoolCheckReport: Codable, Sendable, Equatable {
+    package struct Finding: Codable, Sendable, Equatable {
+        package var vm: String
+        package var text: String
+        /// Nil from a manager of an earlier version.
+        package var kind: Kind?
+
+        package enum Kind: String, Codable, Sendable {
+            /// One host could not start the VM.
+            case obstacle
+            /// The VM is not started without the operator.
+            case doubt
+            /// The VM cannot migrate.
+            case migration
+            /// An NFS mount below its disks is slow or unsafe in a failover.
+            case nfs
+            /// It has `early-start = links-down`, and would not start early.
+            case earlyStart
+        }
+
+        package init(vm: String, text: String, kind: Kind) {
+            (self.vm, self.text, self.kind) = (vm, text, kind)
+        }
+    }
+
+    package var checkedCount = 0
+    package var findings: [Finding] = []
+    /// The VMs that no host can start.
+    package var unstartable: [String] = []
+    /// The hosts that have not checked the newest definitions.
+    package var unanswered: [String] = []
+
+    package init() {}
+}

@@ -1,0 +1,83 @@
+import DaemonAPI
+
+/// `fence-list`: the fence agents, and the result of their last check from this host.
+package struct FenceListCommand: AdminQuestion {
+    /// The agents.
+    package typealias Reply = FenceListReport
+    /// The command name on the wire.
+    package static let name = "fence-list"
+    /// Asks for the list.
+    package init() {}
+}
+
+/// `fence-test`: checks a host's agents soon, without switching anything.
+package struct FenceTestCommand: AdminCommand {
+    /// The host's agents; `fence-list` shows when their checks are over.
+    package typealias Reply = FenceListReport
+    /// The command name on the wire.
+    package static let name = "fence-test"
+    package var host: String
+    /// Whether agents that lied are used again if they pass the check.
+    package var trustsAgain: Bool
+
+    package init(host: String, trustsAgain: Bool) { (self.host, self.trustsAgain) = (host, trustsAgain) }
+}
+
+/// The fence agents, without their options.
+package struct FenceListReport: Codable, Sendable, Equatable {
+    /// The agents of one host that must all confirm *off*.
+    package struct Level: Codable, Sendable, Equatable {
+        package enum State: String, Codable, Sendable {
+            case untested, working, failing
+            /// They said *off* for a host that ran, and are not used.
+            case distrusted
+        }
+
+        package var host: String
+        package var level: Int
+        /// The names of the programs.
+        package var agents: [String]
+        package var state = State.untested
+        /// Whether a check runs, or was requested.
+        package var isBeingChecked = false
+        /// `on`, `off` or `mixed`, as the last check found it.
+        package var power: String?
+        /// What went wrong last; nil if nothing did.
+        package var error: String?
+        /// How long ago the last check ended; nil before the first.
+        package var checkAgeMilliseconds: Int?
+        /// How long the slowest agent took to tell the power state.
+        package var answerMilliseconds: Int?
+
+        package init(host: String, level: Int, agents: [String]) {
+            (self.host, self.level, self.agents) = (host, level, agents)
+        }
+    }
+
+    package var levels: [Level]
+
+    package init(levels: [Level]) { self.levels = levels }
+}
+
+/// Which fence agents are distrusted, in a form that hosts can merge in any order.
+///
+/// Each level of agents has a counter that only grows: odd means distrusted. The highest counter wins.
+package struct AgentTrust: Codable, Hashable, Sendable {
+    /// The counters, by the hash of a level's settings.
+    package private(set) var counters: [String: Int]
+
+    package init(counters: [String: Int] = [:]) { self.counters = counters }
+
+    package func trusts(_ id: String) -> Bool { counters[id, default: 0].isMultiple(of: 2) }
+
+    package mutating func set(_ id: String, isTrusted: Bool) {
+        if trusts(id) != isTrusted { counters[id, default: 0] &+= 1 }
+    }
+
+    /// Takes over what another host knows about the levels `ids`.
+    package mutating func merge(_ other: AgentTrust, about ids: [String]) {
+        for id in ids where other.counters[id, default: 0] > counters[id, default: 0] {
+            counters[id] = other.counters[id]
+        }
+    }
+}

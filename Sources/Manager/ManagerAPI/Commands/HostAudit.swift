@@ -1,0 +1,91 @@
+import DaemonAPI
+
+/// `pool-audit`: asks every host to examine itself and its way to the others.
+///
+/// The results arrive in the hosts' facts, which `host-list` shows.
+package struct PoolAuditCommand: AdminQuestion {
+    package typealias Reply = AuditRequest
+    package static let name = "pool-audit"
+    package init() {}
+}
+
+package struct AuditRequest: Codable, Hashable, Sendable {
+    package var id: String
+    package init(id: String) { self.id = id }
+}
+
+/// What a host tells the others about audits, through its record area.
+package struct AuditNote: Codable, Hashable, Sendable {
+    /// The audits that were requested on this host.
+    package var requests: [AuditRequest] = []
+    /// The requests that `result` answers: it was measured after they were seen.
+    package var answered: [AuditRequest] = []
+    /// Nil while no audit is requested.
+    package var result: HostAudit?
+    /// Where other hosts reach its libvirtd; nil with another driver.
+    package var migrationURI: String?
+
+    package init() {}
+}
+
+/// What one host has measured; the command line judges it.
+package struct HostAudit: Codable, Hashable, Sendable {
+    /// The largest heartbeat that a pool of 64 hosts sends, in bytes of a UDP datagram (docs/FORMATS.md).
+    package static let heartbeatBytes = 1452
+
+    package struct Network: Codable, Hashable, Sendable {
+        package var name = ""
+        /// The physical ports below it.
+        package var ports: [String] = []
+        /// The MTU of its interface; nil if it is unknown.
+        package var mtu: Int?
+        /// The MTU at which the largest heartbeat is not fragmented.
+        package var neededMTU = 0
+        /// The peers whose heartbeats do not arrive over it.
+        package var unheard: [String] = []
+        /// The peers that answer small packets but not those of the largest heartbeat's size.
+        package var narrow: [String] = []
+        /// The peers that are heard, and for which that could not be measured.
+        package var unmeasured: [String] = []
+
+        package init() {}
+    }
+
+    package struct Storage: Codable, Hashable, Sendable {
+        /// `file`, `block`, `iscsi` or `nfs`.
+        package var transport = ""
+        /// The number of portals or multipath paths; nil if it is unknown.
+        package var pathCount: Int?
+        package var failedPaths: [String] = []
+        /// The physical ports towards its servers; empty if they are unknown.
+        package var ports: [String] = []
+        /// The longest request since the daemon's start.
+        package var longestMilliseconds = 0
+        /// The time that the timing profile allows for a request.
+        package var deadlineMilliseconds = 0
+
+        package init() {}
+    }
+
+    package struct Libvirt: Codable, Hashable, Sendable {
+        /// Why its own libvirtd cannot be used; nil if it can.
+        package var error: String?
+        /// The domains that libvirtd starts at boot.
+        package var autostarted: [String] = []
+        /// The file that makes libvirt-guests start guests at boot; nil if none does.
+        package var startsGuestsAtBoot: String?
+        /// For each host that it cannot migrate to, the reason.
+        package var unreachable: [String: String] = [:]
+
+        package init() {}
+    }
+
+    package var networks: [Network] = []
+    package var storage = Storage()
+    /// Nil with another driver.
+    package var libvirt: Libvirt?
+    /// The messages of the daemon's warnings, by code.
+    package var warnings: [String: [String]] = [:]
+
+    package init() {}
+}

@@ -1,0 +1,53 @@
+import DaemonAPI
+
+/// `host-list`: every host of the pool, as its own manager describes it.
+package struct HostListCommand: AdminQuestion {
+    /// The hosts, and how fresh that is.
+    package typealias Reply = HostListReport
+    /// The command name on the wire.
+    package static let name = "host-list"
+    /// Asks for the list.
+    package init() {}
+}
+
+/// Every host of the pool.
+package struct HostListReport: Codable, Sendable, Equatable {
+    /// The hosts, in the order of the host table.
+    package var hosts: [HostSummary] = []
+    /// Why the list may be stale or VMs cannot start; empty when all is well.
+    package var warnings: [String] = []
+
+    /// Creates an empty value.
+    package init() {}
+}
+
+/// One host, for lists.
+package struct HostSummary: Codable, Sendable, Equatable {
+    package var name = ""
+    /// The daemon's phase, such as `member`, `joining`, `left` or `disabled`.
+    ///
+    /// It is `silent` while the manager does not report, `removed` until the host is certified dead, and then
+    /// `lost`.
+    package var state = ""
+    /// It is the master of the pool.
+    package var isMaster = false
+    /// It takes no VMs, and leaves once it is empty.
+    package var isInMaintenance = false
+    /// How many VMs run there, or may.
+    package var vmCount = 0
+    /// Its memory for VMs, in MiB.
+    package var totalMiB = 0
+    /// The free memory, in MiB.
+    package var freeMiB = 0
+    /// Milliseconds since its manager wrote last; nil for never.
+    package var reportAgeMilliseconds: Int64?
+    /// How far its clock is ahead of the answering host's clock, in seconds; accurate to about 10 s.
+    package var clockAheadSeconds: Int64?
+    /// What it reports about itself; nil while its manager is silent, or does not report it.
+    package var facts: HostFacts?
+    /// Why it takes no VMs; nil when it does.
+    package var objection: String?
+
+    /// Creates an empty value.
+    package init() {}
+}

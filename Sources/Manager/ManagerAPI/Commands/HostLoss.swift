@@ -1,0 +1,57 @@
+import DaemonAPI
+
+/// `host-loss`: what the master would do if this host died now; changes nothing.
+package struct HostLossCommand: AdminQuestion {
+    package typealias Reply = HostLossReport
+    package static let name = "host-loss"
+    /// The host, by name.
+    package var host: String
+
+    package init(host: String) { self.host = host }
+}
+
+/// What would become of the VMs of a host that dies.
+package struct HostLossReport: Codable, Sendable, Equatable {
+    /// A VM that would run again.
+    package struct Restart: Codable, Sendable, Equatable {
+        package var vm: String
+        /// The host that would take it.
+        package var target: String
+        /// VMs with the same number start together; the first number is 1.
+        package var wave: Int
+        /// The time from the death certificate until it runs, in seconds.
+        package var afterSeconds: Int
+        /// Later restart groups also wait for its readiness check, which `afterSeconds` leaves out.
+        package var hasReadinessCheck: Bool
+
+        package init(vm: String, target: String, wave: Int, afterSeconds: Int, hasReadinessCheck: Bool) {
+            (self.vm, self.target, self.wave) = (vm, target, wave)
+            (self.afterSeconds, self.hasReadinessCheck) = (afterSeconds, hasReadinessCheck)
+        }
+    }
+
+    /// A VM that would stay down.
+    package struct Loss: Codable, Sendable, Equatable {
+        package var vm: String
+        /// Its restart priority is `restart`.
+        package var isProtected: Bool
+        package var reason: String
+
+        package init(vm: String, isProtected: Bool, reason: String) {
+            (self.vm, self.isProtected, self.reason) = (vm, isProtected, reason)
+        }
+    }
+
+    package var host: String
+    /// In the order of their starts.
+    package var restarts: [Restart] = []
+    package var losses: [Loss] = []
+    /// The time from the death until its certificate, in milliseconds.
+    ///
+    /// The command line adds it; the manager does not know.
+    package var certainlyDeadMilliseconds: Int?
+    /// Why the pool would not act at all, or the answer may be stale.
+    package var warnings: [String] = []
+
+    package init(host: String) { self.host = host }
+}

@@ -1,0 +1,76 @@
+package import DaemonAPI
+
+/// The kind of event in a line of the restart ledger.
+package enum LedgerKind: String, Codable, Sendable {
+    /// A host was ordered to start the VM.
+    case ordered
+    /// Its host reported it running, which completes a restart.
+    case running
+    /// The host that ran it, or was to start it, is certified dead.
+    case hostLost = "host-lost"
+    /// Storage has confirmed that the copy on a failed host can no longer write.
+    case shutOut = "shut-out"
+    /// It ended by itself.
+    case ended
+    /// Its start failed.
+    case failed
+    /// An order of an earlier epoch lapsed.
+    case lapsed
+    /// It was stopped on request.
+    case stopped
+    /// A host runs it although the record did not know.
+    case found
+    /// It is not protected and stays off after the loss of its host.
+    case leftOff = "left-off"
+    /// It is to move to another host.
+    case moving
+    /// The source host has completed the migration.
+    case moved
+    /// It was not moved, or not yet.
+    case moveFailed = "move-failed"
+    /// Somebody saved it or migrated it manually; the pool treats it as off until it runs again.
+    case saved
+    /// An operator registered, changed, started, stopped or removed it.
+    case request
+}
+
+/// One line of the restart ledger.
+package struct LedgerEntry: Codable, Hashable, Sendable {
+    /// Counts the lines ever written, so that a reader sees gaps.
+    package var number: UInt64
+    /// When, in seconds since 1970.
+    package var wallSeconds: Int64
+    package var vm: String
+    /// What happened.
+    package var kind: LedgerKind
+    /// The host that it is about.
+    package var host: Int?
+    /// The order that it is about.
+    package var orderID: StartOrderID?
+    /// The certificates behind it.
+    package var proofs: [CertificateReport]
+    /// A description for operators.
+    package var text: String
+    /// In a `running` line after the loss of a host: how long each phase took, if the master saw them all.
+    package var recovery: RecoveryTimes?
+
+    package init(
+        number: UInt64,
+        wallSeconds: Int64,
+        vm: String,
+        kind: LedgerKind,
+        host: Int?,
+        orderID: StartOrderID?,
+        proofs: [CertificateReport],
+        text: String
+    ) {
+        self.number = number
+        self.wallSeconds = wallSeconds
+        self.vm = vm
+        self.kind = kind
+        self.host = host
+        self.orderID = orderID
+        self.proofs = proofs
+        self.text = text
+    }
+}

@@ -1,0 +1,139 @@
+package import DaemonAPI
+
+/// One VM, for lists.
+package struct VMReport: Codable, Sendable, Equatable {
+    package var name = ""
+    /// `running`, `starting`, `stopping`, `off`, `waiting` (should run and may be started), `unknown` (its
+    /// host may be running it and cannot be asked).
+    package var state = "off"
+    /// The host that runs it, or may be running it.
+    package var host: String?
+    /// `restart`, `best-effort` or the empty word.
+    package var haRestartPriority = ""
+    /// The restart group.
+    package var order = 0
+    /// How long the next restart group waits after this VM runs, in seconds.
+    package var startDelaySeconds = 0
+    /// The memory it takes, in MiB.
+    package var memoryMiB = 0
+    /// The preferred host; nil for none.
+    package var affinity: String?
+    /// It should run.
+    package var isWantedOn = false
+    /// The order that it runs by: `e7-12`.
+    package var orderID: String?
+    /// What the hypervisor calls it: `pid 4711`.
+    package var detail: String?
+    /// Failed starts and early exits in a row.
+    package var failures = 0
+    /// Why it is where it is, or why it does not run.
+    package var note = ""
+    package var uuid: String?
+    package var policy: VMPolicy?
+    /// Why it would not start early, although its policy says so.
+    package var earlyStartObstacle: String?
+    /// Why it is not started without `vm start --force`.
+    package var doubt: String?
+    /// It runs, and its readiness check has not passed yet.
+    package var awaitsReadiness: Bool?
+
+    /// Creates an empty value.
+    package init() {}
+}
+
+/// Every VM of the pool.
+package struct VMListReport: Codable, Sendable, Equatable {
+    /// The VMs, by name.
+    package var vms: [VMReport] = []
+    /// The record that this was taken from.
+    package var record = RecordVersion.zero
+    /// The host that acts as master, as far as this host knows.
+    package var master: String?
+    /// Why the list may be stale or VMs cannot start; empty when all is well.
+    package var warnings: [String] = []
+    /// How long a guest that is asked to stop may take, in seconds; nil where the record is not known.
+    package var stopGraceSeconds: Int?
+
+    /// Creates an empty value.
+    package init() {}
+}
+
+/// Why a VM is where it is, or why it does not run.
+package struct VMWhyReport: Codable, Sendable, Equatable {
+    package var vm = VMReport()
+    /// The explanation, most important sentence first.
+    package var sentences: [String] = []
+    /// The proofs behind its last start, or behind the release of its last host.
+    package var proofs: [CertificateReport] = []
+    /// For each host, why it does or does not run the VM.
+    package var hosts: [String: String] = [:]
+    /// The ledger's lines about it, oldest first.
+    package var ledger: [LedgerEntry] = []
+
+    /// Creates an empty value.
+    package init() {}
+}
+
+/// What happened to the VMs of a host.
+package struct HostWhyReport: Codable, Sendable, Equatable {
+    package var host = ""
+    /// What it runs or may be running, as the record says.
+    package var vms: [VMReport] = []
+    /// What its manager last said, as text.
+    package var sentences: [String] = []
+    /// The ledger's lines about it, oldest first.
+    package var ledger: [LedgerEntry] = []
+
+    /// Creates an empty value.
+    package init() {}
+}
+
+/// Lines of the restart ledger.
+package struct LedgerReport: Codable, Sendable, Equatable {
+    /// The lines, oldest first.
+    package var entries: [LedgerEntry] = []
+    /// The hosts' names by row.
+    package var hosts: [String] = []
+    /// How many lines were ever written.
+    package var count: UInt64 = 0
+
+    /// Creates an empty value.
+    package init() {}
+}
+
+/// The state of this host's manager.
+package struct ManagerStatusReport: Codable, Sendable, Equatable {
+    /// This host.
+    package var host = ""
+    /// What it does as master: `none`, `surveying`, `taking-over`, `acting`.
+    package var role = "none"
+    /// The newest record that it knows.
+    package var record = RecordVersion.zero
+    /// The newest record that it acts on.
+    package var seen = RecordVersion.zero
+    /// The epoch that it has shown.
+    package var epoch: UInt64 = 0
+    /// What runs here.
+    package var running: [RunningGuest] = []
+    /// Why orders wait here, by VM.
+    package var waiting: [String: String] = [:]
+    /// Memory for guests on this host, in MiB.
+    package var totalMiB = 0
+    /// The free memory, in MiB.
+    package var freeMiB = 0
+    /// Milliseconds since the daemon last answered; nil for never.
+    package var daemonAgeMilliseconds: Int64?
+    /// Milliseconds since the record areas were last read; nil for never.
+    package var readAgeMilliseconds: Int64?
+    /// Milliseconds since this host's area was last written; nil for never.
+    package var writeAgeMilliseconds: Int64?
+    /// Hosts whose manager is silent.
+    package var silent: [String] = []
+    /// What keeps this manager or another member's from restarting VMs.
+    package var faults: [String]?
+    /// What is wrong, as text; empty when all is well.
+    package var warnings: [String] = []
+
+    /// Creates an empty value.
+    package init() {}
+}

@@ -1,0 +1,38 @@
+/// A VM that runs on a host, is starting or stopping there, or may be running there.
+package struct RunningGuest: Codable, Hashable, Sendable {
+    package var name: String
+    /// The order that started it.
+    package var orderID: StartOrderID?
+    /// The current state.
+    package var state: Guest.State
+    /// The memory it takes, in MiB.
+    package var memoryMiB: Int
+    /// What the hypervisor calls it: `pid 4711`.
+    package var detail: String
+    /// The address to which the source sends an incoming guest; nil until it is ready.
+    package var address: String?
+    /// Why it cannot migrate to another host; nil when it can.
+    package var migrationBlocker: String?
+    /// Its identity; nil if the driver knows only its name.
+    package var uuid: String?
+    package var pause: Guest.Pause?
+    /// Why it does not serve, although it exists; the text continues a sentence about the VM.
+    package var error: String?
+    /// Its readiness check has not passed yet, so later restart groups wait.
+    package var awaitsReadiness: Bool?
+    /// It was started early, and its network links have not been raised yet.
+    package var hasLinksDown: Bool?
+    /// How it can be shut out of its disks; nil unless its VM starts early.
+    package var diskFences: DiskFences?
+
+    /// What identifies it in calls to the driver.
+    package var id: String { uuid ?? name }
+
+    package init(name: String, orderID: StartOrderID?, state: Guest.State, memoryMiB: Int, detail: String) {
+        self.name = name
+        self.orderID = orderID
+        self.state = state
+        self.memoryMiB = memoryMiB
+        self.detail = detail
+    }
+}

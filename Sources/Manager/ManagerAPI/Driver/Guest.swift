@@ -1,0 +1,121 @@
+package import PoolModel
+
+/// A guest that runs, is starting or stopping, or may be running.
+package struct Guest: Hashable, Sendable {
+    /// The state of a guest; the pool record stores the raw values.
+    package enum State: String, Codable, Hashable, Sendable {
+        /// Its start has begun.
+        case starting
+        /// It runs.
+        case running
+        /// It was paused by somebody, holds its memory and does nothing.
+        case paused
+        /// It was asked to stop, or its remains are being cleaned up.
+        case stopping
+        /// It is migrating to this host and does not run here yet.
+        case incoming
+        /// It is migrating to another host, and counts as running here until `GuestEnd.Cause.migratedOut`.
+        case leaving
+    }
+    /// The VM's name.
+    package var name: String
+    /// The current state.
+    package var state: State
+    /// The memory it takes, in MiB.
+    package var memoryMiB: Int
+    /// The order by which it was started; nil when the driver found it without one.
+    package var orderID: String?
+    /// The host's incarnation in which it was started; `.none` when that is not known.
+    package var incarnation: IncarnationNumber
+    /// What the hypervisor calls it: `pid 4711`.
+    package var detail: String
+    /// The driver-specific address to which the source sends an incoming guest; nil until it is ready.
+    package var address: String?
+    /// Why it cannot migrate to another host (a local disk, a device passed through); nil when it can.
+    package var migrationBlocker: String?
+    /// Its identity; nil if the driver knows only its name.
+    package var uuid: String?
+    /// Why it is paused, or was a moment ago.
+    package var pause: Pause?
+    /// It got an error from a disk, so its file systems may refuse writes.
+    package var hadDiskErrors = false
+    /// Its process has ended, but the kernel still tries to send its last writes to a network disk.
+    package var hasUnsentWrites = false
+    /// It was started early, and its network links have not been raised yet.
+    package var hasLinksDown = false
+    /// Why the last try to raise them failed.
+    package var linkError: String?
+    /// How it can be shut out of its disks; nil unless its VM starts early and the driver has looked.
+    package var diskFences: DiskFences?
+
+    /// Why a guest is paused.
+    package enum Pause: String, Codable, Sendable { case diskError, asleep, person }
+
+    package init(
+        name: String,
+        state: State,
+        memoryMiB: Int,
+        orderID: String?,
+        incarnation: IncarnationNumber,
+        detail: String
+    ) {
+        self.name = name
+        self.state = state
+        self.memoryMiB = memoryMiB
+        self.orderID = orderID
+        self.incarnation = incarnation
+        self.detail = detail
+    }
+}
+
+/// A guest that has ended and left nothing on this host.
+package struct GuestEnd: Hashable, Sendable {
+    /// Why it ended.
+    package enum Cause: Hashable, Sendable {
+        /// It was stopped on a request from this host.
+        case stopped
+        /// It was shut down from inside.
+        case shutDown
+        /// It crashed, or nobody knows why it ended.
+        case crashed
+        /// Somebody ended it through the hypervisor, and may be about to start it again.
+        case destroyed
+        /// Somebody saved it to a file or migrated it manually; the pool leaves it alone.
+        case saved
+        /// It has migrated completely and can never resume on this host.
+        case migratedOut
+    }
+    /// The VM's name.
+    package var name: String
+    /// The order by which it had been started.
+    package var orderID: String?
+    /// Why it ended.
+    package var cause: Cause
+    /// How long it ran.
+    package var ran: TimeSpan
+    /// How it ended, as text: `ended with exit status 1`.
+    package var text: String
+    /// How long ago the driver last saw it, if it ended while nobody watched.
+    package var unwatched: TimeSpan?
+
+    package init(name: String, orderID: String?, cause: Cause, ran: TimeSpan, text: String) {
+        self.name = name
+        self.orderID = orderID
+        self.cause = cause
+        self.ran = ran
+        self.text = text
+    }
+}
+
+/// A migration that failed; the guest keeps running here.
+package struct FailedMigration: Hashable, Sendable {
+    /// The VM's UUID, or its name if it has none.
+    package var name: String
+    /// What went wrong, as text.
+    package var text: String
+
+    package init(name: String, text: String) {
+        self.name = name
+        self.text = text
+    }
+}

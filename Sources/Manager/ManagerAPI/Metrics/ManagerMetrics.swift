@@ -1,0 +1,133 @@
+/// What a member's manager knows of the pool, from a current pool record.
+package struct PoolFigures: Sendable {
+    package struct Host: Sendable {
+        package var name: String
+        package var isInMaintenance = false
+        /// Its memory for VMs, and what its guests take; nil unless it is a member whose manager reports.
+        package var memoryMiB: (total: Int, used: Int)?
+
+        package init(name: String) { self.name = name }
+    }
+    package var hosts: [Host] = []
+    package var vms: [VMReport] = []
+    /// How many host failures the pool tolerates now; nil before the planner's first answer.
+    package var failuresTolerated: Int?
+    /// How many it has to tolerate; nil if that is not configured.
+    package var failuresToTolerate: Int?
+    package var totals = LedgerTotals()
+
+    package init() {}
+}
+
+// docs/MONITORING.md lists every family.
+extension MetricsText {
+    package mutating func addManager(_ status: ManagerStatusReport) {
+        gauge("manager_acting", "Whether this manager decides for the pool.", status.role == "acting")
+        gauge(
+            "manager_faults",
+            "What keeps this or another manager from restarting VMs.",
+            status.faults?.count ?? 0
+        )
+        gauge(
+            "manager_record_age_seconds",
+            "How long ago the pool record was read.",
+            Double(milliseconds: status.readAgeMilliseconds)
+        )
+    }
+
+    /// Writes the alerts whose conditions last.
+    package mutating func addProblems(_ problems: [(kind: String, subject: String)]) {
+        gauge("problems", "How many problems the pool has.", problems.count)
+        gauge("problem", "A problem of the pool, with the host or VM that it is about.")
+        for problem in problems { add(["kind": problem.kind, "subject": problem.subject], 1) }
+    }
+
+    package mutating func addPool(_ pool: PoolFigures, withEachVM: Bool) {
+        gauge(
+            "pool_failures_tolerated",
+            "How many more hosts may fail with room for every protected VM.",
+            pool.failuresTolerated
+        )
+        gauge(
+            "pool_failures_to_tolerate",
+            "How many host failures the pool has to tolerate now.",
+            pool.failuresToTolerate
+        )
+        gauge("host_maintenance", "Whether a host is in maintenance.")
+        for host in pool.hosts { add(["host": host.name], host.isInMaintenance) }
+        gauge("host_memory_bytes", "A host's memory for VMs.")
+        for host in pool.hosts { add(["host": host.name], host.memoryMiB.map { $0.total << 20 }) }
+        gauge("host_memory_used_bytes", "The memory that a host's guests take.")
+        for host in pool.hosts { add(["host": host.name], host.memoryMiB.map { $0.used << 20 }) }
+        var byHost: [String: Int] = [:]
+        var byState = ["running": 0, "starting": 0, "stopping": 0, "waiting": 0, "unknown": 0, "off": 0]
+        for vm in pool.vms {
+            byState[vm.state, default: 0] += 1
+            if let host = vm.host { byHost[host, default: 0] += 1 }
+        }
+        gauge("host_vms", "How many VMs a host runs, or may be running.")
+        for host in pool.hosts { add(["host": host.name], byHost[host.name] ?? 0) }
+        gauge("pool_vms", "How many VMs are in each state.")
+        for (state, count) in byState.sorted(by: { $0.key < $1.key }) { add(["state": state], count) }
+        addTotals(pool.totals)
+        if withEachVM { addVMs(pool.vms) }
+    }
+
+    private mutating func addVMs(_ vms: [VMReport]) {
+        gauge("vm_info", "A VM's host, state and restart priority.")
+        for vm in vms {
+            let priority = vm.haRestartPriority.isEmpty ? "none" : vm.haRestartPriority
+            add(["vm": vm.name, "host": vm.host ?? "", "state": vm.state, "priority": priority], 1)
+        }
+        gauge("vm_down", "Whether a VM should run and is not known to.")
+        for vm in vms {
+            add(["vm": vm.name], vm.isWantedOn && vm.state != "running" && vm.state != "leaving")
+        }
+        gauge("vm_failures", "A VM's failed starts and early exits in a row.")
+        for vm in vms { add(["vm": vm.name], vm.failures) }
+    }
+
+    private mutating func addTotals(_ totals: LedgerTotals) {
+        // A counter must exist before its first event, or Prometheus misses that increase.
+        let starts = totals.starts.merging(["requested": 0, "host-lost": 0, "crashed": 0]) { count, _ in count
+        }
+        counter("vm_starts", "Starts of VMs that succeeded, by their cause.")
+        for (cause, count) in starts.sorted(by: { $0.key < $1.key }) { add(["cause": cause], count) }
+        histogram(
+            "recovery_duration_seconds",
+            "From a host's last sign of life until one of its VMs ran again."
+        )
+        add([:], histogram: totals.recoveries["total"] ?? LedgerTotals.noRecoveries)
+        histogram("recovery_phase_duration_seconds", "How long each phase of those recoveries took.")
+        for (phase, _) in RecoveryTimes().phases {
+            add(["phase": phase], histogram: totals.recoveries[phase] ?? LedgerTotals.noRecoveries)
+        }
+        gauge("recovery_last_phase_seconds", "How long each phase of the newest recovery took.")
+        for (phase, milliseconds) in totals.lastRecovery?.phases ?? [] {
+            add(["phase": phase], Double(milliseconds: milliseconds))
+        }
+        gauge(
+            "recovery_last_timestamp_seconds",
+            "When the newest recovery ended, since 1970.",
+            totals.lastRecoveryWallSeconds
+        )
+    }
+
+    package mutating func addFenceAgents(_ agents: FenceListReport) {
+        gauge("fence_agent_failing", "Whether this host's last check of a level of fence agents failed.")
+        for level in agents.levels {
+            add(["host": level.host, "level": "\(level.level)"], level.state == .failing)
+        }
+    }
+
+    package mutating func addReceivers(_ receivers: [ReceiverReport]) {
+        gauge("receiver_failing", "Whether this host's last attempt to reach a receiver of alerts failed.")
+        for receiver in receivers { add(["receiver": receiver.name], receiver.error != nil) }
+        counter("receiver_messages", "This host's messages to a receiver of alerts, by their outcome.")
+        for receiver in receivers {
+            add(["receiver": receiver.name, "outcome": "sent"], receiver.sentCount)
+            add(["receiver": receiver.name, "outcome": "failed"], receiver.failedCount)
+            add(["receiver": receiver.name, "outcome": "dropped"], receiver.droppedCount)
+        }
+    }
+}

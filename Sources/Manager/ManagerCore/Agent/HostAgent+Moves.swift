@@ -1,0 +1,63 @@
+import ManagerAPI
+import PoolModel
+
+extension HostAgent {
+    /// What to do about an incoming guest, or one that another host has prepared for.
+    func migration(_ guest: RunningGuest, _ record: PoolRecord, _ liveset: LivesetSnapshot) -> AgentAction? {
+        let vm = record.vm(of: guest)
+        let startOrder = vm?.startOrders.first {
+            $0.host == host && $0.number == number && $0.orderID == guest.orderID
+        }
+        switch guest.state {
+        case .incoming:
+            guard let vm, let startOrder, let arrival = startOrder.arrival, arrival.stage != .withdrawn else {
+                if mutation.withdrawnGuestKept { return nil }
+                return .kill(vm: guest.id, why: "its move to this host was cancelled")
+            }
+            guard vm.isWantedOn, hasWord(arrival) else { return nil }
+            guard liveset.isMember, record.version.epoch == epoch, arrival.epoch == epoch else { return nil }
+            return .resume(GuestSpec(vm, startOrder, definition: ""), startOrder)
+        case .running:
+            guard let vm, vm.isWantedOn, let startOrder else { return nil }
+            return successor(of: startOrder, vm)
+        case .starting, .paused, .stopping, .leaving: return nil
+        }
+    }
+
+    /// Whether the source's report or the pool record confirms the migration.
+    private func hasWord(_ arrival: Arrival) -> Bool {
+        arrival.stage == .freed || mutation.resumeWithoutSource
+            || reports.values.contains { $0.result(of: arrival.of)?.outcome == .migratedOut }
+    }
+
+    /// Begins the migration when the destination is ready; it is tried once per order.
+    private func successor(of startOrder: StartOrder, _ vm: VMEntry) -> AgentAction? {
+        guard let next = vm.startOrders.first(where: { $0.arrival?.of == startOrder.orderID }),
+            next.arrival?.stage == .preparing, next.arrival?.cancellation == nil,
+            !results.contains(where: { $0.orderID == next.orderID }),
+            let report = reports[next.host], report.number == next.number,
+            let guest = report.guest(of: vm), guest.orderID == next.orderID,
+            guest.state == .incoming, let address = guest.address
+        else { return nil }
+        return .migrateOut(vm: vm.id, address: address, to: next.host)
+    }
+
+    /// An empty host in maintenance leaves the liveset, and comes back when it is over.
+    mutating func maintenance(
+        _ running: [ListedGuest],
+        _ record: PoolRecord,
+        _ liveset: LivesetSnapshot
+    ) -> AgentAction? {
+        guard let entry = record.maintenance(of: host), (entry.endingBoot ?? boot) == boot else {
+            // The master forgets a maintenance that ends while its host is still leaving.
+            if liveset.phase != "leaving", liveset.phase != "left" { hasAskedToLeave = false }
+            return hasAskedToLeave && liveset.phase == "left" ? .rejoin : nil
+        }
+        guard !entry.isOver else { return liveset.phase == "left" ? .rejoin : nil }
+        guard liveset.phase == "member", running.isEmpty, record.version.epoch == epoch else { return nil }
+        let isNamed = record.vms.contains { vm in vm.startOrders.contains { $0.host == host } }
+        guard !isNamed else { return nil }
+        hasAskedToLeave = true
+        return .leave(by: entry.by)
+    }
+}

@@ -1,0 +1,31 @@
+import ManagerAPI
+import PoolModel
+
+/// Unmanaged guests, for which the master creates a start order afterwards.
+extension HostAgent {
+    /// What the record says of a VM on this host in its present life.
+    func startOrder(on vm: VMEntry) -> StartOrder? {
+        vm.startOrders.first { ($0.host == host || mutation.orderOfAnotherHost) && $0.number == number }
+    }
+
+    /// Gives a guest that somebody else started the order that the master made for it.
+    ///
+    /// From then on it is like any other: its end is reported, and it can move.
+    func takeover(_ guest: RunningGuest, _ record: PoolRecord) -> AgentAction? {
+        guard guest.orderID == nil, let vm = record.vm(of: guest), let startOrder = startOrder(on: vm),
+            startOrder.arrival == nil
+        else { return nil }
+        return .adopt(GuestSpec(vm, startOrder, definition: record.definition(of: vm) ?? ""), startOrder)
+    }
+
+    /// Reports guests that were found running here and have vanished.
+    ///
+    /// No order asked to start them, so the agent does not restart them. The master decides.
+    mutating func reportMissingUnmanaged(_ running: [ListedGuest], _ record: PoolRecord) {
+        let names = Set(running.compactMap { record.vm(of: $0.guest)?.name })
+        for vm in record.vms where vm.isWantedOn && !names.contains(vm.name) {
+            guard let startOrder = startOrder(on: vm), startOrder.cause == .found else { continue }
+            ended(vm.name, startOrder.orderID, .ended, ranSeconds: 0, "is gone, and nobody saw how it ended")
+        }
+    }
+}

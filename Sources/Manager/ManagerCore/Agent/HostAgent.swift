@@ -1,0 +1,294 @@
+package import ManagerAPI
+import PoolModel
+
+/// One thing that a host's manager has to do with its own guests.
+package enum AgentAction: Hashable, Sendable {
+    /// Start a VM by this order, if the daemon permits it at that moment.
+    case start(GuestSpec, StartOrder)
+    /// Adopt an unmanaged guest under this order.
+    case adopt(GuestSpec, StartOrder)
+    /// Ask it to shut down, and kill it after the grace period.
+    case stop(vm: String, graceSeconds: Int, why: String)
+    /// Stop it at once.
+    case kill(vm: String, why: String)
+    /// Prepare for a VM that comes from another host.
+    case prepareIncoming(GuestSpec, StartOrder)
+    /// Resume an incoming VM, if the daemon permits it at that moment.
+    case resume(GuestSpec, StartOrder)
+    /// Migrate a running VM to the host that has prepared for it.
+    case migrateOut(vm: String, address: String, to: Int)
+    /// No old copy is left, so a guest that started early gets its network links.
+    case raiseLinks(GuestSpec)
+    /// This host is in maintenance and empty: leave the liveset.
+    case leave(by: String)
+    /// Its maintenance is over: join again.
+    case rejoin
+}
+
+/// A guest as the driver lists it.
+package struct ListedGuest: Hashable, Sendable {
+    /// What is reported.
+    package var guest: RunningGuest
+    /// The host's incarnation under which it was started; nil when the driver does not know.
+    package var number: UInt32?
+
+    package init(guest: RunningGuest, number: UInt32?) {
+        self.guest = guest
+        self.number = number
+    }
+}
+
+/// The part of the manager that runs on every host: carries out the orders that name this host, and reports.
+///
+/// This is a decider. The thread that owns it also calls the driver, so starts and reports never overlap
+/// ([ACT-1]: "under one lock"). Its reports stay binding after a manager restart, because it continues from
+/// the host's newest report.
+package struct HostAgent: Sendable {
+    /// The host's row.
+    package let host: Int
+    /// The boot in which it runs.
+    package let boot: String
+    /// The admitted number of this life; 0 before it is admitted.
+    package private(set) var number: UInt32 = 0
+    /// The newest epoch shown: nothing is started for an earlier one.
+    package private(set) var epoch: UInt64 = 0
+    /// The newest record adopted, nil when none is known to this run.
+    package private(set) var record: PoolRecord?
+    /// The newest record that this host ever said it acts on.
+    package private(set) var seen = RecordVersion.zero
+    /// The outcome of orders that the record still holds.
+    package private(set) var results: [StartOrderResult] = []
+    /// Why orders wait here.
+    package private(set) var waiting: [String: String] = [:]
+    /// The newest report of each host, which carries the confirmations of migrations.
+    var reports: [Int: AgentReport] = [:]
+    private var liveset: LivesetSnapshot?
+    private var hasForgotten: Bool
+    /// This run asked the daemon to leave for maintenance.
+    var hasAskedToLeave = false
+    var mutation = Mutation()
+
+    /// Creates the agent of `host`, continuing from the newest report in its area.
+    ///
+    /// `hasForgotten` means that this report is lost. Earlier orders may already have run and ended, and the
+    /// master may know that. The agent therefore reports each of its orders in the first record as failed,
+    /// and carries out none of them.
+    package init(host: Int, boot: String, previous: AgentReport?, hasForgotten: Bool = false) {
+        self.host = host
+        self.boot = boot
+        self.hasForgotten = hasForgotten
+        guard let previous, previous.host == host else { return }
+        seen = previous.seen
+        // A new boot is a new life, so the old orders and epoch do not apply.
+        guard previous.boot == boot else { return }
+        (number, epoch, results) = (previous.number, previous.epoch, previous.results)
+    }
+
+    /// Records the daemon's liveset.
+    package mutating func learn(_ snapshot: LivesetSnapshot) {
+        liveset = snapshot
+        guard snapshot.isMember, let admitted = snapshot.members[host] else { return }
+        if admitted > number {
+            // Orders for an earlier life name its number; a later life never carries them out.
+            number = admitted
+        }
+        // A late answer must not take back what was shown.
+        epoch = max(epoch, snapshot.epoch)
+    }
+
+    /// Adopts a record, unless it is older than one adopted before.
+    package mutating func learn(_ part: PoolRecord) {
+        guard part.version >= seen else { return }
+        record = part
+        seen = part.version
+        let named = Set(part.vms.flatMap(\.startOrders).map(\.orderID))
+        if hasForgotten {
+            hasForgotten = false
+            for vm in part.vms {
+                for startOrder in vm.startOrders where startOrder.host == host {
+                    failed(
+                        vm.name,
+                        startOrder.orderID,
+                        "this host's record area was damaged, so the order is not trusted"
+                    )
+                }
+            }
+        }
+        // The master no longer holds the order, so nobody can give it again.
+        results.removeAll { !named.contains($0.orderID) }
+    }
+
+    // MARK: What to do
+
+    /// Records the other hosts' reports.
+    package mutating func learn(_ reports: [Int: AgentReport]) { self.reports = reports }
+
+    /// What to do now, given what runs; stops before starts.
+    package mutating func actions(_ running: [ListedGuest]) -> [AgentAction] {
+        guard let liveset else { return [] }
+        if liveset.isFencing {
+            return running.map { .kill(vm: $0.guest.id, why: "this host fences itself") }
+        }
+        var actions = leftovers(running, liveset)
+        waiting = [:]
+        guard let record else { return actions }
+        actions += stops(running, record)
+        actions += running.compactMap { takeover($0.guest, record) }
+        actions += running.compactMap { migration($0.guest, record, liveset) }
+        actions += running.compactMap { links($0.guest, record) }
+        reportMissingUnmanaged(running, record)
+        // A slow start advances only when the call is repeated.
+        let names = Set(
+            running.filter { $0.guest.state != .starting }.compactMap { record.vm(of: $0.guest)?.name }
+        )
+        for vm in record.vms where vm.isWantedOn && !names.contains(vm.name) {
+            if let action = start(vm, record, liveset) { actions.append(action) }
+        }
+        if let action = maintenance(running, record, liveset) { actions.append(action) }
+        return actions
+    }
+
+    /// Guests of an earlier life of this host: that life is certified dead, and somebody else may run them.
+    private func leftovers(_ running: [ListedGuest], _ liveset: LivesetSnapshot) -> [AgentAction] {
+        let life = max(number, liveset.ownNumber)
+        return running.compactMap { listed in
+            guard let started = listed.number, started < life else { return nil }
+            return .kill(
+                vm: listed.guest.id,
+                why: "it was started in incarnation \(started) of this host, which now is in \(life)"
+            )
+        }
+    }
+
+    private func stops(_ running: [ListedGuest], _ record: PoolRecord) -> [AgentAction] {
+        running.compactMap { listed in
+            // Leave a guest alone until the master knows of it; somebody may have started it manually.
+            guard let vm = record.vm(of: listed.guest), let order = startOrder(on: vm),
+                !vm.isWantedOn || order.mustStop == true
+            else { return nil }
+            if vm.isStopForced {
+                return .kill(vm: listed.guest.id, why: "the operator stops it by force")
+            }
+            guard listed.guest.state != .stopping else { return nil }
+            let grace = record.settings.stopGraceSeconds
+            let why = vm.isWantedOn ? "this host shuts down" : "the operator stops it"
+            return .stop(vm: listed.guest.id, graceSeconds: grace, why: why)
+        }
+    }
+
+    /// The master ends an old copy's order only with the certificate of its host ([ACT-4]).
+    private func links(_ guest: RunningGuest, _ record: PoolRecord) -> AgentAction? {
+        guard guest.hasLinksDown == true, guest.isExecuting, let vm = record.vm(of: guest),
+            let order = startOrder(on: vm), order.orderID == guest.orderID,
+            vm.startOrders.count == 1 || mutation.linksUpEarly, let definition = record.definition(of: vm)
+        else { return nil }
+        return .raiseLinks(GuestSpec(vm, order, definition: definition))
+    }
+
+    private mutating func start(
+        _ vm: VMEntry,
+        _ record: PoolRecord,
+        _ liveset: LivesetSnapshot
+    ) -> AgentAction? {
+        guard let startOrder = startOrder(on: vm) else { return nil }
+        guard !results.contains(where: { $0.orderID == startOrder.orderID }) || mutation.finishedOrderRepeated
+        else { return nil }
+        guard startOrder.arrival?.stage != .withdrawn else {
+            failed(vm.name, startOrder.orderID, "its move to this host was cancelled")
+            return nil
+        }
+        guard startOrder.mustStop == nil else {
+            ended(vm.name, startOrder.orderID, .stopped, ranSeconds: 0, "this host shuts down")
+            return nil
+        }
+        guard startOrder.orderID.epoch == epoch, record.version.epoch == epoch else { return nil }
+        guard liveset.isMember else {
+            waiting[vm.name] = "this host is \(liveset.phase)"
+            return nil
+        }
+        guard let definition = record.definition(of: vm) else {
+            failed(
+                vm.name,
+                startOrder.orderID,
+                "its definition in the pool record is damaged; register it again"
+            )
+            return nil
+        }
+        var guest = GuestSpec(vm, startOrder, definition: definition)
+        guest.firmware = record.firmwarePlan(of: vm)
+        return startOrder.arrival == nil ? .start(guest, startOrder) : .prepareIncoming(guest, startOrder)
+    }
+
+    // MARK: What came of it
+
+    /// A start failed for good: this order is over.
+    package mutating func failed(_ vm: String, _ orderID: StartOrderID, _ text: String) {
+        conclude(StartOrderResult(orderID: orderID, vm: vm, outcome: .failed, ranSeconds: 0, text: text))
+    }
+
+    /// The daemon did not permit the start now; the order stays valid and is retried.
+    package mutating func refused(_ vm: String, _ text: String) { waiting[vm] = text }
+
+    /// A guest ended, was stopped, or has migrated.
+    package mutating func ended(
+        _ vm: String,
+        _ orderID: StartOrderID?,
+        _ outcome: StartOrderResult.Outcome,
+        ranSeconds: Int64,
+        _ text: String
+    ) {
+        guard let orderID else { return }
+        conclude(
+            StartOrderResult(
+                orderID: orderID,
+                vm: vm,
+                outcome: outcome,
+                ranSeconds: ranSeconds,
+                text: text
+            )
+        )
+    }
+
+    /// A migration failed: the guest keeps running here, and the host that prepared for it need not wait.
+    package mutating func notMigrated(_ vm: String, _ text: String) {
+        let startOrders = (record?.vm(uuid: vm) ?? record?.vm(vm))?.startOrders ?? []
+        guard let successor = startOrders.first(where: { $0.arrival != nil && $0.host != host }) else {
+            return
+        }
+        conclude(
+            StartOrderResult(
+                orderID: successor.orderID,
+                vm: vm,
+                outcome: .notMigrated,
+                ranSeconds: 0,
+                text: text
+            )
+        )
+    }
+
+    mutating func mark(_ orderID: StartOrderID, as mark: StartOrderResult.Mark) {
+        if let index = results.firstIndex(where: { $0.orderID == orderID }) { results[index].mark = mark }
+    }
+
+    mutating func mark(_ orderID: StartOrderID, unwatchedSince since: Int64) {
+        guard let index = results.firstIndex(where: { $0.orderID == orderID }) else { return }
+        results[index].unwatchedSince = since
+    }
+
+    private mutating func conclude(_ result: StartOrderResult) {
+        guard !results.contains(where: { $0.orderID == result.orderID }) else { return }
+        results.append(result)
+    }
+
+    /// What this host reports about itself, with everything that runs at this moment.
+    package func report(_ running: [ListedGuest], totalMiB: Int, requests: [ManagerRequest], beat: UInt64)
+        -> AgentReport
+    {
+        var report = AgentReport(host: host, boot: boot)
+        (report.number, report.epoch, report.seen) = (number, epoch, seen)
+        report.running = running.map(\.guest)
+        (report.results, report.waiting) = (results, waiting)
+        (report.totalMiB, report.requests, report.beat) = (totalMiB, requests, beat)
+        return report
+    }
+}

@@ -1,0 +1,397 @@
+package import ManagerAPI
+package import PoolModel
+
+/// The stage of a host's work as master.
+package enum MasterRole: Hashable, Sendable {
+    /// It is not master, as far as it knows.
+    case none
+    /// It has become master and waits for a fresh reading of all areas.
+    case surveying(epoch: UInt64, reading: UInt64)
+    /// It writes the newest record into its own area, under its own epoch ([REC-1]).
+    case takingOver(epoch: UInt64)
+    /// Its record is written, and it makes decisions.
+    case acting(epoch: UInt64)
+
+    /// The epoch in which it is master.
+    var epoch: UInt64? {
+        switch self {
+        case .none: nil
+        case .surveying(let epoch, _), .takingOver(let epoch), .acting(let epoch): epoch
+        }
+    }
+}
+
+/// One write of this host's area.
+package struct AreaWrite: Hashable, Sendable {
+    /// What to write.
+    package var payload: RecordPayload
+
+    package init(payload: RecordPayload) { self.payload = payload }
+}
+
+/// The manager's pure core, which decides what to write and what to start from what was read.
+///
+/// The shell talks to the daemon, the record areas and the driver, and passes the results in. One thread owns
+/// the core. At most one write is in flight. These rules keep a VM from running twice:
+///
+/// - This host's report and its decisions go into its area in one write, so neither counts without the other.
+/// - A record composed for a write is never withdrawn, even if the write's outcome is unknown ([ACT-2]).
+///   A reader may have acted on it, so later changes build on it.
+/// - A new master uses a reading that began after it became acting master ([ACT-3]). It decides only after
+///   its own copy of the newest record is acknowledged.
+package struct ManagerState: Sendable {
+    /// The part that every host has.
+    package private(set) var agent: HostAgent
+    /// What this host does about the record.
+    package private(set) var role = MasterRole.none
+    /// The newest liveset that the daemon reported; nil before its first answer.
+    package private(set) var liveset: LivesetSnapshot?
+    /// The newest payload of each host's area.
+    package private(set) var payloads: [Int: RecordPayload] = [:]
+    /// Areas that could not be used at the last reading, with the reason.
+    package private(set) var damaged: [Int: String] = [:]
+    /// What operators asked through this host and has no answer yet.
+    package private(set) var requests: [ManagerRequest] = []
+    /// The decisions made since they were last taken, for the log.
+    package private(set) var journal: [RecordChange] = []
+    /// The host facts for the next report.
+    package var facts: HostFacts?
+    /// The statefile that this host asks all hosts to test.
+    package var trial: StatefileTrial?
+    package var hypervisor: HypervisorReport?
+    /// Grows whenever a reading shows more than signs of life.
+    private(set) var newsCount = 0
+    /// The last turn has left nothing to decide.
+    private(set) var hasDecided = false
+    private var readAt = MonotonicInstant.distantPast
+
+    var budgetBytes: Int
+    private var decider = RestartDecider()
+    private var part: PoolRecord?
+    private var acknowledged: RecordPayload?
+    private var inFlight: RecordPayload?
+    private var sequences: [Int: UInt64] = [:]
+    private var changedAt: [Int: MonotonicInstant] = [:]
+    private var watchedSince: [Int: MonotonicInstant] = [:]
+    private var readings: UInt64 = 0
+    private var isRecordComplete = true
+    private let distrustsOwnArea: Bool
+    private var hasRead = false
+    private var takenOver = RecordVersion.zero
+    private var report: AgentReport
+    private var beat: UInt64
+    private var beatAt = MonotonicInstant.distantPast
+    private var beatWallSeconds: Int64?
+    /// The last sign of life of the manager's previous run.
+    private let formerBeatWallSeconds: Int64?
+
+    /// How often a report is written although nothing changed.
+    package static let beatInterval = TimeSpan.seconds(5)
+    /// A manager counts as silent when its area has not changed for this long.
+    package static let silence = TimeSpan.seconds(20)
+    /// The maximum number of requests that wait at once.
+    package static let requestLimit = 16
+
+    /// The core of `host`, whose own area held `content` when this run of the manager took the area over.
+    package init(
+        host: Int,
+        boot: String,
+        content: AreaContent,
+        budgetBytes: Int,
+        mutation: Mutation = Mutation()
+    ) {
+        self.budgetBytes = budgetBytes
+        var previous: RecordPayload?
+        var isDamaged = false
+        switch content {
+        case .blank: break
+        case .payload(_, let payload): previous = payload
+        case .damaged: isDamaged = true
+        }
+        distrustsOwnArea = isDamaged
+        agent = HostAgent(
+            host: host,
+            boot: boot,
+            previous: mutation.ownReportForgotten ? nil : previous?.report,
+            hasForgotten: isDamaged
+        )
+        agent.mutation = mutation
+        // Nobody waits for the requests of an earlier run.
+        report = agent.report([], totalMiB: 0, requests: [], beat: 0)
+        beat = previous?.report.beat ?? 0
+        formerBeatWallSeconds = previous?.report.beatWallSeconds
+        part = previous?.master
+    }
+
+    // MARK: What comes in
+
+    /// Records the daemon's liveset.
+    package mutating func learn(_ snapshot: LivesetSnapshot) {
+        liveset = snapshot
+        agent.learn(snapshot)
+        guard snapshot.isActingMaster else {
+            // A newer epoch ends the role. Within the same epoch no other host can be master, so keep it.
+            if let epoch = role.epoch, epoch < snapshot.epoch { role = .none }
+            return
+        }
+        guard role.epoch != snapshot.epoch else { return }
+        role = .surveying(epoch: snapshot.epoch, reading: readings + 1)
+    }
+
+    /// Called before a reading of all areas is begun; gives its number.
+    package mutating func beginReading() -> UInt64 {
+        readings += 1
+        return readings
+    }
+
+    /// All areas were read.
+    package mutating func learn(_ reading: AreaReading, now: MonotonicInstant) {
+        damaged = [:]
+        hasRead = true
+        // While this host could not read, the others may have been unable to write.
+        if now - readAt > ManagerState.silence / 2 {
+            let silent = silentHosts
+            for row in reading.areas.indices where !silent.contains(row) { watchedSince[row] = now }
+        }
+        readAt = now
+        for (row, area) in reading.areas.enumerated() {
+            switch area {
+            case .blank: break
+            case .damaged(let reason): damaged[row] = reason
+            case .payload(let sequence, let payload):
+                // Skip a copy older than one already seen. The newer one is being written or is briefly
+                // unreadable.
+                guard sequence >= sequences[row] ?? 0 else { continue }
+                if sequence > sequences[row] ?? 0 || payloads[row] == nil {
+                    (changedAt[row], watchedSince[row]) = (now, now)
+                }
+                if payloads[row]?.saysTheSame(as: payload) != true { newsCount += 1 }
+                sequences[row] = sequence
+                payloads[row] = payload
+            }
+        }
+        if let newest = newestRecord, newest.version != agent.record?.version || !agent.results.isEmpty {
+            agent.learn(newest)
+        }
+        agent.learn(payloads.mapValues(\.report))
+        if case .surveying(let epoch, let needed) = role, reading.number >= needed { takeOver(epoch, now) }
+        takeOverEarly(now)
+    }
+
+    /// The newest record in any area, as far as it was read.
+    package var newestRecord: PoolRecord? {
+        // A manager of an earlier version drops the fields that it does not know from its copy.
+        func rank(_ payload: RecordPayload) -> (RecordVersion, Int) {
+            (payload.master?.version ?? .zero, payload.report.hypervisor == nil ? 0 : 1)
+        }
+        return payloads.values.lazy.filter { $0.master != nil }.max { rank($0) < rank($1) }?.master
+    }
+
+    /// Queues an operator's request; false if the queue is full.
+    package mutating func ask(_ request: ManagerRequest) -> Bool {
+        guard requests.count < ManagerState.requestLimit else { return false }
+        requests.append(request)
+        return true
+    }
+
+    /// The master's answer to a request; nil while it has not answered.
+    package func answer(to id: String) -> ManagerAnswer? { newestRecord?.answers.first { $0.id == id } }
+
+    /// Withdraws a request, because it was answered or nobody waits any more.
+    ///
+    /// One that the master has read already may still be carried out.
+    package mutating func forget(_ id: String) { requests.removeAll { $0.id == id } }
+
+    /// The requested statefile trial; if there are several, the lowest row wins.
+    package var wantedTrial: StatefileTrial? {
+        var trials = payloads.compactMapValues(\.report.trial)
+        trials[agent.host] = trial
+        return trials.min { $0.key < $1.key }?.value
+    }
+
+    /// Switches to the record areas of a moved statefile (docs/decisions/0055).
+    ///
+    /// This host keeps its state and writes it there. It reads the other hosts' areas again.
+    package mutating func areasChanged() {
+        (inFlight, acknowledged) = (nil, nil)
+        (payloads, sequences) = ([:], [:])
+        role = .none
+    }
+
+    // MARK: Own guests
+
+    /// What to do about this host's guests now.
+    package mutating func actions(_ running: [ListedGuest]) -> [AgentAction] { agent.actions(running) }
+
+    /// A start failed for good.
+    package mutating func failed(_ vm: String, _ orderID: StartOrderID, _ text: String) {
+        agent.failed(vm, orderID, text)
+    }
+
+    /// The daemon did not permit a start now.
+    package mutating func refused(_ vm: String, _ text: String) { agent.refused(vm, text) }
+
+    /// A guest ended or was stopped.
+    package mutating func ended(
+        _ vm: String,
+        _ orderID: StartOrderID?,
+        _ outcome: StartOrderResult.Outcome,
+        ranSeconds: Int64,
+        _ text: String
+    ) { agent.ended(vm, orderID, outcome, ranSeconds: ranSeconds, text) }
+
+    mutating func mark(_ orderID: StartOrderID, as mark: StartOrderResult.Mark) {
+        agent.mark(orderID, as: mark)
+    }
+
+    /// A guest has ended, and this run of the manager has not seen it since `since`.
+    mutating func mark(_ orderID: StartOrderID, unwatchedSince since: Int64) {
+        agent.mark(orderID, unwatchedSince: max(since, formerBeatWallSeconds ?? since))
+    }
+
+    /// A migration failed; the guest keeps running here.
+    package mutating func notMigrated(_ vm: String, _ text: String) {
+        agent.notMigrated(vm, text)
+    }
+
+    // MARK: Deciding and writing
+
+    /// Reports what runs, and as acting master decides; called after this host's guests were dealt with.
+    package mutating func turn(
+        _ running: [ListedGuest],
+        totalMiB: Int,
+        now: MonotonicInstant,
+        wallSeconds: Int64
+    ) {
+        keepBeating(now: now, wallSeconds: wallSeconds)
+        hasDecided = role == .none
+        report = agent.report(running, totalMiB: totalMiB, requests: requests, beat: beat)
+        (report.beatWallSeconds, report.facts, report.trial) = (beatWallSeconds, facts, trial)
+        report.hypervisor = hypervisor
+        guard case .acting(let epoch) = role, let liveset, liveset.epoch == epoch, let part else { return }
+        // Decide only after the previous change is acknowledged.
+        guard inFlight == nil, acknowledged?.master == part else { return }
+        var reports: [Int: AgentReport] = [:]
+        for (row, payload) in payloads { reports[row] = payload.report }
+        reports[agent.host] = report
+        var input = DecisionInput(
+            liveset: liveset,
+            record: part,
+            reports: reports,
+            now: now,
+            wallSeconds: wallSeconds
+        )
+        input.silent = silentHosts
+        input.doubtedBefore = isRecordComplete ? nil : takenOver
+        (input.budgetBytes, input.mutation) = (budgetBytes, agent.mutation)
+        let decision = decider.decide(input)
+        hasDecided = decision.changes.isEmpty
+        guard !hasDecided else { return }
+        self.part = decision.record
+        journal += decision.changes
+    }
+
+    /// Renews the sign of life in the report when it is due.
+    mutating func keepBeating(now: MonotonicInstant, wallSeconds: Int64) {
+        guard now - beatAt >= ManagerState.beatInterval else { return }
+        beat += 1
+        (beatAt, beatWallSeconds) = (now, wallSeconds)
+        (report.beat, report.beatWallSeconds) = (beat, wallSeconds)
+    }
+
+    /// When a change of a host's area was last read; nil for never.
+    package func lastSign(of host: Int) -> MonotonicInstant? { changedAt[host] }
+
+    /// Hosts whose area has not changed for long, although this host has kept reading.
+    package var silentHosts: Set<Int> { hosts(silentFor: ManagerState.silence) }
+    /// Hosts that have missed one sign of life.
+    var lateHosts: Set<Int> { hosts(silentFor: ManagerState.beatInterval + .seconds(3)) }
+
+    private func hosts(silentFor span: TimeSpan) -> Set<Int> {
+        Set(watchedSince.filter { $0.key != agent.host && readAt - $0.value > span }.keys)
+    }
+
+    /// The next write of this host's area, if there is anything to say and none is in flight.
+    package mutating func nextWrite() -> AreaWrite? {
+        let payload = RecordPayload(report: report, master: newestKnown)
+        guard inFlight == nil, payload != acknowledged else { return nil }
+        // A lost area is not filled again before there is a record to fill it with.
+        guard hasRead || !distrustsOwnArea else { return nil }
+        inFlight = payload
+        return AreaWrite(payload: payload)
+    }
+
+    /// The record for this host's area: the newer of the one it composed and the one it adopted.
+    ///
+    /// Every host stores the record that it acts on next to its report. One damaged area therefore loses
+    /// nothing, and every record that a host acted on is also in its own area.
+    private var newestKnown: PoolRecord? {
+        guard let adopted = agent.record else { return part }
+        guard let part, part.version >= adopted.version else { return adopted }
+        return part
+    }
+
+    /// Ends the write in flight; a failed write may have landed, so its content stays binding.
+    package mutating func writeEnded(succeeded: Bool) {
+        guard let written = inFlight, succeeded || !agent.mutation.failedWriteNotRepeated else { return }
+        inFlight = nil
+        guard succeeded else {
+            acknowledged = nil
+            return
+        }
+        acknowledged = written
+        guard case .takingOver(let epoch) = role, written.master?.version.epoch == epoch else { return }
+        role = .acting(epoch: epoch)
+    }
+
+    /// Records what storage has answered.
+    mutating func take(_ answer: ShutOutAnswer, to shutOut: ShutOut, now: MonotonicInstant) {
+        decider.shutOuts.take(answer, to: shutOut, now: now)
+    }
+
+    /// Removes and returns the requests to make to storage.
+    mutating func takeShutOuts() -> [ShutOut] {
+        defer { decider.shutOuts.due = [] }
+        return decider.shutOuts.due
+    }
+
+    /// Removes and returns the decisions to log.
+    package mutating func takeJournal() -> [RecordChange] {
+        defer { journal = [] }
+        return journal
+    }
+
+    /// Takes the record over before this host acts, so that VMs can start early ([ACT-5]).
+    private mutating func takeOverEarly(_ now: MonotonicInstant) {
+        guard role == .none, let liveset, !liveset.failed.isEmpty, damaged.isEmpty, !distrustsOwnArea,
+            let record = newestRecord,
+            Evidence(liveset: liveset, reports: payloads.mapValues(\.report)).mayTakeOverEarly(record)
+        else { return }
+        takeOver(liveset.epoch, now)
+        part?.awaitedLives = liveset.failed
+    }
+
+    private mutating func takeOver(_ epoch: UInt64, _ now: MonotonicInstant) {
+        guard let liveset, liveset.epoch == epoch else { return }
+        isRecordComplete = damaged.isEmpty && !distrustsOwnArea
+        // Include a record that this run composed, even if its write is unconfirmed.
+        let known = [newestRecord, newestKnown].compactMap { $0 }.max { $0.version < $1.version }
+        var taken =
+            (agent.mutation.takeoverFromOwnCopy ? part : known)
+            ?? PoolRecord(version: .zero, master: agent.host, masterNumber: liveset.masterNumber)
+        taken.version =
+            taken.version.epoch == epoch ? taken.version.next : RecordVersion(epoch: epoch, sequence: 1)
+        if distrustsOwnArea {
+            // This host may have been master of this epoch before and have lost its count; an epoch lasts no
+            // longer than a boot, so the boot clock is ahead of any count.
+            taken.version.sequence = max(taken.version.sequence, UInt64(max(now.nanoseconds, 0) / 1000))
+        }
+        (taken.master, taken.masterNumber) = (agent.host, liveset.masterNumber)
+        takenOver = taken.version
+        part = taken
+        let shutOuts = decider.shutOuts
+        decider = RestartDecider()
+        if agent.mutation.shutOutOfWrongLife { decider.shutOuts = shutOuts }
+        role = .takingOver(epoch: epoch)
+    }
+}

@@ -1,0 +1,64 @@
+import DaemonAPI
+import ManagerAPI
+import PoolModel
+
+/// Limits how long a start order stays on a host, and paces the tries against a dead host's disk lock.
+struct StartWatch {
+    enum Step: Equatable {
+        case attempt
+        case wait
+        /// Give the order back, so that another host can try.
+        case giveUp(afterSeconds: Int)
+    }
+
+    private struct Start {
+        var since: MonotonicInstant
+        var triedAt = MonotonicInstant.distantPast
+        var lock: String?
+    }
+
+    private var starts: [StartOrderID: Start] = [:]
+
+    /// How the reason of an order begins that waits for a dead host's lock.
+    static let lockWords = "its disk is still locked for"
+
+    private static let lockInterval = TimeSpan.seconds(2)
+    /// Linux nfsd held a lock for 104 s with its default lease, the longest that was measured for NFSv4.
+    private static let lockSeconds: Int64 = 105
+
+    /// `hasBegun` means that the hypervisor works on it; a large VM needs minutes to get its memory.
+    mutating func step(_ orderID: StartOrderID, hasBegun: Bool, now: MonotonicInstant) -> Step {
+        var start = starts[orderID] ?? Start(since: now)
+        defer { starts[orderID] = start }
+        let limit = hasBegun ? 300 : 45
+        guard now - start.since < .milliseconds(limit * 1000) else { return .giveUp(afterSeconds: limit) }
+        guard !hasBegun else { return .attempt }
+        guard start.lock == nil || now - start.triedAt >= StartWatch.lockInterval else { return .wait }
+        start.triedAt = now
+        return .attempt
+    }
+
+    /// Why the order waits for a disk lock; nil if it does not.
+    func lock(of orderID: StartOrderID) -> String? { starts[orderID]?.lock }
+
+    /// Notes that a disk is locked.
+    ///
+    /// Returns false unless a dead host explains the lock.
+    mutating func metLock(_ order: StartOrder, now: MonotonicInstant, wallSeconds: Int64) -> Bool {
+        guard let owner = order.proofs.first?.host else { return false }
+        let end = order.wallSeconds + StartWatch.lockSeconds
+        let clock = [end / 3600 % 24, end / 60 % 60, end % 60].map { ($0 < 10 ? "0" : "") + "\($0)" }.joined(
+            separator: ":"
+        )
+        let outlook =
+            wallSeconds <= end
+            ? "an NFSv4 server lets go by \(clock) UTC"
+            : "the server has not let go by \(clock) UTC, and NFSv3 may keep the lock until \(owner) boots"
+        let text = "\(StartWatch.lockWords) \(owner), which is certified dead; \(outlook); trying every 2 s"
+        // The driver reports a try's failure at the next call, which starts nothing. So try again at once.
+        starts[order.orderID] = Start(since: now, lock: text)
+        return true
+    }
+
+    mutating func keep(_ orderIDs: Set<StartOrderID>) { starts = starts.filter { orderIDs.contains($0.key) } }
+}

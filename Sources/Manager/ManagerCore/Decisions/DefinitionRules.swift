@@ -1,0 +1,128 @@
+import ManagerAPI
+
+/// Which names and definitions the pool record takes.
+enum DefinitionRules {
+    /// The longest definition, in bytes.
+    static let limitBytes = 64 << 10
+    /// What to do about a full record.
+    static let moreRoom =
+        "move the pool to a larger statefile with 'holdfast statefile move PLACE --record-size 4MiB'"
+    /// What one VM takes in the compressed record besides its definition, at most.
+    private static let entryBytes = 512
+
+    /// Definitions are much alike, and compressed together.
+    static func usedBytes(_ vmCount: Int, _ definitions: Set<String>) -> Int {
+        let text = definitions.sorted().joined(separator: "\n")
+        return vmCount * entryBytes + BlockCompression.compress(Array(text.utf8)).count
+    }
+
+    static func nameRefusal(_ name: String, _ needs: GuestNeeds?) -> String? {
+        guard needs?.uuid == nil else {
+            let isGood =
+                (1...255).contains(name.utf8.count) && !name.utf8.contains { $0 < 0x20 || $0 == 0x2F }
+            guard !isGood else { return nil }
+            let shown = String(decoding: name.utf8.map { $0 < 0x20 ? 0x3F : $0 }, as: UTF8.self)
+            return "'\(shown)' (\(name.utf8.count) bytes) is not a valid VM name: use 1 to 255 bytes,"
+                + " and neither '/' nor control characters"
+        }
+        let letters = Set("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-")
+        let isGood =
+            (1...64).contains(name.count) && name.allSatisfy(letters.contains)
+            && !".-".contains(name.first ?? ".")
+        return isGood
+            ? nil
+            : "'\(name)' is not a valid VM name: 1 to 64 letters, digits, '.', '_' or '-',"
+                + " not beginning with '.' or '-'"
+    }
+
+    static func lengthRefusal(_ text: String) -> String? {
+        let bytes = text.utf8.count
+        return bytes > limitBytes ? "the definition has \(bytes) bytes, at most \(limitBytes) are taken" : nil
+    }
+
+    static func sizeRefusal(_ text: String, replacing vm: VMEntry, _ transaction: RecordTransaction)
+        -> String?
+    {
+        if let reason = lengthRefusal(text) { return reason }
+        var texts = transaction.record.definitions
+        texts[vm.definitionHash] = text
+        let (needed, budget) = (
+            usedBytes(transaction.record.vms.count, Set(texts.values)), transaction.input.budgetBytes
+        )
+        guard needed > budget else { return nil }
+        return
+            "the pool record would need \(needed) of \(budget) bytes; remove VMs, or \(moreRoom)"
+    }
+
+    static func memoryRefusal(_ memoryMiB: Int?, _ needs: GuestNeeds?) -> String? {
+        guard let memoryMiB, let least = needs?.memoryMiB, memoryMiB < least else { return nil }
+        return
+            "its definition takes \(least) MiB, so it cannot start with \(memoryMiB) MiB; change the definition"
+    }
+
+    /// Why a VM with these needs cannot be in one pool with `others`.
+    static func clash(_ needs: GuestNeeds?, with others: [VMEntry]) -> String? {
+        guard let needs, let uuid = needs.uuid else { return nil }
+        if let other = others.first(where: { $0.uuid == uuid }) {
+            return "the VM '\(other.name)' has the uuid \(uuid) already; give a copy a uuid of its own"
+        }
+        for (disk, use) in (needs.disks ?? [:]).sorted(by: { $0.key < $1.key }) {
+            guard let other = others.first(where: { $0.needs?.disks?[disk]?.conflicts(with: use) == true })
+            else { continue }
+            return
+                "the VM '\(other.name)' has the disk \(disk) already, and two users would destroy it; use another"
+                + " disk, or mark it <shareable/> in both"
+        }
+        for path in needs.firmware ?? [] {
+            guard let other = others.first(where: { $0.needs?.firmware?.contains(path) == true }) else {
+                continue
+            }
+            return
+                "the VM '\(other.name)' keeps its UEFI variables in \(path) already; name another file in <nvram>"
+        }
+        return nil
+    }
+
+    /// Why a change of a VM is refused; nil if it is not.
+    static func refusal(_ change: VMSettingsChange, of vm: VMEntry, _ transaction: RecordTransaction)
+        -> String?
+    {
+        let needs = change.definition?.needs ?? vm.needs
+        if let reason = memoryRefusal(change.memoryMiB, needs) ?? change.policy?.refusal { return reason }
+        if vm.uuid == nil, change.policy?.ready == "agent" || (change.policy?.heartbeatSeconds ?? 0) > 0 {
+            return "'\(vm.name)' has no guest agent: its driver offers none"
+        }
+        if vm.uuid == nil, change.policy?.earlyStart == .linksDown {
+            return "'\(vm.name)' cannot start early: only the libvirt driver can keep its network links down"
+        }
+        if change.cancelsMove == true, vm.moveTo == nil,
+            vm.startOrders.allSatisfy({ $0.arrival?.stage != .preparing })
+        {
+            return
+                "'\(vm.name)' has no migration that can still be cancelled; 'holdfast vm list' shows where it is"
+        }
+        if let name = change.newName {
+            if let reason = nameRefusal(name, needs) { return reason }
+            guard transaction.record.vm(name) == nil else { return "there is a VM '\(name)' already" }
+            guard vm.uuid != nil || vm.startOrders.isEmpty else {
+                return "its driver knows '\(vm.name)' only by name; stop it first"
+            }
+        }
+        guard let new = change.definition else { return nil }
+        guard new.basedOn == vm.definitionHash else {
+            return "the definition of '\(vm.name)' has changed meanwhile; make your change again"
+        }
+        if let uuid = vm.uuid, needs?.uuid != uuid {
+            return "'\(vm.name)' has the uuid \(uuid), which cannot change; register another VM instead"
+        }
+        return clash(needs, with: transaction.record.vms.filter { $0.name != vm.name })
+            ?? sizeRefusal(new.text, replacing: vm, transaction)
+    }
+
+    static func acceptance(_ change: VMSettingsChange) -> String {
+        if change.cancelsMove == true { return "its migration is being cancelled" }
+        if change.definition != nil { return "changed; the new definition applies from its next start" }
+        if change.newName != nil { return "renamed; its hypervisor shows the new name from its next start" }
+        return change.memoryMiB == nil ? "changed" : "changed; a running VM keeps the memory it started with"
+    }
+}

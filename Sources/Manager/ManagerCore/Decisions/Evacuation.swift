@@ -1,0 +1,71 @@
+import FailoverPlanner
+import ManagerAPI
+import PoolModel
+
+/// Where the VMs of a host can go when it is taken into maintenance.
+package struct Evacuation: Codable, Hashable, Sendable {
+    /// One VM of the host.
+    package struct Step: Codable, Hashable, Sendable {
+        package var vm: String
+        /// The host that takes it; nil when none can.
+        package var target: Int?
+        /// Why it cannot move; nil when it can.
+        package var reason: String?
+    }
+    /// The host's VMs that must keep running, in migration order.
+    package var steps: [Step]
+
+    /// The VMs that cannot move.
+    package var stuck: [Step] { steps.filter { $0.target == nil } }
+
+    /// The plan for `host` as things are.
+    ///
+    /// A VM that is being stopped need not move.
+    init(of host: Int, _ transaction: RecordTransaction) {
+        let vms = transaction.record.vms(toLeave: host).sorted(by: Evacuation.isEarlier)
+        var reasons: [String: String] = [:]
+        for vm in vms { reasons[vm.name] = transaction.hindrance(of: vm) }
+        let needs = vms.filter { reasons[$0.name] == nil }.map {
+            transaction.migrationNeed(of: $0, barred: [host: "is the host that it leaves"])
+        }
+        let plan = Placement(transaction).plan(needs)
+        for missing in plan.unplaced { reasons[missing.name] = missing.sentence }
+        steps = vms.map { vm in
+            Step(
+                vm: vm.name,
+                target: plan.placements[vm.name]?.row,
+                reason: reasons[vm.name]
+            )
+        }
+        // Unmanaged guests also keep the host from leaving.
+        let running = transaction.evidence.report(of: host)?.running ?? []
+        for guest in running where transaction.record.vm(of: guest) == nil {
+            let reason = "the pool does not know it: stop it there, or register it"
+            steps.append(Step(vm: guest.name, target: nil, reason: reason))
+        }
+    }
+
+    /// Protected VMs go first; within a rank, large VMs go first while there is still room.
+    static func isEarlier(_ left: VMEntry, _ right: VMEntry) -> Bool {
+        if left.rank < right.rank { return true }
+        if right.rank < left.rank { return false }
+        return left.memoryMiB == right.memoryMiB ? left.name < right.name : left.memoryMiB > right.memoryMiB
+    }
+}
+
+extension PoolRecord {
+    /// The VMs running or starting on a host that must migrate when it is evacuated.
+    func vms(toLeave host: Int) -> [VMEntry] {
+        vms.filter { $0.isWantedOn && $0.startOrders.first?.host == host }
+    }
+}
+
+extension RecordTransaction {
+    /// Why a running VM cannot leave its host as things are; nil when it can.
+    func hindrance(of vm: VMEntry) -> String? {
+        if let blocker = migrationBlocker(of: vm) ?? migrationRefusal(of: vm) { return blocker }
+        guard evidence.guest(of: vm)?.state == .paused else { return nil }
+        return evidence.guest(of: vm)?.pause == .diskError
+            ? "a disk error has paused it" : "somebody paused it: resume it, or stop it"
+    }
+}

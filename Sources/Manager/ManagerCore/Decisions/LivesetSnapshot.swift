@@ -1,0 +1,105 @@
+package import DaemonAPI
+
+/// The local daemon's picture of the pool, which is the only source for which hosts are alive.
+///
+/// It is safe to use when stale. A death certificate stays true forever, and the daemon of the starting host
+/// checks the epoch of a start order again ([ACT-1]).
+package struct LivesetSnapshot: Hashable, Sendable {
+    /// The names of the hosts, by row; a vacant row has an empty name.
+    package var hosts: [String]
+    /// The row of this host.
+    package var own: Int
+    /// The kernel boot of this host.
+    package var boot: String
+    /// The incarnation number that this daemon run works under, admitted or not.
+    package var ownNumber: UInt32
+    /// This host adopted a view that includes it, and has not left since.
+    package var isMember: Bool
+    /// What this host is doing, for display.
+    package var phase: String
+    /// What the pool as a whole does.
+    package var poolState: PoolStateWord
+    /// The adopted view.
+    package var epoch: UInt64
+    /// The members of the adopted view, with the incarnation number that it admits of each.
+    package var members: [Int: UInt32]
+    /// Members and removed hosts that are not certified dead ([SAFE-1]).
+    package var liveset: Set<Int>
+    /// Members whose slot changes: the only targets for restarts ([FAULT-4]).
+    package var storageLive: Set<Int>
+    /// The master of the adopted view.
+    package var master: Int?
+    /// The incarnation number of that master.
+    package var masterNumber: UInt32
+    /// This host acts as master ([VIEW-6]).
+    package var isActingMaster: Bool
+    /// The newest death certificate that this host issued for each host.
+    package var certificates: [CertificateReport]
+    /// This host is stopping itself: no guest may keep running.
+    package var isFencing: Bool
+    /// The statefile's generation UUID; empty if the daemon does not report it.
+    package var generation = ""
+    /// Where that statefile is.
+    package var statefile = ""
+    /// Peers that reach the statefile keep this host alive without it.
+    package var isVouched = false
+    /// When the daemon saw each step of the newest loss of each host; only the ledger uses it.
+    package var losses: [LossReport] = []
+    /// The lives that a view removed as failed, and that are not certified dead yet.
+    package var failed: [FailedLife] = []
+
+    /// The snapshot of a host that knows of nobody yet.
+    package init(hosts: [String], own: Int, boot: String) {
+        self.hosts = hosts
+        self.own = own
+        self.boot = boot
+        (ownNumber, isMember, phase) = (0, false, "joining")
+        (poolState, epoch) = (.enabling, 0)
+        (members, liveset, storageLive) = ([:], [], [])
+        (master, masterNumber, isActingMaster) = (nil, 0, false)
+        (certificates, isFencing) = ([], false)
+    }
+
+    /// The name of a host; its row where the table has no such row.
+    package func name(_ row: Int) -> String { hasHost(row) ? hosts[row] : "host #\(row)" }
+
+    /// Whether a host of the pool has this row.
+    package func hasHost(_ row: Int) -> Bool { hosts.indices.contains(row) && !hosts[row].isEmpty }
+
+    /// The rows that hosts of the pool have.
+    package var rows: [Int] { hosts.indices.filter(hasHost) }
+
+    /// Whether a host is a member that has the statefile.
+    ///
+    /// Only then is silence its manager's fault.
+    func canReport(_ row: Int) -> Bool { members[row] != nil && storageLive.contains(row) }
+
+    /// The certificate for a life of `host`, if this host issued one for it or a later one.
+    func certificate(for host: Int, number: UInt32) -> CertificateReport? {
+        certificates.first { $0.index == host && $0.number >= number }
+    }
+}
+
+extension LivesetSnapshot {
+    /// The snapshot that the daemon's reply describes.
+    package init(_ report: LivesetReport) {
+        self.init(hosts: report.hosts, own: report.own, boot: report.incarnation.boot)
+        ownNumber = report.incarnation.number
+        isMember =
+            (report.phase == .member || report.phase == .leaving) && report.members.contains(report.own)
+        phase = report.phase.rawValue
+        poolState = report.poolState
+        epoch = report.epoch
+        members = report.memberNumbers
+        liveset = Set(report.liveset)
+        storageLive = Set(report.storageLive)
+        master = report.master
+        masterNumber = report.masterIncarnation ?? 0
+        isActingMaster = report.isActingMaster
+        isFencing = report.isFencing
+        isVouched = report.isVouched == true
+        (generation, statefile) = (report.generation, report.statefilePath)
+        (certificates, losses) = (report.certificates, report.losses ?? [])
+        failed = report.failed ?? []
+    }
+}

@@ -1,0 +1,195 @@
+package import ManagerAPI
+
+/// One change of the pool record, decided by the acting master.
+package enum RecordChange: Hashable, Sendable {
+    /// A host must start a VM.
+    case order(vm: String, StartOrder)
+    /// A host reported it running: the restart is done.
+    case running(vm: String, StartOrderID, detail: String)
+    /// A start order is over, for this reason; the VM may be started again if it is wanted.
+    case release(vm: String, StartOrderID, OrderRelease, LedgerKind, failures: Int)
+    /// Storage has confirmed that the guest of this order can no longer write; `text` is the proof.
+    case shutOut(vm: String, StartOrder, text: String)
+    /// All of `PoolRecord.awaitedLives` are certified dead.
+    case awaitedLivesOver
+    /// The record follows the fact that a host runs a VM.
+    case found(vm: String, StartOrder)
+    /// Somebody started it manually: it is on from now on.
+    case turnOn(vm: String, text: String)
+    /// It is not protected, or was stopped: it stays off from now on.
+    case leaveOff(vm: String, text: String)
+    /// A step of its migration to another host.
+    case move(vm: String, MoveChange)
+    /// A host whose maintenance was over is back.
+    case returned(host: Int)
+    /// A host has booted, and stays in maintenance.
+    case booted(host: Int)
+    /// Every host has said what it runs since VMs came from a backup.
+    case restored
+    /// Why it is where it is, or why it does not run.
+    case note(vm: String, String)
+    /// An operator's request was carried out or refused.
+    case answer(ManagerRequest, ManagerAnswer)
+    /// Answers that nobody waits for any more.
+    case forgetAnswers([String])
+    /// The definition follows what runs.
+    case redefine(vm: String, NewDefinition)
+    /// The name follows what runs.
+    case rename(vm: String, to: String)
+    /// Other fields of a VM's entry change; `text` explains that in the ledger.
+    case amend(VMEntry, text: String?)
+}
+
+extension PoolRecord {
+    /// Carries out `change`; `version` must already be that of the record being made.
+    mutating func apply(_ change: RecordChange, wallSeconds: Int64, name: (Int) -> String) {
+        let version = self.version
+        switch change {
+        case .order(let vm, let startOrder):
+            give(startOrder, to: vm, wallSeconds, name)
+        case .running(let vm, let orderID, let detail):
+            markRunning(vm, orderID, detail, wallSeconds, name)
+        case .release(let vm, let orderID, let release, let kind, let failures):
+            update(vm) { entry in
+                entry.startOrders.removeAll { $0.orderID == orderID }
+                entry.release = release
+                entry.failures = failures
+            }
+            ledger.add(
+                kind,
+                vm: vm,
+                host: release.host,
+                orderID: orderID,
+                proofs: release.proofs,
+                text: release.text,
+                wallSeconds: wallSeconds
+            )
+        case .shutOut(let vm, let startOrder, let text): shutOut(startOrder, of: vm, text, wallSeconds)
+        case .awaitedLivesOver: awaitedLives = nil
+        case .found(let vm, let startOrder):
+            update(vm) { ($0.startOrders, $0.search) = ($0.startOrders + [startOrder], nil) }
+            ledger.add(
+                .found,
+                vm: vm,
+                host: startOrder.host,
+                orderID: startOrder.orderID,
+                text: "\(name(startOrder.host)) reports that it runs; the pool record is updated",
+                wallSeconds: wallSeconds
+            )
+        case .turnOn(let vm, let text):
+            update(vm) { ($0.isWantedOn, $0.wantedSince, $0.isStopForced) = (true, version, false) }
+            ledger.add(.found, vm: vm, host: nil, text: text, wallSeconds: wallSeconds)
+        case .leaveOff(let vm, let text):
+            update(vm) { ($0.isWantedOn, $0.wantedSince) = (false, version) }
+            ledger.add(.leftOff, vm: vm, host: nil, text: text, wallSeconds: wallSeconds)
+        case .move(let vm, let step):
+            apply(step, on: vm, wallSeconds: wallSeconds, name: name)
+        case .returned(let host):
+            maintenance?.removeAll { $0.host == host }
+            if maintenance?.isEmpty == true { maintenance = nil }
+        case .booted(let host):
+            maintenance = maintenance?.map {
+                $0.host == host ? Maintenance(host: host, by: $0.by, wallSeconds: $0.wallSeconds) : $0
+            }
+        case .restored:
+            restoredIn = nil
+        case .note(let vm, let text):
+            update(vm) { $0.note = text }
+        case .answer(let request, let answer):
+            if answer.isAccepted { carryOut(request, wallSeconds) }
+            answers.append(answer)
+        case .forgetAnswers(let ids):
+            answers.removeAll { ids.contains($0.id) }
+        case .redefine(let vm, let definition): redefine(vm, definition)
+        case .rename(let vm, let newName): rename(vm, to: newName)
+        case .amend(let entry, let text):
+            update(entry.name) { $0 = entry }
+            if let text {
+                ledger.add(.found, vm: entry.name, host: nil, text: text, wallSeconds: wallSeconds)
+            }
+        }
+    }
+
+    /// The maximum number of stored answers.
+    ///
+    /// At this limit no further request is answered, so that none is carried out twice.
+    static let answerLimit = 64
+
+    private mutating func give(
+        _ startOrder: StartOrder,
+        to vm: String,
+        _ wallSeconds: Int64,
+        _ name: (Int) -> String
+    ) {
+        precondition(
+            self.vm(vm)?.startOrders.allSatisfy { $0.isShutOut == true && startOrder.isEarly == true }
+                == true,
+            "a VM that may be writing is not ordered again"
+        )
+        update(vm) { ($0.startOrders, $0.search) = ([startOrder] + $0.startOrders, nil) }
+        let how = startOrder.isEarly == true ? " with its links down" : ""
+        ledger.add(
+            .ordered,
+            vm: vm,
+            host: startOrder.host,
+            orderID: startOrder.orderID,
+            proofs: startOrder.proofs,
+            text: "\(name(startOrder.host)) is to start it\(how): \(orderReason(vm, startOrder))",
+            wallSeconds: wallSeconds
+        )
+    }
+
+    private mutating func shutOut(_ order: StartOrder, of vm: String, _ text: String, _ wallSeconds: Int64) {
+        update(vm) { entry in
+            entry.release = OrderRelease(cause: .hostLost, host: order.host, text: text)
+            for index in entry.startOrders.indices where entry.startOrders[index].orderID == order.orderID {
+                entry.startOrders[index].isShutOut = true
+            }
+        }
+        ledger.add(
+            .shutOut,
+            vm: vm,
+            host: order.host,
+            orderID: order.orderID,
+            text: text,
+            wallSeconds: wallSeconds
+        )
+    }
+
+    private func orderReason(_ vm: String, _ startOrder: StartOrder) -> String {
+        switch startOrder.cause {
+        case .requested: "the operator wants it on"
+        case .hostLost, .crashed, .failedStart, .orderVoid, .found, .moved:
+            self.vm(vm)?.release?.text ?? startOrder.cause.rawValue
+        }
+    }
+
+    private mutating func markRunning(
+        _ vm: String,
+        _ orderID: StartOrderID,
+        _ detail: String,
+        _ wallSeconds: Int64,
+        _ name: (Int) -> String
+    ) {
+        var host: Int?
+        update(vm) { entry in
+            guard let index = entry.startOrders.firstIndex(where: { $0.orderID == orderID }) else { return }
+            entry.startOrders[index].isRunning = true
+            entry.startOrders[index].arrival = nil
+            entry.overrides = nil
+            entry.diskHistory?.unwatched = nil
+            if entry.diskHistory?.left == nil { entry.diskHistory = nil }
+            host = entry.startOrders[index].host
+            if entry.moveTo?.host == host { entry.moveTo = nil }
+        }
+        guard let host else { return }
+        ledger.add(
+            .running,
+            vm: vm,
+            host: host,
+            orderID: orderID,
+            text: "runs on \(name(host)) (\(detail))",
+            wallSeconds: wallSeconds
+        )
+    }
+}

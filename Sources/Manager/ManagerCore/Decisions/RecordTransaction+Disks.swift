@@ -1,0 +1,117 @@
+import ManagerAPI
+
+/// What the record remembers about disks, and who else uses them (docs/decisions/0102).
+extension RecordTransaction {
+    /// Remembers which files each running VM writes.
+    ///
+    /// The first report of a run counts. Later, a lost mount can uncover another file.
+    mutating func followDiskHomes() {
+        for vm in record.vms {
+            guard let uuid = vm.uuid, let order = vm.startOrders.first,
+                var homes = input.reports[order.host]?.hypervisor?.inspection.homes?[uuid],
+                homes.order == order.orderID.number
+            else { continue }
+            if let former = vm.diskHomes, former.order == homes.order {
+                homes.files.merge(former.files) { $1 }
+            }
+            homes.files = homes.files.filter { vm.needs?.disks?[$0.key] == .write }
+            if homes != vm.diskHomes { amend(vm.name) { $0.diskHomes = homes } }
+        }
+    }
+
+    /// Remembers the disks that a VM no longer uses, so that none is taken for a newer one.
+    mutating func noteLeftDisks(of vm: VMEntry, now needs: GuestNeeds?) {
+        let gone = (vm.needs?.disks ?? [:]).keys.filter { needs?.disks?[$0] == nil }
+        guard !gone.isEmpty else { return }
+        var history = vm.diskHistory ?? DiskHistory()
+        let all = (history.left ?? [:]).merging(gone.map { ($0, input.wallSeconds) }) { $1 }
+        let newest = all.sorted { ($0.value, $0.key) > ($1.value, $1.key) }.prefix(max(4, gone.count))
+        history.left = Dictionary(uniqueKeysWithValues: newest.map { ($0.key, $0.value) })
+        amend(vm.name) { $0.diskHistory = history }
+    }
+
+    /// Notes that no manager watched the VM between `since` and the end of its run.
+    mutating func noteUnwatched(_ vm: VMEntry, since: Int64?) {
+        guard vm.uuid != nil, let since else { return }
+        let now = input.wallSeconds
+        amend(vm.name) { entry in
+            var history = entry.diskHistory ?? DiskHistory()
+            history.unwatched = min(since, history.unwatched?.lowerBound ?? now, now)...now
+            entry.diskHistory = history
+        }
+    }
+
+    /// The same for the run of a failed host, unless the next run has begun already.
+    mutating func noteUnwatched(_ vm: VMEntry, lost order: StartOrder) {
+        guard let report = input.reports[order.host], report.number == order.number,
+            !vm.startOrders.contains(where: { $0.orderID != order.orderID && $0.isRunning })
+        else { return }
+        noteUnwatched(vm, since: report.beatWallSeconds)
+    }
+
+    /// The guests that belong to no VM of the pool, on the hosts that may be on.
+    var unmanagedGuests: [(host: Int, guest: UnmanagedGuest)] {
+        input.liveset.rows.flatMap { host in
+            (input.reports[host]?.hypervisor?.inspection.unmanaged ?? [])
+                .filter { mayBeOn(host) && record.vm(uuid: $0.uuid) == nil }.map { (host, $0) }
+        }
+    }
+
+    /// Why libvirt would refuse to migrate the VM, although another host may be able to restart it.
+    func migrationRefusal(of vm: VMEntry) -> String? {
+        guard let uuid = vm.uuid, let order = vm.startOrders.first else { return nil }
+        let local = vm.diskHomes?.files.filter {
+            $0.value.localDevice != nil && vm.needs?.disks?[$0.key] != nil
+        }
+        return local?.keys.min().map { "its disk \($0) is not on a shared file system" }
+            ?? input.reports[order.host]?.hypervisor?.inspection.unmovable?[uuid]
+    }
+
+    /// The host that keeps the memory of a stopped VM, which a boot from its disks would make stale.
+    func hostWithSavedMemory(of vm: VMEntry) -> Int? {
+        guard let uuid = vm.uuid else { return nil }
+        return input.liveset.rows.first {
+            mayBeOn($0) && input.reports[$0]?.hypervisor?.inspection.saved?.contains(uuid) == true
+        }
+    }
+}
+
+/// Who uses each disk now.
+struct DiskUsers {
+    private var users: [String: [(id: String, words: String, use: GuestNeeds.DiskUse)]] = [:]
+
+    /// The unmanaged guests, and `vms`.
+    init(_ transaction: RecordTransaction, vms: [VMEntry]) {
+        for (host, guest) in transaction.unmanagedGuests {
+            add(guest.uuid, "the unmanaged guest '\(guest.name)' on \(transaction.name(host))", guest.disks)
+        }
+        for vm in vms where !vm.startOrders.isEmpty { add(vm.id, "the VM '\(vm.name)'", vm.needs?.disks) }
+    }
+
+    private mutating func add(_ id: String, _ words: String, _ disks: [String: GuestNeeds.DiskUse]?) {
+        for (disk, use) in disks ?? [:] { users[disk, default: []].append((id, words, use)) }
+    }
+
+    /// Says who else uses a disk of `vm`, if either of them writes it.
+    func rival(of vm: VMEntry) -> String? {
+        for (disk, use) in (vm.needs?.disks ?? [:]).sorted(by: { $0.key < $1.key }) {
+            guard let other = users[disk]?.first(where: { $0.id != vm.id && $0.use.conflicts(with: use) })
+            else { continue }
+            return "\(other.words) uses its disk \(disk), and two users would destroy it; stop one of them"
+        }
+        return nil
+    }
+}
+
+extension PoolDisks {
+    init(_ record: PoolRecord, reports: some Sequence<AgentReport>) {
+        self.init()
+        for vm in record.vms {
+            guard let uuid = vm.uuid else { continue }
+            if !vm.startOrders.isEmpty { ordered.insert(uuid) }
+            histories[uuid] = vm.diskHistory
+        }
+        let guests = reports.flatMap { $0.hypervisor?.inspection.unmanaged ?? [] }
+        foreign = Set(guests.filter { record.vm(uuid: $0.uuid) == nil }.flatMap(\.disks.keys))
+    }
+}

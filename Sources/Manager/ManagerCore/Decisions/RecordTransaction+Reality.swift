@@ -1,0 +1,135 @@
+import ManagerAPI
+
+/// The record follows what runs, and no VM starts while the two may differ (docs/decisions/0100).
+extension RecordTransaction {
+    /// Takes over the definitions that hosts report.
+    ///
+    /// The last report of a dead host counts too.
+    mutating func followDefinitions() {
+        let reports = input.reports.sorted { $0.key < $1.key }
+        for (_, report) in reports {
+            for edit in report.hypervisor?.edits ?? [] {
+                guard let vm = edit.needs?.uuid.flatMap(record.vm(uuid:)), vm.isAtRest,
+                    edit.basedOn == vm.definitionHash
+                else { continue }
+                if let doubt = follow(edit, for: vm) { amend(vm.name) { $0.doubt = doubt } }
+            }
+        }
+        let drifts = reports.flatMap { host, report in (report.hypervisor?.drifts ?? []).map { (host, $0) } }
+        guard !drifts.isEmpty else { return }
+        let byOrder = Dictionary(grouping: drifts, by: \.1.orderID)
+        for vm in record.vms {
+            guard let order = vm.startOrders.first,
+                let drift = newest(byOrder[order.orderID] ?? [], of: order)
+            else { continue }
+            let doubt = drift.definition.flatMap { follow($0, for: vm) } ?? drift.doubt
+            amend(vm.name, doubt.map { "it is not restarted without the operator: \($0)" }) {
+                $0.doubt = doubt
+            }
+        }
+    }
+
+    /// Chooses among the hosts' reports about one guest.
+    ///
+    /// What another host has seen counts until the guest's own host gives its next sign of life.
+    private func newest(_ drifts: [(host: Int, drift: HypervisorReport.Drift)], of order: StartOrder)
+        -> HypervisorReport.Drift?
+    {
+        let beat = input.reports[order.host]?.beat
+        let others = drifts.filter { $0.drift.ownersBeat != nil && $0.drift.ownersBeat == beat }
+        let working = others.first { input.liveset.canReport($0.host) && !input.silent.contains($0.host) }
+        return (working ?? others.first ?? drifts.first { $0.host == order.host })?.drift
+    }
+
+    /// Applies a live definition; returns why that is impossible.
+    private mutating func follow(_ live: NewDefinition, for vm: VMEntry) -> String? {
+        guard record.definitions[vm.definitionHash] != live.text else { return nil }
+        guard vm.uuid == nil || vm.uuid == live.needs?.uuid else {
+            return "its host reports another VM's definition"
+        }
+        // Its host reports again once it has read the newer definition.
+        guard live.basedOn == vm.definitionHash else {
+            return live.needs?.storages == vm.needs?.storages
+                ? nil : "its disks changed while its definition was being replaced"
+        }
+        if let reason = DefinitionRules.sizeRefusal(live.text, replacing: vm, self) {
+            return "its live definition cannot be stored: \(reason)"
+        }
+        add(.redefine(vm: vm.name, live))
+        noteLeftDisks(of: vm, now: live.needs)
+        return nil
+    }
+
+    /// Remembers the newest firmware state that any host has, so that no host starts a VM with an older one.
+    mutating func followFirmware() {
+        for vm in record.vms {
+            for path in vm.needs?.firmware ?? [] {
+                guard let serial = fitness.newestSerial(of: path), serial > vm.firmwareSerials?[path] ?? 0
+                else { continue }
+                amend(vm.name) {
+                    $0.firmwareSerials = ($0.firmwareSerials ?? [:]).merging([path: serial]) { $1 }
+                }
+            }
+        }
+    }
+
+    /// Renames a VM that somebody has started under another name, unless the operator has just named it.
+    mutating func followName(of vm: VMEntry, _ guest: RunningGuest) {
+        guard vm.search != .everyHost, vm.startOrders.isEmpty,
+            guest.orderID == nil, record.vm(guest.name) == nil,
+            DefinitionRules.nameRefusal(guest.name, vm.needs) == nil
+        else { return }
+        add(.rename(vm: vm.name, to: guest.name))
+    }
+
+    /// Why a VM gets no start order now, whatever host has room; nil if it may get one.
+    func startObstacle(_ vm: VMEntry) -> String? {
+        if let doubt = vm.doubt {
+            return
+                "needs the operator: \(doubt); correct its disks with 'holdfast vm edit', or confirm them with"
+                + " 'holdfast vm start --force'"
+        }
+        if vm.policy?.onHostShutdown == .wait || vm.agileObstacle != nil, vm.release?.cause == .moved,
+            let host = vm.release?.host, isShuttingDown(host)
+        {
+            return "waits until \(name(host)) has booted"
+        }
+        // A disk can be attached by hand after the registration.
+        if vm.uuid != nil, vm.overrides?.trustsRecord != true {
+            let others = record.vms.filter {
+                $0.name != vm.name && (!$0.startOrders.isEmpty || $0.isWantedOn && $0.name < vm.name)
+            }
+            if let clash = DefinitionRules.clash(vm.needs, with: others) { return "is not started: \(clash)" }
+            if let rival = DiskUsers(self, vms: []).rival(of: vm) { return "is not started: \(rival)" }
+            if vm.search != nil, let host = hostWithSavedMemory(of: vm) {
+                return
+                    "has a managed save image on \(name(host)), which a boot would make stale; resume it there"
+                    + " with 'virsh start', or discard it with 'virsh managedsave-remove'"
+            }
+        }
+        guard let search = vm.search, let since = vm.checkedFrom else { return nil }
+        var awaited: [String] = []
+        for host in input.liveset.rows where mayBeOn(host) {
+            let report = input.reports[host]
+            let answers = report != nil && !input.silent.contains(host) && report?.hypervisor?.isDown != true
+            guard answers || search == .everyHost && vm.overrides?.trustsRecord != true else { continue }
+            if report?.guest(of: vm) != nil {
+                return "runs on \(name(host)), outside the pool; no second copy is started"
+            }
+            if (report?.checked ?? .zero) < since { awaited.append(name(host)) }
+        }
+        guard !awaited.isEmpty else { return nil }
+        return "waits for \(awaited.joined(separator: ", ")) to report that it does not run there"
+            + " ('holdfast host confirm-off' if a host is switched off)"
+    }
+
+    /// A host that has left the liveset can still run guests that somebody starts by hand.
+    func mayBeOn(_ host: Int) -> Bool {
+        if input.liveset.liveset.contains(host) { return true }
+        guard input.liveset.hasHost(host) else { return false }
+        if let entry = record.maintenance(of: host), entry.endingBoot == nil, entry.isConfirmedOff != true {
+            return true
+        }
+        return !input.silent.contains(host) && (input.reports[host]?.facts?.phase ?? "member") != "member"
+    }
+}

@@ -1,0 +1,125 @@
+import DaemonAPI
+import FailoverPlanner
+import ManagerAPI
+import PoolModel
+
+/// The next pool record; each change is applied to a copy at once, so that later changes see it.
+struct RecordTransaction {
+    let input: DecisionInput
+    let evidence: Evidence
+    let fitness: HostFitness
+    var record: PoolRecord
+    private(set) var changes: [RecordChange] = []
+
+    init(_ input: DecisionInput) {
+        self.input = input
+        evidence = Evidence(liveset: input.liveset, reports: input.reports, mutation: input.mutation)
+        fitness = HostFitness(input.reports, hostCount: input.liveset.hosts.count)
+        record = input.record
+        record.version = input.record.version.next
+    }
+
+    var isActive: Bool {
+        switch input.liveset.poolState {
+        case .active: true
+        case .enabling, .disabled: false
+        }
+    }
+
+    func name(_ row: Int) -> String { input.liveset.name(row) }
+
+    mutating func add(_ change: RecordChange) {
+        record.apply(change, wallSeconds: input.wallSeconds, name: input.liveset.name)
+        changes.append(change)
+    }
+
+    /// Changes fields of a VM's entry, if that makes a difference.
+    mutating func amend(_ name: String, _ text: String? = nil, _ change: (inout VMEntry) -> Void) {
+        guard let former = record.vm(name) else { return }
+        var entry = former
+        change(&entry)
+        if entry != former { add(.amend(entry, text: text)) }
+    }
+
+    func startOrder(
+        host: Int,
+        number: UInt32,
+        orderID: StartOrderID,
+        cause: StartCause,
+        proofs: [CertificateReport]
+    ) -> StartOrder {
+        StartOrder(
+            host: host,
+            number: number,
+            orderID: orderID,
+            masterNumber: input.liveset.masterNumber,
+            issued: record.version,
+            cause: cause,
+            proofs: proofs,
+            wallSeconds: input.wallSeconds
+        )
+    }
+
+    /// Why no VM may be started because the record may be an old one; nil when there is no doubt.
+    ///
+    /// A lost area may have held a newer record with a start order. Once a host has adopted a record of this
+    /// master, it ignores lost orders and reports what it runs. Every host that may be alive must do so
+    /// first.
+    func doubtAboutRecord() -> String? {
+        guard let since = [input.doubtedBefore, record.restoredIn].compactMap({ $0 }).max() else {
+            return nil
+        }
+        let mute = input.liveset.liveset.filter { host in
+            guard let report = evidence.hasShownEpoch(host) else { return true }
+            return report.seen < since
+        }
+        guard !mute.isEmpty else { return nil }
+        let why =
+            input.doubtedBefore == nil ? "VMs came from a backup" : "a record area could not be read"
+        return
+            "\(why), so nothing is started until every host of the liveset has said what it runs; waiting for"
+            + " \(mute.sorted().map(name).joined(separator: ", "))"
+    }
+
+    /// Why no VM can go to a host at the moment; nil for a target.
+    func targetObjection(_ host: Int) -> String? {
+        let liveset = input.liveset
+        guard liveset.members[host] != nil else {
+            return liveset.liveset.contains(host)
+                ? "was removed and is not certified dead" : "is not in the liveset"
+        }
+        guard !record.isInMaintenance(host) else { return "is in maintenance" }
+        guard liveset.storageLive.contains(host) else { return "has lost its storage" }
+        guard let report = evidence.hasShownEpoch(host) else {
+            return "its manager has not reported in epoch \(liveset.epoch)"
+        }
+        guard !input.silent.contains(host) else { return "its manager is silent" }
+        guard report.hypervisor?.isDown != true else { return "its hypervisor does not answer" }
+        return report.totalMiB > 0 ? nil : "takes no VMs"
+    }
+
+    /// The hosts with the memory that no start order and no guest takes.
+    func plannerHosts() -> [PlannerHost] {
+        input.liveset.hosts.indices.map { row in
+            PlannerHost(index: HostIndex(row), name: name(row), freeMiB: freeMiB(row))
+        }
+    }
+
+    private func freeMiB(_ row: Int) -> Int {
+        guard let report = evidence.report(of: row) else { return 0 }
+        var taken: [String: Int] = [:]
+        for guest in report.running { taken[record.vm(of: guest)?.id ?? guest.id] = guest.memoryMiB }
+        for vm in record.vms where taken[vm.id] == nil {
+            for startOrder in vm.startOrders
+            where startOrder.host == row && startOrder.number == report.number {
+                taken[vm.id] = vm.memoryMiB
+            }
+        }
+        return report.totalMiB - taken.values.reduce(0, +)
+    }
+}
+
+extension VMEntry {
+    /// Its place when memory is scarce and in the order of the restart.
+    var rank: PlannerRank { PlannerRank(isBestEffort: priority != .restart, order: order) }
+}

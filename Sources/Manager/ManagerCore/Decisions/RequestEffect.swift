@@ -1,0 +1,196 @@
+import ManagerAPI
+
+extension PoolRecord {
+    /// Carries out a request that was accepted.
+    mutating func carryOut(_ request: ManagerRequest, _ wallSeconds: Int64) {
+        switch request.kind {
+        case .register(let requested): register(requested)
+        case .set(let settings): set(settings)
+        case .start(let name, let host, let overrides): start(name, on: host, overrides)
+        case .stop(let name, let isForced):
+            let version = self.version
+            update(name) { entry in
+                (entry.isWantedOn, entry.wantedSince, entry.isStopForced) = (false, version, isForced)
+                (entry.moveTo, entry.movedFrom, entry.overrides) = (nil, nil, nil)
+            }
+        case .remove(let name): remove(name)
+        case .move(let name, let host): update(name) { $0.moveTo = MoveRequest(host: host) }
+        case .pool(let requested): set(requested)
+        case .maintenance(let requested): setMaintenance(requested, by: request.by, wallSeconds)
+        case .restore(let backup): restore(backup)
+        }
+        ledger.add(
+            .request,
+            vm: request.vm,
+            host: nil,
+            text: "\(request.by) asked: \(request.words)",
+            wallSeconds: wallSeconds
+        )
+    }
+
+    private mutating func register(_ request: Registration) {
+        var entry = VMEntry(request)
+        (entry.policy, entry.firmwareSerials, entry.doubt) = (
+            request.policy, request.firmwareSerials, request.doubt
+        )
+        // Only a VM with a UUID can have been started by somebody else.
+        if entry.uuid != nil { (entry.search, entry.checkedFrom) = (.everyHost, version) }
+        (entry.priority, entry.order, entry.startDelaySeconds) = (
+            request.priority, request.order, request.startDelaySeconds
+        )
+        (entry.homeHost, entry.isWantedOn, entry.wantedSince) = (request.host, request.isStarted, version)
+        (entry.onGuestShutdown, entry.antiAffinityGroup, entry.migrationBlocker) = (
+            request.onGuestShutdown, request.antiAffinityGroup, request.migrationBlocker
+        )
+        entry.affinity = request.affinity
+        add(entry, definition: request.definition)
+    }
+
+    private mutating func set(_ settings: VMSettingsChange) {
+        let version = self.version
+        if let definition = settings.definition {
+            let disks = vm(settings.name)?.needs?.disks
+            redefine(settings.name, definition)
+            update(settings.name) { entry in
+                (entry.checkedFrom, entry.failures) = (version, 0)
+                if entry.startOrders.isEmpty, entry.needs?.disks != disks { entry.doubt = nil }
+            }
+        }
+        defer { if let newName = settings.newName { rename(settings.name, to: newName) } }
+        update(settings.name) { entry in
+            if let change = settings.policy {
+                var policy = entry.policy ?? VMPolicy()
+                policy.apply(change)
+                entry.policy = policy
+            }
+            if settings.cancelsMove == true { entry.cancelMove("the operator cancelled it") }
+            if let priority = settings.priority { entry.priority = priority }
+            if let order = settings.order { entry.order = order }
+            if let delay = settings.startDelaySeconds { entry.startDelaySeconds = delay }
+            if let memory = settings.memoryMiB { entry.memoryMiB = memory }
+            if let rule = settings.onGuestShutdown {
+                entry.onGuestShutdown = rule == .restart ? nil : rule
+            }
+            if let group = settings.antiAffinityGroup {
+                entry.antiAffinityGroup = group.isEmpty ? nil : group
+            }
+            if let host = settings.affinity {
+                entry.affinity = host < 0 ? nil : host
+                // The new affinity also replaces the host chosen for the next start.
+                if host >= 0 { entry.homeHost = nil }
+            }
+            if let isAgile = settings.isAgile {
+                entry.migrationBlocker = isAgile ? nil : "the operator says that it is bound to its host"
+            }
+        }
+    }
+
+    private mutating func start(_ name: String, on host: Int?, _ overrides: StartOverrides?) {
+        let version = self.version
+        update(name) { entry in
+            // A named host applies to one start; the next start follows the VM's affinity.
+            if host != nil || entry.affinity != nil { entry.homeHost = host }
+            if !entry.isWantedOn { entry.release = nil }
+            if entry.startOrders.isEmpty {
+                entry.overrides = overrides
+                if overrides?.trustsRecord == true { entry.doubt = nil }
+                if entry.uuid != nil {
+                    (entry.search, entry.checkedFrom) = (entry.search ?? .answeringHosts, version)
+                }
+                if entry.release?.cause == .moved { entry.release?.cause = .requested }
+            }
+            // An operator's start overrides the hold that reserves memory for failover.
+            if entry.priority == .bestEffort { entry.release?.cause = .requested }
+            (entry.isWantedOn, entry.wantedSince, entry.isStopForced, entry.failures) = (
+                true, version, false, 0
+            )
+        }
+    }
+
+    private mutating func set(_ request: PoolSettingsChange) {
+        if let failures = request.failuresToTolerate {
+            settings.failuresToTolerate = failures < 0 ? nil : failures
+        }
+        if let allows = request.allowsOvercommit { settings.allowsOvercommit = allows ? true : nil }
+        if let moves = request.parallelMoves { settings.parallelMoves = moves }
+        if let grace = request.stopGraceSeconds { settings.stopGraceSeconds = grace }
+        if let path = request.guestStateDirectory { settings.guestStateDirectory = path.isEmpty ? nil : path }
+        if let limit = request.storageLossSeconds { settings.storageLossSeconds = limit }
+        if let limit = request.migrationLimitSeconds { settings.migrationLimitSeconds = limit }
+    }
+
+    private mutating func setMaintenance(_ request: MaintenanceRequest, by: String, _ wallSeconds: Int64) {
+        guard request.confirmsOff != true else {
+            if let index = maintenance?.firstIndex(where: { $0.host == request.host }) {
+                maintenance?[index].isConfirmedOff = true
+            }
+            return
+        }
+        if request.endingBoot != nil,
+            let index = maintenance?.firstIndex(where: { $0.host == request.host && !$0.isOver })
+        {
+            if maintenance?[index].endingBoot == nil { maintenance?[index].outlastsBoot = true }
+            maintenance?[index].endingBoot = request.endingBoot
+            return
+        }
+        guard request.isOn else {
+            guard let index = maintenance?.firstIndex(where: { $0.host == request.host }) else { return }
+            maintenance?[index].isOver = true
+            for vm in vms where vm.movedFrom == request.host {
+                update(vm.name) { entry in
+                    if request.movesBack { entry.moveTo = MoveRequest(host: request.host, isReturn: true) }
+                    entry.movedFrom = nil
+                }
+            }
+            return
+        }
+        var entries = maintenance ?? []
+        entries.removeAll { $0.host == request.host }
+        entries.append(Maintenance(host: request.host, by: by, wallSeconds: wallSeconds))
+        entries[entries.count - 1].endingBoot = request.endingBoot
+        maintenance = entries
+    }
+
+    /// Imports the VMs that are missing; existing VMs are not changed.
+    private mutating func restore(_ backup: PoolBackup) {
+        set(backup.settings)
+        for request in backup.vms where !has(request) && vm(request.name) == nil {
+            register(request)
+            restoredIn = version
+        }
+    }
+}
+
+extension ManagerRequest {
+    /// The request in words, for the ledger.
+    var words: String {
+        switch kind {
+        case .register(let request): "register it (\(request.memoryMiB) MiB, \(request.priority.label))"
+        case .set(let change) where change.definition != nil: "replace its definition"
+        case .set(let change) where change.cancelsMove == true: "cancel its migration"
+        case .set(let change): change.newName.map { "rename it to \($0)" } ?? "change its settings"
+        case .start(_, _, let overrides):
+            overrides != nil ? "start it, overruling its safeguards" : "start it"
+        case .maintenance(let request) where request.confirmsOff == true: "note that a host is switched off"
+        case .stop(_, let isForced): isForced ? "stop it by force" : "stop it"
+        case .remove: "remove it"
+        case .move: "move it to another host"
+        case .pool(let request): request.drill ?? "change the pool's settings"
+        case .maintenance(let request):
+            request.isOn ? "take a host into maintenance" : "end a host's maintenance"
+        case .restore(let backup): "import \(backup.vms.count) VMs from a backup"
+        }
+    }
+}
+
+extension VMEntry {
+    /// An entry with the identity and the needs of `request`, and default settings.
+    init(_ request: Registration) {
+        self.init(
+            name: request.name,
+            memoryMiB: request.memoryMiB,
+            definitionHash: ContentHash.of(request.definition)
+        )
+        needs = request.needs
+    }
+}

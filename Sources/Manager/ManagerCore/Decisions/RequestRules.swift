@@ -1,0 +1,225 @@
+import DaemonAPI
+import ManagerAPI
+
+/// Decides whether an operator's request can be applied to the pool record, and words the answer.
+package enum RequestRules {
+    /// The answer to a request while high availability is off.
+    package static let whileDisabled =
+        "high availability is off, so no host acts as master, and VMs and settings of the pool stay as they are;"
+        + " 'holdfast pool ha-enable' switches it on"
+
+    /// The answer to `request`; an accepted one is then carried out by `PoolRecord.apply`.
+    static func answer(_ request: ManagerRequest, _ transaction: RecordTransaction) -> ManagerAnswer {
+        let (record, liveset, budgetBytes) = (
+            transaction.record, transaction.input.liveset, transaction.input.budgetBytes
+        )
+        if let name = request.presupposed, record.vm(name) == nil {
+            var answer = ManagerAnswer(id: request.id, isAccepted: false, text: unknown(name))
+            answer.isUnknownVM = true
+            return answer
+        }
+        var refusal: String?
+        let accepted: String
+        switch request.kind {
+        case .register(let requested):
+            refusal = refusalOf(requested, on: record, liveset: liveset, budgetBytes: budgetBytes)
+            accepted = registeredText(requested, transaction)
+        case .set(let settings):
+            refusal = valueRefusal(
+                order: settings.order,
+                delay: settings.startDelaySeconds,
+                memory: settings.memoryMiB
+            )
+            refusal =
+                refusal
+                ?? record.vm(settings.name).flatMap { DefinitionRules.refusal(settings, of: $0, transaction) }
+            accepted = DefinitionRules.acceptance(settings)
+        case .start(let name, let host, _):
+            refusal = wrongHost(host, liveset)
+            accepted = record.vm(name).map { startText($0, on: host, transaction) } ?? ""
+        case .stop(let name, let isForced):
+            accepted = record.vm(name).map { stopText($0, isForced: isForced, record.settings) } ?? ""
+        case .remove(let name):
+            refusal = stillOn(name, record, liveset)
+            accepted = "removed"
+        case .move(let name, let host):
+            refusal = MoveRules.refusal(name, to: host, transaction)
+            accepted = "it is being moved; 'holdfast vm list' shows where it is"
+        case .pool(let requested):
+            refusal = refusalOf(requested, liveset)
+            accepted = "changed"
+        case .maintenance(let requested):
+            refusal = MoveRules.refusal(requested, transaction)
+            accepted = MoveRules.acceptance(requested, transaction)
+        case .restore(let backup):
+            refusal = refusalOf(backup, on: record, liveset: liveset, budgetBytes: budgetBytes)
+            accepted =
+                backup.vms.allSatisfy(record.has)
+                ? "the pool has all these VMs already; the settings were imported"
+                : "imported; the VMs start once every host has reported what it runs; existing VMs were kept"
+        }
+        if refusal == nil { refusal = Admission.refusal(of: request, transaction) }
+        if let refusal { return ManagerAnswer(id: request.id, isAccepted: false, text: refusal) }
+        return ManagerAnswer(id: request.id, isAccepted: true, text: accepted)
+    }
+
+    private static func registeredText(_ request: Registration, _ transaction: RecordTransaction) -> String {
+        // A VM that already runs is neither restarted nor stopped, whatever `isStarted` says.
+        if let host = transaction.evidence.hosts(running: VMEntry(request)).first {
+            return "registered; it runs on \(transaction.name(host)) already, and keeps running there"
+        }
+        return request.isStarted
+            ? "registered; \(startText(transaction.input.liveset))" : "registered; it is off"
+    }
+
+    private static func startText(_ liveset: LivesetSnapshot) -> String {
+        switch liveset.poolState {
+        case .active: "it is started on the next free host"
+        case .enabling: "it is started once the pool is active; it is still enabling"
+        case .disabled: "it is started once the pool is enabled again; it is disabled"
+        }
+    }
+
+    private static func startText(_ entry: VMEntry, on host: Int?, _ transaction: RecordTransaction) -> String
+    {
+        guard let startOrder = entry.startOrders.first else { return startText(transaction.input.liveset) }
+        let place = transaction.name(startOrder.host)
+        guard entry.isWantedOn else {
+            return "it is still being stopped on \(place), and is started again after that"
+        }
+        let deed =
+            startOrder.isRunning ? "it runs on \(place) already" : "it is being started on \(place) already"
+        guard let host, host != startOrder.host else { return deed }
+        return "\(deed); 'holdfast vm migrate \(entry.name) --host \(transaction.name(host))' moves it"
+    }
+
+    private static func stopText(_ entry: VMEntry, isForced: Bool, _ settings: RecordSettings) -> String {
+        guard !entry.startOrders.isEmpty else {
+            return entry.isWantedOn ? "it does not run, and is not started any more" : "it is off already"
+        }
+        if isForced { return "it is being stopped by force and stays off" }
+        return "it is asked to stop, is stopped after \(settings.stopGraceSeconds) s, and stays off"
+    }
+
+    package static func unknown(_ name: String) -> String {
+        "there is no VM '\(name)' in the pool; 'holdfast vm list' shows all"
+    }
+
+    static func wrongHost(_ host: Int?, _ liveset: LivesetSnapshot) -> String? {
+        guard let host, !liveset.hasHost(host) else { return nil }
+        return "there is no host in row \(host); the pool has \(liveset.rows.count)"
+    }
+
+    private static func refusalOf(_ request: PoolSettingsChange, _ liveset: LivesetSnapshot) -> String? {
+        if let failures = request.failuresToTolerate, failures >= liveset.rows.count {
+            return "the pool has \(liveset.rows.count) hosts: it cannot tolerate \(failures) host failures"
+        }
+        if let moves = request.parallelMoves, !(1...32).contains(moves) {
+            return "parallel-moves = \(moves) is not in 1 ... 32"
+        }
+        if let limit = request.migrationLimitSeconds, !(5...7200).contains(limit) {
+            return "migration-limit = \(limit) s is not in 5 s ... 120 min"
+        }
+        if let limit = request.storageLossSeconds, !(0...86_400).contains(limit) {
+            return "on-guest-storage-loss = \(limit) s is not in 0 ... 86400 s"
+        }
+        if let path = request.guestStateDirectory, !path.isEmpty,
+            !path.hasPrefix("/") || path.utf8.count > 1024
+        {
+            return "guest-state-directory must be an absolute path of at most 1024 bytes"
+        }
+        if let grace = request.stopGraceSeconds, !(1...1200).contains(grace) {
+            return "stop-grace = \(grace) s is not in 1 s ... 20 min"
+        }
+        return nil
+    }
+
+    private static func refusalOf(
+        _ backup: PoolBackup,
+        on record: PoolRecord,
+        liveset: LivesetSnapshot,
+        budgetBytes: Int
+    ) -> String? {
+        if let reason = refusalOf(backup.settings, liveset) { return reason }
+        let added = backup.vms.filter { !record.has($0) }
+        guard !added.isEmpty else { return nil }
+        var others = record.vms
+        for request in added {
+            defer { others.append(VMEntry(request)) }
+            guard !others.contains(where: { $0.name == request.name }) else {
+                return "another VM is called '\(request.name)'; rename it; nothing was imported"
+            }
+            let values = valueRefusal(
+                order: request.order,
+                delay: request.startDelaySeconds,
+                memory: request.memoryMiB
+            )
+            if let reason = identityRefusal(request, others) ?? wrongHost(request.host, liveset) ?? values {
+                return "\(request.name): \(reason); nothing was imported"
+            }
+        }
+        let texts = Set(added.map(\.definition)).union(record.definitions.values)
+        let needed = DefinitionRules.usedBytes(record.vms.count + added.count, texts)
+        guard needed <= budgetBytes else {
+            return "the pool record would need \(needed) of \(budgetBytes) bytes; \(DefinitionRules.moreRoom)"
+        }
+        return nil
+    }
+
+    private static func stillOn(_ name: String, _ record: PoolRecord, _ liveset: LivesetSnapshot) -> String? {
+        guard let entry = record.vm(name) else { return nil }
+        if entry.isWantedOn { return "'\(name)' is on; stop it first: holdfast vm stop \(name)" }
+        guard let startOrder = entry.startOrders.first else { return nil }
+        return "'\(name)' may still run on \(liveset.name(startOrder.host)); wait until it has stopped"
+    }
+
+    private static func refusalOf(
+        _ request: Registration,
+        on record: PoolRecord,
+        liveset: LivesetSnapshot,
+        budgetBytes: Int
+    ) -> String? {
+        if record.vm(request.name) != nil {
+            return
+                "there is a VM '\(request.name)' already; change it with 'holdfast vm set', or remove it first"
+        }
+        if let reason = identityRefusal(request, record.vms) ?? wrongHost(request.host, liveset) {
+            return reason
+        }
+        if let reason = valueRefusal(
+            order: request.order,
+            delay: request.startDelaySeconds,
+            memory: request.memoryMiB
+        ) {
+            return reason
+        }
+        let texts = Set(record.definitions.values)
+        let used = DefinitionRules.usedBytes(record.vms.count, texts)
+        let needed = DefinitionRules.usedBytes(record.vms.count + 1, texts.union([request.definition]))
+        guard needed <= budgetBytes else {
+            return
+                "the pool record is full: \(used) of \(budgetBytes) bytes are used and '\(request.name)' needs"
+                + " \(needed - used); remove VMs, or \(DefinitionRules.moreRoom)"
+        }
+        return nil
+    }
+
+    private static func identityRefusal(_ request: Registration, _ others: [VMEntry]) -> String? {
+        if let reason = DefinitionRules.nameRefusal(request.name, request.needs) ?? request.policy?.refusal {
+            return reason
+        }
+        return DefinitionRules.lengthRefusal(request.definition) ?? DefinitionRules.memoryRefusal(
+            request.memoryMiB,
+            request.needs
+        ) ?? DefinitionRules.clash(request.needs, with: others)
+    }
+
+    private static func valueRefusal(order: Int?, delay: Int?, memory: Int?) -> String? {
+        if let order, !(-1...1_000_000).contains(order) { return "order = \(order) is not in -1 ... 1000000" }
+        if let delay, !(0...3600).contains(delay) { return "start-delay = \(delay) s is not in 0 ... 3600 s" }
+        if let memory, !(1...(64 << 20)).contains(memory) {
+            return "memory = \(memory) MiB is not in 1 MiB ... 64 TiB"
+        }
+        return nil
+    }
+}

@@ -1,0 +1,207 @@
+import DaemonAPI
+import FailoverPlanner
+import ManagerAPI
+import PoolModel
+
+extension RestartDecider {
+    /// Migrates VMs on an operator's request, and off hosts in maintenance.
+    ///
+    /// Restarts that have a place go first. A restart without a place does not block migrations, because one
+    /// of them may make room for it. Only a few VMs migrate at once. The change made here counts the VM on
+    /// both hosts, and the migration begins only after that change is written.
+    mutating func moves(_ transaction: inout RecordTransaction, _ ordering: inout Ordering) {
+        comeBack(&transaction)
+        let requests = transaction.record.vms.filter { isToMove($0, transaction) }
+        guard transaction.isActive, !requests.isEmpty else { return }
+        if let reason = transaction.doubtAboutRecord()
+            ?? ordering.next.first.map({ "\($0) is restarted first" })
+        {
+            for vm in requests { ordering.delays[vm.name] = reason }
+            return
+        }
+        let now = transaction.input.now
+        var ready: [VMEntry] = []
+        for vm in requests {
+            if let hindrance = transaction.hindrance(of: vm) {
+                ordering.reasons[vm.name] = hindrance
+            } else if pacing.mustStay(vm.name, now: now) {
+                ordering.delays[vm.name] =
+                    "its last move failed; 'holdfast vm ledger \(vm.name)' says why"
+            } else if isSteady(vm, transaction) {
+                ready.append(vm)
+            }
+        }
+        let plan = Placement(transaction).plan(
+            ready.map { need(toMove: $0, transaction) } + ordering.expected
+        )
+        let names = Set(ready.map(\.name))
+        for missing in plan.unplaced where names.contains(missing.name) {
+            ordering.reasons[missing.name] = missing.sentence
+        }
+        let most = transaction.record.settings.parallelMoves ?? 2
+        var underWay = transaction.record.vms.flatMap(\.startOrders).filter { $0.arrival != nil }.count
+        for vm in ready.sorted(by: Evacuation.isEarlier) where underWay < most {
+            guard let place = plan.placements[vm.name], begin(vm, to: place.row, &transaction) else {
+                continue
+            }
+            underWay += 1
+        }
+        for vm in requests { giveUp(vm, ordering, &transaction) }
+    }
+
+    private func isToMove(_ vm: VMEntry, _ transaction: RecordTransaction) -> Bool {
+        guard vm.isWantedOn, vm.startOrders.count == 1, let startOrder = vm.startOrders.first,
+            startOrder.isRunning, startOrder.mustStop == nil
+        else { return false }
+        if transaction.isShuttingDown(startOrder.host), !vm.migratesAtShutdown { return false }
+        if let request = vm.moveTo { return request.host != startOrder.host }
+        return transaction.record.isInMaintenance(startOrder.host)
+    }
+
+    /// Its host says that it runs, and nothing else is going on with it.
+    private func isSteady(_ vm: VMEntry, _ transaction: RecordTransaction) -> Bool {
+        guard let startOrder = vm.startOrders.first,
+            case .running(let guest) = transaction.evidence.standing(of: startOrder, on: vm)
+        else { return false }
+        return guest.state == .running && guest.hasLinksDown != true
+    }
+
+    private func need(toMove vm: VMEntry, _ transaction: RecordTransaction) -> PlannerVM {
+        let source = vm.startOrders.first?.host
+        var barred: [Int: String] = [:]
+        if let target = vm.moveTo?.host {
+            for host in transaction.input.liveset.hosts.indices where host != target {
+                barred[host] = "was not asked for"
+            }
+        }
+        for host in pacing.barredHosts(vm.name, now: transaction.input.now) {
+            barred[host] = "the last move to it failed, the next one waits"
+        }
+        if let source { barred[source] = "is the host that it leaves" }
+        return transaction.migrationNeed(of: vm, barred: barred)
+    }
+
+    private mutating func begin(_ vm: VMEntry, to host: Int, _ transaction: inout RecordTransaction) -> Bool {
+        guard let number = transaction.input.liveset.members[host], let source = vm.startOrders.first else {
+            return false
+        }
+        var startOrder = transaction.startOrder(
+            host: host,
+            number: number,
+            orderID: transaction.record.takeOrderID(),
+            cause: .moved,
+            proofs: []
+        )
+        startOrder.arrival = Arrival(of: source.orderID, epoch: transaction.input.liveset.epoch)
+        transaction.add(.move(vm: vm.name, .begin(startOrder)))
+        pacing.ordered(startOrder.orderID, now: transaction.input.now)
+        return true
+    }
+
+    /// An operator's migration is tried once; migrations for maintenance are retried.
+    private func giveUp(_ vm: VMEntry, _ ordering: Ordering, _ transaction: inout RecordTransaction) {
+        guard let request = vm.moveTo, !request.isReturn, let reason = ordering.reasons[vm.name] else {
+            return
+        }
+        transaction.add(.move(vm: vm.name, .forgotten(reason)))
+    }
+
+    private func comeBack(_ transaction: inout RecordTransaction) {
+        for entry in transaction.record.maintenance ?? [] {
+            // A host that was removed for good no longer counts as a failure.
+            if !transaction.input.liveset.hasHost(entry.host) { transaction.add(.returned(host: entry.host)) }
+            guard let report = transaction.evidence.hasShownEpoch(entry.host) else { continue }
+            let hasBooted = (entry.endingBoot ?? report.boot) != report.boot
+            if entry.isOver || hasBooted && entry.outlastsBoot != true {
+                transaction.add(.returned(host: entry.host))
+            } else if hasBooted || entry.isConfirmedOff == true {
+                transaction.add(.booted(host: entry.host))
+            }
+        }
+    }
+
+    // MARK: Arrivals
+
+    /// Updates the start order of a migration's destination.
+    mutating func settleArrival(
+        _ name: String,
+        _ orderID: StartOrderID,
+        _ transaction: inout RecordTransaction
+    ) {
+        // Read the VM again, to include what was just decided about the source.
+        guard let vm = transaction.record.vm(name),
+            let startOrder = vm.startOrders.first(where: { $0.orderID == orderID }),
+            let arrival = startOrder.arrival
+        else { return }
+        let source = vm.startOrders.first { $0.orderID == arrival.of }
+        let standing = transaction.evidence.standing(of: startOrder, on: vm)
+        if case .running(let guest) = standing, guest.state == .incoming {
+            if arrival.epoch < transaction.input.liveset.epoch,
+                !transaction.input.mutation.migrationNotRenewed
+            {
+                transaction.add(.move(vm: name, .renewed(orderID)))
+            }
+            let limit = transaction.record.settings.migrationLimit
+            if pacing.age(of: orderID, now: transaction.input.now) > .milliseconds(limit * 1000) {
+                transaction.amend(name) { $0.cancelMove("it took longer than migration-limit = \(limit) s") }
+            }
+            return withdrawInVain(vm, startOrder, arrival, source, isSilent: false, &transaction)
+        }
+        // After the source is freed, this is the VM's only start order.
+        if arrival.stage == .freed { return settle(vm, startOrder, standing, &transaction) }
+        switch standing {
+        case .running:
+            // It was resumed after the source's confirmation, which this reading may not show yet.
+            if source == nil { settle(vm, startOrder, standing, &transaction) }
+        case .hostDead(let proof):
+            if transaction.isActive { clear(vm, startOrder, proof.sentence, &transaction) }
+        case .done(let result): clear(vm, startOrder, result.text, &transaction)
+        case .lapsed: clear(vm, startOrder, "the order to prepare for it is void", &transaction)
+        case .withdrawn: clear(vm, startOrder, "the VM is to be off", &transaction)
+        case .pending, .unknown:
+            let isSilent = !pacing.holdsBack(orderID, now: transaction.input.now)
+            withdrawInVain(vm, startOrder, arrival, source, isSilent: isSilent, &transaction)
+        }
+    }
+
+    /// Cancels a migration that cannot complete, so that the destination cleans up.
+    private func withdrawInVain(
+        _ vm: VMEntry,
+        _ startOrder: StartOrder,
+        _ arrival: Arrival,
+        _ source: StartOrder?,
+        isSilent: Bool,
+        _ transaction: inout RecordTransaction
+    ) {
+        guard arrival.stage == .preparing else { return }
+        let reason: String
+        if let source {
+            if let refusal = transaction.evidence.refusal(of: startOrder, by: source) {
+                reason = refusal
+            } else if isSilent {
+                reason = "\(transaction.name(startOrder.host)) did not prepare for it"
+            } else {
+                return
+            }
+        } else {
+            // Without the source's confirmation, the received memory may be older than the disk.
+            reason = "its host lost it before the migration completed"
+        }
+        transaction.add(.move(vm: vm.name, .withdrawn(startOrder.orderID, reason)))
+    }
+
+    private mutating func clear(
+        _ vm: VMEntry,
+        _ startOrder: StartOrder,
+        _ text: String,
+        _ transaction: inout RecordTransaction
+    ) {
+        // The destination can report the end of a cancelled migration before the source says why.
+        let text = startOrder.arrival?.cancellation.map { "\(text) (\($0))" } ?? text
+        transaction.add(.move(vm: vm.name, .cleared(startOrder.orderID, text)))
+        let longest = transaction.record.settings.longestWaitSeconds
+        pacing.moveFailed(vm.name, to: startOrder.host, longestSeconds: longest, now: transaction.input.now)
+        guard let request = vm.moveTo, !request.isReturn else { return }
+        transaction.add(.move(vm: vm.name, .forgotten(text)))
+    }
+}

@@ -1,0 +1,138 @@
+import FailoverPlanner
+import ManagerAPI
+import PoolModel
+
+extension RestartDecider {
+    /// The outcome for VMs that need a start or a migration but got no order.
+    struct Ordering {
+        /// Why it is not started, or cannot leave its host.
+        var reasons: [String: String] = [:]
+        /// Why a migration has not begun yet.
+        var delays: [String: String] = [:]
+        /// Protected VMs that have a place and are started before anything moves.
+        var next: [String] = []
+        /// Protected VMs that wait before their next try: nothing moves into their place.
+        var expected: [PlannerVM] = []
+    }
+
+    mutating func orders(_ transaction: inout RecordTransaction) -> Ordering {
+        var ordering = Ordering()
+        var (waiting, later) = candidates(transaction, &ordering)
+        guard transaction.isActive, !waiting.isEmpty else { return ordering }
+        let doubt = transaction.doubtAboutRecord()
+        for vm in waiting {
+            // An import casts no doubt on VMs that the pool has run itself.
+            let isDoubted = transaction.input.doubtedBefore != nil || vm.release == nil
+            ordering.reasons[vm.name] = (isDoubted ? doubt : nil) ?? transaction.startObstacle(vm)
+        }
+        waiting.removeAll { ordering.reasons[$0.name] != nil }
+        guard !waiting.isEmpty else { return ordering }
+        let now = transaction.input.now
+        let held = waiting.filter { pacing.mustWait($0.name, now: now) }
+        for vm in held {
+            ordering.reasons[vm.name] =
+                "it ended quickly \(vm.failures) times in a row; the next try waits"
+            if vm.priority == .restart { ordering.expected.append(need(of: vm, transaction)) }
+        }
+        var ready = waiting.filter { !pacing.mustWait($0.name, now: now) }
+        let kept = keepRoom(ready, transaction)
+        ready.removeAll { kept[$0.name] != nil }
+        ordering.reasons.merge(kept) { _, reason in reason }
+        let plan = Placement(transaction).plan((ready + later).map { need(of: $0, transaction) })
+        for missing in plan.unplaced where !later.contains(where: { $0.name == missing.name }) {
+            ordering.reasons[missing.name] = missing.sentence
+        }
+        give(plan, to: ready, &transaction, &ordering)
+        return ordering
+    }
+
+    /// Gives the orders of the first rank that still has something to start, and holds the later ranks back.
+    private mutating func give(
+        _ plan: RestartPlan,
+        to ready: [VMEntry],
+        _ transaction: inout RecordTransaction,
+        _ ordering: inout Ordering
+    ) {
+        let now = transaction.input.now
+        var starting = transaction.record.vms.flatMap(\.startOrders).filter {
+            !$0.isRunning && $0.arrival == nil && pacing.holdsBack($0.orderID, now: now)
+        }
+        .count
+        var blocker: String?
+        let ranks = Set(transaction.record.vms.filter(\.isWantedOn).map(\.rank)).sorted()
+        for rank in ranks {
+            for vm in ready where vm.rank == rank {
+                guard let place = plan.placements[vm.name] else { continue }
+                if let blocker {
+                    ordering.reasons[vm.name] = blocker
+                } else if starting >= transaction.record.settings.parallelStarts {
+                    ordering.reasons[vm.name] =
+                        "\(starting) starts are under way, which is the pool's limit"
+                } else {
+                    order(vm, to: place.row, &transaction)
+                    starting += 1
+                    continue
+                }
+                if vm.priority == .restart { ordering.next.append(vm.name) }
+            }
+            guard blocker == nil else { continue }
+            blocker = self.blocker(of: rank, transaction, now)
+        }
+    }
+
+    /// What keeps the ranks after `rank` waiting, as text.
+    private mutating func blocker(
+        of rank: PlannerRank,
+        _ transaction: RecordTransaction,
+        _ now: MonotonicInstant
+    ) -> String? {
+        for vm in transaction.record.vms where vm.rank == rank && vm.isWantedOn {
+            let place = rank.isBestEffort ? "\(vm.name)" : "\(vm.name) (order \(vm.order))"
+            for startOrder in vm.startOrders
+            where !startOrder.isRunning && startOrder.arrival == nil
+                && pacing.holdsBack(startOrder.orderID, now: now)
+            {
+                return "waits for \(place), which is being started"
+            }
+            if transaction.evidence.guest(of: vm)?.awaitsReadiness == true {
+                return "waits until \(place) is ready"
+            }
+            if pacing.isInStartDelay(vm.name, now: now) {
+                return "waits for the start-delay of \(place), \(vm.startDelaySeconds) s"
+            }
+        }
+        return nil
+    }
+
+    private mutating func order(_ vm: VMEntry, to host: Int, _ transaction: inout RecordTransaction) {
+        guard let number = transaction.input.liveset.members[host] else { return }
+        let release = vm.release
+        var startOrder = transaction.startOrder(
+            host: host,
+            number: number,
+            orderID: transaction.record.takeOrderID(),
+            cause: release?.cause ?? .requested,
+            proofs: transaction.input.mutation.certificateUnrecorded ? [] : release?.proofs ?? []
+        )
+        if !vm.startOrders.isEmpty { startOrder.isEarly = true }
+        transaction.add(.order(vm: vm.name, startOrder))
+        pacing.ordered(startOrder.orderID, now: transaction.input.now)
+    }
+
+    private func need(of vm: VMEntry, _ transaction: RecordTransaction) -> PlannerVM {
+        var barred: [Int: String] = [:]
+        for host in pacing.barredHosts(vm.name, now: transaction.input.now) {
+            barred[host] = "its start failed there, the next try there waits"
+        }
+        var preferred: Int?
+        switch vm.release?.cause {
+        case nil: preferred = vm.homeHost
+        // Whoever ended it by hand may start it there again. One hypervisor never runs a UUID twice.
+        case .crashed, .found: preferred = vm.affinity == nil || vm.search != nil ? vm.release?.host : nil
+        case .requested: preferred = vm.homeHost
+        case .moved: preferred = vm.release?.host
+        case .hostLost, .failedStart, .orderVoid: preferred = nil
+        }
+        return transaction.need(of: vm, preferred: preferred, barred: barred)
+    }
+}

@@ -1,0 +1,35 @@
+import DaemonAPI
+import ManagerAPI
+import PoolModel
+
+extension RestartDecider {
+    /// The times of the recovery that `order` completes now.
+    ///
+    /// It is nil if the start is not a recovery, or if this host's daemon did not see the loss.
+    mutating func recovery(of vm: VMEntry, by order: StartOrder, _ input: DecisionInput) -> RecoveryTimes? {
+        guard let proof = order.proofs.first,
+            let loss = input.liveset.losses.first(where: {
+                $0.index == proof.index && $0.number == proof.number
+            }),
+            // Otherwise it stayed off, and an operator started it later.
+            vm.wantedSince.epoch < loss.removedIn
+        else { return nil }
+        let now = input.now.nanoseconds
+        // The pacing starts again with each epoch and manager. Then the order's whole seconds tell more.
+        let seconds = min(max(input.wallSeconds &- order.wallSeconds &- 1, 0), 86_400)
+        let ordered =
+            now - max(pacing.age(of: order.orderID, now: input.now).nanoseconds, seconds * 1_000_000_000)
+        var reached = loss.lastSignAtNanoseconds
+        func phase(until end: Int64) -> Int {
+            defer { reached = max(reached, end) }
+            return Int(max(end - reached, 0) / 1_000_000)
+        }
+        var times = RecoveryTimes()
+        times.detectMilliseconds = phase(until: loss.noticedAtNanoseconds)
+        times.agreeMilliseconds = phase(until: loss.removedAtNanoseconds)
+        times.certifyMilliseconds = phase(until: loss.certifiedAtNanoseconds)
+        times.placeMilliseconds = phase(until: ordered)
+        times.startMilliseconds = phase(until: now)
+        return times
+    }
+}

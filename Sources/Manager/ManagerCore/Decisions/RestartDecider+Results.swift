@@ -1,0 +1,216 @@
+import DaemonAPI
+import ManagerAPI
+import PoolModel
+
+extension RestartDecider {
+    /// Checks whether each start order is pending, running or finished.
+    mutating func settleStartOrders(_ transaction: inout RecordTransaction) {
+        for vm in transaction.record.vms {
+            for startOrder in vm.startOrders {
+                if startOrder.arrival != nil {
+                    settleArrival(vm.name, startOrder.orderID, &transaction)
+                } else if transaction.evidence.hasMigratedOut(startOrder),
+                    vm.startOrders.contains(where: { $0.arrival?.of == startOrder.orderID })
+                {
+                    transaction.add(.move(vm: vm.name, .freed(startOrder.orderID)))
+                } else {
+                    settle(
+                        vm,
+                        startOrder,
+                        transaction.evidence.standing(of: startOrder, on: vm),
+                        &transaction
+                    )
+                }
+            }
+        }
+    }
+
+    /// Updates a start order that is not part of a migration.
+    mutating func settle(
+        _ vm: VMEntry,
+        _ startOrder: StartOrder,
+        _ standing: StartOrderStatus,
+        _ transaction: inout RecordTransaction
+    ) {
+        switch standing {
+        case .hostDead(let proof):
+            // Outside *active* nothing is restarted, so nothing needs to be known dead ([JOIN-3], [LEAVE-2]).
+            // After an early takeover another failed host may run it, so no links may come up ([ACT-5]).
+            guard transaction.isActive, transaction.record.awaitedLives == nil else { return }
+            hostLost(vm, startOrder, proof, &transaction)
+        case .running(let guest):
+            guard !startOrder.isRunning, guest.isExecuting, guest.state != .stopping else { return }
+            let awaitsLinks = startOrder.isEarly == true && vm.startOrders.count > 1
+            let detail = guest.detail + (awaitsLinks ? ", links down" : "")
+            transaction.add(.running(vm: vm.name, startOrder.orderID, detail: detail))
+            if !awaitsLinks {
+                let times = recovery(of: vm, by: startOrder, transaction.input)
+                transaction.record.ledger.countStart(startOrder.cause, recovery: times)
+            }
+            let delay = TimeSpan.milliseconds(vm.startDelaySeconds * 1000)
+            pacing.running(vm.name, delay: delay, now: transaction.input.now)
+        case .done(let result): done(vm, startOrder, result, &transaction)
+        case .lapsed: lapsed(vm, startOrder, &transaction)
+        case .withdrawn:
+            let text = "its start on \(transaction.name(startOrder.host)) was cancelled before it began"
+            let release = OrderRelease(cause: .requested, host: startOrder.host, text: text)
+            transaction.add(.release(vm: vm.name, startOrder.orderID, release, .stopped, failures: 0))
+        case .pending, .unknown: break
+        }
+    }
+
+    private mutating func hostLost(
+        _ vm: VMEntry,
+        _ startOrder: StartOrder,
+        _ proof: CertificateReport,
+        _ transaction: inout RecordTransaction
+    ) {
+        let release = OrderRelease(
+            cause: .hostLost,
+            host: startOrder.host,
+            proofs: [proof],
+            text: proof.sentence
+        )
+        transaction.add(.release(vm: vm.name, startOrder.orderID, release, .hostLost, failures: 0))
+        transaction.noteUnwatched(vm, lost: startOrder)
+        if startOrder.isShutOut == true { completeEarlyStart(vm.name, proof, &transaction) }
+        guard vm.priority == .unprotected || transaction.input.mutation.protectedLeftOff,
+            startOrder.isRunning || startOrder.arrival != nil
+        else { return }
+        let text =
+            "its host \(transaction.name(startOrder.host)) is lost and it is not protected:"
+            + " it stays off until it is started"
+        leaveOff(vm, text, &transaction)
+    }
+
+    /// Marks the VM as off, unless another host already runs it.
+    private func leaveOff(_ vm: VMEntry, _ text: String, _ transaction: inout RecordTransaction) {
+        guard vm.isWantedOn, transaction.evidence.hosts(running: vm).isEmpty else { return }
+        transaction.add(.leaveOff(vm: vm.name, text: text))
+    }
+
+    private mutating func done(
+        _ vm: VMEntry,
+        _ startOrder: StartOrder,
+        _ result: StartOrderResult,
+        _ transaction: inout RecordTransaction
+    ) {
+        let longest = transaction.record.settings.longestWaitSeconds
+        let text = "on \(transaction.name(startOrder.host)): \(result.text)"
+        transaction.noteUnwatched(vm, since: result.unwatchedSince)
+        switch result.outcome {
+        case .failed:
+            if result.mark == .doubted { transaction.amend(vm.name) { $0.doubt = result.text } }
+            let failures = vm.failures + 1
+            // The certificate that allowed this start allows the next one, and is kept with it.
+            let release = OrderRelease(
+                cause: .failedStart,
+                host: startOrder.host,
+                proofs: startOrder.proofs,
+                text: "its start failed " + text
+            )
+            transaction.add(.release(vm: vm.name, startOrder.orderID, release, .failed, failures: failures))
+            pacing.startFailed(
+                vm.name,
+                on: startOrder.host,
+                failures: failures,
+                longestSeconds: longest,
+                now: transaction.input.now
+            )
+        case .stopped:
+            var release = OrderRelease(cause: .requested, host: startOrder.host, text: text)
+            if startOrder.mustStop == true {
+                (release.cause, release.text) = (
+                    .moved, "it was stopped for the shutdown of \(transaction.name(startOrder.host))"
+                )
+            }
+            transaction.add(.release(vm: vm.name, startOrder.orderID, release, .stopped, failures: 0))
+        case .saved:
+            // It may run outside the pool, so only an operator may start it again.
+            let release = OrderRelease(cause: .requested, host: startOrder.host, text: text)
+            transaction.add(.release(vm: vm.name, startOrder.orderID, release, .saved, failures: 0))
+            let stays =
+                "it \(result.text): it stays off until a host of the pool runs it again; if it runs nowhere,"
+                + " 'holdfast vm start \(vm.name)' boots it from its disks"
+            leaveOff(vm, stays, &transaction)
+        case .shutDown, .ended, .migratedOut, .notMigrated: ended(vm, startOrder, result, &transaction)
+        }
+    }
+
+    /// Handles a guest that ended by itself: a protected VM restarts, with a backoff after early exits.
+    private mutating func ended(
+        _ vm: VMEntry,
+        _ startOrder: StartOrder,
+        _ result: StartOrderResult,
+        _ transaction: inout RecordTransaction
+    ) {
+        let isQuick = result.ranSeconds < Int64(transaction.record.settings.stableRunSeconds)
+        let failures = isQuick ? vm.failures + 1 : 0
+        let isShutDown = result.outcome == .shutDown
+        let how = isShutDown ? "its guest shut itself down on" : "it ended on"
+        let release = OrderRelease(
+            cause: .crashed,
+            host: startOrder.host,
+            text: "\(how) \(transaction.name(startOrder.host)): \(result.text)"
+        )
+        transaction.add(.release(vm: vm.name, startOrder.orderID, release, .ended, failures: failures))
+        let longest = transaction.record.settings.longestWaitSeconds
+        pacing.ended(vm.name, failures: failures, longestSeconds: longest, now: transaction.input.now)
+        let (version, wallSeconds) = (transaction.record.version, transaction.input.wallSeconds)
+        if result.mark == .byHand {
+            transaction.amend(vm.name) { ($0.search, $0.checkedFrom) = (.answeringHosts, version) }
+        } else if result.mark == .heartbeat {
+            transaction.amend(vm.name) {
+                $0.heartbeatRestarts = $0.heartbeatRestarts(before: wallSeconds) + [wallSeconds]
+            }
+        }
+        if vm.priority == .unprotected {
+            let stays = "it ended by itself and is not protected: it stays off until it is started"
+            leaveOff(vm, stays, &transaction)
+        } else if isShutDown, vm.onGuestShutdown == .stayOff {
+            let stays = "its guest shut itself down, and on-guest-shutdown is stay-off: it stays off"
+            leaveOff(vm, stays, &transaction)
+        }
+    }
+
+    /// Marks a VM as on if the record has it as off but somebody started it manually.
+    ///
+    /// Stopping it to match the record would lose its restored or migrated memory.
+    func followRequest(
+        _ vm: VMEntry,
+        _ guest: RunningGuest,
+        on host: Int,
+        _ transaction: inout RecordTransaction
+    ) {
+        // If the guest has an order, an operator has stopped it since, unless the record is from a backup.
+        guard !vm.isWantedOn, guest.isExecuting, guest.state != .stopping,
+            guest.orderID == nil || transaction.record.restoredIn != nil
+        else { return }
+        let text = "it runs on \(transaction.name(host)), as somebody started it there: it is on from now on"
+        transaction.add(.turnOn(vm: vm.name, text: text))
+    }
+
+    private func lapsed(_ vm: VMEntry, _ startOrder: StartOrder, _ transaction: inout RecordTransaction) {
+        let host = transaction.name(startOrder.host)
+        let epoch = transaction.input.liveset.epoch
+        let text =
+            startOrder.isRunning
+            ? "\(host) has shown epoch \(epoch) and no longer runs it"
+            : "\(host) has shown epoch \(epoch) and had not started it: order \(startOrder.orderID) is void"
+        let release = OrderRelease(
+            cause: startOrder.isRunning ? .crashed : .orderVoid,
+            host: startOrder.host,
+            proofs: startOrder.isRunning ? [] : startOrder.proofs,
+            text: text
+        )
+        transaction.add(
+            .release(
+                vm: vm.name,
+                startOrder.orderID,
+                release,
+                startOrder.isRunning ? .ended : .lapsed,
+                failures: vm.failures
+            )
+        )
+    }
+}

@@ -1,0 +1,211 @@
+import DaemonAPI
+package import ManagerAPI
+package import PoolModel
+
+/// Everything that one decision is made from.
+package struct DecisionInput: Sendable {
+    /// Who is alive.
+    package var liveset: LivesetSnapshot
+    /// The record in force: written by this master and acknowledged ([ACT-2]).
+    package var record: PoolRecord
+    /// The newest report of each host, all read after this host became acting master.
+    package var reports: [Int: AgentReport]
+    /// Hosts whose manager has shown no sign of life for long.
+    package var silent: Set<Int> = []
+    /// The first trustworthy record version after a takeover that found a damaged area.
+    ///
+    /// That area may have held a newer record.
+    package var doubtedBefore: RecordVersion?
+    /// The space that definitions and entries may use in a record area.
+    package var budgetBytes = 256 << 10
+    /// This host's clock.
+    package var now: MonotonicInstant
+    /// Seconds since 1970, for display.
+    package var wallSeconds: Int64
+    var mutation = Mutation()
+
+    package init(
+        liveset: LivesetSnapshot,
+        record: PoolRecord,
+        reports: [Int: AgentReport],
+        now: MonotonicInstant,
+        wallSeconds: Int64
+    ) {
+        self.liveset = liveset
+        self.record = record
+        self.reports = reports
+        self.now = now
+        self.wallSeconds = wallSeconds
+    }
+}
+
+/// The master's restart engine, which derives changes to the pool record from the current state.
+///
+/// It is level-triggered and keeps only its pacing, so any master can call it at any time and continue
+/// another's work. A VM gets a start order only if it has none, or if storage has shut their guests out;
+/// `StartOrderStatus` says when one ends. A decision takes effect when its write is acknowledged.
+package struct RestartDecider: Sendable {
+    var pacing = StartPacing()
+    var room = KeptRoom()
+    var shutOuts = ShutOutBook()
+    /// When this master first saw the shutdown of each host.
+    var shutdownSince: [Int: MonotonicInstant] = [:]
+
+    package init() {}
+
+    /// Returns the changes to make, and a copy of the record with them applied.
+    ///
+    /// Nothing is decided unless this host is master in the epoch of the record. Before it acts, it only
+    /// follows reports and makes early starts ([ACT-5]).
+    package mutating func decide(_ input: DecisionInput) -> (changes: [RecordChange], record: PoolRecord) {
+        let liveset = input.liveset
+        let isEarlyMaster = input.record.awaitedLives != nil && liveset.master == liveset.own
+        guard liveset.isActingMaster || isEarlyMaster, input.record.version.epoch == liveset.epoch else {
+            return ([], input.record)
+        }
+        var transaction = RecordTransaction(input)
+        // A guest can have an order from before a format. Its number must not be given again.
+        let highest = input.reports.values.lazy.flatMap(\.running).compactMap(\.orderID?.number).max() ?? 0
+        transaction.record.nextOrderID = max(transaction.record.nextOrderID, highest + 1)
+        if liveset.isActingMaster { answerRequests(&transaction) }
+        transaction.followDefinitions()
+        transaction.followFirmware()
+        transaction.followDiskHomes()
+        transaction.endEarlyTakeover()
+        settleStartOrders(&transaction)
+        followFacts(&transaction)
+        if transaction.record.restoredIn != nil, transaction.doubtAboutRecord() == nil {
+            transaction.add(.restored)
+        }
+        let unproved = shutOutFailedHosts(&transaction)
+        var ordering = orders(&transaction)
+        ordering.reasons.merge(unproved) { own, _ in own }
+        if liveset.isActingMaster {
+            moves(&transaction, &ordering)
+            shutdowns(&transaction, ordering)
+        }
+        takeNotes(&transaction, ordering)
+        let orderIDs = transaction.record.vms.flatMap(\.startOrders).map(\.orderID)
+        pacing.keep(vms: Set(transaction.record.vms.map(\.name)), orderIDs: Set(orderIDs))
+        return transaction.changes.isEmpty ? ([], input.record) : (transaction.changes, transaction.record)
+    }
+
+    // MARK: Requests
+
+    private mutating func answerRequests(_ transaction: inout RecordTransaction) {
+        let reports = transaction.input.reports.sorted { $0.key < $1.key }
+        let asked = Set(reports.flatMap { $0.value.requests.map(\.id) })
+        // Drop seen answers first, to make room for new ones.
+        let seen = transaction.record.answers.map(\.id).filter { !asked.contains($0) }
+        if !seen.isEmpty { transaction.add(.forgetAnswers(seen)) }
+        let answered = Set(transaction.record.answers.map(\.id))
+        for (host, report) in reports {
+            let isMember = transaction.evidence.report(of: host) != nil
+            for request in report.requests where !answered.contains(request.id) {
+                guard isMember || request.endsMaintenance(of: host) else { continue }
+                guard transaction.record.answers.count < PoolRecord.answerLimit else { return }
+                let answer = RequestRules.answer(request, transaction)
+                transaction.add(.answer(request, answer))
+                guard answer.isAccepted else { continue }
+                switch request.kind {
+                case .start, .move: pacing.forgive(request.vm)
+                case .set(let change) where change.definition != nil: pacing.forgive(request.vm)
+                case .register, .set, .stop, .remove, .pool, .maintenance, .restore: break
+                }
+            }
+        }
+    }
+
+    /// A guest that runs without a start order gets one before anything else is decided about it.
+    private func followFacts(_ transaction: inout RecordTransaction) {
+        for (host, report) in transaction.input.reports.sorted(by: { $0.key < $1.key })
+        where transaction.evidence.report(of: host) != nil {
+            for guest in report.running {
+                guard let vm = transaction.record.vm(of: guest) else { continue }
+                guard !vm.startOrders.contains(where: { $0.host == host && $0.number == report.number })
+                else { continue }
+                let orderID = guest.orderID ?? transaction.record.takeOrderID()
+                let startOrder = transaction.startOrder(
+                    host: host,
+                    number: report.number,
+                    orderID: orderID,
+                    cause: .found,
+                    proofs: []
+                )
+                transaction.add(.found(vm: vm.name, startOrder))
+                followRequest(vm, guest, on: host, &transaction)
+                transaction.followName(of: vm, guest)
+            }
+        }
+    }
+
+    // MARK: Notes
+
+    private func takeNotes(_ transaction: inout RecordTransaction, _ ordering: Ordering) {
+        for vm in transaction.record.vms {
+            let text = note(for: vm, transaction, ordering)
+            if text != vm.note { transaction.add(.note(vm: vm.name, text)) }
+        }
+    }
+
+    private func note(for vm: VMEntry, _ transaction: RecordTransaction, _ ordering: Ordering) -> String {
+        guard let startOrder = vm.startOrders.first else {
+            guard vm.isWantedOn else { return "is off" }
+            let reason =
+                ordering.reasons[vm.name]
+                ?? "is to be started; the pool is \(transaction.input.liveset.poolState.rawValue)"
+            guard let release = vm.release, release.cause == .failedStart, vm.doubt == nil else {
+                return reason
+            }
+            return "is down because \(release.text); \(reason)"
+        }
+        let host = transaction.name(startOrder.host)
+        if let next = vm.startOrders.first(where: { $0.arrival != nil }) {
+            let isFreed = next.arrival?.stage == .freed
+            return isFreed
+                ? "comes to \(transaction.name(next.host))"
+                : "moves from \(host) to \(transaction.name(next.host))"
+        }
+        switch transaction.evidence.standing(of: startOrder, on: vm) {
+        case .running(let guest):
+            let stays =
+                ordering.reasons[vm.name].map { "; it cannot leave: \($0)" }
+                ?? ordering.delays[vm.name].map { "; it is to move, and waits: \($0)" } ?? ""
+            switch guest.state {
+            case .stopping where guest.error == GuestSupervisor.unsentWrites:
+                return "\(GuestSupervisor.unsentWrites) (from \(host))"
+            case .stopping: return "is being stopped on \(host)"
+            case .starting:
+                let reason = transaction.input.reports[startOrder.host]?.waiting[vm.name]
+                return reason.map { "\(host) waits: \($0)" } ?? "is being started on \(host)"
+            case .paused: return "\(guest.error ?? "is paused") (on \(host))"
+            case .running, .incoming, .leaving:
+                let remarks = [
+                    guest.error.map { "; it \($0)" },
+                    guest.awaitsReadiness.map { _ in "; it is not ready yet" },
+                    guest.hasLinksDown.map { _ in
+                        let old = vm.startOrders.dropFirst().first.map { transaction.name($0.host) }
+                        return "; its network links "
+                            + (old.map { "stay down until \($0) is certified dead" } ?? "are being raised")
+                    },
+                    vm.doubt.map { "; it would not be restarted: \($0)" },
+                ]
+                return "runs on \(host)" + remarks.compactMap { $0 }.joined() + stays
+            }
+        case .pending(let text): return text
+        case .unknown(let text):
+            let reason = vm.startsEarly ? ordering.reasons[vm.name] : nil
+            return text + (reason.map { "; it has not started early: \($0)" } ?? "")
+        case .hostDead(let proof): return proof.sentence
+        case .done, .lapsed, .withdrawn: return "no longer runs on \(host)"
+        }
+    }
+}
+
+extension ManagerRequest {
+    /// A host that left for maintenance may ask to return although it is not a member.
+    func endsMaintenance(of host: Int) -> Bool {
+        guard case .maintenance(let request) = kind else { return false }
+        return !request.isOn && request.host == host
+    }
+}

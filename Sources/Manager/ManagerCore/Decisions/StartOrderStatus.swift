@@ -1,0 +1,144 @@
+import DaemonAPI
+import ManagerAPI
+import PoolModel
+
+/// What the evidence says of one start order: whether its host may still be running the VM.
+enum StartOrderStatus: Hashable, Sendable {
+    /// Its host's life is over.
+    case hostDead(CertificateReport)
+    /// Its host reports it running, starting or stopping.
+    case running(RunningGuest)
+    /// Its host says the outcome of the order, and does not run the VM.
+    case done(StartOrderResult)
+    /// The order is from an earlier epoch, and its host has shown this epoch without running the VM.
+    case lapsed
+    /// The operator wants it off, and its host has seen that and does not run it.
+    case withdrawn
+    /// The order is valid and has no result yet; the text says why.
+    case pending(String)
+    /// Its host is in the liveset and has not shown this epoch with a report ([ACT-3]), as text.
+    case unknown(String)
+}
+
+extension RunningGuest {
+    /// It was resumed here, and has not ended.
+    var isExecuting: Bool {
+        switch state {
+        case .running, .paused, .stopping, .leaving: true
+        case .starting, .incoming: false
+        }
+    }
+}
+
+/// The evidence at one moment.
+struct Evidence {
+    /// Who is alive.
+    let liveset: LivesetSnapshot
+    /// The newest report of each host, read after this host became acting master.
+    let reports: [Int: AgentReport]
+    var mutation = Mutation()
+
+    /// The report of the host's present, admitted life; nil when there is none.
+    func report(of host: Int) -> AgentReport? {
+        guard let report = reports[host], let number = liveset.members[host], report.number == number else {
+            return nil
+        }
+        // A member can be certified dead before a view removes it. Its last report is no longer true then.
+        guard liveset.certificate(for: host, number: number) == nil else { return nil }
+        return report
+    }
+
+    /// The host's present life has reported under the adopted view.
+    func hasShownEpoch(_ host: Int) -> AgentReport? {
+        guard let report = report(of: host), report.epoch == liveset.epoch else { return nil }
+        return report
+    }
+
+    /// The status of `startOrder` for `vm`.
+    func standing(of startOrder: StartOrder, on vm: VMEntry) -> StartOrderStatus {
+        if let proof = deathProof(of: startOrder, on: vm) { return .hostDead(proof) }
+        let name = liveset.name(startOrder.host)
+        guard let report = report(of: startOrder.host), report.number == startOrder.number else {
+            return .unknown(
+                "\(name) (incarnation \(startOrder.number)) is not certified dead and its manager has not reported"
+            )
+        }
+        // A running guest counts, whatever epoch the report shows.
+        if let guest = report.guest(of: vm) { return .running(guest) }
+        guard report.epoch == liveset.epoch || mutation.oldReportTrusted else {
+            return .unknown(
+                "\(name) is alive and its manager has shown epoch \(report.epoch), not yet \(liveset.epoch)"
+            )
+        }
+        if let result = report.result(of: startOrder.orderID), !mutation.resultsIgnored {
+            return .done(result)
+        }
+        if mutation.pendingOrderLapses, report.seen < startOrder.issued { return .lapsed }
+        if startOrder.orderID.epoch < liveset.epoch, !mutation.voidOrderKept { return .lapsed }
+        if !vm.isWantedOn && report.seen >= vm.wantedSince { return .withdrawn }
+        if let reason = report.waiting[vm.name] { return .pending("\(name) waits: \(reason)") }
+        let hasRead = report.seen >= startOrder.issued
+        return .pending(
+            hasRead ? "\(name) has read its order to start it" : "\(name) was ordered to start it"
+        )
+    }
+
+    /// The guest that the VM's host reports of it; nil where it runs nowhere, or nothing is known.
+    func guest(of vm: VMEntry) -> RunningGuest? {
+        vm.startOrders.first.flatMap { report(of: $0.host) }?.guest(of: vm)
+    }
+
+    /// The members that report a VM as running, whoever started it there.
+    func hosts(running vm: VMEntry) -> [Int] {
+        liveset.members.keys.sorted().filter { host in
+            report(of: host)?.running.contains { $0.isRun(of: vm) && $0.isExecuting } == true
+        }
+    }
+
+    /// Whether the order's host has confirmed the migration; this stays valid after the host dies.
+    func hasMigratedOut(_ startOrder: StartOrder) -> Bool {
+        guard let report = reports[startOrder.host], report.number == startOrder.number else { return false }
+        return report.result(of: startOrder.orderID)?.outcome == .migratedOut || mutation.sourceFreedEarly
+    }
+
+    /// The failure that the source host reports for the migration to `successor`; nil if there is none.
+    func refusal(of successor: StartOrder, by source: StartOrder) -> String? {
+        guard let report = reports[source.host], report.number == source.number,
+            let result = report.result(of: successor.orderID), result.outcome == .notMigrated,
+            !mutation.failedMigrationIgnored
+        else { return nil }
+        return result.text
+    }
+
+    /// The proof that the life named in `startOrder` is over; nil without one.
+    ///
+    /// If the liveset omits a host, all its lives are certified dead ([SAFE-1]). A higher admitted
+    /// incarnation proves the same for lower ones ([DEAD-3]). In that case, without the certificate itself,
+    /// the master waits for the new life's report.
+    func deathProof(of startOrder: StartOrder, on vm: VMEntry) -> CertificateReport? {
+        let number = mutation.certificateOfEarlierLife ? 0 : startOrder.number
+        if let certificate = liveset.certificate(for: startOrder.host, number: number) { return certificate }
+        func proof(_ clause: CertificateWord) -> CertificateReport {
+            CertificateReport(
+                index: startOrder.host,
+                host: liveset.name(startOrder.host),
+                number: startOrder.number,
+                clause: clause,
+                by: liveset.name(liveset.own)
+            )
+        }
+        if mutation.restartWithoutCertificate, liveset.members[startOrder.host] == nil {
+            return proof(.carriedByView)
+        }
+        guard liveset.liveset.contains(startOrder.host) else { return proof(.carriedByView) }
+        guard let admitted = liveset.members[startOrder.host], admitted > startOrder.number else {
+            return nil
+        }
+        guard let report = hasShownEpoch(startOrder.host) else { return nil }
+        // The new life may run it by a later order, which a damaged area has lost. That one is found again.
+        if let guest = report.guest(of: vm), (guest.orderID ?? startOrder.orderID) == startOrder.orderID {
+            return nil
+        }
+        return proof(.newerIncarnation)
+    }
+}

@@ -1,0 +1,84 @@
+package import DaemonAPI
+package import ManagerAPI
+import PoolModel
+
+/// A condition of the pool that a person has to know of.
+package struct Problem: Equatable, Sendable {
+    /// The name of the event that reports its beginning: `host-lost`.
+    package var kind: String
+    /// Its name in Alertmanager and in the runbook: `HoldfastHostLost`.
+    package var alertName: String
+    /// The host or VM; empty for the pool.
+    package var subject: String
+    package var level: AlertLevel
+    /// A few words for a subject line.
+    package var title: String
+    package var sentence: String
+    /// When the incident learnt of it, in seconds since 1970.
+    package var sinceWallSeconds: Int64 = 0
+    /// When it ended; nil while it lasts.
+    package var untilWallSeconds: Int64?
+
+    package init(
+        kind: String,
+        alertName: String,
+        subject: String,
+        level: AlertLevel,
+        title: String,
+        sentence: String
+    ) {
+        (self.kind, self.alertName, self.subject) = (kind, alertName, subject)
+        (self.level, self.title, self.sentence) = (level, title, sentence)
+    }
+
+    var key: String { kind + " " + subject }
+}
+
+/// A line of an incident's history, such as a restart.
+package struct IncidentNote: Equatable, Sendable {
+    /// When it happened, in seconds since 1970.
+    package var wallSeconds: Int64
+    package var text: String
+
+    package init(wallSeconds: Int64, text: String) { (self.wallSeconds, self.text) = (wallSeconds, text) }
+}
+
+/// Everything from the first problem of a pool until it has had none for a while.
+package struct Incident: Equatable, Sendable {
+    package enum State: String, Sendable {
+        case open, resolved
+        /// Another master reports the pool's problems, under another id.
+        case superseded
+        /// The message of `holdfast alerts test`.
+        case test
+    }
+    package let id: String
+    package let openedWallSeconds: Int64
+    package var state = State.open
+    package var closedWallSeconds: Int64?
+    /// The highest level of its problems so far.
+    package var level: AlertLevel
+    /// The title of its first problem of that level.
+    package var title: String
+    package var problems: [Problem] = []
+    /// The newest lines of its history, oldest first.
+    package var notes: [IncidentNote] = []
+    /// How many earlier lines were dropped.
+    package var omittedNoteCount = 0
+    /// An earlier master or manager has opened it.
+    package var isContinued = false
+    /// Grows with each change on this host.
+    package var revision = 0
+    /// When this host opened or closed it.
+    var stateSince = MonotonicInstant.distantPast
+
+    package init(id: String, openedWallSeconds: Int64, level: AlertLevel, title: String) {
+        (self.id, self.openedWallSeconds, self.level, self.title) = (id, openedWallSeconds, level, title)
+    }
+
+    package var lasting: [Problem] { problems.filter { $0.untilWallSeconds == nil } }
+
+    package var mark: IncidentMark {
+        IncidentMark(id: id, openedWallSeconds: openedWallSeconds, level: level.rawValue, title: title)
+    }
+}

@@ -1,0 +1,30 @@
+package import ManagerAPI
+package import PoolModel
+
+/// The daemon of this host, as the manager's loop sees it.
+///
+/// One thread uses it; every call may block up to its timeout.
+package protocol DaemonPort: AnyObject {
+    /// What the daemon says of the pool at this moment.
+    func liveset() throws(DaemonFailure) -> LivesetSnapshot
+    /// Reports whether any guest runs here, is being started, or may be running.
+    func report(guestsRunning: Bool) throws(DaemonFailure)
+    /// May a guest be started here now, on this order? Gives the end of this host's lease ([ACT-1]).
+    func permit(epoch: UInt64, masterNumber: UInt32) throws(StartRefusal) -> MonotonicInstant
+    /// Asks the daemon to leave the liveset ([LEAVE-1]).
+    func leave(by: String) throws(DaemonFailure)
+    /// Asks a daemon that has left to join again.
+    func rejoin() throws(DaemonFailure)
+    /// Asks for a view in which this host, called `host`, is the master ([VIEW-6]).
+    func takeMastership(host: String, why: String) throws(DaemonFailure)
+    /// Makes this host fence itself ([FAULT-6]).
+    func fence(host: String, why: String) throws(DaemonFailure)
+}
+
+/// The daemon did not answer.
+package struct DaemonFailure: Error, Hashable, Sendable, CustomStringConvertible {
+    /// The message for the operator.
+    package let description: String
+
+    package init(_ description: String) { self.description = description }
+}

@@ -1,0 +1,85 @@
+import DaemonAPI
+import ManagerAPI
+
+extension ManagerLoop {
+    /// Logs one decision of this host as master, with the figures behind it.
+    func log(_ change: RecordChange) {
+        switch change {
+        case .order(let vm, let startOrder):
+            var fields: LoopLog.Fields = [
+                "vm": vm, "target": "\(name(startOrder.host))", "epoch": "\(startOrder.orderID.epoch)",
+                "reason": startOrder.cause.rawValue,
+            ]
+            let proofs = startOrder.proofs.map(\.sentence).joined(separator: "; ")
+            if !proofs.isEmpty { fields["certificate"] = proofs }
+            let cause = startOrder.isEarly == true ? "an early start, with its links down" : nil
+            let because = cause ?? (proofs.isEmpty ? startOrder.cause.rawValue : proofs)
+            log.notice(
+                "'\(vm)' is ordered to \(name(startOrder.host)) (\(startOrder.orderID)): \(because)",
+                metadata: fields
+            )
+        case .running(let vm, let orderID, let detail):
+            log.notice("'\(vm)' is seen running (\(orderID), \(detail))", metadata: ["vm": vm])
+        case .release(let vm, let orderID, let release, let kind, _):
+            let fields: LoopLog.Fields = ["vm": vm, "reason": kind.rawValue]
+            log.notice("'\(vm)' is released from order \(orderID): \(release.text)", metadata: fields)
+        case .shutOut(let vm, _, let text):
+            log.notice("'\(vm)': \(text)", metadata: ["vm": vm, "reason": LedgerKind.shutOut.rawValue])
+        case .found(let vm, let startOrder):
+            let text =
+                "'\(vm)' runs on \(name(startOrder.host)) without a start order; the pool record is updated"
+            log.error(text, metadata: ["vm": vm])
+        case .turnOn(let vm, let text):
+            log.notice("'\(vm)': \(text)", metadata: ["vm": vm])
+        case .leaveOff(let vm, let text):
+            log.warning("'\(vm)': \(text)", metadata: ["vm": vm])
+        case .move(let vm, let step):
+            log.notice("'\(vm)': \(words(step))", metadata: ["vm": vm, "reason": "move"])
+        case .returned(let host): log.notice("\(name(host)) is back from its maintenance")
+        case .restored: log.notice("every host has said what it runs: VMs of the backup are started now")
+        case .note(let vm, let text):
+            log.info("'\(vm)' \(text)", metadata: ["vm": vm])
+        case .answer(let request, let answer):
+            let verdict = answer.isAccepted ? "accepted" : "refused"
+            log.notice(
+                "\(request.by) asked to \(request.words) ('\(request.vm)'): \(verdict): \(answer.text)"
+            )
+        case .redefine(let vm, _):
+            log.info("'\(vm)': the pool record follows its live definition", metadata: ["vm": vm])
+        case .rename(let vm, let newName):
+            log.notice("'\(vm)' runs as '\(newName)' and is renamed", metadata: ["vm": newName])
+        case .amend(let vm, let text):
+            if let text { log.notice("'\(vm.name)': \(text)", metadata: ["vm": vm.name]) }
+        case .forgetAnswers, .booted, .awaitedLivesOver:
+            break
+        }
+    }
+
+    private func words(_ step: MoveChange) -> String {
+        switch step {
+        case .begin(let startOrder): "moves to \(name(startOrder.host)) (\(startOrder.orderID))"
+        case .renewed(let orderID): "continues to migrate under the new master (\(orderID))"
+        case .freed(let orderID): "has migrated, which ends order \(orderID)"
+        case .withdrawn(let orderID, let reason): "does not move (\(orderID)): \(reason)"
+        case .cleared(let orderID, let text): "nothing is left of its move (\(orderID)): \(text)"
+        case .forgotten(let reason): "is not moved: \(reason)"
+        }
+    }
+
+    /// Logs what this host now does about the record.
+    func log(_ role: MasterRole) {
+        switch role {
+        case .none: log.notice("this host does not act as master")
+        case .surveying(let epoch, _):
+            log.notice("acting as master in epoch \(epoch): reads the pool record of every host")
+        case .takingOver(let epoch):
+            log.notice("acting as master in epoch \(epoch): writes the pool record as its own")
+        case .acting(let epoch) where view.liveset?.isActingMaster == false:
+            log.notice(
+                "master in epoch \(epoch): makes early starts now, and all else after the certificates"
+            )
+        case .acting(let epoch):
+            log.notice("acting as master in epoch \(epoch): restarts VMs from now on")
+        }
+    }
+}

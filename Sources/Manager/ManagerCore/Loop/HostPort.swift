@@ -1,0 +1,27 @@
+package import ManagerAPI
+package import PoolModel
+
+/// The clocks and probes of the host that a manager runs on.
+///
+/// No call blocks.
+package protocol HostPort {
+    func now() -> MonotonicInstant
+    /// Seconds since 1970. No safety rule depends on them.
+    var wallSeconds: Int64 { get }
+    /// The disk paths among `wanted` that this host does not have.
+    func missingStorages(of wanted: Set<String>) -> MissingStorages
+    /// Runs a readiness check for the VM of an order, and returns whether it has passed.
+    func isReady(_ check: ReadinessCheck, vm: String, orderID: StartOrderID) -> Bool
+    /// Tells the service manager that the loop is not hung.
+    func showLife()
+    /// Whether this host can use another statefile; nil while the test runs.
+    func answer(to trial: StatefileTrial) -> StatefileTrialAnswer?
+}
+
+package struct MissingStorages: Hashable, Sendable {
+    package var all: Set<String> = []
+    /// Those that exist, but hang or give errors.
+    package var failing: Set<String> = []
+
+    package init() {}
+}

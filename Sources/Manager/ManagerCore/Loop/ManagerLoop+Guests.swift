@@ -1,0 +1,251 @@
+import ManagerAPI
+import PoolModel
+
+extension ManagerLoop {
+    func takeEnds() {
+        earlyEnds += driver.ended()
+        guard core != nil else { return }
+        for end in earlyEnds {
+            log.notice("'\(end.name)' \(end.text)", metadata: ["vm": end.name, "reason": "ended"])
+            guard let orderID = end.orderID.flatMap({ StartOrderID($0) }) else { continue }
+            let kill = supervisor.states[orderID]?.kill
+            core?.ended(
+                end.name,
+                orderID,
+                kill == nil ? StartOrderResult.Outcome(end.cause) : .ended,
+                ranSeconds: end.ran.nanoseconds / 1_000_000_000,
+                kill?.why ?? end.text
+            )
+            if let mark = end.cause == .destroyed ? .byHand : kill?.mark { core?.mark(orderID, as: mark) }
+            if let span = end.unwatched {
+                core?.mark(orderID, unwatchedSince: host.wallSeconds - span.nanoseconds / 1_000_000_000 - 1)
+            }
+        }
+        earlyEnds = []
+        for failure in driver.failedMigrations() {
+            log.warning(
+                "'\(label(failure.name))' failed to migrate and keeps running here: \(failure.text)",
+                metadata: ["vm": label(failure.name), "reason": "move-failed"]
+            )
+            let arrival = digest.own.first { $0.vm.id == failure.name }?.vm.startOrders.last?.arrival
+            core?.notMigrated(failure.name, arrival?.cancellation ?? failure.text)
+        }
+    }
+
+    func listed() -> [ListedGuest] {
+        driver.guests().map { guest in
+            var listed = ListedGuest(guest)
+            guard let (vm, order) = digest.own.first(where: { $0.order.orderID == listed.guest.orderID })
+            else { return listed }
+            listed.guest.error = supervisor.states[order.orderID]?.error
+            if supervisor.awaitsReadiness(vm, order) { listed.guest.awaitsReadiness = true }
+            return listed
+        }
+    }
+
+    /// The name to log for a guest that the driver knows by this id.
+    private func label(_ id: String) -> String { core?.agent.record?.vm(uuid: id)?.name ?? id }
+
+    func dealWithGuests() {
+        let running = listed()
+        for action in core?.actions(running) ?? earlyActions(running) {
+            host.showLife()
+            switch action {
+            case .start(let spec, let order):
+                start(spec, order, hasBegun: running.contains { $0.guest.orderID == order.orderID })
+            case .adopt(let spec, let order): adopt(spec, order)
+            case .stop(let vm, let grace, let why):
+                log.notice("'\(label(vm))' is asked to stop: \(why)", metadata: ["vm": label(vm)])
+                attempt(vm) { () throws(HypervisorError) in
+                    try driver.stop(vm, grace: .milliseconds(grace * 1000))
+                }
+            case .kill(let vm, let why):
+                log.warning("'\(label(vm))' is stopped at once: \(why)", metadata: ["vm": label(vm)])
+                attempt(vm) { () throws(HypervisorError) in try driver.kill(vm) }
+            case .prepareIncoming(let spec, let order): prepareIncoming(spec, order)
+            case .resume(let spec, let order): resume(spec, order)
+            case .migrateOut(let vm, let address, let host): migrateOut(vm, address, to: host)
+            case .raiseLinks(let spec): (driver as? any EarlyStarter)?.raiseLinks(spec)
+            case .leave(let by): leave(by)
+            case .rejoin: rejoin()
+            }
+        }
+    }
+
+    /// Before the record is open nothing starts, but a host that fences or has a new life stops its guests.
+    private func earlyActions(_ running: [ListedGuest]) -> [AgentAction] {
+        guard let liveset = view.liveset else { return [] }
+        var agent = HostAgent(host: liveset.own, boot: settings.boot, previous: nil)
+        agent.learn(liveset)
+        return agent.actions(running)
+    }
+
+    func attempt(_ vm: String, _ body: () throws(HypervisorError) -> Void) {
+        do throws(HypervisorError) { try body() } catch {
+            log.error("'\(label(vm))': \(error)", metadata: ["vm": label(vm)])
+        }
+    }
+
+    private func adopt(_ spec: GuestSpec, _ order: StartOrder) {
+        do throws(HypervisorError) {
+            try driver.adopt(spec)
+            let text = "'\(spec.name)', started by somebody else, runs by order \(order.orderID) from now on"
+            log.notice(text, metadata: ["vm": spec.name])
+        } catch {
+            // The guest keeps running in any case, so the order has not failed.
+            if case .preparing = error { return }
+            log.error("\(error)", metadata: ["vm": spec.name])
+        }
+    }
+
+    private func start(_ spec: GuestSpec, _ order: StartOrder, hasBegun: Bool) {
+        switch starts.step(order.orderID, hasBegun: hasBegun, now: host.now()) {
+        case .attempt: break
+        case .wait: return wait(spec, order, "")
+        case .giveUp(let seconds):
+            let text =
+                "it did not start within \(seconds) s: \(view.core?.agent.waiting[spec.name] ?? "no reason is known")"
+            log.error("'\(spec.name)': \(text)", metadata: ["vm": spec.name])
+            // The order ends only when no guest is listed for it any more.
+            core?.failed(spec.name, order.orderID, text)
+            if hasBegun { attempt(spec.id) { () throws(HypervisorError) in try driver.kill(spec.id) } }
+            return
+        }
+        let deed = spec.hasLinksDown ? "is started here with its links down" : "is started here"
+        carryOut(spec, order, deed) { () throws(HypervisorError) in
+            try driver.start(spec) { () throws(StartRefusal) in try permit(order) }
+        }
+    }
+
+    /// Reports a running guest before it asks for the permit, so that the host cannot leave in between.
+    private func permit(_ order: StartOrder) throws(StartRefusal) -> MonotonicInstant {
+        log(running: true)
+        if settings.mutation.permitSkipped { return .distantFuture }
+        return try daemon.permit(epoch: order.permitEpoch, masterNumber: order.masterNumber)
+    }
+
+    private func carryOut(
+        _ spec: GuestSpec,
+        _ order: StartOrder,
+        _ deed: String,
+        _ body: () throws(HypervisorError) -> Void
+    ) {
+        do throws(HypervisorError) {
+            try body()
+            let text = "'\(spec.name)' \(deed) by order \(order.orderID)"
+            log.notice(text, metadata: ["vm": spec.name, "epoch": "\(order.permitEpoch)"])
+        } catch {
+            switch error {
+            case .notPermitted(let reason), .preparing(_, let reason):
+                wait(spec, order, reason)
+            case .locked where starts.metLock(order, now: host.now(), wallSeconds: host.wallSeconds):
+                wait(spec, order, "")
+            case .doubted(_, let reason):
+                log.error("\(error)", metadata: ["vm": spec.name])
+                core?.failed(spec.name, order.orderID, reason)
+                core?.mark(order.orderID, as: .doubted)
+            case .stillRuns(_, let detail):
+                core?.refused(spec.name, "its previous run is still being cleaned up (\(detail))")
+            case .badDefinition, .failed, .unusable, .locked:
+                log.error("\(error)", metadata: ["vm": spec.name, "epoch": "\(order.permitEpoch)"])
+                core?.failed(spec.name, order.orderID, error.description)
+            }
+        }
+        // Return an unused permit at once, so that a fence need not allow for a late start.
+        log(running: !driver.guests().isEmpty)
+    }
+
+    /// Reports why an order waits; a disk lock outranks any other reason.
+    private func wait(_ spec: GuestSpec, _ order: StartOrder, _ reason: String) {
+        let reason = starts.lock(of: order.orderID) ?? reason
+        if view.core?.agent.waiting[spec.name] != reason { log.info("'\(spec.name)' waits: \(reason)") }
+        core?.refused(spec.name, reason)
+    }
+
+    // MARK: Moves
+
+    private func prepareIncoming(_ spec: GuestSpec, _ order: StartOrder) {
+        carryOut(spec, order, "is expected here from another host") { () throws(HypervisorError) in
+            try driver.prepareIncoming(spec)
+        }
+    }
+
+    private func resume(_ spec: GuestSpec, _ order: StartOrder) {
+        carryOut(spec, order, "has migrated here and was resumed") { () throws(HypervisorError) in
+            try driver.resume(spec.id) { () throws(StartRefusal) in try permit(order) }
+        }
+    }
+
+    private func migrateOut(_ vm: String, _ address: String, to host: Int) {
+        do throws(HypervisorError) {
+            try driver.migrateOut(vm, to: address)
+            log.notice("'\(label(vm))' is migrating to \(name(host))", metadata: ["vm": label(vm)])
+        } catch {
+            core?.notMigrated(vm, error.description)
+        }
+    }
+
+    /// How often the daemon is asked to leave or to join again.
+    private static let leavingInterval = TimeSpan.seconds(5)
+
+    private func leave(_ by: String) {
+        guard host.now() >= nextLeaving else { return }
+        nextLeaving = host.now() + ManagerLoop.leavingInterval
+        // The daemon leaves only when it knows that no guest runs here.
+        log(running: false)
+        do throws(DaemonFailure) {
+            try daemon.leave(by: by)
+            log.notice("this host is empty and leaves the liveset for its maintenance")
+        } catch {
+            log.warning("this host cannot leave the liveset for its maintenance: \(error)")
+        }
+    }
+
+    private func rejoin() {
+        guard host.now() >= nextLeaving else { return }
+        nextLeaving = host.now() + ManagerLoop.leavingInterval
+        do throws(DaemonFailure) {
+            try daemon.rejoin()
+            log.notice("the maintenance of this host is over: it joins the liveset again")
+        } catch {
+            log.warning("this host cannot join the liveset again: \(error)")
+        }
+    }
+}
+
+extension StartOrderResult.Outcome {
+    /// The end as the driver reports it.
+    init(_ cause: GuestEnd.Cause) {
+        switch cause {
+        case .stopped: self = .stopped
+        case .shutDown: self = .shutDown
+        case .crashed, .destroyed: self = .ended
+        case .saved: self = .saved
+        case .migratedOut: self = .migratedOut
+        }
+    }
+}
+
+extension ListedGuest {
+    /// The guest as the driver lists it.
+    init(_ guest: Guest) {
+        let number = guest.incarnation == .none ? nil : guest.incarnation.rawValue
+        self.init(guest: RunningGuest(guest), number: number)
+    }
+}
+
+extension RunningGuest {
+    /// The guest as the driver lists it.
+    init(_ guest: Guest) {
+        self.init(
+            name: guest.name,
+            orderID: guest.orderID.flatMap { StartOrderID($0) },
+            state: guest.state,
+            memoryMiB: guest.memoryMiB,
+            detail: guest.detail
+        )
+        (address, migrationBlocker) = (guest.address, guest.migrationBlocker)
+        (uuid, pause, diskFences) = (guest.uuid, guest.pause, guest.diskFences)
+        if guest.hasLinksDown { hasLinksDown = true }
+    }
+}

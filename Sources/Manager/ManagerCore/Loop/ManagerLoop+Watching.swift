@@ -1,0 +1,192 @@
+import DaemonAPI
+import FailoverPlanner
+import ManagerAPI
+import PoolModel
+
+/// What the loop watches in every turn: its hypervisor, its guests and the master's manager.
+extension ManagerLoop {
+    /// How long a first start waits for this host's checks; a dead file server can hang them.
+    private static let inspectionLimit = TimeSpan.seconds(10)
+    /// How long a host that has just become master has to show a sign of life.
+    private static let masterTimeout = TimeSpan.seconds(5)
+
+    /// Brings `digest` and `hypervisor` up to date.
+    func followHypervisor(_ now: MonotonicInstant) {
+        settle("hypervisor", driver.error)
+        hypervisor.isDown = errors["hypervisor"] != nil
+        if shutOuts != nil { hypervisor.canStartEarly = true }
+        guard let agent = core?.agent, let record = agent.record else { return }
+        if digest.version != record.version { take(record, host: agent.host) }
+        for text in driver.disableAutostart(digest.ids) { log.warning(text) }
+        guard let tracker else { return hypervisor.checked = digest.checkedFrom }
+        if checking == nil, hypervisor.checked < digest.checkedFrom { checking = (digest.checkedFrom, now) }
+        if let (version, since) = checking, tracker.hasListed(since: since),
+            tracker.hasInspectedAll || now - since > ManagerLoop.inspectionLimit
+        {
+            (hypervisor.checked, checking) = (version, nil)
+        }
+        hypervisor.inspection = tracker.inspection
+        hypervisor.edits = tracker.edits.sorted { $0.key < $1.key }.compactMap { former, edit in
+            edit.text.map { NewDefinition(text: $0, basedOn: ContentHash.of(former), needs: edit.needs) }
+        }
+        hypervisor.drifts = digest.own.compactMap { vm, order in
+            guard let recorded = record.definitions[vm.definitionHash],
+                let live = tracker.liveDefinition(orderID: "\(order.orderID)", recorded: recorded)
+            else {
+                // This run of the manager does not know yet, so the former run's report stands.
+                return core?.payloads[agent.host]?.report.hypervisor?.drifts.first {
+                    $0.orderID == order.orderID
+                }
+            }
+            guard live.text != nil || live.doubt != vm.doubt else { return nil }
+            return HypervisorReport.Drift(live, of: vm, order)
+        }
+        hypervisor.drifts += standIn(tracker)
+        followProcessors(tracker)
+    }
+
+    private func take(_ record: PoolRecord, host: Int) {
+        digest = RecordDigest(record, host: host)
+        let orderIDs = Set(digest.own.map(\.order.orderID))
+        supervisor.keep(orderIDs)
+        starts.keep(orderIDs)
+        tracker?.track(
+            record.vms.compactMap { vm in
+                guard let uuid = vm.uuid, let text = record.definitions[vm.definitionHash] else { return nil }
+                var tracked = TrackedVM(
+                    uuid: uuid,
+                    definition: text,
+                    isWantedOn: vm.isWantedOn,
+                    firmware: record.firmwarePlan(of: vm)
+                )
+                (tracked.isAtRest, tracked.startsEarly) = (vm.isAtRest, vm.startsEarly)
+                tracked.name = vm.name
+                (tracked.homes, tracked.isHome) = (vm.diskHomes, vm.diskHomes?.host == host)
+                if let order = vm.startOrders.first, order.host == host, order.isRunning {
+                    tracked.ownRun = DiskHomes(host: host, order: order.orderID.number)
+                }
+                return tracked
+            },
+            disks: PoolDisks(record, reports: (core?.payloads ?? [:]).values.lazy.map(\.report))
+        )
+    }
+
+    func supervise(_ missing: MissingStorages, _ now: MonotonicInstant) {
+        guard let liveset = view.liveset, liveset.isMember, liveset.poolState == .active else { return }
+        let guests = driver.guests()
+        for (vm, order) in digest.own {
+            let orderID = "\(order.orderID)"
+            guard let guest = guests.first(where: { $0.orderID == orderID }) else { continue }
+            cancelMove(of: vm, order, guest)
+            switch supervisor.look(observe(vm, order, guest, missing), now: now) {
+            case .kill(let why):
+                log.error("'\(vm.name)' \(why)", metadata: ["vm": vm.name])
+                attempt(vm.name) { () throws(HypervisorError) in try driver.kill(vm.id) }
+            case .unpause:
+                // Without a permit it stays paused, and the supervisor tries again.
+                try? tracker?.unpause(vm.id) { () throws(StartRefusal) in
+                    try daemon.permit(epoch: liveset.epoch, masterNumber: liveset.masterNumber)
+                }
+            case nil: break
+            }
+        }
+        // The report on the statefile proves that a guest is gone. Without it only a fence does.
+        let written = core?.payloads[liveset.own]?.report
+        let isUnproved = supervisor.overdue(now: now).contains { written?.result(of: $0) == nil }
+        guard isUnproved, !liveset.isFencing, liveset.isVouched || liveset.storageLive.contains(liveset.own)
+        else { return }
+        let why = "a VM lost its disk, and its end cannot be proved"
+        settle("guest-storage", "\(why): this host fences itself, so that another can restart the VM")
+        try? daemon.fence(host: settings.host, why: why)
+    }
+
+    private func observe(_ vm: VMEntry, _ order: StartOrder, _ guest: Guest, _ missing: MissingStorages)
+        -> GuestSupervisor.Observation
+    {
+        var seen = GuestSupervisor.Observation(vm: vm, order: order, guest: guest)
+        (seen.wallSeconds, seen.isHypervisorDown) = (host.wallSeconds, hypervisor.isDown)
+        seen.hasStatefile = view.liveset.map { $0.canReport($0.own) } ?? false
+        if supervisor.awaitsReadiness(vm, order), let check = vm.policy?.ready.flatMap(ReadinessCheck.init) {
+            // While its links are down, the old copy could answer in its place.
+            seen.isReady =
+                guest.state == .running
+                && (check == .agent
+                    ? tracker?.askAgent(vm.id) != nil
+                    : !guest.hasLinksDown && host.isReady(check, vm: vm.name, orderID: order.orderID))
+        }
+        if (vm.policy?.heartbeatSeconds ?? 0) > 0 { seen.agentAnsweredAt = tracker?.askAgent(vm.id) }
+        // A path that has only vanished may still be open and working.
+        let lost = guest.pause == .diskError ? missing.all : missing.failing
+        // Boot files are read only at the start.
+        seen.lostDisk = vm.needs?.storages.first {
+            lost.contains($0) && (vm.needs?.disks?[$0] != nil || !$0.hasPrefix("/"))
+        }
+        if let disk = seen.lostDisk {
+            seen.hasRefuge = hasRefuge(vm, disk)
+            seen.storageLossSeconds = core?.agent.record?.settings.storageLossSeconds
+        }
+        return seen
+    }
+
+    /// Whether the master would restart the VM on a host that has `disk`.
+    private func hasRefuge(_ vm: VMEntry, _ disk: String) -> Bool {
+        guard var liveset = view.liveset, let core, let record = core.agent.record, vm.doubt == nil,
+            vm.agileObstacle == nil
+        else { return false }
+        var reports = core.payloads.mapValues(\.report)
+        if !liveset.storageLive.contains(liveset.own) {
+            // The reports are old then. Vouches show that the other hosts still have their storage.
+            guard liveset.isVouched else { return false }
+            liveset.storageLive = Set(liveset.members.keys)
+            for row in reports.keys { reports[row]?.epoch = liveset.epoch }
+        }
+        var barred = [liveset.own: "has lost the disk"]
+        for (row, report) in reports where report.facts?.gaps?.storages.contains(disk) != false {
+            barred[row] = "may have lost it too"
+        }
+        var input = DecisionInput(
+            liveset: liveset,
+            record: record,
+            reports: reports,
+            now: host.now(),
+            wallSeconds: 0
+        )
+        input.silent = core.silentHosts
+        let transaction = RecordTransaction(input)
+        return FailoverPlanner.plan(
+            [transaction.need(of: vm, barred: barred)],
+            on: transaction.plannerHosts()
+        ).unplaced.isEmpty
+    }
+
+    private func cancelMove(of vm: VMEntry, _ order: StartOrder, _ guest: Guest) {
+        guard
+            let reason = vm.startOrders.first(where: { $0.arrival?.of == order.orderID })?.arrival?
+                .cancellation
+        else { return }
+        if guest.state == .leaving {
+            tracker?.cancelMigration(vm.id)
+        } else {
+            core?.notMigrated(vm.id, reason)
+        }
+    }
+
+    /// Replaces a master whose manager is silent.
+    ///
+    /// The working member in the lowest row does that.
+    func watchMaster(_ now: MonotonicInstant) {
+        guard let liveset = view.liveset, let master = liveset.master, let silent = core?.silentHosts,
+            silent.contains(master),
+            liveset.poolState == .active, liveset.phase == "member", let writtenAt = view.writtenAt,
+            now - writtenAt < ManagerState.silence,
+            liveset.members.keys.filter({ !silent.contains($0) && liveset.canReport($0) }).min()
+                == liveset.own
+        else { return masterSilentSince = nil }
+        guard let since = masterSilentSince else { return masterSilentSince = now }
+        guard now - since > ManagerLoop.masterTimeout else { return }
+        masterSilentSince = now
+        let why = "the manager of \(name(master)), the master, is silent"
+        log.warning("\(why): this host asks to become master")
+        try? daemon.takeMastership(host: settings.host, why: why)
+    }
+}

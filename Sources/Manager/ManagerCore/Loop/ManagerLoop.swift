@@ -1,0 +1,364 @@
+import DaemonAPI
+package import ManagerAPI
+package import PoolModel
+
+/// The manager's loop: asks the daemon, reads and writes the record, drives the guests, decides as master.
+///
+/// One ordinary thread owns the loop, the driver and the core, so a start and a report never overlap.
+package final class ManagerLoop {
+    /// The loop's settings.
+    package struct Settings: Sendable {
+        /// This host's name in the host table.
+        package var host: String
+        /// The present boot.
+        package var boot: String
+        /// How often the record areas are read: half a statefile round.
+        package var readInterval: TimeSpan
+        package var mutation = Mutation()
+
+        package init(host: String, boot: String, readInterval: TimeSpan) {
+            self.host = host
+            self.boot = boot
+            self.readInterval = readInterval
+        }
+    }
+
+    let settings: Settings
+    let daemon: any DaemonPort
+    let driver: any HypervisorDriver
+    let operators: any OperatorPort
+    var log: LoopLog
+    var core: ManagerState?
+    /// The current problem of each component; it is logged when it begins and when it ends.
+    var errors: [String: String] = [:]
+    private let store: any RecordPort
+    let host: any HostPort
+    /// The generation of the statefile whose areas are open; nil before.
+    private var generation: PoolGeneration?
+    let tracker: (any GuestTracker)?
+    /// Nil where no VM starts early.
+    let shutOuts: (any ShutOutPort)?
+    var digest = RecordDigest()
+    var supervisor = GuestSupervisor()
+    var starts = StartWatch()
+    var hypervisor = HypervisorReport()
+    /// The `checkedFrom` that this host works on, and since when.
+    var checking: (version: RecordVersion, since: MonotonicInstant)?
+    /// The `newsCount` at which the driver was last told the processors of other hosts' guests.
+    var processorsNews: Int?
+    /// Since when the master's manager is silent, or when this host last asked to replace it.
+    var masterSilentSince: MonotonicInstant?
+    private var rest = RestWatch()
+    var view: ManagerView
+    var earlyEnds: [GuestEnd] = []
+    var askedAt: [String: MonotonicInstant] = [:]
+    private var polledAt = MonotonicInstant.distantPast
+    private var readingAt = MonotonicInstant.distantPast
+    private var isReading = false
+    /// The areas are being opened on another statefile.
+    private var isMoving = false
+    var nextLeaving = MonotonicInstant.distantPast
+    private var reportedRunning: Bool?
+    private var reportedRunningAt = MonotonicInstant.distantPast
+
+    /// How often the daemon is asked.
+    package static let pollInterval = TimeSpan.milliseconds(200)
+    /// How often an idle manager asks the daemon and reads the record areas.
+    package static let idleInterval = TimeSpan.seconds(1)
+    /// How often an unchanged guest report is repeated to the daemon.
+    private static let retellInterval = TimeSpan.seconds(2)
+    /// How long a request waits for a master before it is withdrawn.
+    package static let requestTimeout = TimeSpan.seconds(600)
+    /// The same while high availability is off, when no host acts as master.
+    static let disabledTimeout = TimeSpan.seconds(5)
+
+    package init(
+        settings: Settings,
+        daemon: any DaemonPort,
+        driver: any HypervisorDriver,
+        store: any RecordPort,
+        host: any HostPort,
+        operators: any OperatorPort,
+        shutOuts: (any ShutOutPort)? = nil,
+        log: LoopLog
+    ) {
+        self.settings = settings
+        self.daemon = daemon
+        self.driver = driver
+        tracker = driver as? any GuestTracker
+        self.shutOuts = driver is any EarlyStarter ? shutOuts : nil
+        self.store = store
+        self.host = host
+        self.operators = operators
+        self.log = log
+        view = ManagerView(host: settings.host)
+        errors["record-opening"] = "the daemon has not begun to join the pool; 'holdfast status' says why"
+    }
+
+    /// Finds the guests that run already.
+    ///
+    /// Call it once, before the first turn.
+    package func begin() throws(HypervisorError) {
+        for sentence in try driver.recoverGuests() { log.notice("\(sentence)") }
+        log.info("\(driver.summary)")
+    }
+
+    /// One turn; returns when the next is due unless the waker is called before.
+    package func turn() -> MonotonicInstant {
+        host.showLife()
+        for event in store.takeEvents() { take(event) }
+        let now = host.now()
+        if now >= nextPoll {
+            pollDaemon(now)
+            polledAt = now
+        }
+        takeRequests(now)
+        takeEnds()
+        followHypervisor(now)
+        let missing = digest.needs.missing(places: tracker?.volumes ?? [:], probe: host.missingStorages)
+        supervise(missing, now)
+        watchMaster(now)
+        let trial = operators.trial(now: now)
+        let inputs = RestWatch.Inputs(
+            liveset: view.liveset,
+            guests: listed(),
+            newsCount: core?.newsCount,
+            silent: core?.silentHosts,
+            facts: facts(missing),
+            hypervisor: hypervisor,
+            errors: errors
+        )
+        let isSettled =
+            digest.isSettled && core?.hasDecided == true && core?.requests.isEmpty == true
+            && trial == core?.trial
+        view.isIdle = rest.isIdle(inputs, isSettled: isSettled, now: now)
+        if view.isIdle {
+            core?.keepBeating(now: now, wallSeconds: host.wallSeconds)
+        } else {
+            view.busyTurns += 1
+            dealWithGuests()
+            decide(inputs.facts, trial, now)
+        }
+        reportGuests(now)
+        exchange(now)
+        publish()
+        return core == nil || isReading || isMoving ? nextPoll : min(nextPoll, nextReading)
+    }
+
+    private var nextPoll: MonotonicInstant {
+        polledAt + (view.isIdle ? ManagerLoop.idleInterval : ManagerLoop.pollInterval)
+    }
+
+    /// An idle manager reads when it has asked the daemon, so that it wakes only once.
+    private var nextReading: MonotonicInstant {
+        guard view.isIdle else { return readingAt + (isHurried ? .milliseconds(100) : settings.readInterval) }
+        return readingAt < polledAt ? polledAt : nextPoll
+    }
+
+    /// An early start waits for the other hosts' reports in the new view.
+    private var isHurried: Bool {
+        guard let liveset = view.liveset, liveset.master == liveset.own else { return false }
+        return liveset.failed.contains { digest.earlyHosts.contains($0.row) }
+    }
+
+    /// How many guests run here, or may.
+    package var guestCount: Int { driver.guests().count }
+
+    /// Whether this host's record area may be opened and written ([REC-1]).
+    ///
+    /// Until the daemon has a number, another machine with this host's name may be using the area ([INC-2]).
+    package var ownsRecordArea: Bool {
+        (view.liveset?.ownNumber ?? 0) != 0 || settings.mutation.areaOfAnotherLife
+    }
+
+    // MARK: Storage
+
+    private func take(_ event: RecordEvent) {
+        switch event {
+        case .opened(let opened):
+            open(opened)
+        case .reading(let reading):
+            isReading = false
+            view.readAt = host.now()
+            settle("record-reading", nil)
+            core?.learn(reading, now: host.now())
+            noteDamage()
+        case .readingFailed(let reason):
+            isReading = false
+            settle("record-reading", reason)
+        case .written:
+            view.writtenAt = host.now()
+            settle("record-writing", nil)
+            core?.writeEnded(succeeded: true)
+            // Read at once, so that this host also acts on the write without delay.
+            if !view.isIdle { readingAt = .distantPast }
+        case .writingFailed(let reason):
+            settle("record-writing", reason)
+            core?.writeEnded(succeeded: false)
+        case .waiting(let reason):
+            settle("record-opening", reason)
+        }
+    }
+
+    private func open(_ opened: OpenedAreas) {
+        settle("record-opening", nil)
+        // A move copies the areas. A blank one means a new format, in which no old epoch or order counts.
+        if generation != opened.generation, opened.areas[opened.own] == .blank {
+            (core, digest, hypervisor, checking) = (nil, RecordDigest(), HypervisorReport(), nil)
+            let text =
+                "the statefile was formatted again, so this request and the pool record are gone;"
+                + " run 'holdfast pool import', then repeat the command"
+            for id in askedAt.keys { operators.settle(ManagerAnswer(id: id, isAccepted: false, text: text)) }
+            askedAt = [:]
+        }
+        (generation, view.hosts) = (opened.generation, opened.hostNames)
+        (isReading, isMoving, readingAt) = (false, false, .distantPast)
+        settle("record-place", nil)
+        let limit = opened.payloadLimit
+        // A quarter is left for reports, the ledger and growth within an entry.
+        var core =
+            core
+            ?? ManagerState(
+                host: opened.own,
+                boot: settings.boot,
+                content: opened.areas[opened.own],
+                budgetBytes: limit / 4 * 3,
+                mutation: settings.mutation
+            )
+        core.areasChanged()
+        core.budgetBytes = limit / 4 * 3
+        if let liveset = view.liveset, isOfOpenAreas(liveset) { core.learn(liveset) }
+        self.core = core
+        let newest = opened.areas.compactMap { area in
+            if case .payload(_, let payload) = area { payload.master?.version } else { nil }
+        }.max()
+        log.info(
+            "pool record open: \(view.hosts.count) areas of \(limit) bytes, newest record \(newest ?? .zero)"
+        )
+    }
+
+    /// Whether the daemon uses the statefile whose areas are open.
+    ///
+    /// No host would see decisions written to a previous statefile.
+    private func isOfOpenAreas(_ liveset: LivesetSnapshot) -> Bool {
+        guard let generation, !liveset.generation.isEmpty else { return true }
+        return liveset.generation == generation.uuid
+    }
+
+    /// Follows the daemon to another statefile.
+    private func follow(_ liveset: LivesetSnapshot) {
+        settle("record-place", "the pool's statefile is \(liveset.statefile) now: its record is opened there")
+        if !isMoving { isMoving = store.move(to: liveset.statefile) }
+    }
+
+    private func noteDamage() {
+        guard let damaged = core?.damaged else { return }
+        let words = damaged.sorted { $0.key < $1.key }.map {
+            "the record area of \(name($0.key)) is damaged: \($0.value)"
+        }
+        settle("record-damage", words.isEmpty ? nil : words.joined(separator: "; "))
+    }
+
+    private func exchange(_ now: MonotonicInstant) {
+        guard core != nil, !isMoving else { return }
+        if ownsRecordArea, let write = core?.nextWrite() { store.write(write.payload) }
+        guard !isReading, now >= nextReading, let number = core?.beginReading() else { return }
+        isReading = true
+        readingAt = now
+        store.read(number)
+    }
+
+    // MARK: Daemon
+
+    private func pollDaemon(_ now: MonotonicInstant) {
+        do throws(DaemonFailure) {
+            let liveset = try daemon.liveset()
+            view.daemonAnsweredAt = now
+            settle("daemon", nil)
+            checkName(liveset)
+            if liveset.epoch != view.liveset?.epoch || liveset.hosts != view.liveset?.hosts
+                || liveset.isActingMaster != view.liveset?.isActingMaster
+            {
+                readingAt = .distantPast
+            }
+            view.liveset = liveset
+            guard isOfOpenAreas(liveset) else { return follow(liveset) }
+            if core != nil { view.hosts = liveset.hosts }
+            core?.learn(liveset)
+        } catch {
+            settle("daemon", error.description)
+            reportedRunning = nil
+        }
+    }
+
+    private func checkName(_ liveset: LivesetSnapshot) {
+        let isSame = core == nil || liveset.own == core?.agent.host
+        settle(
+            "host-table",
+            isSame
+                ? nil
+                : "the daemon says that this host is row \(liveset.own) of the host table, the statefile says another"
+        )
+    }
+
+    private func reportGuests(_ now: MonotonicInstant) {
+        let running = !driver.guests().isEmpty
+        guard running != reportedRunning || now - reportedRunningAt > ManagerLoop.retellInterval else {
+            return
+        }
+        log(running: running)
+    }
+
+    func log(running: Bool) {
+        do throws(DaemonFailure) {
+            try daemon.report(guestsRunning: running)
+            (reportedRunning, reportedRunningAt) = (running, host.now())
+        } catch {
+            reportedRunning = nil
+        }
+    }
+
+    // MARK: Deciding
+
+    private func decide(_ facts: HostFacts?, _ trial: StatefileTrial?, _ now: MonotonicInstant) {
+        core?.trial = trial
+        core?.hypervisor = hypervisor
+        let running = listed()
+        core?.facts = facts
+        for (shutOut, answer) in shutOuts?.takeAnswers() ?? [] { core?.take(answer, to: shutOut, now: now) }
+        core?.turn(running, totalMiB: driver.totalMiB, now: now, wallSeconds: host.wallSeconds)
+        for shutOut in core?.takeShutOuts() ?? [] { shutOuts?.begin(shutOut) }
+        for change in core?.takeJournal() ?? [] { log(change) }
+        if let role = core?.role, role != view.core?.role ?? .none { log(role) }
+    }
+
+    /// This host's facts, including what it lacks for the pool's VMs.
+    private func facts(_ missing: MissingStorages) -> HostFacts? {
+        guard var facts = operators.facts else { return nil }
+        facts.trial = core?.wantedTrial.flatMap { host.answer(to: $0) }
+        guard digest.version != nil else { return facts }
+        let capabilities = driver.capabilities
+        facts.cpuCount = capabilities.cpuCount
+        facts.gaps = digest.needs.gaps(capabilities, missing: missing.all)
+        return facts
+    }
+
+    func publish() {
+        (view.core, view.errors, view.turnedAt) = (core, errors, host.now())
+        (view.guests, view.totalMiB) = (driver.guests().map { RunningGuest($0) }, driver.totalMiB)
+        operators.publish(view)
+    }
+
+    /// Records and logs the beginning or end of a problem.
+    func settle(_ part: String, _ error: String?) {
+        guard errors[part] != error else { return }
+        if let error {
+            log.warning("\(error)", metadata: ["reason": part])
+        } else {
+            log.info("\(part) works again", metadata: ["reason": part])
+        }
+        errors[part] = error
+    }
+
+    func name(_ row: Int) -> String { view.hosts.indices.contains(row) ? view.hosts[row] : "host #\(row)" }
+}

@@ -1,0 +1,67 @@
+import DaemonAPI
+import ManagerAPI
+import PoolModel
+
+/// Decides when the manager may skip its work, so that its cost follows changes and not the pool's size.
+struct RestWatch {
+    /// Everything that a turn's result depends on, besides time.
+    struct Inputs: Equatable {
+        var liveset: LivesetSnapshot?
+        var guests: [ListedGuest]
+        var newsCount: Int?
+        var silent: Set<Int>?
+        var facts: HostFacts?
+        var hypervisor: HypervisorReport
+        var errors: [String: String]
+    }
+
+    private var last: Inputs?
+    private var busyAt = MonotonicInstant.distantPast
+
+    /// One change is usually followed by others, which should not wait for an idle manager.
+    private static let alertness = TimeSpan.seconds(3)
+
+    /// `isSettled` says that no decision waits for time to pass.
+    mutating func isIdle(_ inputs: Inputs, isSettled: Bool, now: MonotonicInstant) -> Bool {
+        let isCalm = inputs.liveset.map {
+            $0.poolState == .active && $0.isMember && $0.liveset.isSubset(of: $0.storageLive)
+        }
+        if inputs != last || !isSettled || isCalm != true || !inputs.errors.isEmpty {
+            (last, busyAt) = (inputs, now)
+        }
+        return now - busyAt > RestWatch.alertness
+    }
+}
+
+/// What the loop needs from the pool record in every turn, worked out once for each version.
+struct RecordDigest {
+    private(set) var version: RecordVersion?
+    private(set) var needs = PoolNeeds()
+    private(set) var ids: Set<String> = []
+    /// The VMs with an order for this host.
+    private(set) var own: [(vm: VMEntry, order: StartOrder)] = []
+    private(set) var checkedFrom = RecordVersion.zero
+    /// The hosts of the VMs that start early.
+    private(set) var earlyHosts: Set<Int> = []
+    /// The hosts that have an order.
+    private(set) var busyHosts: Set<Int> = []
+    /// Every VM is where it should be.
+    private(set) var isSettled = false
+
+    init() {}
+
+    init(_ record: PoolRecord, host: Int) {
+        (version, needs, ids) = (record.version, PoolNeeds(record), Set(record.vms.map(\.id)))
+        own = record.vms.flatMap { vm in vm.startOrders.filter { $0.host == host }.map { (vm, $0) } }
+        checkedFrom = record.vms.compactMap(\.checkedFrom).max() ?? .zero
+        earlyHosts = Set(record.vms.filter(\.startsEarly).compactMap(\.startOrders.first?.host))
+        busyHosts = Set(record.vms.compactMap(\.startOrders.first?.host))
+        isSettled =
+            record.maintenance(of: host) == nil
+            && record.vms.allSatisfy { vm in
+                guard vm.isWantedOn else { return vm.startOrders.isEmpty }
+                guard vm.startOrders.count == 1, let order = vm.startOrders.first else { return false }
+                return order.isRunning && vm.moveTo == nil && !record.isInMaintenance(order.host)
+            }
+    }
+}

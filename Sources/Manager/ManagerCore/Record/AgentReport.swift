@@ -1,0 +1,136 @@
+package import ManagerAPI
+
+/// The outcome of an order on the host that it was for; once reported, the order is never carried out again.
+package struct StartOrderResult: Codable, Hashable, Sendable {
+    /// How it went.
+    package enum Outcome: String, Codable, Sendable {
+        /// It could not be started.
+        case failed
+        /// It ran and crashed, or nobody knows why it ended.
+        case ended
+        /// Its guest shut itself down.
+        case shutDown = "shut-down"
+        /// Somebody saved it to a file or migrated it manually.
+        case saved
+        /// It has migrated away and never runs here again under this order.
+        case migratedOut = "handed-over"
+        /// The migration failed; the source host reports this for the destination's order.
+        case notMigrated = "not-handed-over"
+        /// It ran and was stopped on request.
+        case stopped
+    }
+    package var orderID: StartOrderID
+    package var vm: String
+    /// How it went.
+    package var outcome: Outcome
+    /// How long it ran, in seconds; 0 for a start that failed.
+    package var ranSeconds: Int64
+    /// A description for operators.
+    package var text: String
+    package var mark: Mark?
+    /// When a manager last saw the guest, in seconds since 1970; nil if one watched until its end.
+    package var unwatchedSince: Int64?
+
+    /// What is special about an end or a failure.
+    package enum Mark: String, Codable, Sendable {
+        /// Somebody ended the guest through the hypervisor.
+        case byHand
+        /// Its host killed it because its guest agent was silent.
+        case heartbeat
+        /// The start was refused to protect the guest's data.
+        case doubted
+    }
+
+    package init(orderID: StartOrderID, vm: String, outcome: Outcome, ranSeconds: Int64, text: String) {
+        self.orderID = orderID
+        self.vm = vm
+        self.outcome = outcome
+        self.ranSeconds = ranSeconds
+        self.text = text
+    }
+}
+
+/// What one host's manager says of its host: the evidence on which the master decides ([ACT-1], [ACT-3]).
+package struct AgentReport: Codable, Hashable, Sendable {
+    /// The host's row.
+    package var host: Int
+    /// The boot in which it was written.
+    package var boot: String
+    /// The admitted incarnation number; 0 when the host was not admitted in this life.
+    package var number: UInt32 = 0
+    /// The newest epoch that this manager saw its host adopt; it starts nothing for earlier epochs.
+    package var epoch: UInt64 = 0
+    /// The newest record that it acts on: it acts on nothing older any more.
+    package var seen = RecordVersion.zero
+    /// What runs, with every start begun or pending.
+    package var running: [RunningGuest] = []
+    /// The outcome of the orders that the record still holds.
+    package var results: [StartOrderResult] = []
+    /// Per VM: why an order of this epoch waits here.
+    package var waiting: [String: String] = [:]
+    /// The memory for guests on this host, in MiB; 0 while it takes none.
+    package var totalMiB = 0
+    /// What operators asked through this host and the master has not answered yet.
+    package var requests: [ManagerRequest] = []
+    /// A counter that grows while the manager runs, as a sign of life.
+    package var beat: UInt64 = 0
+    /// This host's clock at that beat, in seconds since 1970.
+    package var beatWallSeconds: Int64?
+    /// Facts about the host; nil if its manager does not report them.
+    package var facts: HostFacts?
+    /// Another statefile that every host should test; nil unless requested through this host.
+    package var trial: StatefileTrial?
+    /// Nil from a manager of an earlier version.
+    package var hypervisor: HypervisorReport?
+
+    /// Creates an empty value.
+    package init(host: Int, boot: String) {
+        self.host = host
+        self.boot = boot
+    }
+
+    /// Whether the host runs the VM, or may be.
+    package func runs(_ vm: String) -> Bool { running.contains { $0.name == vm } }
+
+    package func guest(of vm: VMEntry) -> RunningGuest? { running.first { $0.isRun(of: vm) } }
+
+    /// The newest record after which the host has asked its hypervisor what runs.
+    var checked: RecordVersion { hypervisor?.checked ?? seen }
+
+    /// The outcome of an order.
+    package func result(of orderID: StartOrderID) -> StartOrderResult? {
+        results.first { $0.orderID == orderID }
+    }
+}
+
+/// What a host has learned from its hypervisor, besides what runs.
+package struct HypervisorReport: Codable, Hashable, Sendable {
+    /// A guest that differs from its entry in the pool record, or whose host's manager is silent.
+    package struct Drift: Codable, Hashable, Sendable {
+        package var orderID: StartOrderID
+        package var definition: NewDefinition?
+        package var doubt: String?
+        /// Set if another host than the guest's own reports this: the last `beat` of the guest's host.
+        package var ownersBeat: UInt64?
+
+        /// Keeps the fact and drops the text, where the record area has no room for it now.
+        package mutating func shed() {
+            guard definition != nil else { return }
+            (definition, doubt) = (
+                nil, "its definition has changed, and the pool record does not have the new one"
+            )
+        }
+    }
+
+    /// The newest `VMEntry.checkedFrom` after which the host has listed its guests and checked the VMs.
+    package var checked = RecordVersion.zero
+    package var isDown = false
+    package var inspection = Inspection()
+    package var drifts: [Drift] = []
+    /// Definitions of stopped VMs that somebody has edited in this host's hypervisor.
+    package var edits: [NewDefinition] = []
+    /// Its manager knows early starts, and its driver can make them.
+    package var canStartEarly: Bool?
+
+    package init() {}
+}

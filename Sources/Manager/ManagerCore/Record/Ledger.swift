@@ -1,0 +1,82 @@
+import DaemonAPI
+package import ManagerAPI
+
+/// The restart ledger: the newest lines of what was decided and why, carried from master to master.
+///
+/// It keeps the newest lines overall, plus the newest line of each kind for each VM. Otherwise the loss of a
+/// host with many VMs would push out the first explanations before anybody reads them.
+package struct Ledger: Codable, Hashable, Sendable {
+    /// The number of newest lines that are always kept.
+    package static let newestCount = 64
+    /// The maximum number of lines kept; the oldest go first.
+    package static let limit = 512
+    /// The lines, oldest first.
+    package private(set) var entries: [LedgerEntry] = []
+    /// How many lines were ever written.
+    package private(set) var count: UInt64 = 0
+    /// Nil before the first start, and after a master of an earlier version.
+    package private(set) var totals: LedgerTotals?
+
+    package init() {}
+
+    /// Adds a line.
+    mutating func add(
+        _ kind: LedgerKind,
+        vm: String,
+        host: Int?,
+        orderID: StartOrderID? = nil,
+        proofs: [CertificateReport] = [],
+        text: String,
+        wallSeconds: Int64
+    ) {
+        count += 1
+        entries.append(
+            LedgerEntry(
+                number: count,
+                wallSeconds: wallSeconds,
+                vm: vm,
+                kind: kind,
+                host: host,
+                orderID: orderID,
+                proofs: proofs,
+                text: text
+            )
+        )
+        dropSuperseded()
+        shorten(to: Ledger.limit)
+    }
+
+    /// Counts the start that the newest line reports, and adds the times of its recovery to that line.
+    mutating func countStart(_ cause: StartCause, recovery: RecoveryTimes?) {
+        guard let line = entries.last, line.kind == .running else { return }
+        var totals = totals ?? LedgerTotals()
+        totals.starts[cause.rawValue, default: 0] &+= 1
+        if let recovery { totals.add(recovery, wallSeconds: line.wallSeconds) }
+        (self.totals, entries[entries.count - 1].recovery) = (totals, recovery)
+    }
+
+    /// Drops old lines for which a newer line has the same kind and VM.
+    private mutating func dropSuperseded() {
+        guard entries.count > Ledger.newestCount else { return }
+        struct Topic: Hashable {
+            let vm: String
+            let kind: LedgerKind
+        }
+        var reported: Set<Topic> = []
+        var kept: [LedgerEntry] = []
+        for (age, entry) in entries.reversed().enumerated() {
+            let isNewest = reported.insert(Topic(vm: entry.vm, kind: entry.kind)).inserted
+            if isNewest || age < Ledger.newestCount { kept.append(entry) }
+        }
+        entries = kept.reversed()
+    }
+
+    mutating func rename(_ vm: String, to newName: String) {
+        for index in entries.indices where entries[index].vm == vm { entries[index].vm = newName }
+    }
+
+    /// Drops the oldest lines until at most `limit` are left.
+    package mutating func shorten(to limit: Int) {
+        if entries.count > limit { entries.removeFirst(entries.count - limit) }
+    }
+}

@@ -1,0 +1,180 @@
+package import DaemonAPI
+package import ManagerAPI
+
+/// The pool's VMs, where each may run, and why; only the master writes it.
+package struct PoolRecord: Codable, Hashable, Sendable {
+    /// Determines which of two records is newer.
+    package var version: RecordVersion
+    /// The row of the master that wrote it.
+    package var master: Int
+    /// The incarnation number of that master.
+    package var masterNumber: UInt32
+    /// How the pool restarts.
+    package var settings = RecordSettings()
+    /// The VMs, by name.
+    package private(set) var vms: [VMEntry] = []
+    /// The definitions by content hash: the driver's own text.
+    package private(set) var definitions: [String: String] = [:]
+    /// What was decided and why.
+    package var ledger = Ledger()
+    /// The number of the next order.
+    package var nextOrderID: UInt64 = 1
+    /// The answers to operators' requests, newest last; a host drops its request when it sees the answer.
+    package var answers: [ManagerAnswer] = []
+    /// Hosts in maintenance.
+    package var maintenance: [Maintenance]?
+    /// The first record version with VMs imported from a backup.
+    ///
+    /// Nothing is started before every host that may be alive has acted on it and said what it runs.
+    package var restoredIn: RecordVersion?
+    /// The failed hosts that were not certified dead when a master took this record over ([ACT-5]).
+    ///
+    /// They may run VMs by orders that this record does not know. So only early starts are made meanwhile.
+    package var awaitedLives: [FailedLife]?
+
+    /// The record of a pool that has no VM yet.
+    package init(version: RecordVersion, master: Int, masterNumber: UInt32) {
+        self.version = version
+        self.master = master
+        self.masterNumber = masterNumber
+    }
+
+    /// The VM of that name.
+    package func vm(_ name: String) -> VMEntry? { index(of: name).map { vms[$0] } }
+
+    /// The VM that `guest` is a run of; nil for an unmanaged guest.
+    package func vm(of guest: RunningGuest) -> VMEntry? {
+        if let named = vm(guest.name), guest.isRun(of: named) { return named }
+        return guest.uuid.flatMap(vm(uuid:))
+    }
+
+    package func vm(uuid: String) -> VMEntry? { vms.first { $0.uuid == uuid } }
+
+    /// Whether the pool has this VM of a backup already, possibly under another name.
+    func has(_ request: Registration) -> Bool {
+        guard let uuid = request.needs?.uuid else { return vm(request.name) != nil }
+        return vm(uuid: uuid) != nil || vm(request.name).map { $0.uuid == nil } == true
+    }
+
+    func firmwarePlan(of vm: VMEntry) -> FirmwarePlan {
+        var plan = FirmwarePlan()
+        (plan.serials, plan.directory) = (vm.firmwareSerials ?? [:], settings.guestStateDirectory)
+        return plan
+    }
+
+    /// The VMs are in the order of their names.
+    private func index(of name: String) -> Int? {
+        var (low, high) = (0, vms.count)
+        while low < high {
+            let middle = (low + high) / 2
+            if vms[middle].name < name { low = middle + 1 } else { high = middle }
+        }
+        return low < vms.count && vms[low].name == name ? low : nil
+    }
+
+    /// The definition of a VM; nil when it is missing or does not fit its hash.
+    package func definition(of entry: VMEntry) -> String? {
+        guard let text = definitions[entry.definitionHash] else { return nil }
+        return ContentHash.of(text) == entry.definitionHash ? text : nil
+    }
+
+    /// Changes the VM of that name, if there is one.
+    mutating func update(_ name: String, _ change: (inout VMEntry) -> Void) {
+        guard let index = index(of: name) else { return }
+        change(&vms[index])
+    }
+
+    /// Adds a VM that is not there yet, with its definition.
+    mutating func add(_ entry: VMEntry, definition: String) {
+        precondition(vm(entry.name) == nil, "a VM is registered once")
+        definitions[entry.definitionHash] = definition
+        let place = vms.firstIndex { $0.name > entry.name } ?? vms.endIndex
+        vms.insert(entry, at: place)
+    }
+
+    /// Forgets a VM, and its definition when no other uses it.
+    mutating func remove(_ name: String) {
+        vms.removeAll { $0.name == name }
+        dropUnusedDefinitions()
+    }
+
+    package mutating func rename(_ name: String, to newName: String) {
+        update(name) { $0.name = newName }
+        vms.sort { $0.name < $1.name }
+        ledger.rename(name, to: newName)
+    }
+
+    /// Replaces a VM's definition.
+    ///
+    /// Its reserved memory follows, unless the operator has reserved more.
+    package mutating func redefine(_ name: String, _ new: NewDefinition) {
+        let hash = ContentHash.of(new.text)
+        definitions[hash] = new.text
+        update(name) { vm in
+            if let memory = new.needs?.memoryMiB, memory > vm.memoryMiB || vm.memoryMiB == vm.needs?.memoryMiB
+            {
+                vm.memoryMiB = memory
+            }
+            (vm.definitionHash, vm.needs) = (hash, new.needs)
+        }
+        dropUnusedDefinitions()
+    }
+
+    private mutating func dropUnusedDefinitions() {
+        let used = Set(vms.map(\.definitionHash))
+        definitions = definitions.filter { used.contains($0.key) }
+    }
+
+    /// Gives an order its number.
+    mutating func takeOrderID() -> StartOrderID {
+        let orderID = StartOrderID(epoch: version.epoch, number: nextOrderID)
+        nextOrderID += 1
+        return orderID
+    }
+}
+
+/// How the pool restarts VMs.
+package struct RecordSettings: Codable, Hashable, Sendable {
+    /// The maximum number of starts in flight at once in the whole pool.
+    package var parallelStarts = 16
+    /// How long a guest may take to shut down before it is killed, in seconds.
+    package var stopGraceSeconds = 60
+    /// A VM that ends before this many seconds counts as an early exit.
+    package var stableRunSeconds = 60
+    /// The longest wait between two tries, in seconds.
+    package var longestWaitSeconds = 300
+    /// The host failures to tolerate; nil turns admission control off.
+    package var failuresToTolerate: Int?
+    /// Operations that break the plan are carried out anyway.
+    package var allowsOvercommit: Bool?
+    /// The maximum number of VMs that migrate at once; nil: 2.
+    package var parallelMoves: Int?
+    /// The shared folder for copies of UEFI variables and TPM state.
+    package var guestStateDirectory: String?
+    /// How long a VM stays on the only host that has lost its disks, in seconds; nil: 60; 0: no limit.
+    package var storageLossSeconds: Int?
+    /// How long a migration may take, in seconds; nil: 600.
+    package var migrationLimitSeconds: Int?
+
+    var migrationLimit: Int { migrationLimitSeconds ?? 600 }
+    /// systemd forces a reboot after 30 minutes, and guests must have stopped well before.
+    var shutdownMigrationLimit: Int { min(migrationLimit, 1400 - stopGraceSeconds) }
+
+    package init() {}
+}
+
+/// A 128-bit FNV-1a hash in hex, used to store equal definitions once and to detect damage.
+///
+/// It does not protect against forgery; the record's MAC does.
+package enum ContentHash {
+    private static let offset: UInt128 = 0x6c62_272e_07bb_0142_62b8_2175_6295_c58d
+    private static let prime: UInt128 = 0x0000_0000_0100_0000_0000_0000_0000_013b
+
+    /// The hash of `text`.
+    package static func of(_ text: String) -> String {
+        var hash = offset
+        for byte in text.utf8 { hash = (hash ^ UInt128(byte)) &* prime }
+        let digits = String(hash, radix: 16)
+        return String(repeating: "0", count: 32 - digits.count) + digits
+    }
+}

@@ -1,0 +1,119 @@
+package import DaemonAPI
+package import ManagerAPI
+import PoolModel
+
+/// Why a VM is to be started.
+package enum StartCause: String, Codable, Sendable {
+    /// The operator registered or started it.
+    case requested
+    /// The host that ran it is certified dead.
+    case hostLost = "host-lost"
+    /// It ended by itself on a host that lives.
+    case crashed
+    /// An earlier start of it failed.
+    case failedStart = "failed-start"
+    /// An order of an earlier epoch was never carried out and never can be.
+    case orderVoid = "order-void"
+    /// A host reported that it runs it although the record did not know: the record follows the fact.
+    case found
+    /// It comes from another host.
+    case moved
+}
+
+/// An order to start a VM on a host; the VM may be running there until the opposite is proved.
+///
+/// While a VM has a start order, no other host may start it. An order ends in only three cases. (1) The
+/// host's life is certified dead. (2) The host has shown the master's epoch and reports that the start failed
+/// or the guest ended. (3) The host has shown the master's epoch and does not run the VM, and the order is
+/// from an earlier epoch, so the host can no longer carry it out.
+///
+/// A migrating VM has two orders, from before the destination prepares until one host no longer has the VM.
+/// So has a VM that starts early: the new order comes first, and the old one ends by (1) ([ACT-4]).
+package struct StartOrder: Codable, Hashable, Sendable {
+    /// The host's row.
+    package var host: Int
+    /// The life of the host that the order is for.
+    package var number: UInt32
+    /// The order's own name.
+    package var orderID: StartOrderID
+    /// The incarnation number of the master that gave it ([ACT-1]).
+    package var masterNumber: UInt32
+    /// The first record version that contained the order.
+    package var issued: RecordVersion
+    /// Why the VM is started.
+    package var cause: StartCause
+    /// What proves that the VM runs nowhere else; empty for a first start and on the host where it ended.
+    package var proofs: [CertificateReport]
+    /// When, in seconds since 1970.
+    package var wallSeconds: Int64
+    /// Its host has reported it running.
+    package var isRunning = false
+    /// The incoming migration; nil for a normal start, and once the guest runs.
+    package var arrival: Arrival?
+    /// Its host shuts down and the VM does not migrate, so the guest is stopped.
+    package var mustStop: Bool?
+    /// Its host has failed, and storage has confirmed that the guest can no longer write.
+    package var isShutOut: Bool?
+    /// It was given while a guest that is shut out may still run.
+    package var isEarly: Bool?
+
+    package init(
+        host: Int,
+        number: UInt32,
+        orderID: StartOrderID,
+        masterNumber: UInt32,
+        issued: RecordVersion,
+        cause: StartCause,
+        proofs: [CertificateReport],
+        wallSeconds: Int64
+    ) {
+        self.host = host
+        self.number = number
+        self.orderID = orderID
+        self.masterNumber = masterNumber
+        self.issued = issued
+        self.cause = cause
+        self.proofs = proofs
+        self.wallSeconds = wallSeconds
+    }
+}
+
+/// How a VM's last start order ended, and so why the VM may be started again.
+package struct OrderRelease: Codable, Hashable, Sendable {
+    /// Why it has to be started again.
+    package var cause: StartCause
+    /// The VM's previous host; nil if it never had one.
+    package var host: Int?
+    /// The proof that the host's life is over, where that is the reason.
+    package var proofs: [CertificateReport]
+    /// What happened, as text.
+    package var text: String
+
+    package init(cause: StartCause, host: Int?, proofs: [CertificateReport] = [], text: String) {
+        self.cause = cause
+        self.host = host
+        self.proofs = proofs
+        self.text = text
+    }
+}
+
+extension StartOrder {
+    /// The epoch that the daemon checks before it permits the start ([ACT-1]).
+    package var permitEpoch: UInt64 { arrival?.epoch ?? orderID.epoch }
+}
+
+extension GuestSpec {
+    init(_ vm: VMEntry, _ order: StartOrder, definition: String) {
+        self.init(
+            name: vm.name,
+            memoryMiB: vm.memoryMiB,
+            definition: definition,
+            orderID: "\(order.orderID)",
+            incarnation: IncarnationNumber(order.number)
+        )
+        (uuid, isProtected, overrides) = (
+            vm.uuid, vm.priority != .unprotected, vm.overrides ?? StartOverrides()
+        )
+        (startsEarly, hasLinksDown) = (vm.startsEarly, order.isEarly == true && vm.startOrders.count > 1)
+    }
+}

@@ -1,0 +1,108 @@
+package import ManagerAPI
+
+/// One VM of the pool, as the record holds it.
+package struct VMEntry: Codable, Hashable, Sendable {
+    /// Unique in the pool.
+    package var name: String
+    /// The memory it takes, in MiB.
+    package var memoryMiB: Int
+    /// The content hash of its definition.
+    package var definitionHash: String
+    /// What happens when its host is lost.
+    package var priority = RestartPriority.unprotected
+    /// The restart group: 0 first; a negative order last.
+    package var order = 0
+    /// How long the next restart group waits after this VM runs, in seconds.
+    package var startDelaySeconds = 0
+    /// Whether it should run.
+    package var isWantedOn = false
+    /// The record version that set `isWantedOn`; a host that has seen it acts on nothing older.
+    package var wantedSince = RecordVersion.zero
+    /// Stop without asking the guest.
+    package var isStopForced = false
+    /// The host that the operator chose for the first start; nil for none.
+    package var homeHost: Int?
+    /// The hosts that may be running it: at most one, unless it migrates or was found on another host.
+    package var startOrders: [StartOrder] = []
+    /// How the last start order ended.
+    package var release: OrderRelease?
+    /// Failed starts and early exits in a row.
+    package var failures = 0
+    /// Why it is where it is, or why it does not run: a sentence of the master.
+    package var note = ""
+    // What later versions added is optional, so that a record without it can be read.
+    /// What happens when its guest shuts itself down; nil: it is started again.
+    package var onGuestShutdown: GuestShutdownRule?
+    /// VMs of one group are kept on different hosts where that is possible.
+    package var antiAffinityGroup: String?
+    /// The row of the preferred host; nil for none.
+    package var affinity: Int?
+    /// The operator's reason why it cannot run on another host.
+    package var migrationBlocker: String?
+    /// What it needs of a host besides memory; nil: not known.
+    package var needs: GuestNeeds?
+    /// A pending migration request.
+    package var moveTo: MoveRequest?
+    /// The host in maintenance that it was moved away from.
+    package var movedFrom: Int?
+    package var policy: VMPolicy?
+    /// Why its disks may not be those of its definition.
+    ///
+    /// It is not started until the operator decides.
+    package var doubt: String?
+    /// They apply until it runs.
+    package var overrides: StartOverrides?
+    /// Which hosts must report that they do not run it, before its next start.
+    package var search: Search?
+    /// The record version after which those reports must be made.
+    package var checkedFrom: RecordVersion?
+    /// The newest serial that any host has reported for each firmware file.
+    package var firmwareSerials: [String: Int]?
+    /// When it was last restarted for a silent guest agent, in seconds since 1970.
+    package var heartbeatRestarts: [Int64]?
+    package var diskHistory: DiskHistory?
+    package var diskHomes: DiskHomes?
+
+    package enum Search: String, Codable, Sendable {
+        /// Before its first start: every host that may be on.
+        case everyHost
+        /// Later: every host whose manager and hypervisor answer.
+        case answeringHosts
+    }
+
+    /// A VM that is off and was never started.
+    package init(name: String, memoryMiB: Int, definitionHash: String) {
+        self.name = name
+        self.memoryMiB = memoryMiB
+        self.definitionHash = definitionHash
+    }
+
+    /// Why it cannot run on another host, according to the operator or its definition; nil if it can.
+    package var agileObstacle: String? { migrationBlocker ?? needs?.migrationBlocker }
+
+    /// It should run and may be started: no host may be running it.
+    package var needsStart: Bool { isWantedOn && startOrders.isEmpty }
+}
+
+extension VMEntry {
+    /// Its identity, which never changes; nil if its driver knows only names.
+    package var uuid: String? { needs?.uuid }
+    package var id: String { uuid ?? name }
+    var startsEarly: Bool { policy?.earlyStart == .linksDown }
+    /// It should run, and every copy that may still run is shut out of its disks.
+    var needsEarlyStart: Bool {
+        isWantedOn && startsEarly && !startOrders.isEmpty && startOrders.allSatisfy { $0.isShutOut == true }
+    }
+    /// It is off, or a start by an operator still waits for the hosts' reports.
+    var isAtRest: Bool { startOrders.isEmpty && (!isWantedOn || search != nil) }
+}
+
+extension RunningGuest {
+    /// Whether this guest is a run of `vm`.
+    ///
+    /// Names count only where a UUID is missing.
+    package func isRun(of vm: VMEntry) -> Bool {
+        guard let uuid, let other = vm.uuid else { return name == vm.name }
+        return uuid == other
+    }
+}

@@ -1,0 +1,118 @@
+import DaemonAPI
+import ManagerAPI
+import PoolModel
+
+/// What this host knows about one level of agents.
+struct LevelHealth: Sendable {
+    enum Request { case check, checkAndTrust }
+
+    var request: Request?
+    var dueAt: MonotonicInstant?
+    var checkedAt: MonotonicInstant?
+    var power: String?
+    var answerTime: TimeSpan?
+    var error: String?
+    /// Failed checks in a row.
+    var failures = 0
+    var isAlerted = false
+    /// The agents said *off* about a member, whose next signs or removal will show whether that is true.
+    var awaitsVerdict = false
+}
+
+/// The check that runs; there is one at a time.
+struct LevelCheck: Sendable {
+    let level: FenceLevel
+    /// The life that was a member when the check began; nil if the host was no member.
+    let member: UInt32?
+    let trustsAgain: Bool
+    var sequence: AgentSequence
+
+    /// A first failure is checked again this soon, and only the second one is alerted.
+    static let secondLook = TimeSpan.seconds(30)
+}
+
+// Checks the agents before they are needed, without switching anything.
+extension FenceAgentDecider {
+    mutating func checkAgents(_ lives: IncarnationsReport, now: MonotonicInstant) {
+        followCheck(lives, now: now)
+        if check == nil, let level = nextToCheck(lives, now: now) {
+            let host = lives.host(named: level.host)
+            check = LevelCheck(
+                level: level,
+                member: host?.isMember == true ? host?.number : nil,
+                trustsAgain: health[level.id]?.request == .checkAndTrust,
+                sequence: AgentSequence(host == nil ? [] : [.metadata, .monitor, .status], by: level.agents)
+            )
+            health[level.id]?.request = nil
+            followCheck(lives, now: now)
+        }
+        for level in levels where speaks(about: level.host, lives) { alert(level) }
+    }
+
+    private mutating func nextToCheck(_ lives: IncarnationsReport, now: MonotonicInstant) -> FenceLevel? {
+        if let asked = levels.first(where: { health[$0.id]?.request != nil }) { return asked }
+        guard lives.isActive, !lives.isUnsettled(at: now) else { return nil }
+        // A management board has few sessions, so hosts that start together do not ask it together.
+        let first = now + .seconds(2) * (lives.host(named: lives.own)?.row ?? 0)
+        for level in levels where health[level.id]?.dueAt == nil {
+            health[level.id, default: LevelHealth()].dueAt = first
+        }
+        return levels.first { level in
+            level.host != lives.own && trust.trusts(level.id)
+                && lives.host(named: level.host)?.isMember != false && now >= health[level.id]?.dueAt ?? now
+        }
+    }
+
+    private mutating func followCheck(_ lives: IncarnationsReport, now: MonotonicInstant) {
+        guard var running = check.take() else { return }
+        let level = running.level
+        var found = health[level.id] ?? LevelHealth()
+        (found.power, found.answerTime, found.error) = (nil, nil, nil)
+        switch running.sequence.advance(&book, now: now) {
+        case .running:
+            check = running
+            return
+        case .failed(let why): found.error = why
+        case .done where lives.host(named: level.host) == nil:
+            found.error = "the pool has no host '\(level.host)'; correct 'host' in [[fencing.agent]]"
+        case .done(let stillOn, let took):
+            let isOn = stillOn.count == level.agents.count
+            (found.power, found.answerTime) = (isOn ? "on" : stillOn.isEmpty ? "off" : "mixed", took)
+            guard let number = running.member else { break }
+            if isOn {
+                if running.trustsAgain { trust.set(level.id, isTrusted: true) }
+            } else if stillOn.isEmpty {
+                (claims[level.id], found.awaitsVerdict) = (OffClaim(number: number, saidAt: now), true)
+            } else {
+                found.error =
+                    "only some agents say on: a power supply is off, or an agent has a wrong outlet"
+            }
+        }
+        found.failures = found.error == nil ? 0 : found.failures + 1
+        found.checkedAt = now
+        found.dueAt = now + (found.failures == 1 ? min(LevelCheck.secondLook, checkInterval) : checkInterval)
+        health[level.id] = found
+    }
+
+    /// Whether this host alerts about the agents of `host`: the master does, and another member about its.
+    private func speaks(about host: String, _ lives: IncarnationsReport) -> Bool {
+        let deputy = lives.hosts.first { $0.isMember && $0.name != host }?.name
+        return lives.own == (lives.master == host ? deputy : lives.master)
+    }
+
+    private mutating func alert(_ level: FenceLevel) {
+        guard let found = health[level.id] else { return }
+        if let error = found.error, found.failures > 1, !found.isAlerted {
+            health[level.id]?.isAlerted = true
+            book.log(
+                .agentFailed,
+                level.host,
+                "\(level.words) does not work: \(error). If \(level.host) fails, its VMs may restart later."
+                    + " Repair it, then run 'holdfast fence test \(level.host)'"
+            )
+        } else if found.error == nil, found.isAlerted, !found.awaitsVerdict, trust.trusts(level.id) {
+            health[level.id]?.isAlerted = false
+            book.log(.agentBack, level.host, "\(level.words) works again")
+        }
+    }
+}

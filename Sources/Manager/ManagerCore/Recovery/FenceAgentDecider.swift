@@ -1,0 +1,101 @@
+package import DaemonAPI
+package import ManagerAPI
+package import PoolModel
+
+/// Decides when fence agents run, and when their word becomes a proof of death ([DEAD-4]).
+///
+/// Every host has one. All of them check the agents; only the master switches power. Nothing waits for it:
+/// without its proof, a host is certified dead by time.
+package struct FenceAgentDecider: Sendable {
+    package enum Event: Sendable {
+        /// The daemon's answer of this moment; calls start only on this event.
+        case livesSeen(IncarnationsReport)
+        case callEnded(Int, AgentAnswer)
+        /// Another host's report, or this host's own file.
+        case trustSeen(AgentTrust)
+        /// The operator asked for a check.
+        case testAsked(host: String, trustsAgain: Bool)
+    }
+
+    let levels: [FenceLevel]
+    let checkInterval: TimeSpan
+    let mutation: Mutation
+    /// The shell keeps it on disk and reports it to the other hosts.
+    package internal(set) var trust = AgentTrust()
+    var book = CallBook()
+    /// By host.
+    var powerOffs: [String: PowerOff] = [:]
+    /// By the level's id.
+    var health: [String: LevelHealth] = [:]
+    var claims: [String: OffClaim] = [:]
+    var check: LevelCheck?
+
+    package init(agents: [FenceAgent], checkInterval: TimeSpan, mutation: Mutation = Mutation()) {
+        (levels, self.checkInterval, self.mutation) = (FenceLevel.all(of: agents), checkInterval, mutation)
+    }
+
+    package mutating func step(_ event: Event, now: MonotonicInstant, into orders: inout [AgentOrder]) {
+        switch event {
+        case .livesSeen(let lives):
+            judgeClaims(lives)
+            switchPower(lives, now: now)
+            checkAgents(lives, now: now)
+        case .callEnded(let id, let answer): book.ended(id, answer, now: now)
+        case .trustSeen(let other): trust.merge(other, about: levels.map(\.id))
+        case .testAsked(let host, let trustsAgain):
+            for level in levels where level.host == host {
+                health[level.id, default: LevelHealth()].request = trustsAgain ? .checkAndTrust : .check
+            }
+        }
+        orders += book.orders
+        book.orders = []
+    }
+
+    /// Whether it waits for the daemon's next answers, so that the shell should ask often.
+    package var isBusy: Bool {
+        powerOffs.values.contains { !$0.isOver } || health.values.contains { $0.awaitsVerdict }
+    }
+
+    package func report(now: MonotonicInstant) -> FenceListReport {
+        FenceListReport(
+            levels: levels.map { level in
+                let health = health[level.id] ?? LevelHealth()
+                var row = FenceListReport.Level(
+                    host: level.host,
+                    level: level.number,
+                    agents: level.agents.map(\.name)
+                )
+                (row.power, row.error) = (health.power, health.error)
+                row.state = health.error != nil ? .failing : health.checkedAt == nil ? .untested : .working
+                if !trust.trusts(level.id) { row.state = .distrusted }
+                row.isBeingChecked = health.request != nil || check?.level == level || health.awaitsVerdict
+                row.checkAgeMilliseconds = health.checkedAt.map { (now - $0).inMilliseconds }
+                row.answerMilliseconds = health.answerTime?.inMilliseconds
+                return row
+            }
+        )
+    }
+
+    /// Distrusts the agents that said *off* about a life that still shows signs.
+    private mutating func judgeClaims(_ lives: IncarnationsReport) {
+        for level in levels {
+            let host = lives.host(named: level.host)
+            guard let verdict = claims[level.id]?.judge(host, lives) else { continue }
+            if verdict != .stands || host?.isMember != true { health[level.id]?.awaitsVerdict = false }
+            if verdict != .stands { claims[level.id] = nil }
+            guard verdict == .refuted else { continue }
+            trust.set(level.id, isTrusted: false)
+            let harm =
+                powerOffs[level.host]?.provedBy == level.id
+                ? "The pool believed it, so the VMs of \(level.host) may have run twice: check their disks. "
+                : ""
+            book.log(
+                .agentLied,
+                level.host,
+                "\(level.words) said that \(level.host) is off, but its heartbeats or its slot went on. \(harm)"
+                    + "No host uses these agents any more. Correct their settings, or repair the device and run"
+                    + " 'holdfast fence test \(level.host) --trust'"
+            )
+        }
+    }
+}

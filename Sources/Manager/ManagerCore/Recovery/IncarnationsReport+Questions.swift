@@ -1,0 +1,36 @@
+package import DaemonAPI
+package import PoolModel
+
+extension IncarnationsReport {
+    var networkTimeout: TimeSpan { .milliseconds(networkTimeoutMilliseconds) }
+    var storageTimeout: TimeSpan { .milliseconds(storageTimeoutMilliseconds) }
+    var lastRound: MonotonicInstant { lastRoundNanoseconds.map { .init(nanoseconds: $0) } ?? .distantPast }
+
+    func host(named name: String) -> Host? { hosts.first { $0.name == name } }
+
+    /// Whether this host is the master of a view that a recent round has shown to be the newest.
+    ///
+    /// It need not act yet. A new master acts only after the old one's certificate, which agents can provide.
+    func leads(at now: MonotonicInstant) -> Bool {
+        isActive && master == own && now - lastRound < storageTimeout
+    }
+
+    /// Whether storage may be asked at this moment to shut `life` out ([ACT-4]).
+    package func mayShutOut(_ life: FailedLife, at now: MonotonicInstant) -> Bool {
+        leads(at: now)
+            && hosts.contains { $0.row == life.row && $0.removedIn == life.removedIn && $0.hasFailed }
+    }
+
+    /// Whether a view may remove a host soon, or a removed host awaits its certificate.
+    package func isUnsettled(at now: MonotonicInstant) -> Bool {
+        isActive
+            && hosts.contains { host in
+                guard host.name != own, !host.isCertified else { return false }
+                return !host.isMember || !host.isHeard || now - (host.lastSign ?? now) > networkTimeout / 2
+            }
+    }
+}
+
+extension IncarnationsReport.Host {
+    var lastSign: MonotonicInstant? { lastSignNanoseconds.map { .init(nanoseconds: $0) } }
+}

@@ -1,0 +1,105 @@
+import FailoverPlanner
+package import ManagerAPI
+import PoolModel
+
+extension ReportBuilder {
+    /// What would keep one VM, or any, from starting on each host.
+    package func check(_ name: String?) -> PoolCheckReport {
+        var report = PoolCheckReport()
+        guard let record else { return report }
+        var transaction = transaction(record)
+        transaction.followFirmware()
+        let vms = transaction.record.vms.filter { name == nil || $0.name == name }
+        let hosts = liveset.members.keys.sorted()
+        let since = vms.compactMap(\.checkedFrom).max() ?? .zero
+        report.checkedCount = vms.count
+        report.unanswered = hosts.filter {
+            (transaction.input.reports[$0]?.checked ?? .zero) < since || transaction.input.silent.contains($0)
+        }.map(self.name)
+        var mounts: [String: [NFSMount]] = [:]
+        for row in hosts { mounts[self.name(row)] = transaction.input.reports[row]?.facts?.nfsMounts }
+        let users = DiskUsers(transaction, vms: transaction.record.vms)
+        for vm in vms {
+            func add(_ kind: PoolCheckReport.Finding.Kind, _ text: String) {
+                report.findings.append(PoolCheckReport.Finding(vm: vm.name, text: text, kind: kind))
+            }
+            let obstacles = transaction.obstacles(to: vm, on: hosts)
+            if !hosts.isEmpty, obstacles.count == hosts.count { report.unstartable.append(vm.name) }
+            for text in obstacles { add(.obstacle, text) }
+            if let doubt = vm.doubt { add(.doubt, "it is not started without the operator: \(doubt)") }
+            if let text = transaction.comingBinding(of: vm) { add(.obstacle, text) }
+            if let rival = users.rival(of: vm) { add(.obstacle, rival) }
+            if let reason = transaction.migrationBlocker(of: vm) ?? transaction.migrationRefusal(of: vm) {
+                add(.migration, "it cannot migrate: \(reason)")
+            }
+            for row in hosts {
+                guard let reason = transaction.fitness.arrivalWarning(vm, on: row) else { continue }
+                add(.migration, "it cannot migrate to \(self.name(row)), which \(reason)")
+            }
+            if let reason = self.vm(vm).earlyStartObstacle {
+                add(.earlyStart, "it cannot start early: \(reason)")
+            }
+            for text in NFSFindings.about(disks: vm.needs?.storages ?? [], mounts: mounts) { add(.nfs, text) }
+        }
+        return report
+    }
+
+    static func silence(of host: String) -> String {
+        "the manager of \(host) is silent: nothing is started or restarted there, and changes of its VMs may be"
+            + " missed; see 'systemctl status holdfast-manager' on \(host)"
+    }
+
+    /// What keeps this manager or another member's from restarting VMs.
+    func faults(now: MonotonicInstant) -> [String] {
+        var faults = ["record-opening", "record-writing", "hypervisor"].compactMap { view.errors[$0] }
+        if let turnedAt = view.turnedAt, now - turnedAt > ManagerState.silence {
+            faults.append(ReportBuilder.silence(of: view.host))
+        }
+        let silent = (view.core?.silentHosts ?? []).filter(liveset.canReport)
+        var locks: [String] = []
+        for (row, payload) in view.core?.payloads ?? [:] where liveset.members[row] != nil {
+            let locked = payload.report.waiting.filter { $0.value.hasPrefix(StartWatch.lockWords) }
+            locks += locked.map { "'\($0.key)' waits on \(name(row)): \($0.value)" }
+        }
+        return faults + locks.sorted().prefix(5) + silent.sorted().map { ReportBuilder.silence(of: name($0)) }
+    }
+
+    /// What a shutdown of its host would do to a VM that finds `target`, or none.
+    func atShutdown(_ vm: VMEntry, from row: Int, target: Int?, _ transaction: RecordTransaction) -> String {
+        if vm.migratesAtShutdown, let target { return "migrates to \(name(target))" }
+        let plan = Placement(transaction).plan([transaction.need(of: vm, barred: [row: "shuts down"])])
+        guard vm.policy?.onHostShutdown != .wait, vm.agileObstacle == nil, let host = plan.placements[vm.name]
+        else {
+            return "is shut down, and starts again when \(name(row)) is back"
+        }
+        return "is shut down, and restarted on \(name(host.row))"
+    }
+}
+
+extension RecordTransaction {
+    /// One sentence for each of `hosts` that could not start the VM.
+    fileprivate func obstacles(to vm: VMEntry, on hosts: [Int]) -> [String] {
+        hosts.compactMap { row in fitness.obstacle(vm, on: row).map { "\(name(row)) \($0)" } }
+    }
+
+    /// Warns before a first start that keeps firmware state in libvirt's own folders.
+    ///
+    /// Afterwards the hosts' reports show who has the state.
+    fileprivate func comingBinding(of vm: VMEntry) -> String? {
+        guard record.settings.guestStateDirectory == nil, vm.firmwareSerials == nil,
+            input.liveset.rows.count > 1,
+            let path = vm.needs?.firmware?.first(where: { $0.hasPrefix("/var/lib/libvirt/") })
+        else { return nil }
+        return "its UEFI variables or TPM state (\(path)) will bind it to the host of its first start, unless"
+            + " that place is shared or the pool has a guest-state-directory"
+    }
+
+    /// Why the loss of `host` would keep the VM down, whatever memory is free; nil if it would not.
+    func risk(of vm: VMEntry, on host: Int) -> String? {
+        if let doubt = vm.doubt { return doubt }
+        let others = input.liveset.members.keys.sorted().filter { $0 != host }
+        let obstacles = obstacles(to: vm, on: others)
+        return others.isEmpty || obstacles.count < others.count
+            ? nil : obstacles.prefix(3).joined(separator: "; ")
+    }
+}

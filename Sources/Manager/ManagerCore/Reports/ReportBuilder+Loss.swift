@@ -1,0 +1,93 @@
+import DaemonAPI
+package import ManagerAPI
+import PoolModel
+
+extension ReportBuilder {
+    /// The assumed time from a start order until the master sees the VM run.
+    private static let startSeconds = 1
+
+    /// Runs the master's own decider on a copy of the record, with the host of `row` dead.
+    ///
+    /// Every start is assumed to succeed. The result is nil before the record was read.
+    package func loss(of row: Int) -> HostLossReport? {
+        guard let record else { return nil }
+        var report = HostLossReport(host: name(row))
+        report.warnings = warnings()
+        var input = transaction(record).input
+        input.liveset.members[row] = nil
+        input.liveset.liveset.remove(row)
+        input.liveset.storageLive.remove(row)
+        input.liveset.poolState = .active
+        input.record.awaitedLives = nil
+        // Starts that are under way would otherwise hold back later restart groups.
+        Self.completeStarts(&input.record)
+        let lost = record.vms.filter { $0.isWantedOn && $0.startOrders.first?.host == row }
+        var open = Set(lost.map(\.name))
+        var (decider, seconds, wave) = (RestartDecider(), 0, 0)
+        var reasons: [String: String] = [:]
+        var delayEnds: Set<Int> = []
+        // Each turn starts a VM or waits for a start delay, so this bound is never reached.
+        for _ in 0...2 * record.vms.count where !open.isEmpty {
+            input.now = MonotonicInstant(nanoseconds: 0) + .milliseconds(seconds * 1000)
+            var transaction = RecordTransaction(input)
+            decider.settleStartOrders(&transaction)
+            reasons = decider.orders(&transaction).reasons
+            let started = assumeStarts(&transaction, &decider)
+            input.record = transaction.record
+            guard !started.isEmpty else {
+                guard let end = delayEnds.filter({ $0 > seconds }).min() else { break }
+                seconds = end
+                continue
+            }
+            seconds += Self.startSeconds
+            delayEnds.formUnion(started.map { seconds + $0.vm.startDelaySeconds })
+            let own = started.filter { open.remove($0.vm.name) != nil }
+            if !own.isEmpty { wave += 1 }
+            report.restarts += own.map { vm, host in
+                HostLossReport.Restart(
+                    vm: vm.name,
+                    target: name(host),
+                    wave: wave,
+                    afterSeconds: seconds,
+                    hasReadinessCheck: vm.policy?.ready?.isEmpty == false
+                )
+            }
+        }
+        report.losses = lost.filter { open.contains($0.name) }.map { vm in
+            let reason =
+                vm.priority == .unprotected
+                ? "it is not protected" : "it is migrating, so the outcome depends on the moment"
+            return HostLossReport.Loss(
+                vm: vm.name,
+                isProtected: vm.priority == .restart,
+                reason: reasons[vm.name] ?? reason
+            )
+        }
+        return report
+    }
+
+    /// Marks the VMs that this transaction ordered as running, and returns them with their hosts.
+    private func assumeStarts(_ transaction: inout RecordTransaction, _ decider: inout RestartDecider)
+        -> [(vm: VMEntry, host: Int)]
+    {
+        var started: [(vm: VMEntry, host: Int)] = []
+        let end = transaction.input.now + .milliseconds(Self.startSeconds * 1000)
+        for case .order(let name, let startOrder) in transaction.changes {
+            guard let vm = transaction.record.vm(name) else { continue }
+            decider.pacing.running(name, delay: .milliseconds(vm.startDelaySeconds * 1000), now: end)
+            started.append((vm, startOrder.host))
+        }
+        Self.completeStarts(&transaction.record)
+        return started
+    }
+
+    private static func completeStarts(_ record: inout PoolRecord) {
+        for vm in record.vms where vm.startOrders.contains(where: { !$0.isRunning }) {
+            record.update(vm.name) { entry in
+                for index in entry.startOrders.indices where entry.startOrders[index].arrival == nil {
+                    entry.startOrders[index].isRunning = true
+                }
+            }
+        }
+    }
+}

@@ -1,0 +1,249 @@
+import DaemonAPI
+import FailoverPlanner
+package import ManagerAPI
+package import PoolModel
+
+/// Builds reports for operators from one `ManagerView`, on the control socket's thread.
+package struct ReportBuilder {
+    let view: ManagerView
+    let liveset: LivesetSnapshot
+    let record: PoolRecord?
+    private let evidence: Evidence
+
+    package init(_ view: ManagerView) {
+        self.view = view
+        var liveset =
+            view.liveset ?? LivesetSnapshot(hosts: view.hosts, own: view.core?.agent.host ?? 0, boot: "")
+        if liveset.hosts.isEmpty { liveset.hosts = view.hosts }
+        self.liveset = liveset
+        record = view.core?.newestRecord
+        let reports = view.core?.payloads.mapValues(\.report) ?? [:]
+        evidence = Evidence(liveset: liveset, reports: reports)
+    }
+
+    func name(_ row: Int) -> String { liveset.name(row) }
+
+    // MARK: VMs
+
+    func vm(_ entry: VMEntry) -> VMReport {
+        var report = VMReport()
+        (report.name, report.memoryMiB, report.note) = (entry.name, entry.memoryMiB, entry.note)
+        (report.haRestartPriority, report.order) = (entry.priority.rawValue, entry.order)
+        (report.startDelaySeconds, report.failures) = (entry.startDelaySeconds, entry.failures)
+        (report.isWantedOn, report.affinity) = (entry.isWantedOn, entry.affinity.map(name))
+        (report.uuid, report.policy, report.doubt) = (entry.uuid, entry.policy, entry.doubt)
+        guard let startOrder = entry.startOrders.first else {
+            report.state = entry.isWantedOn ? "waiting" : "off"
+            return report
+        }
+        (report.host, report.orderID) = (name(startOrder.host), "\(startOrder.orderID)")
+        do throws(EarlyStartObstacle) {
+            if entry.startsEarly { _ = try evidence.fences(of: startOrder, on: entry) }
+        } catch { report.earlyStartObstacle = error.description }
+        switch evidence.standing(of: startOrder, on: entry) {
+        case .running(let guest):
+            report.state = entry.isWantedOn ? guest.state.rawValue : "stopping"
+            report.detail = guest.detail
+            report.awaitsReadiness = guest.awaitsReadiness
+        case .pending: report.state = "starting"
+        case .unknown(let reason):
+            report.state = "unknown"
+            if !entry.note.hasPrefix(reason) { report.note = reason }
+        case .hostDead, .done, .lapsed, .withdrawn: report.state = entry.isWantedOn ? "waiting" : "off"
+        }
+        return report
+    }
+
+    package func list() -> VMListReport {
+        var report = VMListReport()
+        report.vms = record?.vms.map(vm) ?? []
+        report.record = record?.version ?? .zero
+        report.master = liveset.master.map(name)
+        report.warnings = warnings()
+        report.stopGraceSeconds = record?.settings.stopGraceSeconds
+        return report
+    }
+
+    package func why(_ name: String, time: (Int64) -> String) -> VMWhyReport? {
+        guard let record, let entry = record.vm(name) else { return nil }
+        var report = VMWhyReport()
+        report.vm = vm(entry)
+        report.sentences = sentences(entry, time) + warnings()
+        report.proofs = entry.startOrders.first?.proofs ?? entry.release?.proofs ?? []
+        for row in liveset.rows { report.hosts[self.name(row)] = place(entry, row, record) }
+        report.ledger = record.ledger.entries.filter { $0.vm == name }
+        return report
+    }
+
+    private func sentences(_ entry: VMEntry, _ time: (Int64) -> String) -> [String] {
+        var sentences = ["\(entry.name) \(vm(entry).note)"]
+        if let startOrder = entry.startOrders.first {
+            let cause =
+                switch startOrder.cause {
+                case .requested: "the operator wants it on"
+                case .found: "it was found running there"
+                case .hostLost, .crashed, .failedStart, .orderVoid, .moved:
+                    entry.release?.text ?? startOrder.cause.rawValue
+                }
+            sentences.append(
+                "\(name(startOrder.host)) was chosen by order \(startOrder.orderID)"
+                    + " at \(time(startOrder.wallSeconds)): \(cause)"
+            )
+        } else if let release = entry.release {
+            sentences.append("before that: \(release.text)")
+        }
+        if entry.failures > 0 { sentences.append("\(entry.failures) failed starts or early exits in a row") }
+        if entry.startsEarly, !entry.startOrders.isEmpty {
+            sentences.append(
+                vm(entry).earlyStartObstacle.map { "if its host fails, it cannot start early: \($0)" }
+                    ?? "if its host fails, it starts early, with its network links down"
+            )
+        }
+        switch entry.priority {
+        case .restart: break
+        case .bestEffort: sentences.append("it is restarted if protected VMs leave room (best-effort)")
+        case .unprotected: sentences.append("it is not protected: when its host is lost it stays off")
+        }
+        return sentences
+    }
+
+    /// Why a host has the VM, or could or could not take it.
+    private func place(_ entry: VMEntry, _ row: Int, _ record: PoolRecord) -> String {
+        if let startOrder = entry.startOrders.first(where: { $0.host == row }) {
+            if startOrder.isShutOut == true { return "may still run an old copy, which cannot write" }
+            return startOrder.isRunning ? "runs it" : "is to start it"
+        }
+        let transaction = transaction(record)
+        if let objection = transaction.targetObjection(row)
+            ?? transaction.fitness.obstacle(entry, on: row)
+        {
+            return objection
+        }
+        let free = transaction.plannerHosts().first { $0.index.row == row }?.freeMiB ?? 0
+        return free >= entry.memoryMiB
+            ? "could take it: \(free) MiB free"
+            : "cannot take it: it needs \(entry.memoryMiB) MiB, \(max(free, 0)) are free"
+    }
+
+    func transaction(_ record: PoolRecord) -> RecordTransaction {
+        let reports = view.core?.payloads.mapValues(\.report) ?? [:]
+        var input = DecisionInput(
+            liveset: liveset,
+            record: record,
+            reports: reports,
+            now: .distantPast,
+            wallSeconds: 0
+        )
+        input.silent = view.core?.silentHosts ?? []
+        return RecordTransaction(input)
+    }
+
+    // MARK: Hosts, ledger, status
+
+    package func host(_ row: Int) -> HostWhyReport {
+        var report = HostWhyReport()
+        report.host = name(row)
+        report.vms = record?.vms.filter { $0.startOrders.contains { $0.host == row } }.map(vm) ?? []
+        report.sentences = sentences(host: row)
+        report.ledger =
+            record?.ledger.entries.filter { entry in
+                entry.host == row || entry.proofs.contains { $0.index == row }
+            } ?? []
+        return report
+    }
+
+    private func sentences(host row: Int) -> [String] {
+        guard let core = view.core, let report = core.payloads[row]?.report else {
+            return ["its manager has never written into the pool record"]
+        }
+        var sentences = [
+            "its manager has shown epoch \(report.epoch) and acts on record \(report.seen); it has"
+                + " \(report.totalMiB) MiB for guests and reports \(report.running.count) running"
+        ]
+        if let objection = record.flatMap({ transaction($0).targetObjection(row) }) {
+            sentences.append("it takes no further VMs: it \(objection)")
+        }
+        for (vm, reason) in report.waiting.sorted(by: { $0.key < $1.key }) {
+            sentences.append("the start of \(vm) waits there: \(reason)")
+        }
+        if let damage = core.damaged[row] { sentences.append("its record area is damaged: \(damage)") }
+        return sentences
+    }
+
+    package func ledger(vm: String?, since: UInt64) -> LedgerReport {
+        var report = LedgerReport()
+        (report.hosts, report.count) = (view.hosts, record?.ledger.count ?? 0)
+        report.entries =
+            record?.ledger.entries.filter { entry in
+                entry.number > since && (vm == nil || entry.vm == vm)
+            } ?? []
+        return report
+    }
+
+    package func status(now: MonotonicInstant) -> ManagerStatusReport {
+        var report = ManagerStatusReport()
+        report.host = view.host
+        report.running = view.guests
+        report.totalMiB = view.totalMiB
+        report.freeMiB = view.totalMiB - view.guests.reduce(0) { $0 + $1.memoryMiB }
+        func age(_ instant: MonotonicInstant?) -> Int64? {
+            instant.map { (now - $0).nanoseconds / 1_000_000 }
+        }
+        report.daemonAgeMilliseconds = age(view.daemonAnsweredAt)
+        report.readAgeMilliseconds = age(view.readAt)
+        report.writeAgeMilliseconds = age(view.writtenAt)
+        report.faults = faults(now: now)
+        report.warnings = warnings()
+        guard let core = view.core else { return report }
+        report.record = record?.version ?? .zero
+        (report.seen, report.epoch, report.waiting) = (core.agent.seen, core.agent.epoch, core.agent.waiting)
+        report.silent = core.silentHosts.sorted().map(name)
+        report.role =
+            switch core.role {
+            case .none: "none"
+            case .surveying: "surveying"
+            case .takingOver: "taking-over"
+            case .acting: liveset.isActingMaster ? "acting" : "suspended"
+            }
+        return report
+    }
+
+    // MARK: What is wrong
+
+    /// Why the record may be stale or VMs cannot start.
+    func warnings() -> [String] {
+        var warnings = view.errors.sorted { $0.key < $1.key }.map(\.value)
+        guard view.liveset != nil else { return warnings }
+        switch liveset.poolState {
+        case .active: break
+        case .enabling: warnings.append("the pool is enabling: no VM is started or restarted yet")
+        case .disabled:
+            warnings.append(
+                "the pool is disabled: no VM is started or restarted; 'holdfast pool ha-enable'"
+            )
+        }
+        if !liveset.isMember {
+            warnings.append(
+                "this host is \(liveset.phase), not a member of the liveset: nothing is started here"
+            )
+        }
+        if liveset.master == nil, liveset.poolState == .active {
+            warnings.append("the pool has no master at the moment")
+        }
+        return warnings
+    }
+
+    /// What a request that is still pending waits for.
+    package func whatRequestsWaitFor() -> String {
+        guard view.core != nil else { return "waits for the record areas to be opened" }
+        guard view.liveset != nil else { return "waits for the daemon of this host, which does not answer" }
+        if let error = view.errors["record-writing"] {
+            return "waits because it cannot be written: \(error)"
+        }
+        guard liveset.poolState != .disabled else { return RequestRules.whileDisabled }
+        guard let master = liveset.master else { return "waits for the pool to have a master" }
+        guard liveset.isMember else { return "waits until this host is a member of the liveset" }
+        return "waits for the master, \(name(master)), to carry it out"
+    }
+
+}

@@ -1,0 +1,168 @@
+import Config
+import DaemonAPI
+import FoundationEssentials
+import Glibc
+import LinuxPlatform
+import ManagerCore
+import PoolModel
+
+/// Why a message did not get through.
+///
+/// It holds no secret.
+struct DeliveryError: Error, CustomStringConvertible {
+    let description: String
+
+    init(_ description: String) { self.description = description }
+}
+
+/// Sends one message with curl(1), so that TLS, DNS and a hanging server stay outside the manager's process.
+///
+/// Secrets reach curl on its standard input, never in its arguments or environment.
+struct CurlTransfer {
+    let receiver: ReceiverSettings
+    /// A directory in memory for the transfer's files.
+    let directory: String
+
+    private static let limitSeconds = 20
+    private static let programs = ["/usr/bin/curl", "/usr/local/bin/curl"]
+
+    /// Blocks for at most half a minute.
+    func send(_ text: IncidentText, isFirst: Bool) throws(DeliveryError) {
+        let stem = "\(directory)/alert-\(receiver.name)"
+        defer { for suffix in [".body", ".options", ".output"] { try? SmallFile.remove(stem + suffix) } }
+        let (program, options) = (
+            try CurlTransfer.program(), try options(host: text.host, bodyFile: stem + ".body")
+        )
+        let ending: ChildProcess.Ending?
+        do {
+            let body: Data =
+                switch receiver.kind {
+                case .mail: Data(text.mail(to: receiver, isFirst: isFirst).utf8)
+                case .webhook: try text.webhook()
+                case .alertmanager: try text.alertmanager(level: receiver.pace.level)
+                }
+            try write(Array(body), to: stem + ".body")
+            try write(Array(options.utf8), to: stem + ".options")
+            ending = try run(program, stem)
+        } catch {
+            throw DeliveryError("curl cannot be started: \(error)")
+        }
+        let lines = String(decoding: (try? SmallFile.read(stem + ".output")) ?? [], as: UTF8.self).split(
+            whereSeparator: \.isNewline
+        )
+        guard ending == .exited(status: 0) else {
+            let said = lines.first { $0.hasPrefix("curl: ") }.map { String($0.prefix(300)) }
+            throw DeliveryError(said ?? "curl did not finish within \(CurlTransfer.limitSeconds) s")
+        }
+        // For curl, a redirection or a refusal is a complete HTTP transfer.
+        guard let status = lines.last, status.hasPrefix("2") else {
+            throw DeliveryError("the server answered with status \(lines.last ?? "none")")
+        }
+    }
+
+    /// Checks what can be checked without sending: the program and the files.
+    func check() throws(DeliveryError) {
+        _ = (try options(host: "", bodyFile: ""), try CurlTransfer.program())
+    }
+
+    private static func program() throws(DeliveryError) -> String {
+        guard let found = programs.first(where: SmallFile.exists) else {
+            throw DeliveryError("\(programs[0]) is missing; install the package curl")
+        }
+        return found
+    }
+
+    private func write(_ bytes: [UInt8], to path: String) throws(SystemError) {
+        let file = try Descriptor.open(path, [.write, .create, .truncate])
+        try SmallFile.writeAll(bytes, to: file.number, path: path)
+    }
+
+    private func run(_ program: String, _ stem: String) throws(SystemError) -> ChildProcess.Ending? {
+        let input = try Descriptor.open(stem + ".options", .read)
+        try SmallFile.remove(stem + ".options")
+        let output = try Descriptor.open(stem + ".output", [.write, .create, .truncate, .append])
+        let child = try ChildProcess.start(
+            program,
+            ["--disable", "--config", "-"],
+            environment: [],
+            input: input.number,
+            output: output.number,
+            errors: output.number
+        )
+        // The descriptors must stay open until the child has its copies.
+        _ = consume input
+        _ = consume output
+        let limit = TimeSpan.milliseconds((CurlTransfer.limitSeconds + 5) * 1000)
+        if let ending = child.ending(deadline: BootClock().now() + limit) { return ending }
+        child.signal(SIGKILL)
+        _ = child.ending(deadline: BootClock().now() + .seconds(5))
+        return nil
+    }
+
+    /// The configuration for curl's `--config`.
+    private func options(host: String, bodyFile: String) throws(DeliveryError) -> String {
+        var flags = ["silent", "show-error", "globoff"]
+        var values: [(String, String?)] = [
+            ("max-time", "\(CurlTransfer.limitSeconds)"),
+            ("proto", "=" + receiver.schemes.joined(separator: ",")),
+            ("output", "/dev/null"), ("write-out", "\n%{response_code}\n"), ("cacert", receiver.caFile),
+            ("proxy", receiver.proxy),
+        ]
+        if let user = receiver.user, let file = receiver.passwordFile {
+            values.append(("user", user + ":" + (try CurlTransfer.secret(file))))
+        }
+        if let file = receiver.tokenFile {
+            values.append(("header", "Authorization: Bearer " + (try CurlTransfer.secret(file))))
+        }
+        var url = receiver.url ?? ""
+        if let file = receiver.urlFile { url = try CurlTransfer.secret(file) }
+        let base = url.hasSuffix("/") ? String(url.dropLast()) : url
+        switch receiver.kind {
+        case .mail:
+            // The path is the name in EHLO.
+            values.append(("url", base.split(separator: "/").count > 2 ? base : base + "/" + host))
+            values +=
+                [("upload-file", bodyFile), ("mail-from", receiver.from)]
+                + receiver.to.map { ("mail-rcpt", $0) }
+            // One address that no longer exists must not keep the mail from the others.
+            flags += ["mail-rcpt-allowfails"] + (receiver.requiresTLS ? ["ssl-reqd"] : [])
+        case .webhook, .alertmanager:
+            let api = "/api/v2/alerts"
+            values.append(("url", receiver.kind == .webhook ? url : base.hasSuffix(api) ? base : base + api))
+            values += [
+                ("data-binary", "@" + bodyFile), ("header", "Content-Type: application/json"),
+                ("header", "Expect:"),
+            ]
+            values.append(("user-agent", "Holdfast"))
+        }
+        let lines = values.compactMap { key, value in value.map { "\(key) = \"\(CurlTransfer.escaped($0))\"" }
+        }
+        return (flags + lines).joined(separator: "\n") + "\n"
+    }
+
+    private static func escaped(_ text: String) -> String {
+        let escapes: [Unicode.Scalar: String] = ["\\": "\\\\", "\"": "\\\"", "\n": "\\n", "\r": "\\r"]
+        return text.unicodeScalars.map { escapes[$0] ?? String($0) }.joined()
+    }
+
+    /// The first line of a file that only its owner may read.
+    ///
+    /// It is read for each message, so it can be replaced.
+    private static func secret(_ path: String) throws(DeliveryError) -> String {
+        let status: FileStatus
+        do throws(SystemError) { status = try FileStatus.of(path) } catch {
+            throw DeliveryError("\(error); every host needs this file")
+        }
+        guard status.kind == .regular, status.owner == 0 || status.owner == geteuid(),
+            status.permissions & 0o077 == 0
+        else {
+            throw DeliveryError(
+                "\(path) holds a secret: it must be a file of root with mode 600; run 'chmod 600' on it"
+            )
+        }
+        guard let line = SmallFile.firstLine(of: path)?.split(separator: "\r").first else {
+            throw DeliveryError("\(path) is empty or cannot be read; its first line must be the secret")
+        }
+        return String(line)
+    }
+}

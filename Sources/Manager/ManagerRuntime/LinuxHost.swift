@@ -1,0 +1,44 @@
+import LinuxPlatform
+package import Logging
+package import ManagerAPI
+package import ManagerCore
+package import PoolModel
+
+/// The manager's clocks and probes on Linux.
+package struct LinuxHost: HostPort {
+    private let clock = BootClock()
+    private let storages: StorageProbe?
+    private let statefiles: StatefileProbe?
+    private let readiness = ReadinessProbe()
+    private let watchdog = ServiceWatchdog()
+
+    package init(storages: StorageProbe? = nil, statefiles: StatefileProbe? = nil) {
+        (self.storages, self.statefiles) = (storages, statefiles)
+    }
+
+    package func now() -> MonotonicInstant { clock.now() }
+    package var wallSeconds: Int64 { WallClock.secondsSince1970 }
+    package func answer(to trial: StatefileTrial) -> StatefileTrialAnswer? { statefiles?.answer(to: trial) }
+
+    package func missingStorages(of wanted: Set<String>) -> MissingStorages {
+        storages?.missing(of: wanted, now: now()) ?? MissingStorages()
+    }
+    package func isReady(_ check: ReadinessCheck, vm: String, orderID: StartOrderID) -> Bool {
+        readiness.hasPassed(check, vm: vm, orderID: orderID)
+    }
+    package func showLife() { watchdog.feed(now: now()) }
+}
+
+extension LoopLog {
+    package init(_ logger: Logger) {
+        self.init { level, text, fields in
+            let metadata = fields.mapValues(Logger.MetadataValue.string)
+            switch level {
+            case .info: logger.info("\(text)", metadata: metadata)
+            case .notice: logger.notice("\(text)", metadata: metadata)
+            case .warning: logger.warning("\(text)", metadata: metadata)
+            case .error: logger.error("\(text)", metadata: metadata)
+            }
+        }
+    }
+}

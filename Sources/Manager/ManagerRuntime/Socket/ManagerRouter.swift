@@ -1,0 +1,196 @@
+package import Control
+import DaemonAPI
+import FoundationEssentials
+import LinuxPlatform
+import ManagerAPI
+import ManagerCore
+import PoolModel
+
+/// Answers the commands of `manager.sock` from the shared state.
+///
+/// The loop writes a request into this host's record area. The master reads it there, carries it out and
+/// answers in the pool record. No handler waits for that, because one thread serves all callers. The request
+/// is *pending*, and the caller polls with its id.
+package enum ManagerRouter {
+
+    /// Creates the router over the shared state.
+    package static func make(_ shared: ManagerSharedState) -> AdminRouter {
+        var router = AdminRouter(coding: FoundationCoding())
+        addRequests(&router, shared)
+        addPool(&router, shared)
+        router.on(VMListCommand.self) { _, _ in ReportBuilder(shared.view).list() }
+        router.on(HostListCommand.self) { _, _ throws(AdminFailure) in
+            let view = shared.view
+            guard view.core != nil else { throw notOpen(view) }
+            return ReportBuilder(view).hosts(now: BootClock().now(), wallSeconds: WallClock.secondsSince1970)
+        }
+        router.on(VMWhyCommand.self) { command, _ throws(AdminFailure) in
+            guard let report = ReportBuilder(shared.view).why(command.vm, time: timeText) else {
+                throw unknown(command.vm)
+            }
+            return report
+        }
+        router.on(PoolCheckCommand.self) { command, _ throws(AdminFailure) in
+            let view = shared.view
+            // The areas must have been read. A pool that was never enabled has no record in them.
+            guard view.core?.payloads.isEmpty == false else { throw notOpen(view) }
+            return ReportBuilder(view).check(command.vm)
+        }
+        router.on(VMDefinitionCommand.self) { command, _ throws(AdminFailure) in
+            guard let record = shared.view.core?.newestRecord, let vm = record.vm(command.vm) else {
+                throw unknown(command.vm)
+            }
+            return NewDefinition(
+                text: record.definitions[vm.definitionHash] ?? "",
+                basedOn: vm.definitionHash
+            )
+        }
+        router.on(HostWhyCommand.self) { command, _ throws(AdminFailure) in
+            let view = shared.view
+            return ReportBuilder(view).host(try row(command.host, view))
+        }
+        router.on(LedgerCommand.self) { command, _ in
+            ReportBuilder(shared.view).ledger(vm: command.vm, since: command.since ?? 0)
+        }
+        router.on(ManagerStatusCommand.self) { _, _ in
+            ReportBuilder(shared.view).status(now: BootClock().now())
+        }
+        return router
+    }
+
+    private static func addRequests(_ router: inout AdminRouter, _ shared: ManagerSharedState) {
+        router.on(VMRequestCommand.self) { command, _ throws(AdminFailure) in
+            try status(of: command.id, shared)
+        }
+        router.on(VMRegisterCommand.self) { command, peer throws(AdminFailure) in
+            try ask(.register(try registration(command, shared.view)), command.by, peer, shared)
+        }
+        router.on(VMSetCommand.self) { command, peer throws(AdminFailure) in
+            var settings = command.change
+            if let host = command.affinity {
+                settings.affinity = host.isEmpty ? -1 : try row(host, shared.view)
+            }
+            return try ask(.set(settings), command.by, peer, shared)
+        }
+        router.on(VMStartCommand.self) { command, peer throws(AdminFailure) in
+            var host: Int?
+            if let name = command.host { host = try row(name, shared.view) }
+            return try ask(
+                .start(name: command.vm, host: host, overrides: command.overrides),
+                command.by,
+                peer,
+                shared
+            )
+        }
+        router.on(VMStopCommand.self) { command, peer throws(AdminFailure) in
+            try ask(.stop(name: command.vm, isForced: command.force ?? false), command.by, peer, shared)
+        }
+        router.on(VMRemoveCommand.self) { command, peer throws(AdminFailure) in
+            try ask(.remove(name: command.vm), command.by, peer, shared)
+        }
+    }
+
+    private static func timeText(_ wallSeconds: Int64) -> String {
+        Date(timeIntervalSince1970: Double(wallSeconds)).ISO8601Format()
+    }
+
+    // MARK: Requests
+
+    static func ask(
+        _ kind: ManagerRequest.Kind,
+        _ by: String?,
+        _ peer: AdminPeer,
+        _ shared: ManagerSharedState
+    ) throws(AdminFailure) -> RequestStatus {
+        let view = shared.view
+        guard view.core != nil else { throw notOpen(view) }
+        guard view.liveset?.poolState != .disabled else {
+            throw AdminFailure(.wrongPhase, RequestRules.whileDisabled)
+        }
+        return try status(of: shared.ask(kind, by: by ?? "user \(peer.userID)"), shared)
+    }
+
+    private static func notOpen(_ view: ManagerView) -> AdminFailure {
+        let reason = view.errors["record-opening"] ?? "they are being opened"
+        return AdminFailure(.notReady, "the pool's record areas cannot be used yet: \(reason)")
+    }
+
+    private static func status(of id: String, _ shared: ManagerSharedState) throws(AdminFailure)
+        -> RequestStatus
+    {
+        switch shared.progress(of: id) {
+        case .answered(let answer):
+            guard answer.isAccepted else {
+                let code = answer.isUnknownVM == true ? AdminErrorCode.unknownVM : .refusedByMaster
+                throw AdminFailure(code, answer.text)
+            }
+            return RequestStatus(id: id, state: .accepted, message: answer.text)
+        case .waiting:
+            return RequestStatus(
+                id: id,
+                state: .pending,
+                message: ReportBuilder(shared.view).whatRequestsWaitFor()
+            )
+        case .unknown:
+            throw AdminFailure(
+                .unknownRequest,
+                "there is no request '\(id)' on this host; ask on the host that took it"
+            )
+        }
+    }
+
+    private static func registration(
+        _ command: VMRegisterCommand,
+        _ view: ManagerView
+    ) throws(AdminFailure) -> Registration {
+        let definition: String
+        switch (command.command, command.definition) {
+        case (let words?, nil):
+            guard let data = try? JSONEncoder().encode(["command": words]) else {
+                throw AdminFailure(.failed, "the command could not be encoded; this is a bug")
+            }
+            definition = String(decoding: data, as: UTF8.self)
+        case (nil, let text?): definition = text
+        case (nil, nil), (_?, _?):
+            throw AdminFailure(.malformedRequest, "vm-register needs either 'program' or 'definition'")
+        }
+        var request = Registration(name: command.vm, memoryMiB: command.memoryMiB, definition: definition)
+        if let priority = try priority(command.haRestartPriority) { request.priority = priority }
+        request.order = command.order ?? 0
+        request.startDelaySeconds = command.startDelaySeconds ?? 0
+        request.isStarted = command.start ?? true
+        request.onGuestShutdown = try shutdownRule(command.onGuestShutdown)
+        request.antiAffinityGroup = command.antiAffinityGroup
+        if let name = command.affinity { request.affinity = try row(name, view) }
+        if let name = command.host { request.host = try row(name, view) }
+        return request
+    }
+
+    private static func priority(_ word: String?) throws(AdminFailure) -> RestartPriority? {
+        guard let word else { return nil }
+        if let priority = RestartPriority(rawValue: word) { return priority }
+        throw AdminFailure(
+            .malformedRequest,
+            "ha-restart-priority = \"\(word)\" is none of \"restart\", \"best-effort\" and \"\" (none)"
+        )
+    }
+
+    private static func shutdownRule(_ word: String?) throws(AdminFailure) -> GuestShutdownRule? {
+        guard let word else { return nil }
+        if let rule = GuestShutdownRule(rawValue: word) { return rule }
+        throw AdminFailure(
+            .malformedRequest,
+            "on-guest-shutdown = \"\(word)\" is none of \"restart\" and \"stay-off\""
+        )
+    }
+
+    static func row(_ name: String, _ view: ManagerView) throws(AdminFailure) -> Int {
+        if let row = view.hosts.firstIndex(of: name), !name.isEmpty { return row }
+        let table = view.hosts.filter { !$0.isEmpty }.joined(separator: ", ")
+        throw AdminFailure(.unknownHost, "there is no host '\(name)' in the pool's host table (\(table))")
+    }
+
+    private static func unknown(_ name: String) -> AdminFailure {
+        AdminFailure(.unknownVM, RequestRules.unknown(name))
+    }
+}

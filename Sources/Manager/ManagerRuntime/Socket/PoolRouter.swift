@@ -1,0 +1,77 @@
+import Control
+import DaemonAPI
+import LinuxPlatform
+import ManagerAPI
+import ManagerCore
+import PoolModel
+
+extension ManagerRouter {
+    /// The commands about the pool, its hosts and moves.
+    static func addPool(_ router: inout AdminRouter, _ shared: ManagerSharedState) {
+        router.on(PoolPlanCommand.self) { _, _ throws(AdminFailure) in
+            guard let outlook = shared.outlook else {
+                throw AdminFailure(.notReady, "the plan of the pool is being made; ask again in a moment")
+            }
+            return ReportBuilder(shared.view).plan(outlook)
+        }
+        router.on(PoolExportCommand.self) { _, _ throws(AdminFailure) in
+            let view = shared.view
+            guard let record = view.core?.newestRecord else {
+                throw AdminFailure(.notReady, "the pool record was not read yet")
+            }
+            return PoolBackup(record, hosts: view.hosts)
+        }
+        router.on(StatefileTrialCommand.self) { command, _ in
+            shared.ask(command.trial, until: BootClock().now() + .seconds(60))
+            return Accepted(message: "every host tries \(command.trial.address)")
+        }
+        router.on(DrillSendCommand.self) { command, _ throws(AdminFailure) in
+            if command.order != nil, let other = shared.facts?.drill {
+                throw AdminFailure(
+                    .wrongPhase,
+                    "no drill is held: one on \(other.host) was just ordered; wait"
+                )
+            }
+            shared.send(command.order, until: BootClock().now() + .seconds(30))
+            return Accepted(message: command.order == nil ? "the order is withdrawn" : "the order is sent")
+        }
+        router.on(HostEvacuationCommand.self) { command, _ throws(AdminFailure) in
+            let view = shared.view
+            guard let report = ReportBuilder(view).evacuation(of: try row(command.host, view)) else {
+                throw AdminFailure(.notReady, "the pool record was not read yet")
+            }
+            return report
+        }
+        router.on(HostLossCommand.self) { command, _ throws(AdminFailure) in
+            let view = shared.view
+            guard let report = ReportBuilder(view).loss(of: try row(command.host, view)) else {
+                throw AdminFailure(.notReady, "the pool record was not read yet")
+            }
+            return report
+        }
+        router.on(PoolSetCommand.self) { command, peer throws(AdminFailure) in
+            try ask(.pool(command.request), command.by, peer, shared)
+        }
+        router.on(PoolImportCommand.self) { command, peer throws(AdminFailure) in
+            try ask(.restore(command.backup.matched(to: shared.view.hosts)), command.by, peer, shared)
+        }
+        router.on(VMMoveCommand.self) { command, peer throws(AdminFailure) in
+            let host: Int?
+            if let name = command.host { host = try row(name, shared.view) } else { host = nil }
+            return try ask(.move(name: command.vm, host: host), command.by, peer, shared)
+        }
+        router.on(HostMaintenanceCommand.self) { command, peer throws(AdminFailure) in
+            var request = MaintenanceRequest(host: try row(command.host, shared.view), isOn: command.isOn)
+            request.movesBack = command.movesBack ?? false
+            request.confirmsOff = command.confirmsOff
+            if command.isShutdown == true {
+                guard command.host == shared.view.host else {
+                    throw AdminFailure(.malformedRequest, "a host announces only its own shutdown")
+                }
+                // The loop fills it in.
+                request.endingBoot = ""
+            }
+            return try ask(.maintenance(request), command.by, peer, shared)
+        }
+    }
+}

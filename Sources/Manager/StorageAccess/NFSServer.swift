@@ -1,0 +1,123 @@
+import LinuxPlatform
+import PoolModel
+
+/// Asks an NFS server about a client, or has it drop one.
+///
+/// Every call blocks.
+package struct NFSServer: Sendable {
+    private let address: String
+    private let port: UInt16
+    private let minorVersion: UInt32
+    private let clock = BootClock()
+
+    /// How long a connection, and each reply, may take.
+    private static let timeout = TimeSpan.seconds(2)
+
+    /// The address is numeric, and the minor version is that of NFSv4.
+    package init(_ address: String, port: UInt16, minorVersion: UInt32) {
+        (self.address, self.port, self.minorVersion) = (address, port, minorVersion)
+    }
+
+    /// Whether the server has a client of this name.
+    ///
+    /// It changes nothing.
+    ///
+    /// A take-over of an unknown name succeeds too, and shuts nobody out.
+    package func knows(_ client: String) throws(FencingError) -> Bool {
+        var talk = newTalk(client)
+        talk.asksOnly = true
+        let failure = run(&talk, while: { $0.step == .exchangeID })
+        switch failure?.status {
+        case NFSTakeOver.knownStatus: return true
+        case NFSTakeOver.unknownStatus: return false
+        default: throw FencingError(failure?.description ?? "the server does not say which clients it knows")
+        }
+    }
+
+    /// Has the server drop all that the client holds.
+    ///
+    /// `objection` is asked just before the step that cannot be undone, as the server may be slow.
+    package func takeOver(_ client: String, objection: () -> String?) throws(FencingError) {
+        var (talk, reason) = (newTalk(client), String?.none)
+        let failure = run(&talk) { talk in
+            if talk.step == .createSession { reason = objection() }
+            return reason == nil
+        }
+        // If only the tidying up failed, the empty client expires with its lease.
+        if !talk.hasReleased { throw FencingError(reason ?? failure?.description ?? "") }
+    }
+
+    /// The same for a host that may be alive, where the answer is a proof.
+    package func shutOut(_ client: String, objection: () -> String?) throws(FencingError) {
+        guard try knows(client) else {
+            throw FencingError("the server has no client '\(client)'; was the host renamed?")
+        }
+        try takeOver(client, objection: objection)
+    }
+
+    /// Makes a client with a name of its own, takes it over, and checks that its session is gone.
+    package func tryTakeOver() throws(FencingError) {
+        let name = "holdfast trial \(String(KernelRandom.bits64(), radix: 16))"
+        var victim = newTalk(name)
+        if let failure = run(&victim, while: { !$0.hasReleased }) { throw FencingError(failure.description) }
+        guard try knows(name) else { throw FencingError("the server denies a client that it has") }
+        try takeOver(name) { nil }
+        // NFS4ERR_BADSESSION.
+        guard run(&victim, while: { _ in true })?.status == 10052 else {
+            throw FencingError("the server keeps a client's session after that client was taken over")
+        }
+    }
+
+    /// NFSv3: tells the server's statd that the host at `source` has rebooted.
+    ///
+    /// No answer comes back.
+    package func notifyRestart(of name: String, source: String, objection: () -> String?) throws(FencingError)
+    {
+        let port: UInt16
+        do {
+            let stream = try TCPPort.connect(address, 111, within: NFSServer.timeout)
+            port = try RestartNotice.port(
+                inReply: exchange(RestartNotice.portRequest, "GETPORT", over: stream)
+            )
+        } catch { throw FencingError("its statd cannot be found: \(error)") }
+        guard let statd = SocketAddress(address, defaultPort: port),
+            let from = SocketAddress(source, defaultPort: 1)
+        else { throw FencingError("\(address) or \(source) is not an address") }
+        if let reason = objection() { throw FencingError(reason) }
+        let notice = RestartNotice.datagram(
+            name: name,
+            nonce: UInt32(truncatingIfNeeded: KernelRandom.bits64())
+        )
+        // A datagram can be lost, and statd ignores repeats.
+        for _ in 0..<3 {
+            do throws(SystemError) { try statd.send(notice, as: from) } catch {
+                throw FencingError("\(error)")
+            }
+            clock.sleep(until: clock.now() + .milliseconds(20))
+        }
+    }
+
+    private func newTalk(_ client: String) -> NFSTakeOver {
+        NFSTakeOver(client: client, minorVersion: minorVersion, verifier: KernelRandom.bits64())
+    }
+
+    private func run(_ talk: inout NFSTakeOver, while goesOn: (NFSTakeOver) -> Bool) -> NFSTakeOver.Failure? {
+        do {
+            let stream = try TCPPort.connect(address, port, within: NFSServer.timeout)
+            while let step = talk.step, goesOn(talk) {
+                try talk.take(exchange(talk.request(step), "\(step)", over: stream))
+            }
+            return nil
+        } catch { return error as? NFSTakeOver.Failure ?? NFSTakeOver.Failure("\(error)") }
+    }
+
+    private func exchange(_ request: [UInt8], _ name: String, over stream: borrowing UnixStream) throws
+        -> [UInt8]
+    {
+        let deadline = clock.now() + NFSServer.timeout
+        guard try stream.send(request, until: deadline),
+            let reply = try stream.receive(until: deadline, isWhole: NFSTakeOver.isWhole)
+        else { throw FencingError("no reply to \(name) within \(NFSServer.timeout)") }
+        return reply
+    }
+}

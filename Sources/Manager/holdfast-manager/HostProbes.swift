@@ -1,0 +1,148 @@
+import Config
+import DaemonAPI
+import Hypervisors
+import LinuxPlatform
+import ManagerAPI
+import PoolModel
+import Statefile
+import Synchronization
+
+/// The measurements of an audit; they change nothing.
+///
+/// Hosts and addresses come from the daemon's status, because they can change while the manager runs.
+final class HostProbes: Sendable {
+    private let settings: DaemonSettings
+    /// The thread of each libvirt address that is being visited, or was visited last.
+    private let visitors = Mutex<[String: PlatformThread]>([:])
+    private let visits = Mutex<[String: LibvirtVisit]>([:])
+
+    /// How long the packet probes of one network may take together.
+    private static let networkTimeout = TimeSpan.seconds(3)
+    private static let libvirtTimeout = TimeSpan.seconds(10)
+
+    init(_ settings: DaemonSettings) { self.settings = settings }
+
+    /// Blocks for some seconds.
+    func measure(_ status: StatusReport, migrationURIs: [String: String]) -> HostAudit {
+        var audit = HostAudit()
+        var own: OwnPorts?
+        do throws(SystemError) { own = try OwnPorts() } catch {
+            audit.warnings["ports-unknown"] = [
+                "\(error): cables and MTU were not checked; allow AF_NETLINK in holdfast-manager.service"
+            ]
+        }
+        audit.networks = status.networks.map { measure($0, status, own) }
+        audit.storage = storage(status.statefile, own)
+        for warning in status.warnings { audit.warnings[warning.code, default: []].append(warning.message) }
+        if settings.manager.driver == .libvirt {
+            audit.libvirt = libvirt(migrationURIs.filter { status.members.contains($0.key) })
+        }
+        return audit
+    }
+
+    private func measure(_ report: NetworkReport, _ status: StatusReport, _ own: OwnPorts?)
+        -> HostAudit.Network
+    {
+        var network = HostAudit.Network()
+        network.name = report.name
+        guard let bind = SocketAddress(report.bind, defaultPort: 0) else { return network }
+        let interface = own?.port(having: bind.bytes)
+        let configured = report.interfaces.keys.sorted()
+        network.ports = (interface.map { [$0] } ?? configured).flatMap { PhysicalPorts.below($0) }
+        network.mtu = interface.flatMap(PacketSizeProbe.mtu)
+        network.neededMTU = HostAudit.heartbeatBytes + 8 + (bind.family == 4 ? 20 : 40)
+        let deadline = BootClock().now() + HostProbes.networkTimeout
+        for peer in status.hosts.filter({ !$0.isOwn && status.members.contains($0.name) }).map(\.name) {
+            guard let age = report.heartbeatAgesMilliseconds[peer],
+                age <= status.timing.networkTimeoutMilliseconds
+            else {
+                network.unheard.append(peer)
+                continue
+            }
+            let address = report.peers?[peer].flatMap { SocketAddress($0, defaultPort: 0) }
+            guard let address, BootClock().now() < deadline else {
+                network.unmeasured.append(peer)
+                continue
+            }
+            switch PacketSizeProbe.send(HostAudit.heartbeatBytes, to: address, from: bind) {
+            case .passes: break
+            case .tooLarge: network.narrow.append(peer)
+            case .silent: network.unmeasured.append(peer)
+            }
+        }
+        return network
+    }
+
+    private func storage(_ report: StatefileReport, _ own: OwnPorts?) -> HostAudit.Storage {
+        var storage = HostAudit.Storage()
+        storage.transport = report.transport ?? ""
+        storage.failedPaths = report.paths.filter { $0.state == "failed" }.map(\.name)
+        storage.longestMilliseconds =
+            (report.paths.compactMap(\.longestLatencyMicroseconds).max() ?? 0) / 1000
+        storage.deadlineMilliseconds = settings.timing.derived.ioDeadline.inMilliseconds
+        var servers: [SocketAddress] = []
+        switch try? StatefileAddress(report.path) {
+        case .iscsi(let address): (servers, storage.pathCount) = (address.portals, address.portals.count)
+        case .nfs(let address):
+            servers = [SocketAddress(address.server, defaultPort: 2049)].compactMap { $0 }
+            storage.pathCount = 1
+        case .path(let path):
+            // A look at a file on a dead server would hang.
+            guard report.isLive else { break }
+            let stack = BlockStack()
+            storage.pathCount = stack.pathCount(path)
+            if storage.transport == "block", !stack.isMultipath(path) { storage.pathCount = 1 }
+        case nil: break
+        }
+        let interfaces = servers.compactMap { $0.routeSource.flatMap { own?.port(having: $0.bytes) } }
+        storage.ports = Set(interfaces.flatMap { PhysicalPorts.below($0) }).sorted()
+        return storage
+    }
+
+    private func libvirt(_ peers: [String: String]) -> HostAudit.Libvirt {
+        var libvirt = HostAudit.Libvirt()
+        libvirt.startsGuestsAtBoot = ["/etc/default/libvirt-guests", "/etc/sysconfig/libvirt-guests"].first {
+            let lines = String(decoding: (try? SmallFile.read($0)) ?? [], as: UTF8.self).split(
+                separator: "\n"
+            )
+            return lines.last { $0.hasPrefix("ON_BOOT=") }?.filter { !"\"' ".contains($0) } == "ON_BOOT=start"
+        }
+        let seen = visit(Set(peers.values).union([settings.manager.libvirtURI]))
+        let silence = LibvirtVisit.failed("no answer within \(HostProbes.libvirtTimeout)")
+        var ownUUID: String?
+        switch seen[settings.manager.libvirtURI] ?? silence {
+        case .answered(let uuid, let autostarted): (ownUUID, libvirt.autostarted) = (uuid, autostarted)
+        case .failed(let reason): libvirt.error = reason
+        }
+        for (peer, uri) in peers {
+            switch seen[uri] ?? silence {
+            case .answered(let uuid?, _) where uuid == ownUUID:
+                libvirt.unreachable[peer] = "the libvirtd at \(uri) has the same host UUID, \(uuid)"
+            case .answered: break
+            case .failed(let reason): libvirt.unreachable[peer] = reason
+            }
+        }
+        return libvirt
+    }
+
+    /// Visits all addresses at once; one that still hangs since an earlier audit gets no second thread.
+    private func visit(_ uris: Set<String>) -> [String: LibvirtVisit] {
+        for uri in uris {
+            if let former = visitors.withLock({ $0[uri] }) {
+                guard visits.withLock({ $0.removeValue(forKey: uri) }) != nil else { continue }
+                former.join()
+            }
+            let thread = try? PlatformThread.start(name: "hf-visit") { [self] in
+                let visit = LibvirtVisit(uri: uri)
+                visits.withLock { $0[uri] = visit }
+            }
+            visitors.withLock { $0[uri] = thread }
+        }
+        let clock = BootClock()
+        let deadline = clock.now() + HostProbes.libvirtTimeout
+        while clock.now() < deadline, !uris.isSubset(of: visits.withLock { Set($0.keys) }) {
+            clock.sleep(until: clock.now() + .milliseconds(50))
+        }
+        return visits.withLock { $0 }
+    }
+}

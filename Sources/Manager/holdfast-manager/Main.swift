@@ -1,0 +1,83 @@
+import ArgumentParser
+import Config
+import LinuxPlatform
+import ManagerAPI
+import ManagerCore
+import ManagerRuntime
+import PoolModel
+
+/// `holdfast-manager`: the pool record, the restart of lost VMs, the hypervisor driver.
+@main
+struct HoldfastManager: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "holdfast-manager",
+        abstract: "Keep the pool's VMs running: start, stop and restart them as the pool record says.",
+        discussion: """
+            Needs the daemon, holdfastd, which reports the live hosts. You can restart the manager at any time; \
+            guests keep running. Exit status: 0 stopped on request; 69 another manager runs here; 70 a bug; 71 the \
+            system refused something; 73 a directory or file cannot be used; 78 the configuration is wrong.
+            """,
+        version: HoldfastVersion.text
+    )
+
+    @Option(
+        help: "The configuration file, the same as the daemon's.",
+        completion: .file(extensions: ["toml"])
+    )
+    var config = DaemonSettings.defaultFile
+
+    @Flag(help: "Check the configuration and the key file, print the manager's settings, and exit.")
+    var checkConfig = false
+
+    func run() throws {
+        let settings: DaemonSettings
+        let watch: ConfigurationWatch
+        do throws(ConfigError) {
+            settings = try DaemonSettings(contentsOf: config)
+            watch = try ConfigurationWatch(settings)
+        } catch {
+            try end(.configuration, error.description)
+        }
+        if checkConfig {
+            print(ManagerService.summary(settings))
+            return
+        }
+        do throws(ManagerFailure) {
+            let service = try ManagerService(settings: settings, watch: watch)
+            try service.run()
+        } catch {
+            try end(error.status, error.description)
+        }
+    }
+
+    private func end(_ status: ManagerExit, _ text: String) throws -> Never {
+        StandardError.write("holdfast-manager: \(text)\n")
+        throw ExitCode(status.rawValue)
+    }
+}
+
+/// The manager's exit statuses, as in sysexits(3).
+enum ManagerExit: Int32 {
+    /// Another manager runs on this host.
+    case alreadyRuns = 69
+    /// A bug.
+    case failed = 70
+    /// The system refuses a thread, a socket or a signal.
+    case system = 71
+    /// A directory or file cannot be used.
+    case cannotCreate = 73
+    /// The configuration is wrong.
+    case configuration = 78
+}
+
+/// Why the manager cannot run, and its exit status.
+struct ManagerFailure: Error, CustomStringConvertible {
+    var status: ManagerExit
+    /// The message for the operator.
+    var description: String
+
+    init(_ status: ManagerExit, _ description: String) {
+        self.status = status
+        self.description = description
+    }
+}

@@ -1,0 +1,296 @@
+import Config
+import Control
+import DaemonAPI
+import FoundationEssentials
+import Hypervisors
+import LinuxPlatform
+import Logging
+import ManagerAPI
+import ManagerCore
+import ManagerRuntime
+import PoolModel
+import Statefile
+import StorageAccess
+import Synchronization
+
+/// Assembles and runs the manager.
+///
+/// The loop runs on the main thread. Storage, the control socket and the log each have their own thread.
+final class ManagerService {
+    private let settings: DaemonSettings
+    private let watch: ConfigurationWatch
+    private var keys: RecordKeys { watch.keys }
+    private let signals: StopSignals
+    private let log: ManagerLog
+    private let boot: String
+    private let reservations: ReservationService
+    private var unstartedStore: RecordStore?
+    private var guestLock: StaleWriteGuard
+
+    /// Why the control socket's thread ended, for the main thread.
+    private final class SocketErrorState: Sendable {
+        let text = Mutex<String?>(nil)
+    }
+
+    init(settings: DaemonSettings, watch: ConfigurationWatch) throws(ManagerFailure) {
+        self.settings = settings
+        self.watch = watch
+        Heap.shareBetweenThreads()
+        do {
+            signals = try StopSignals()
+            log = try ManagerLog(host: settings.host.name)
+            reservations = try ReservationService(deathTime: settings.timing.derived.certainlyDead) {
+                [socket = settings.paths.daemonSocket] in
+                try? AdminClient(path: socket, timeout: .seconds(2)).call(LivesCommand())
+            }
+        } catch {
+            throw ManagerFailure(.system, "the manager cannot start: \(error)")
+        }
+        guard let id = BootID(readingFrom: settings.host.bootIDFile) else {
+            throw ManagerFailure(
+                .configuration,
+                "host.boot-id-file = \(settings.host.bootIDFile) holds no boot id (a UUID); fix the path"
+            )
+        }
+        boot = String(id.rawValue, radix: 16)
+        for directory in [settings.paths.runDirectory, settings.manager.guestDirectory] {
+            do {
+                try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
+            } catch {
+                throw ManagerFailure(
+                    .cannotCreate,
+                    "the directory \(directory) cannot be made (\(error)); make it, for root only"
+                )
+            }
+        }
+        guestLock = StaleWriteGuard(lockPath: ManagerService.guestLockPath(settings), lateWriteWait: .zero)
+    }
+
+    /// The lock in the guest directory, held by the manager that owns the guests.
+    private static func guestLockPath(_ settings: DaemonSettings) -> String {
+        settings.manager.guestDirectory + "/manager.lock"
+    }
+
+    /// What `--check-config` prints.
+    static func summary(_ settings: DaemonSettings) -> String {
+        """
+        \(settings.file): correct
+        driver \(settings.manager.driver.rawValue), \(settings.manager.memoryMiB) MiB for guests, \
+        their runtime files in \(settings.manager.guestDirectory)
+        guest-cgroup \(settings.fencing.guestCgroup ?? "none: a fence cannot prove that guests are stopped")
+        statefile \(settings.statefile.path), daemon \(settings.paths.daemonSocket), own socket \
+        \(settings.paths.managerSocket)
+        """
+    }
+
+    /// Runs until it is asked to stop; the guests keep running.
+    func run() throws(ManagerFailure) {
+        defer { log.close() }
+        try waitForGuestLock()
+        let failure = SocketErrorState()
+        let waker: Waker
+        do throws(SystemError) { waker = try Waker() } catch { throw ManagerService.cannotStart(error) }
+        var poller = try makePoller(waker)
+        let loop = try begin(waker, failure)
+        while true {
+            let next = loop.turn()
+            if loop.ownsRecordArea, let store = unstartedStore.take() {
+                do throws(SystemError) { try startStore(store) } catch {
+                    throw ManagerService.cannotStart(error)
+                }
+            }
+            if let text = failure.text.withLock({ $0 }) { throw ManagerFailure(.system, text) }
+            if let signal = signals.next() ?? (watch.needsRestart ? "the pool's settings changed" : nil) {
+                let count = loop.guestCount
+                log.logger.notice(
+                    "the manager stops (\(signal)); \(count) guests keep running here, and its next start finds them"
+                )
+                return
+            }
+            poller.wait(until: next)
+        }
+    }
+
+    private static func cannotStart(_ error: any Error) -> ManagerFailure {
+        ManagerFailure(.system, "the manager cannot start: \(error)")
+    }
+
+    /// Waits for signals and for the loop's waker.
+    private func makePoller(_ waker: Waker) throws(ManagerFailure) -> Poller {
+        do throws(SystemError) {
+            let poller = try Poller(waker: waker)
+            try poller.watch(signals.descriptor)
+            return poller
+        } catch {
+            throw ManagerService.cannotStart(error)
+        }
+    }
+
+    /// Finds the guests, then starts the threads.
+    private func begin(_ waker: Waker, _ failure: SocketErrorState) throws(ManagerFailure) -> ManagerLoop {
+        do {
+            let store = try RecordStore(loopWaker: waker)
+            unstartedStore = store
+            let shared = ManagerSharedState(host: settings.host.name, waker: waker)
+            let probe = try StatefileProbe(source: settings.statefile.source, keys: keys)
+            let loop = makeLoop(store, probe, shared, try makeDriver(waker), waker)
+            try loop.begin()
+            let monitor = try startMonitor(shared)
+            try serve(shared, monitor.0, monitor.1, failure, waker)
+            return loop
+        } catch let error as HypervisorError {
+            throw ManagerFailure(.cannotCreate, error.description)
+        } catch {
+            throw ManagerService.cannotStart(error)
+        }
+    }
+
+    /// Waits briefly for a previous manager to exit, so that two managers never share the guests.
+    private func waitForGuestLock() throws(ManagerFailure) {
+        let clock = BootClock()
+        let deadline = clock.now() + .seconds(10)
+        while !guestLock.isOver(now: clock.now()) {
+            if case .noLockFile(let error) = guestLock.obstacle {
+                throw ManagerFailure(
+                    .cannotCreate,
+                    "\(error): the manager cannot write its guest-directory, so this host starts no VM; repair that"
+                        + " file system"
+                )
+            }
+            guard clock.now() < deadline else {
+                throw ManagerFailure(
+                    .alreadyRuns,
+                    "\(ManagerService.guestLockPath(settings)) is locked: another holdfast-manager runs on this host;"
+                        + " stop it first"
+                )
+            }
+            clock.sleep(until: clock.now() + .milliseconds(100))
+        }
+    }
+
+    private func makeDriver(_ waker: Waker) throws(HypervisorError) -> any HypervisorDriver {
+        let manager = settings.manager
+        let common = DriverSettings(
+            boot: boot,
+            directory: manager.guestDirectory,
+            guestCgroup: settings.fencing.guestCgroup,
+            totalMiB: settings.manager.memoryMiB
+        )
+        switch manager.driver {
+        case .process: return ProcessDriver(host: settings.host.name, common)
+        case .libvirt:
+            let address = LibvirtAddress(
+                uri: manager.libvirtURI,
+                runDirectory: manager.libvirtRunDirectory,
+                migrationURI: settings.migrationURI
+            )
+            return try LibvirtDriver(
+                address,
+                common,
+                changed: { waker.wake() },
+                store: reservations,
+                findFence: { [reservations] path, pid throws(EarlyStartObstacle) in
+                    try DiskFenceSurvey.fence(of: path, pid: pid, reservations)
+                }
+            )
+        }
+    }
+
+    private func makeLoop(
+        _ store: RecordStore,
+        _ probe: StatefileProbe,
+        _ shared: ManagerSharedState,
+        _ driver: any HypervisorDriver,
+        _ waker: Waker
+    ) -> ManagerLoop {
+        let interval = settings.timing.derived.recordReadInterval
+        return ManagerLoop(
+            settings: ManagerLoop.Settings(host: settings.host.name, boot: boot, readInterval: interval),
+            daemon: DaemonClient(path: settings.paths.daemonSocket),
+            driver: driver,
+            store: store,
+            host: LinuxHost(storages: StorageProbe(), statefiles: probe),
+            operators: shared,
+            shutOuts: ShutOutQueue(
+                daemonSocket: settings.paths.daemonSocket,
+                waker: waker,
+                store: reservations
+            ),
+            log: LoopLog(log.logger)
+        )
+    }
+
+    private func startStore(_ store: RecordStore) throws(SystemError) {
+        // Where the state directory cannot be read, the daemon says where the pool is.
+        let present = (try? settings.followingMoves()) ?? settings
+        try store.start(
+            source: present.statefile.source,
+            hostName: settings.host.name,
+            keys: keys,
+            lockPath: settings.paths.runDirectory + "/manager.lock"
+        )
+    }
+
+    /// Hooks are beside the configuration file: /etc/holdfast/hooks.d.
+    private var hookDirectory: String {
+        let parts = settings.file.split(separator: "/", omittingEmptySubsequences: false).dropLast()
+        return (parts + ["hooks.d"]).joined(separator: "/")
+    }
+
+    private func startMonitor(_ shared: ManagerSharedState) throws(SystemError) -> (PoolMonitor, Rearming) {
+        let hooks = try HookRunner(directory: hookDirectory, log: log.logger)
+        try hooks.start()
+        let rearming = Rearming(directory: settings.paths.stateDirectory)
+        let monitor = try PoolMonitor(
+            settings: settings,
+            shared: shared,
+            log: log,
+            hooks: hooks,
+            rearming: rearming
+        )
+        try monitor.start()
+        reservations.onLoss(monitor.reportLostReservation)
+        return (monitor, rearming)
+    }
+
+    private func serve(
+        _ shared: ManagerSharedState,
+        _ monitor: PoolMonitor,
+        _ rearming: Rearming,
+        _ failure: SocketErrorState,
+        _ waker: Waker
+    ) throws(SystemError) {
+        var router = ManagerRouter.make(shared)
+        monitor.agents.addCommands(to: &router)
+        monitor.monitoring.addCommands(to: &router)
+        router.on(EventsCommand.self) { command, _ throws(AdminFailure) in
+            monitor.history.report(since: command.since, limit: command.limit)
+        }
+        router.on(PoolAuditCommand.self) { _, _ in monitor.auditor.request(now: BootClock().now()) }
+        router.on(RearmCommand.self) { command, peer throws(AdminFailure) in
+            guard let seconds = command.afterSeconds else {
+                rearming.clear()
+                return Accepted(message: "the pool stays as it is until somebody changes it")
+            }
+            do throws(OwnFileError) {
+                try rearming.set(after: seconds, by: command.by ?? "user \(peer.userID)")
+            } catch {
+                throw AdminFailure(.failed, "the plan cannot be saved: \(error)")
+            }
+            return Accepted(message: "this host switches high availability on again in \(seconds) s")
+        }
+        let server = AdminServer(
+            path: settings.paths.managerSocket,
+            router: router,
+            lookers: DaemonSettings.lookers
+        )
+        _ = try PlatformThread.start(name: "hf-socket") {
+            do throws(AdminServerError) {
+                try server.run()
+            } catch {
+                failure.text.withLock { $0 = error.description }
+                waker.wake()
+            }
+        }
+    }
+}

@@ -1,0 +1,107 @@
+import Config
+import Control
+import DaemonAPI
+import LinuxPlatform
+import Logging
+import ManagerAPI
+import ManagerCore
+import ManagerRuntime
+import PoolModel
+import Synchronization
+
+/// Serves metrics and the state of alerts, on the control socket and over HTTP.
+///
+/// It reads what the loop and the monitor have published, so a scrape delays neither.
+final class MonitoringService: Sendable {
+    let sender: AlertSender
+    private let settings: DaemonSettings
+    private let shared: ManagerSharedState
+    private let agents: FenceAgentRunner
+    private let log: Logger
+    /// The pool's problems; nil while this host cannot judge it.
+    private let problems = Mutex<[Problem]?>(nil)
+
+    init(settings: DaemonSettings, shared: ManagerSharedState, agents: FenceAgentRunner, log: Logger) {
+        (self.settings, self.shared, self.agents, self.log) = (settings, shared, agents, log)
+        sender = AlertSender(host: settings.host.name, directory: settings.paths.runDirectory, log: log)
+        sender.use(settings.alerts)
+    }
+
+    func note(_ present: [Problem]?) { problems.withLock { $0 = present } }
+
+    func addCommands(to router: inout AdminRouter) {
+        router.on(MetricsCommand.self) { command, _ throws(AdminFailure) in
+            var text = MetricsText(isOpenMetrics: command.isOpenMetrics)
+            self.addOwnMetrics(to: &text)
+            return MetricsCommand.Reply(text: text.families)
+        }
+        router.on(AlertsStatusCommand.self) { _, _ throws(AdminFailure) in self.alerts }
+        router.on(AlertsTestCommand.self) { command, _ throws(AdminFailure) in
+            try self.sender.test(command.receiver)
+            return self.alerts
+        }
+    }
+
+    /// Starts the HTTP endpoint if it is configured.
+    ///
+    /// An address that cannot be used does not stop the manager.
+    func startEndpoint() throws(SystemError) {
+        guard let address = settings.metrics.listen else { return }
+        let server = HTTPServer { self.answer($0, accept: $1) }
+        _ = try PlatformThread.start(name: "hf-metrics") {
+            for attempt in 0... {
+                do throws(SystemError) {
+                    try server.start(at: address)
+                    return self.log.info("metrics are served at http://\(address)/metrics")
+                } catch {
+                    if attempt == 0 {
+                        self.log.warning(
+                            "metrics are not served: \(error); check metrics.listen; it is tried every 10 s"
+                        )
+                    }
+                    BootClock().sleep(until: BootClock().now() + .seconds(10))
+                }
+            }
+        }
+    }
+
+    private var alerts: AlertsReport {
+        var report = AlertsReport()
+        (report.isSender, report.receivers) = (sender.isSender, sender.receivers)
+        (report.incident, report.problems) = (
+            shared.facts?.incident?.id, problems.withLock { $0 ?? [] }.map(\.sentence)
+        )
+        return report
+    }
+
+    private func addOwnMetrics(to text: inout MetricsText) {
+        let (view, now) = (shared.view, BootClock().now())
+        text.addManager(ReportBuilder(view).status(now: now))
+        text.addFenceAgents(agents.report)
+        text.addReceivers(sender.receivers)
+        if let problems = problems.withLock({ $0 }) {
+            text.addProblems(problems.map { ($0.kind, $0.subject) })
+        }
+        guard let pool = PoolFigures(view, shared.outlook, now: now) else { return }
+        let withEachVM =
+            switch settings.metrics.vmSeries {
+            case .members: true
+            case .master: view.liveset?.master == view.liveset?.own
+            case .nobody: false
+            }
+        text.addPool(pool, withEachVM: withEachVM)
+    }
+
+    private func answer(_ path: String, accept: String) -> HTTPServer.Reply {
+        guard path == "/metrics" else {
+            return HTTPServer.Reply(status: 404, "Holdfast's metrics are at /metrics.\n")
+        }
+        var text = MetricsText(isOpenMetrics: MetricsText.prefersOpenMetrics(accept: accept))
+        let daemon = AdminClient(path: settings.paths.daemonSocket, timeout: .seconds(2))
+        let status = try? daemon.call(StatusCommand())
+        text.addSources(isDaemonUp: status != nil, isManagerUp: true, wallSeconds: WallClock.secondsSince1970)
+        if let status { text.addDaemon(status, try? daemon.call(FiguresCommand())) }
+        addOwnMetrics(to: &text)
+        return HTTPServer.Reply(type: text.contentType, text.complete)
+    }
+}

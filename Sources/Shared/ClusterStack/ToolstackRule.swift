@@ -1,0 +1,51 @@
+package import PoolModel
+
+/// Decides what follows when XAPI fails its health check ([XAPI-3]).
+package struct ToolstackRule: Sendable {
+    package enum Remedy: Sendable { case restart, report, handOver, fence }
+
+    private let attempts: Int
+    private let fences: Bool
+    private var restarts: [MonotonicInstant] = []
+
+    /// `attempts` restarts are allowed within a day; after that, `fences` selects xhad's behaviour.
+    package init(attempts: Int, fences: Bool) { (self.attempts, self.fences) = (attempts, fences) }
+
+    /// `hasSuccessor` means that another member could take the lock now.
+    package mutating func checkFailed(isMaster: Bool, hasSuccessor: Bool, now: MonotonicInstant) -> Remedy {
+        restarts.removeAll { now - $0 >= .seconds(86_400) }
+        if restarts.count < attempts {
+            restarts.append(now)
+            return .restart
+        }
+        if fences { return .fence }
+        return isMaster && hasSuccessor ? .handOver : .report
+    }
+}
+
+/// What is known of XAPI's health on this host.
+package struct ToolstackHealth: Sendable {
+    package var latency = LatencyRange()
+    /// When the running check began.
+    package var checkingSince: MonotonicInstant?
+    /// When XAPI was first restarted for its present failure.
+    package var restartedAt: MonotonicInstant?
+    /// Why the last check failed.
+    package var error: String?
+
+    package init() {}
+}
+
+/// The last, longest and shortest of some durations in milliseconds; -1 before the first.
+package struct LatencyRange: Sendable {
+    package private(set) var last = -1
+    package private(set) var most = -1
+    package private(set) var least = -1
+
+    package init() {}
+
+    package mutating func note(_ span: TimeSpan) {
+        last = span.inMilliseconds
+        (most, least) = (max(most, last), least < 0 ? last : min(least, last))
+    }
+}

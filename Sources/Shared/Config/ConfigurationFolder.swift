@@ -1,0 +1,81 @@
+import Control
+package import LinuxPlatform
+package import PoolChange
+
+/// This host's copies of the pool configuration: the one in use, and proposals that it has agreed to.
+///
+/// They hold the pool's keys, so only root can read them. Every call blocks on the disk.
+package struct ConfigurationFolder: Sendable {
+    private let directory: String
+    private static let currentName = "configuration.json"
+    /// How many proposals are kept at most.
+    private static let proposalLimit = 16
+
+    init(_ stateDirectory: String) { directory = stateDirectory + "/pool" }
+
+    /// The file with the configuration in use.
+    package var path: String { directory + "/" + Self.currentName }
+
+    /// The configuration in use.
+    package func current() throws(ConfigError) -> PoolConfiguration { try read(path) }
+
+    /// The proposal with this id; nil if this host has not stored it.
+    package func proposal(_ id: UInt32) -> PoolConfiguration? {
+        guard let found = try? read("\(directory)/\(id).json"), found.id == id else { return nil }
+        return found
+    }
+
+    /// Stores a proposal durably.
+    package func keep(_ proposal: PoolConfiguration) throws(SystemError) {
+        for name in proposalNames.dropLast(Self.proposalLimit - 1) {
+            try SmallFile.remove("\(directory)/\(name)")
+        }
+        try write(proposal, as: "\(proposal.id).json")
+    }
+
+    /// Makes `configuration` the one in use, and removes all proposals.
+    package func use(_ configuration: PoolConfiguration) throws(SystemError) {
+        try write(configuration, as: Self.currentName)
+        for name in proposalNames { try SmallFile.remove("\(directory)/\(name)") }
+    }
+
+    /// The proposals' files, oldest first.
+    private var proposalNames: [String] {
+        let names = ((try? Folder.names(in: directory)) ?? []).filter { $0.first?.isNumber == true }
+        return names.map { ($0, (try? FileStatus.of("\(directory)/\($0)"))?.modified ?? 0) }
+            .sorted { $0.1 < $1.1 }.map(\.0)
+    }
+
+    private func read(_ path: String) throws(ConfigError) -> PoolConfiguration {
+        let remedy = "; holdfastd fetches it from the statefile when it starts"
+        let bytes: [UInt8]
+        do throws(SystemError) { bytes = try SmallFile.read(path, limit: 1 << 18) } catch {
+            throw ConfigError(
+                path,
+                "this host's copy of the pool configuration cannot be read (\(error))\(remedy)"
+            )
+        }
+        guard let found = PoolConfiguration(json: bytes) else {
+            throw ConfigError(path, "this host's copy of the pool configuration is damaged\(remedy)")
+        }
+        return found
+    }
+
+    private func write(_ configuration: PoolConfiguration, as name: String) throws(SystemError) {
+        try Folder.make(directory)
+        try WholeFile.write([configuration.json], as: name, in: directory)
+    }
+}
+
+extension PoolConfiguration {
+    /// Reads the configuration from JSON; nil if it is malformed.
+    package init?(json: [UInt8]) {
+        guard let found = try? Self(jsonBytes: json), found.isWellFormed else {
+            return nil
+        }
+        self = found
+    }
+
+    /// The configuration as JSON, keys included.
+    package var json: [UInt8] { (try? jsonBytes()) ?? [] }
+}

@@ -1,0 +1,123 @@
+import PoolModel
+
+extension HeartbeatNetwork {
+    init?(reading table: ConfigReader, port: UInt16, own: String) {
+        name = table.requiredText("name", "a name for messages, such as \"storage-a\"")
+        interfaces = table.texts("interfaces")
+        let bindText = table.requiredText("bind", "this host's own address on the network")
+        let bindAddress = HeartbeatNetwork.address(bindText, "bind", table)
+        if bindAddress?.isUnspecified == true {
+            table.complain(
+                "bind",
+                "must be one address of this host: with a wildcard the networks cannot be told apart"
+            )
+        }
+        for key in ["ping-target", "witness"] {
+            guard let text = table.text(key) else { continue }
+            if pingTarget != nil {
+                table.complain(key, "is the former name of ping-target; remove one of the two")
+            }
+            pingTarget = HeartbeatNetwork.address(text, key, table, likeBind: bindAddress)
+            usesFormerKey = key == "witness"
+        }
+        let inner = table.table("peers")
+        peers = HeartbeatNetwork.peers(reading: inner, port: port, own: own, like: bindAddress)
+        table.close()
+        guard let bindAddress else { return nil }
+        bind = AddressAndPort(address: bindAddress, port: port)
+        if peers.isEmpty, inner.allKeys.isEmpty {
+            table.complain("peers", "at least one peer is needed, such as lab2 = \"10.77.0.2\"")
+        }
+    }
+
+    /// Parses an address; reports a mistake and returns nil if it is invalid.
+    ///
+    /// A link-local address without a zone gets the zone of the bind address.
+    static func address(
+        _ text: String,
+        _ key: String,
+        _ table: ConfigReader,
+        likeBind bind: NetworkAddress? = nil
+    ) -> NetworkAddress? {
+        guard !text.isEmpty else { return nil }
+        guard let address = NetworkAddress(withZone: text) else {
+            table.complain(
+                key,
+                "must be a numeric IPv4 or IPv6 address; names are not resolved, fencing must not wait for DNS"
+            )
+            return nil
+        }
+        let completed = address.completed(by: bind)
+        if let objection = completed.objection { table.complain(key, objection) }
+        return completed
+    }
+
+    private static func peers(
+        reading table: ConfigReader,
+        port: UInt16,
+        own: String,
+        like bind: NetworkAddress?
+    ) -> [String: AddressAndPort] {
+        var peers: [String: AddressAndPort] = [:]
+        for name in table.allKeys {
+            guard let text = table.text(name) else { continue }
+            guard name != own else {
+                table.complain(name, "is this host itself; list the other hosts only")
+                continue
+            }
+            guard var endpoint = AddressAndPort(text, defaultPort: port) else {
+                table.complain(
+                    name,
+                    "must be a numeric address, with a port if it differs: \"10.77.0.2\", \"[fd00::2]:7694\""
+                )
+                continue
+            }
+            endpoint.address = endpoint.address.completed(by: bind)
+            if let objection = objection(toPeer: endpoint.address, bind) {
+                table.complain(name, objection)
+            } else if endpoint.address == bind, endpoint.port == port {
+                table.complain(name, "is the network's bind address, which is this host's own")
+            }
+            if let twin = peers.first(where: { $0.value == endpoint }) {
+                table.complain(name, "is the same address as that of \(twin.key); each host has its own")
+            }
+            peers[name] = endpoint
+        }
+        return peers
+    }
+
+    static func objection(toPeer address: NetworkAddress, _ bind: NetworkAddress?) -> String? {
+        if let objection = address.objection { return objection }
+        if address.isUnspecified { return "is not a host address" }
+        guard let bind else { return nil }
+        if bind.isIPv6 != address.isIPv6 {
+            return "is not of the same kind (IPv4, IPv6) as the network's bind address \(bind)"
+        }
+        if address.isLinkLocal != bind.isLinkLocal || address.zone != bind.zone {
+            return
+                "cannot be reached from the network's bind address \(bind): link-local addresses (fe80::) of"
+                + " one network must all use the same interface"
+        }
+        return nil
+    }
+}
+
+extension NetworkAddress {
+    /// Gives a link-local address without a zone the zone of `other`.
+    func completed(by other: NetworkAddress?) -> NetworkAddress {
+        isLinkLocal && zone == nil ? behind(other?.zone) : self
+    }
+
+    /// Why no socket could be bound to it, or send to it; nil when one could.
+    var objection: String? {
+        if isGroup { return "is a multicast or broadcast address; each host needs its own" }
+        if let plain = mappedVersion4 { return "is an IPv4 address: write \"\(plain)\"" }
+        if isLinkLocal, zone == nil {
+            return "is link-local, so it needs the name of a local interface: \"fe80::1%eth0\""
+        }
+        if !isLinkLocal, let zone {
+            return "has a zone, '%\(zone)', which only link-local addresses (fe80::) have; leave it out"
+        }
+        return nil
+    }
+}

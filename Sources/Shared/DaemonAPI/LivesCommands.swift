@@ -1,0 +1,88 @@
+/// `lives`: which life of each host the view names, and when that host last showed a sign of life.
+package struct LivesCommand: AdminQuestion {
+    /// The report.
+    package typealias Reply = IncarnationsReport
+    /// The command name on the wire.
+    package static let name = "lives"
+    /// Asks for the report.
+    package init() {}
+}
+
+/// What the manager needs before it acts against a lost host, taken from one published state of the engine.
+///
+/// Instants are nanoseconds of this host's boot clock.
+package struct IncarnationsReport: Codable, Sendable, Equatable {
+    /// One host of the pool.
+    package struct Host: Codable, Sendable, Equatable {
+        package var name: String
+        package var row: Int
+        /// The incarnation number that the adopted view names.
+        package var number: UInt32 = 0
+        /// The highest number that was seen in its slot or heartbeats.
+        package var newestNumber: UInt32 = 0
+        package var isMember = false
+        /// Why a view removed it; nil for a member, and for a host that was never admitted.
+        package var reason: RemovalWord?
+        /// The view that removed it; meaningful with `reason`.
+        package var removedIn: UInt64 = 0
+        /// Whether the life `number` is certified dead.
+        package var isCertified = false
+        /// What its newest life last said it was doing.
+        package var phase = PhaseWord.empty
+        /// Whether a heartbeat arrived within Tn.
+        package var isHeard = false
+        /// When a heartbeat or a change of its slot was last seen; nil if this daemon run saw none.
+        package var lastSignNanoseconds: Int64?
+
+        package init(name: String, row: Int) { (self.name, self.row) = (name, row) }
+    }
+
+    /// Every host, including this one; free rows are left out.
+    package var hosts: [Host] = []
+    /// This host's name.
+    package var own = ""
+    /// The master of the adopted view, which may not act yet ([VIEW-6]).
+    package var master: String?
+    /// Whether this host is a member of an active pool.
+    package var isActive = false
+    /// When the newest good round was issued; nil before the first.
+    package var lastRoundNanoseconds: Int64?
+    /// Tn.
+    package var networkTimeoutMilliseconds = 0
+    /// Ts.
+    package var storageTimeoutMilliseconds = 0
+
+    /// Creates an empty value.
+    package init() {}
+}
+
+extension IncarnationsReport.Host {
+    /// Whether a decided view removed this life because it failed, and no later life was seen.
+    ///
+    /// It is false for a host that was leaving, had left, was disabled or ran unguarded.
+    package var hasFailed: Bool {
+        guard !isMember, newestNumber == number, phase == .member else { return false }
+        switch reason {
+        case .silent, .partitioned, .storageLost: return true
+        case .askedOut, .left, .knownDead, .formedWithout, nil: return false
+        }
+    }
+}
+
+/// `confirm-removed-off` ([DEAD-4]): fence agents confirmed that the life which a view removed is off.
+package struct ConfirmRemovedOffCommand: AdminCommand, Equatable {
+    /// The acknowledgement.
+    package typealias Reply = Accepted
+    /// The command name on the wire.
+    package static let name = "confirm-removed-off"
+    /// The host, by its name in the host table.
+    package var host: String
+    /// The view that removed it, before the agents were started.
+    package var removedIn: UInt64
+    /// The agents, for the log.
+    package var by: String
+
+    package init(host: String, removedIn: UInt64, by: String) {
+        (self.host, self.removedIn, self.by) = (host, removedIn, by)
+    }
+}

@@ -1,0 +1,136 @@
+package import PoolModel
+
+/// One state of everything that the hosts of a pool share: settings, hosts, keys and join tokens.
+///
+/// It never changes. A change makes a new one, and a view puts that in force ([CONF-1]). It holds secrets.
+package struct PoolConfiguration: Codable, Equatable, Sendable {
+    /// The random number by which views and slots name it; never 0.
+    package var id: UInt32
+    /// The id of the configuration that it replaces; 0 for the first.
+    package var parent: UInt32 = 0
+    /// The configuration epoch: 1 for the first, and one more with each change.
+    package var epoch = 1
+    /// What the operator sets.
+    package var settings: PoolSettings
+    /// The largest D that any host may have, in nanoseconds.
+    package var largestDNanoseconds: Int64
+    /// The largest Tm that any host may have during a change of it; otherwise nil.
+    var changingMajorityLeaseNanoseconds: Int64?
+    /// How many rows the statefile has.
+    package var room: Int
+    /// How many rows hosts have had so far; they are the first ones.
+    package var rowsUsed = 1
+    package var hosts: [PoolHost]
+    package var keys: PoolSecrets
+    package var tokens: [JoinToken] = []
+    /// What is left to do of a change that takes several steps.
+    package var work: PoolWork?
+    /// The newest changes, oldest first.
+    package var history: [ChangeEntry] = []
+    /// The settings before their last change.
+    package var formerSettings: PoolSettings?
+
+    /// The first configuration of a pool.
+    package init(id: UInt32, settings: PoolSettings, room: Int, founder: PoolHost, key: String) {
+        (self.id, self.settings, self.room, hosts) = (id, settings, room, [founder])
+        largestDNanoseconds = settings.times.certainlyDead.nanoseconds
+        keys = PoolSecrets(current: key)
+    }
+
+    package var largestD: TimeSpan { TimeSpan(nanoseconds: largestDNanoseconds) }
+
+    /// The largest Tm that any host may have.
+    package var largestMajorityLease: TimeSpan {
+        max(settings.majorityLease, TimeSpan(nanoseconds: changingMajorityLeaseNanoseconds ?? 0))
+    }
+
+    /// The rows that no host has.
+    package var vacant: HostSet {
+        hosts.reduce(HostSet(first: room)) { $0.without(HostIndex($1.row)) }
+    }
+
+    /// The names by row, up to the last row that was ever used; a vacant row has an empty name.
+    package var names: [String] {
+        (0..<rowsUsed).map { row in hosts.first { $0.row == row }?.name ?? "" }
+    }
+
+    /// The vacant rows in which hosts may leave a request to join.
+    package var joinRows: [Int] { vacant.prefix(4).map(\.row) }
+
+    /// The rows for this request: one that replaces a host uses that host's row, for no other may be vacant.
+    package func joinRows(for request: ChangeRequest?) -> [Int] {
+        guard case .join(let join) = request?.request, joinRows.isEmpty else { return joinRows }
+        return host(named: join.host.name).map { [$0.row] } ?? []
+    }
+
+    /// The tokens that can be used at `now`, in seconds since 1970.
+    package func openTokens(at now: Int64) -> [JoinToken] { tokens.filter { $0.state(at: now) == .open } }
+
+    package func host(named name: String) -> PoolHost? { hosts.first { $0.name == name } }
+
+    /// The names of these rows, for messages.
+    package func list(_ rows: some Sequence<HostIndex>) -> String {
+        rows.map { row in hosts.first { $0.row == row.row }?.name ?? "\(row)" }.joined(separator: ", ")
+    }
+
+    /// Whether its rows are in range; nothing else may be used of a configuration in which they are not.
+    package var isWellFormed: Bool {
+        (1...HostIndex.limit).contains(room) && (1...room).contains(rowsUsed) && id != 0
+            && hosts.allSatisfy { (0..<rowsUsed).contains($0.row) } && largestDNanoseconds > 0
+            && Set(hosts.map(\.row)).count == hosts.count
+    }
+}
+
+/// A host of the pool.
+package struct PoolHost: Codable, Equatable, Sendable {
+    package var row: Int
+    package var name: String
+    /// The public half of its host key, in hex digits; each configuration is sealed to it.
+    package var publicKey: String
+    /// A hash of its machine-id; 0 for unknown.
+    package var machine: UInt64
+
+    package init(row: Int, name: String, publicKey: String, machine: UInt64) {
+        (self.row, self.name, self.publicKey, self.machine) = (row, name, publicKey, machine)
+    }
+}
+
+/// The pool's keys, each in hex digits.
+package struct PoolSecrets: Codable, Equatable, Sendable {
+    /// Hosts sign with this key.
+    package var current: String
+    /// Hosts accept this key as well, during a rotation.
+    package var other: String?
+    /// Digests of records that carry the code of a retired key and stay valid as they are ([CONF-4]).
+    package var kept: [String] = []
+}
+
+/// The steps that are left of a change.
+package enum PoolWork: Codable, Equatable, Sendable {
+    /// Every host accepts the new key; next they sign with it.
+    case signWithNewKey
+    /// Every host signs with the new key; next the old one is retired.
+    case retireOldKey
+    /// The settings approach `goal`. `former` is where they return if that fails; nil on the way back.
+    case settings(goal: PoolSettings, former: PoolSettings?)
+}
+
+/// One change in the history of a pool.
+package struct ChangeEntry: Codable, Equatable, Sendable {
+    /// The configuration epoch in which it began.
+    package var epoch: Int
+    /// Identifies the request, so that its command can follow it.
+    package var ticket: String
+    /// What was changed.
+    package var text: String
+    /// Who asked for it.
+    package var by: String
+    /// When, in seconds since 1970.
+    package var at: Int64
+    /// Why it was taken back; nil if it was not.
+    package var takenBack: String?
+
+    package init(epoch: Int, ticket: String, text: String, by: String, at: Int64) {
+        (self.epoch, self.ticket, self.text, self.by, self.at) = (epoch, ticket, text, by, at)
+    }
+}

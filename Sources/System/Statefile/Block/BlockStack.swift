@@ -1,0 +1,116 @@
+import LinuxPlatform
+import PoolModel
+
+/// Reads from sysfs which layers are below a file or block device.
+///
+/// Two kernel layers resend a write over another path when one path fails: dm-multipath and NVMe multipath.
+/// The first attempt may then land late, even after the write was reported as failed.
+package struct BlockStack: Sendable {
+    private typealias Numbers = (major: UInt32, minor: UInt32)
+
+    private let root: String
+    private let proc: String
+
+    /// Deeper than any real stack; sysfs has no cycles, but a test's folder may.
+    private static let depthLimit = 8
+
+    package init(sysfs root: String = "/sys", proc: String = "/proc") {
+        (self.root, self.proc) = (root, proc)
+    }
+
+    /// Whether the device at `path`, or the device that holds the file at `path`, has a multipath layer.
+    package func isMultipath(_ path: String) -> Bool { multipathLayer(below: path) != nil }
+
+    /// The same for the device with these numbers.
+    package func isMultipath(major: UInt32, minor: UInt32) -> Bool { layer(below: (major, minor)) != nil }
+
+    /// How many paths that multipath layer has; nil if there is none, or the kernel does not list them.
+    package func pathCount(_ path: String) -> Int? {
+        guard let layer = multipathLayer(below: path) else { return nil }
+        let count = ["/slaves", "/multipath"].flatMap { (try? Folder.names(in: layer + $0)) ?? [] }.count
+        return count > 0 ? count : nil
+    }
+
+    private func multipathLayer(below path: String) -> String? {
+        numbers(of: path).flatMap { layer(below: $0) }
+    }
+
+    /// The device at `path`, or the file system of the file there.
+    private func numbers(of path: String) -> Numbers? {
+        guard let status = try? FileStatus.of(path) else { return nil }
+        switch status.kind {
+        case .block: return status.device
+        case .regular: return status.filesystem
+        case .character, .directory, .other: return nil
+        }
+    }
+
+    private func layer(below device: Numbers) -> String? {
+        layers(of: device).first { layer in
+            SmallFile.firstLine(of: layer + "/dm/uuid")?.hasPrefix("mpath-") == true
+                // An NVMe multipath device belongs to the subsystem, not to a controller.
+                || Folder.target(ofLink: layer)?.contains("/nvme-subsystem/") == true
+        }
+    }
+
+    /// The cluster storage below the file or device at `path`; of several, the one with the longest stall.
+    package func clusterStorage(below path: String) -> ClusterStorage? { storage(below: path, depth: 0) }
+
+    /// The same for the device or the file system with these numbers.
+    package func clusterStorage(major: UInt32, minor: UInt32) -> ClusterStorage? {
+        storage(below: (major, minor), depth: 0)
+    }
+
+    private func storage(below path: String, depth: Int) -> ClusterStorage? {
+        depth < BlockStack.depthLimit ? numbers(of: path).flatMap { storage(below: $0, depth: depth) } : nil
+    }
+
+    private func storage(below device: Numbers, depth: Int) -> ClusterStorage? {
+        let found = layers(of: device).map { layer in
+            SmallFile.firstLine(of: layer + "/loop/backing_file").flatMap {
+                storage(below: $0, depth: depth + 1)
+            }
+                ?? driver(of: layer)
+        }
+        return (found + [filesystem(on: device)]).compactMap { $0 }.max { $0.stall < $1.stall }
+    }
+
+    private func driver(of layer: String) -> ClusterStorage? {
+        let name = words(in: layer + "/uevent", between: "\n").first { $0.hasPrefix("DEVNAME=") } ?? ""
+        if name.hasPrefix("DEVNAME=rbd") { return .rbd }
+        if name.hasPrefix("DEVNAME=drbd") { return .drbd }
+        // A connected NBD device names the process that set it up.
+        guard let pid = SmallFile.firstLine(of: layer + "/pid") else { return nil }
+        let program = words(in: "\(proc)/\(pid)/cmdline", between: "\0").first
+        return program?.split(separator: "/").last == "rbd-nbd" ? .rbd : nil
+    }
+
+    private func filesystem(on device: Numbers) -> ClusterStorage? {
+        let numbers = "\(device.major):\(device.minor)"
+        for line in words(in: proc + "/self/mountinfo", between: "\n") {
+            let fields = line.split(separator: " ")
+            guard fields.count > 2, fields[2] == numbers else { continue }
+            return fields.drop { $0 != "-" }.dropFirst().first.flatMap { ClusterStorage(filesystem: $0) }
+        }
+        return nil
+    }
+
+    private func words(in path: String, between separator: Character) -> [Substring] {
+        let bytes = (try? SmallFile.read(path)) ?? (try? SmallFile.read(path, limit: 1 << 22))
+        return String(decoding: bytes ?? [], as: UTF8.self).split(separator: separator)
+    }
+
+    private func layers(of device: Numbers) -> [String] {
+        layers("\(root)/dev/block/\(device.major):\(device.minor)", depth: 0)
+    }
+
+    /// The folders of a device and of all devices below it, from the top down.
+    private func layers(_ device: String, depth: Int) -> [String] {
+        guard depth < BlockStack.depthLimit else { return [] }
+        // A partition's folder is inside that of its disk, and only the disk has `slaves`.
+        let below =
+            SmallFile.exists(device + "/partition")
+            ? [".."] : ((try? Folder.names(in: device + "/slaves")) ?? []).map { "slaves/" + $0 }
+        return [device] + below.flatMap { layers(device + "/" + $0, depth: depth + 1) }
+    }
+}

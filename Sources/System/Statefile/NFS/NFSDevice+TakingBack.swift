@@ -1,0 +1,49 @@
+package import PoolModel
+
+/// A part that *format* creates if it is missing.
+enum MadePart: Hashable, Sendable {
+    /// The file with header and slots.
+    case main
+    /// A folder of run files.
+    case folder(RunPart)
+}
+
+extension NFSDevice {
+    /// Removes what this device created, as far as the server allows.
+    ///
+    /// The main file goes first, so that the rest cannot be mistaken for a statefile. Leftovers do not block
+    /// the next *format*.
+    package mutating func takeBackWhatWasMade(until deadline: MonotonicInstant) {
+        defer { close() }
+        guard !made.isEmpty else { return }
+        do throws(NFSError) {
+            // The session may have ended with the request that failed.
+            if session?.isOpen != true { session = try NFSSession.open(address, deadline: deadline) }
+            if made.contains(.main) {
+                try session.lend(.closed(address)) { session throws(NFSError) in
+                    try session.remove(NFSDevice.mainName, in: session.root, deadline: deadline)
+                }
+            }
+            for part in [RunPart.ballots, .poolRecords] where made.contains(.folder(part)) {
+                try session.lend(.closed(address)) { session throws(NFSError) in
+                    try NFSDevice.removeFolder(part.folderName, over: &session, deadline: deadline)
+                }
+            }
+            made = []
+        } catch {
+            _ = fail(error)
+        }
+    }
+
+    private static func removeFolder(
+        _ name: String,
+        over session: inout NFSSession,
+        deadline: MonotonicInstant
+    ) throws(NFSError) {
+        guard let folder = try session.lookUp(name, in: session.root, deadline: deadline) else { return }
+        for file in try session.list(folder.handle, name: name, deadline: deadline) {
+            try session.remove(file, in: folder.handle, deadline: deadline)
+        }
+        try session.removeFolder(name, in: session.root, deadline: deadline)
+    }
+}

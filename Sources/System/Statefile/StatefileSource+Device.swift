@@ -1,0 +1,54 @@
+import LinuxPlatform
+import PoolModel
+
+extension StatefileSource {
+    /// Creates an unopened device for this source.
+    ///
+    /// Throws if a local prerequisite, such as the CHAP secrets file, is missing.
+    package func device(for use: StatefileUse) throws(StatefileError) -> TransportDevice {
+        switch address {
+        case .path(let path):
+            var device = BlockDevice(path: path, access: use.access, createByteCount: use.createByteCount)
+            device.lateWriteWait = lateWriteWait(device.facts)
+            return TransportDevice(device)
+        case .iscsi(let address):
+            return TransportDevice(
+                ISCSIDevice(
+                    address: address,
+                    login: try login(for: use.purpose, user: address.user),
+                    access: use.access,
+                    timeout: use.timeout
+                )
+            )
+        case .nfs(let address):
+            return TransportDevice(
+                NFSDevice(address, use, hostName: hostName, row: hostRow, stateDirectory: stateDirectory)
+            )
+        }
+    }
+
+    /// The iSCSI login; sessions of the daemon and the manager take over those of their former runs.
+    package func login(for purpose: StatefileUse.Purpose, user: String?) throws(StatefileError) -> ISCSILogin
+    {
+        let lasting: UInt16?
+        switch purpose {
+        case .rounds, .records: lasting = purpose.rawValue
+        case .tool: lasting = nil
+        }
+        let name = InitiatorName.find(configured: initiatorName, hostName: hostName)
+        do throws(CHAPFileError) {
+            let secrets = try chapFile.map { path throws(CHAPFileError) in
+                try CHAPSecrets(contentsOf: path, urlUser: user)
+            }
+            if let user, secrets == nil {
+                throw CHAPFileError(
+                    path: "(statefile.chap-file)",
+                    problem: "is not given, and the address names the CHAP user \(user)"
+                )
+            }
+            return ISCSILogin(initiatorName: name, secrets: secrets, purpose: lasting)
+        } catch {
+            throw .transport(error)
+        }
+    }
+}

@@ -1,0 +1,165 @@
+import DaemonAPI
+import ManagerAPI
+import Testing
+
+@testable import holdfast
+
+@Suite("What the audit of a pool finds")
+struct PoolAuditTests {
+    private let request = AuditRequest(id: "now")
+
+    /// A host with two networks on ports of their own, and two portals.
+    private var sound: HostAudit {
+        var audit = HostAudit()
+        audit.networks = [("a", "eth0"), ("b", "eth1")].map { name, port in
+            var network = HostAudit.Network()
+            (network.name, network.ports, network.mtu, network.neededMTU) = (name, [port], 1500, 1480)
+            return network
+        }
+        (audit.storage.transport, audit.storage.pathCount, audit.storage.ports) = ("iscsi", 2, ["eth0"])
+        (audit.storage.longestMilliseconds, audit.storage.deadlineMilliseconds) = (250, 1000)
+        audit.libvirt = HostAudit.Libvirt()
+        return audit
+    }
+
+    /// Audits three sound hosts after a change.
+    private func audit(
+        state: PoolStateWord = .active,
+        hosts changeHosts: (inout [HostSummary]) -> Void = { _ in },
+        results change: (inout [HostAudit]) -> Void = { _ in }
+    ) -> AuditReport {
+        var results = [sound, sound, sound]
+        change(&results)
+        var list = HostListReport()
+        list.hosts = zip(["lab1", "lab2", "lab3"], results).map { name, result in
+            var (host, note) = (HostSummary(), AuditNote())
+            (host.name, host.state, note.answered, note.result) = (name, "member", [request], result)
+            host.facts = HostFacts(SampleReports.healthy(), watchdogObstacles: [])
+            host.facts?.audit = note
+            return host
+        }
+        changeHosts(&list.hosts)
+        var report = AuditReport(
+            findings: PoolAudit(list, request: request, state: state, vms: ["web"]).findings
+        )
+        report.arrange(ignoring: [])
+        return report
+    }
+
+    private func found(_ report: AuditReport) -> [String] {
+        report.findings.map { ([$0.code] + $0.hosts).joined(separator: " ") }
+    }
+
+    @Test("a sound pool has no finding, and a free row of the host table is no host")
+    func soundPool() {
+        let report = audit(hosts: { $0.append(HostSummary()) })
+        #expect(report.findings.isEmpty && !report.isOff)
+    }
+
+    @Test("the result of an earlier audit is no answer")
+    func staleAnswer() {
+        let report = audit(hosts: { $0[1].facts?.audit?.answered = [AuditRequest(id: "earlier")] })
+        #expect(found(report) == ["no-answer lab2"])
+        #expect(report.isOff)
+    }
+
+    @Test("the pool's state, its size, absent hosts and clocks are judged")
+    func pool() {
+        #expect(found(audit(state: .disabled)) == ["pool-not-active"])
+        #expect(found(audit(hosts: { $0.removeLast(2) })) == ["one-host"])
+        #expect(!audit(hosts: { $0.removeLast() }).isOff)
+        #expect(found(audit(hosts: { ($0[2].state, $0[2].facts) = ("lost", nil) })) == ["host-absent lab3"])
+        #expect(found(audit(hosts: { $0[1].clockAheadSeconds = -90 })) == ["clock-apart lab2"])
+        let mixed = audit(hosts: { hosts in for row in 0..<3 { hosts[row].facts?.version = "1.\(row)" } })
+        #expect(found(mixed) == ["mixed-versions"])
+    }
+
+    @Test("networks and storage on one port are single points of failure, and a bond is not one cable")
+    func cables() {
+        let vlans = audit(results: { $0[0].networks[1].ports = ["eth0"] })
+        #expect(found(vlans) == ["shared-port lab1", "one-cable lab1"])
+        let bond = audit(results: { results in
+            results[0].networks.removeLast()
+            (results[0].networks[0].ports, results[0].storage.ports) = (["eth0", "eth1"], ["eth0", "eth1"])
+        })
+        #expect(found(bond) == ["one-network lab1"])
+    }
+
+    @Test("a peer that is lost on every network is critical, and on one network a warning")
+    func hearing() {
+        let report = audit(results: { results in
+            (results[0].networks[0].unheard, results[0].networks[1].unheard) = (["lab2", "lab3"], ["lab3"])
+        })
+        #expect(report.findings.map(\.severity) == [.critical, .warning])
+        #expect(
+            report.findings.map(\.text) == [
+                "it does not hear lab3 on any network", "it does not hear lab2 on network a",
+            ]
+        )
+    }
+
+    @Test("a small MTU is blamed on the interface that has it, or else on the way between two hosts")
+    func mtu() {
+        let own = audit(results: { results in
+            (results[0].networks[0].mtu, results[0].networks[0].narrow) = (1400, ["lab2", "lab3"])
+            (results[1].networks[0].narrow, results[2].networks[0].narrow) = (["lab1"], ["lab1"])
+        })
+        #expect(found(own) == ["small-mtu lab1"])
+        let between = audit(results: { $0[1].networks[0].narrow = ["lab1"] })
+        #expect(
+            between.findings.map(\.line) == ["lab2: packets of 1480 bytes do not reach lab1 on network a"]
+        )
+    }
+
+    @Test("storage needs two paths, and a fourfold margin to its deadline")
+    func storage() {
+        let report = audit(results: { results in
+            results[0].storage.longestMilliseconds = 251
+            (results[1].storage.transport, results[1].storage.pathCount) = ("block", 1)
+            results[2].storage.failedPaths = ["10.0.0.1"]
+        })
+        #expect(found(report) == ["slow-storage lab1", "one-path lab2", "path-failed lab3"])
+    }
+
+    @Test("autostart is critical where it can start a second copy")
+    func autostart() {
+        let report = audit(results: { results in
+            results[0].libvirt?.autostarted = ["alone", "both", "web"]
+            results[1].libvirt?.autostarted = ["both"]
+        })
+        #expect(found(report) == ["autostart-twice lab1 lab2", "autostart-twice lab1", "autostart lab1"])
+    }
+
+    @Test("a warning of the daemon that the audit does not know is shown with its message")
+    func warnings() {
+        let report = audit(results: { results in
+            results[0].warnings = [
+                "softdog": ["long"], "softdog-allowed": ["long"], "new": ["what happened"],
+            ]
+        })
+        #expect(found(report) == ["new lab1", "softdog lab1"])
+        #expect(report.findings[0].text == "what happened")
+    }
+
+    @Test("a disk that some hosts lack is a warning, and a VM that no host can start is critical")
+    func vms() {
+        var check = PoolCheckReport()
+        check.findings = ["web", "db"].map { .init(vm: $0, text: "lab2 lacks /disk", kind: .obstacle) }
+        check.unstartable = ["db"]
+        #expect(AuditFinding.of(check).map(\.code) == ["vm-obstacle", "vm-cannot-start"])
+    }
+
+    @Test("hosts share a finding, and an ignored one is counted but changes no exit status")
+    func text() {
+        var report = audit(results: { results in for host in 0..<3 { results[host].storage.pathCount = 1 } })
+        let lines = report.text(Ink(isColoured: false)).split(separator: "\n")
+        #expect(
+            lines.prefix(2) == [
+                "warning one-portal", "  lab1, lab2, lab3: the statefile has one iSCSI portal",
+            ]
+        )
+        #expect(lines[2].hasPrefix("  consequence: ") && lines[3].hasPrefix("  remedy: "))
+        report.arrange(ignoring: ["one-portal"])
+        #expect(!report.isOff && report.ignoredCount == 1)
+    }
+}

@@ -1,0 +1,91 @@
+import DaemonAPI
+import Testing
+
+@testable import holdfast
+
+@Suite("The verdict of a rehearsal, and the measurement of a drill")
+struct RehearsalVerdictTests {
+    /// Two quiet hosts after two days with the profile `default`.
+    private func quiet() -> RehearsalReport {
+        var report = RehearsalReport()
+        (report.state, report.hosts) = (.running, ["lab1", "lab2"])
+        (report.timing.heartbeatIntervalMilliseconds, report.timing.roundIntervalMilliseconds) = (1000, 1000)
+        (report.timing.networkTimeoutMilliseconds, report.timing.graceMilliseconds) = (5000, 8000)
+        report.timing.watchdogMilliseconds = 4000
+        var tally = RehearsalTally()
+        (tally.seconds, tally.storage.milliseconds) = (172_800, 200)
+        report.tallies = ["lab1": tally, "lab2": tally]
+        return report
+    }
+
+    @Test("a quiet pool is ready after a day, and not before or with a host missing")
+    func readiness() {
+        var report = quiet()
+        #expect(RehearsalVerdict(report).isReady)
+        #expect(!RehearsalVerdict(report, obstacles: ["lab1 has no watchdog"]).isReady)
+        report.tallies["lab2"]?.seconds = 3600
+        #expect(!RehearsalVerdict(report).isReady)
+        report.tallies["lab2"] = nil
+        #expect(RehearsalVerdict(report).repairs.first?.hasPrefix("lab2 has not taken part") == true)
+    }
+
+    @Test(
+        "the times that fit allow twice the longest stall",
+        arguments: [
+            (1750, "profile = \"fast\""), (1751, "profile = \"default\""),
+            (14_000, "profile = \"conservative\""),
+            (30_000, "storage-stall-tolerance = \"60s\""), (400_000, nil),
+        ] as [(Int, String?)]
+    )
+    func fit(stall: Int, line: String?) {
+        var report = quiet()
+        report.tallies["lab2"]?.storage.milliseconds = stall
+        #expect(RehearsalVerdict(report).fittingTiming == line)
+    }
+
+    @Test("a reset is repaired before a narrow escape, and fences of other hosts are not counted twice")
+    func repairs() {
+        var report = quiet()
+        report.tallies["lab1"]?.storage.milliseconds = 60_000
+        report.tallies["lab1"]?.counts = ["fence": 1, "restart": 1]
+        report.tallies["lab2"]?.counts = ["reset-removed": 1]
+        report.tallies["lab2"]?.network = .init(milliseconds: 9000, peer: "lab1")
+        report.tallies["lab1"]?.network = .init(milliseconds: 8000, peer: "lab2")
+        let verdict = RehearsalVerdict(report)
+        #expect(verdict.falseFences == 1)
+        #expect(verdict.repairs.count == 2)
+        #expect(
+            verdict.repairs.first?.hasPrefix(
+                "lab2 did not hear lab1 for 9.0 s (4.0 s are allowed), and would"
+            ) == true
+        )
+        let text = RehearsalText(
+            report: report,
+            verdict: verdict,
+            decisionCount: 10,
+            ink: Ink(isColoured: false)
+        )
+        #expect(text.text.contains("not ready: 1 false fence in 2 d 0 h"))
+    }
+
+    @Test("a drill counts from the last heartbeat, and a late or missing step is not as predicted")
+    func drill() {
+        var (outlook, host, status) = (DrillOutlook(), HostReport(), StatusReport())
+        outlook.steps = [
+            .init(.unheard, earliestMilliseconds: 4000, latestMilliseconds: 5000),
+            .init(.removed, earliestMilliseconds: 4000, latestMilliseconds: 7000),
+            .init(.certified, earliestMilliseconds: 20_000, latestMilliseconds: 23_000),
+        ]
+        (host.name, host.standing, host.incarnation.number) = ("lab2", .member, 7)
+        var watch = DrillWatch(.power, outlook, host: host, timing: quiet().timing, lost: [])
+        for (now, age) in [(100_000, 300), (102_000, 1000), (106_200, 5200), (111_000, 10_000)] {
+            (host.heartbeatAgeMilliseconds, host.isHeard) = (age, age < 5000)
+            host.standing = now < 111_000 ? .member : .removed
+            (status.takenAtNanoseconds, status.hosts) = (Int64(now) * 1_000_000, [host])
+            watch.take(status)
+        }
+        #expect(watch.lines.map(\.measured) == ["5.2 s", "10.0 s (late)", "not seen"])
+        #expect(watch.lines.map(\.isAsPredicted) == [true, false, false])
+        #expect(!watch.isComplete)
+    }
+}

@@ -1,0 +1,90 @@
+import DaemonAPI
+import Testing
+
+@testable import holdfast
+
+@Suite("holdfast why")
+struct WhyTests {
+    private func explanation(_ report: StatusReport, _ index: Int) -> String {
+        let why = WhyHost(report: report, host: report.hosts[index])
+        let explanation = WhyHost.Explanation(
+            host: report.hosts[index],
+            joinObstacle: nil,
+            shortcomings: [],
+            events: [],
+            vms: nil,
+            managerError: "no manager"
+        )
+        return why.text(explanation, Ink(isColoured: false))
+    }
+
+    @Test("a member is reported as one, the master as master")
+    func member() {
+        let report = SampleReports.healthy()
+        #expect(explanation(report, 1).contains("lab2 is in the liveset of view 4, as master."))
+        #expect(explanation(report, 2).contains("lab3 is in the liveset of view 4."))
+        #expect(explanation(report, 2).contains("Its VMs are not known: no manager"))
+    }
+
+    @Test("a host that lives in a majority says with whom, and for how long")
+    func majority() {
+        var report = SampleReports.healthy()
+        let own = report.hosts.firstIndex(where: \.isOwn) ?? 0
+        report.lease.ground = .majority
+        (report.lease.partners, report.lease.majorityLeftMilliseconds) = (["lab2"], 85_400)
+        #expect(
+            explanation(report, own).contains(
+                "storage is away; this host lives on with lab2 for another 85 s"
+            )
+        )
+    }
+
+    @Test("the long wait for a silent majority is explained, with the way to end it")
+    func silentMajority() {
+        var report = SampleReports.healthy()
+        (report.hosts[2].standing, report.hosts[2].majorityWaitMilliseconds) = (.removed, 97_000)
+        let text = explanation(report, 2)
+        #expect(
+            text.contains("certified in at most 97 s") && text.contains("holdfast host confirm-dead lab3")
+        )
+    }
+
+    @Test("a removed host is reported with view, rule, certificate, figures and last words")
+    func removed() {
+        var report = SampleReports.healthy()
+        report.hosts[2].standing = .removed
+        report.hosts[2].removedFor = .silent
+        report.hosts[2].removedIn = 4
+        report.hosts[2].lastWords = "fenced itself: no proof of life was renewed within G"
+        var certificate = CertificateReport(index: 0, host: "", number: 0, clause: .leaseExpiry, by: "lab1")
+        certificate.number = 2
+        certificate.clause = .leaseExpiry
+        certificate.evidenceFromNanoseconds = 80_000_000_000
+        certificate.issuedAtNanoseconds = 91_500_000_000
+        certificate.boundMilliseconds = 11_009
+        report.hosts[2].certificate = certificate
+        let text = explanation(report, 2)
+        #expect(text.contains("lab3 was left out by view 4 because nobody heard it"))
+        #expect(text.contains("[FAULT-1]"))
+        #expect(text.contains("[DEAD-1]: no sign of life for 11.5 s, 11.0 s had to pass."))
+        #expect(text.contains("Certified 8.5 s ago by lab1."))
+        #expect(text.contains("Its last words: \"fenced itself"))
+    }
+
+    @Test("a removed host without a certificate is reported as not dead yet, with the bound")
+    func uncertified() {
+        var report = SampleReports.healthy()
+        report.hosts[2].standing = .removed
+        report.hosts[2].removedFor = .partitioned
+        #expect(explanation(report, 2).contains("It is not certified dead yet"))
+        #expect(explanation(report, 2).contains("at the latest 11.0 s"))
+    }
+
+    @Test("a host that never joined is reported as such")
+    func never() {
+        var report = SampleReports.healthy()
+        report.hosts[2] = HostReport()
+        report.hosts[2].name = "lab3"
+        #expect(explanation(report, 2).contains("lab3 has never been in the liveset."))
+    }
+}

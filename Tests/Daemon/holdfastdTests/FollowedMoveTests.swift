@@ -1,0 +1,119 @@
+import Config
+import DaemonAPI
+import FoundationEssentials
+import LinuxPlatform
+import MessageAuthentication
+import PoolModel
+import Statefile
+import StatefileLayout
+import Testing
+
+@testable import Control
+@testable import holdfastd
+
+/// A host's own record that its pool moved, and the statefile that the configuration names.
+@Suite("A record of a move is held against the configured statefile")
+final class FollowedMoveTests {
+    private let folder = "/tmp/holdfast-followed-\(KernelRandom.bits64())"
+    private var former: String { folder + "/former" }
+    private var next: String { folder + "/next" }
+    private let keys: LiveKeys
+    private static let key = "6b1f0d53c2a97e48f5e01b7c3d8a26940f7be2c15d3869a4e7f01c2b5a9d8e36"
+
+    init() throws {
+        try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: true)
+        keys = LiveKeys(
+            try #require(KeySet(current: PoolKeys(text: FollowedMoveTests.key).current, previous: nil))
+        )
+    }
+
+    deinit { try? FileManager.default.removeItem(atPath: folder) }
+
+    private var authenticator: HMACAuthenticator {
+        HMACAuthenticator(current: keys.value.current, previous: nil)
+    }
+
+    private func format(_ path: String) throws -> StatefileHeader {
+        var device = BlockDevice(path: path, access: .exclusive, createByteCount: 1 << 20)
+        var authenticator = authenticator
+        let plan = StatefilePlan(hostNames: ["lab1"], timing: .fast)
+        return try StatefileFormatter.format(plan, on: &device, authenticator: &authenticator)
+    }
+
+    /// The place where a host finds its pool whose record says that it went from `former` to `next`.
+    private func placeFound() throws -> String {
+        let toml = """
+            [host]
+            name = "lab1"
+            [timing]
+            profile = "fast"
+            [[heartbeat.network]]
+            name = "a"
+            bind = "127.0.0.1"
+            [heartbeat.network.peers]
+            lab2 = "127.0.0.2"
+            [statefile]
+            path = "\(former)"
+            [paths]
+            state-directory = "\(folder)"
+            run-directory = "\(folder)"
+            """
+        let settings = try DaemonSettings(toml: toml, file: "h.toml")
+        let record = CurrentStatefile(configured: former, address: .path(next), sinceUnixSeconds: 0)
+        try record.write(in: folder)
+        let log = DaemonLog(queue: LogQueue {}, history: EventHistory(), host: "lab1")
+        var search = StatefileSearch(settings, log: log, keys: keys)
+        var authenticator = authenticator
+        guard case .found(let found) = try search.look(&authenticator) else { return "nowhere" }
+        let again = try settings.followingMoves().statefile.path
+        #expect(again == found.statefile.path, "the next start begins there as well")
+        return found.statefile.path
+    }
+
+    @Test("a pool that is at the configured place is found there, whatever an old record says")
+    func staleRecord() throws {
+        _ = try format(former)
+        _ = try format(next)
+        #expect(try placeFound() == former)
+    }
+
+    @Test("where the configured place is gone, the record leads to the pool")
+    func formerIsGone() throws {
+        _ = try format(next)
+        #expect(try placeFound() == next)
+    }
+
+    @Test("where the configured place says that the pool moved, the record leads there")
+    func formerWasLeft() throws {
+        let header = try format(former)
+        let successor = try format(next)
+        var note = MoveNote(
+            announcing: RunNonce(9),
+            after: Epoch(1),
+            to: successor.generation,
+            at: next,
+            switchesOn: false,
+            unixSeconds: 0
+        )
+        note.step = .moved
+        var slot = Slot(emptyFor: HostIndex(0))
+        slot.incarnation.nonce = note.id
+        var ballot = BallotRecord(formattedFor: HostIndex(0))
+        (ballot.sequence, ballot.decided) = (2, View(epoch: Epoch(1), state: .disabled))
+        var device = BlockDevice(path: former, access: .exclusive)
+        var authenticator = authenticator
+        try StatefileFormatter.carry(
+            CarriedState(slots: [slot], ballots: [ballot], records: []),
+            to: header,
+            on: &device,
+            authenticator: &authenticator
+        )
+        try device.writeMoveNote(
+            note,
+            to: header,
+            authenticator: &authenticator,
+            until: ToolTimeouts.deadline
+        )
+        #expect(try placeFound() == next)
+    }
+}

@@ -1,0 +1,81 @@
+import Control
+import FlightFormat
+import FoundationEssentials
+import LivesetEngine
+import PoolModel
+import Testing
+
+@testable import holdfastd
+
+@Suite struct FormerEndTests {
+    private let old = BootID(1)
+    private let present = BootID(2)
+    private let nowhere = FlightFolder(directory: "/nonexistent", limit: 8)
+
+    private func end(
+        _ former: PersistedIncarnation?,
+        _ recordings: FlightFolder? = nil,
+        _ note: (inout ReturnRecord) -> Void
+    ) -> FormerEnd? {
+        var returns = ReturnRecord()
+        note(&returns)
+        return FormerEnd(former, presentBoot: present, returns: returns, recordings: recordings ?? nowhere)
+    }
+
+    @Test func aFenceIsReportedWithItsLastWords() throws {
+        let seven = IncarnationNumber(7)
+        let former = PersistedIncarnation(boot: old, number: seven, mark: .spent)
+        let found = try #require(end(former) { $0.noteSelfFence(seven, at: 1000) })
+        let record = found.record(
+            lastWords: "fenced itself at 2026-01-31T12:00:00Z: the operator asked for it"
+        )
+        #expect(
+            record.sentence.contains(
+                "as incarnation 7, this host fenced itself; its last words: fenced itself at"
+            )
+        )
+        #expect(record.fields["REASON"] == "fenced")
+        #expect(found.record(lastWords: "").sentence.hasSuffix("it left no last words"))
+    }
+
+    @Test func aResetWithoutAWordIsReportedAsThat() throws {
+        let former = PersistedIncarnation(boot: old, number: IncarnationNumber(3), mark: .held)
+        let found = try #require(end(former) { $0.noteUncleanEnd(IncarnationNumber(3), at: 1000) })
+        #expect(found.record(lastWords: "").sentence.contains("ended without leaving the pool"))
+    }
+
+    @Test func nothingIsReportedOfACleanEndARestartOrAFirstStart() {
+        let three = IncarnationNumber(3)
+        #expect(end(nil) { $0.noteSelfFence(three, at: 1) } == nil)
+        #expect(end(PersistedIncarnation(boot: old, number: three, mark: .spent)) { _ in } == nil)
+        #expect(
+            end(PersistedIncarnation(boot: present, number: three, mark: .held)) {
+                $0.noteSelfFence(three, at: 1)
+            }
+                == nil
+        )
+        // The life after a fence ended cleanly.
+        let four = PersistedIncarnation(boot: old, number: IncarnationNumber(4), mark: .spent)
+        #expect(end(four) { $0.noteSelfFence(three, at: 1) } == nil)
+    }
+
+    @Test func theRecordingOfThatFenceIsNamedAndNoOlderOne() throws {
+        let directory =
+            FileManager.default.temporaryDirectory.path + "/former-end-\(UInt64.random(in: 0 ... .max))"
+        defer { try? FileManager.default.removeItem(atPath: directory) }
+        try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
+        let folder = FlightFolder(directory: directory, limit: 8)
+        let wall: Int64 = 1_797_559_461
+        for seconds in [wall - 4000, wall + 1] {
+            let name = FlightFolder.name(.selfFence, wallNanoseconds: seconds * 1_000_000_000)
+            #expect(FileManager.default.createFile(atPath: directory + "/" + name, contents: nil))
+        }
+        let former = PersistedIncarnation(boot: old, number: IncarnationNumber(7), mark: .spent)
+        let found = try #require(end(former, folder) { $0.noteSelfFence(IncarnationNumber(7), at: wall) })
+        #expect(found.recording == directory + "/20261218T020422.000Z-self-fence.flight")
+        let later = try #require(
+            end(former, folder) { $0.noteSelfFence(IncarnationNumber(7), at: wall + 60) }
+        )
+        #expect(later.recording == nil)
+    }
+}

@@ -1,0 +1,103 @@
+import FoundationEssentials
+import ManagerAPI
+import Testing
+
+@testable import Hypervisors
+
+@Suite("A start on a host that has not inspected the other VMs yet")
+final class DiskRegisterTests {
+    private let root = FileManager.default.temporaryDirectory.path + "/holdfast-disks-\(UUID().uuidString)"
+    private let (db, web) = (UUID().uuidString.lowercased(), UUID().uuidString.lowercased())
+    private let connection: LibvirtConnection
+    private let watch: LibvirtWatch
+    private let inspector: Inspector
+    private var pool = PoolDisks()
+
+    init() throws {
+        try FileManager.default.createDirectory(atPath: root + "/vms", withIntermediateDirectories: true)
+        connection = try LibvirtConnection(uri: "test:///default")
+        // This watch never connects, so the inspector's own thread inspects nothing.
+        watch = try LibvirtWatch(LibvirtAddress(uri: "none:///", runDirectory: nil, migrationURI: "")) {}
+        inspector = try Inspector(watch: watch, ownStore: root, runDirectory: nil)
+        try make("db", at: 1002)
+    }
+
+    deinit {
+        inspector.close()
+        watch.close()
+        try? FileManager.default.removeItem(atPath: root)
+    }
+
+    private func path(_ name: String) -> String { root + "/vms/" + name }
+
+    private func make(_ name: String, at time: Double, content: Data = Data(count: 4096)) throws {
+        try content.write(to: URL(filePath: path(name)))
+        let date = Date(timeIntervalSince1970: time)
+        try FileManager.default.setAttributes([.modificationDate: date], ofItemAtPath: path(name))
+    }
+
+    private func definition(_ uuid: String, disk: String) -> String {
+        "<domain type='test'><name>vm</name><uuid>\(uuid)</uuid><memory>65536</memory><devices>"
+            + "<disk type='file'><driver type='raw'/><source file='\(path(disk))'/><target dev='vda'/></disk>"
+            + "</devices></domain>"
+    }
+
+    /// What keeps `db` from starting while `web` has this disk; nil for a pool without `web`.
+    private func objection(webDisk: String?) throws -> String? {
+        let vms = [(db, "db"), (web, webDisk)].compactMap { uuid, disk in
+            disk.map { disk in
+                let text = definition(uuid, disk: disk)
+                var vm = TrackedVM(uuid: uuid, definition: text, isWantedOn: true, firmware: FirmwarePlan())
+                vm.name = uuid == db ? "db" : "web"
+                return vm
+            }
+        }
+        inspector.track(vms, disks: pool)
+        let checks = StartChecks(domain: try DomainXML(definition(db, disk: "db")), connection: connection)
+        let knowledge = inspector.knowledge(connection)
+        return checks.wrongDisk(knowledge) ?? checks.doubt(knowledge)
+    }
+
+    private func loseHost() {
+        var history = DiskHistory()
+        history.unwatched = 1000...1030
+        pool.histories[db] = history
+    }
+
+    @Test("another VM's disk is not taken for a block copy, under any name", arguments: ["web", "link"])
+    func blockCopy(name: String) throws {
+        loseHost()
+        try make("web", at: 1015)
+        try FileManager.default.createSymbolicLink(atPath: path("link"), withDestinationPath: path("web"))
+        #expect(try objection(webDisk: name) == nil)
+        #expect(try objection(webDisk: nil)?.contains("block copy") == true)
+    }
+
+    @Test("a disk that this host reaches only later is not taken for a block copy")
+    func lateStorage() throws {
+        #expect(try objection(webDisk: "web") == nil)
+        loseHost()
+        try make("web", at: 1015)
+        #expect(try objection(webDisk: "web") == nil)
+        #expect(try objection(webDisk: nil)?.contains("block copy") == true)
+    }
+
+    @Test("another VM's raw disk is not taken for an overlay, whatever its guest has written")
+    func rawDisk() throws {
+        // A qcow2 header whose backing file has a name of 2 bytes at offset 32.
+        var header: [UInt8] = [0x51, 0x46, 0x49, 0xFB] + Array(repeating: 0, count: 28)
+        (header[15], header[19]) = (32, 2)
+        try make("web", at: 1015, content: Data(header + Array("db".utf8)))
+        #expect(try objection(webDisk: "web") == nil)
+        #expect(try objection(webDisk: nil)?.contains("is an overlay") == true)
+    }
+
+    @Test("a disk that another VM writes under another name is refused, also after that VM was changed")
+    func clash() throws {
+        pool.ordered = [db, web]
+        try FileManager.default.createSymbolicLink(atPath: path("link"), withDestinationPath: path("db"))
+        #expect(try objection(webDisk: "link")?.contains("the VM 'web' has the disk") == true)
+        #expect(try objection(webDisk: "web") == nil)
+        #expect(try objection(webDisk: "link")?.contains("the VM 'web' has the disk") == true)
+    }
+}

@@ -1,0 +1,83 @@
+import FoundationEssentials
+import ManagerAPI
+import Testing
+
+@testable import Hypervisors
+
+@Suite("The search for a file that took a disk's place")
+final class SuccessorSearchTests {
+    private let root = FileManager.default.temporaryDirectory.path + "/holdfast-search-\(UUID().uuidString)"
+    private let disk: String
+
+    /// The manager's last sign of life was at second 1000, and the host was certified dead at 1030.
+    private var search = SuccessorSearch(unwatched: 1000...1030)
+
+    init() throws {
+        for folder in ["vms", "other/deep"] {
+            try FileManager.default.createDirectory(
+                atPath: root + "/" + folder,
+                withIntermediateDirectories: true
+            )
+        }
+        disk = root + "/vms/db"
+        try make("vms/db", at: 1002)
+    }
+
+    deinit { try? FileManager.default.removeItem(atPath: root) }
+
+    private func make(_ name: String, at time: Double, folderAt folderTime: Double = 900, bytes: Int = 4096)
+        throws
+    {
+        let path = root + "/" + name
+        try Data(count: bytes).write(to: URL(filePath: path))
+        for (path, time) in [(path, time), (DiskImages.folder(of: path), folderTime)] {
+            try FileManager.default.setAttributes(
+                [.modificationDate: Date(timeIntervalSince1970: time)],
+                ofItemAtPath: path
+            )
+        }
+    }
+
+    private var isDoubted: Bool { search.doubt(about: disk, isQCOW2: false) != nil }
+
+    @Test(
+        "a file of the disk's size counts if it is new, or was written while the manager was silent",
+        arguments: [
+            (1004.0, 1001.0, true), (1015, 900, true),
+            // A backup that the host's death cut off, one that goes on, and an older copy.
+            (1004, 900, false), (1030, 900, false), (1001, 1001, false),
+            // A copy that the operator made afterwards.
+            (1100, 1100, false),
+        ]
+    )
+    func times(written: Double, created: Double, counts: Bool) throws {
+        try make("other/deep/copy", at: written, folderAt: created)
+        #expect(isDoubted == counts)
+    }
+
+    @Test func filesOfAnotherSizeOrOwnerDoNotCount() throws {
+        try make("vms/larger", at: 1015, bytes: 8192)
+        for name in ["web", "unmanaged", "left"] { try make("vms/" + name, at: 1015) }
+        search.known = [try #require(DiskFile(root + "/vms/web", use: .write))]
+        (search.foreign, search.left) = ([root + "/vms/unmanaged"], [root + "/vms/left": 1015])
+        #expect(!isDoubted)
+        search.left = [root + "/vms/left": 1014]
+        #expect(isDoubted)
+    }
+
+    @Test func aLaterMountHidesAnEarlierOne() {
+        let mounts = "/dev/a /srv/my\\040vms/x xfs rw\nnas:/v /srv/my\\040vms nfs4 rw\n/dev/b / ext4 rw\n"
+        #expect(!DiskFile.isLocal("/srv/my vms/x/db", mounts: mounts))
+        #expect(DiskFile.isLocal("/srv/my vms2/db", mounts: mounts))
+    }
+
+    @Test func aFileOnALocalFileSystemStandsOnlyForItself() {
+        let (local, shared) = (
+            DiskHomes.File(inode: 1, localDevice: "8:1"), DiskHomes.File(inode: 2, localDevice: nil)
+        )
+        let other = DiskHomes.File(inode: 3, localDevice: "8:1")
+        #expect(!local.admits(other, isHome: false) && local.admits(other, isHome: true))
+        #expect(!local.admits(shared, isHome: false) && !shared.admits(other, isHome: true))
+        #expect(shared.admits(DiskHomes.File(inode: 9, localDevice: nil), isHome: false))
+    }
+}

@@ -1,0 +1,32 @@
+import PoolModel
+import Testing
+
+@testable import Hypervisors
+
+@Suite("Writes that a dead emulator left in its sockets")
+struct UnsentWritesTests {
+    private func socket(_ port: Int, queued: String = "0000021D", inode: Int = 0) -> String {
+        "  0: 0300000A:\(port) 0100000A:2A39 04 \(queued):00000000 01:00000A00 00000007  0  0 \(inode) 1\n"
+    }
+
+    private func answers(_ tables: String?...) -> [Bool] {
+        var (writes, now) = (UnsentWrites(), MonotonicInstant(nanoseconds: 0))
+        return tables.map { table in
+            now = now + .seconds(1)
+            writes.look(now: now) { table }
+            return writes.mayArrive
+        }
+    }
+
+    @Test func openAndEmptySocketsDoNotCount() {
+        #expect(answers(socket(1000, inode: 7) + socket(1001, queued: "00000001")) == [false])
+    }
+
+    @Test func onlyTheSocketsOfTheFirstLookAreAwaited() {
+        #expect(
+            answers(nil, socket(1000), socket(1000) + socket(1001), socket(1001)) == [
+                true, true, true, false,
+            ]
+        )
+    }
+}

@@ -1,0 +1,55 @@
+import Control
+import DaemonAPI
+import FoundationEssentials
+import ManagerAPI
+import ManagerCore
+import ManagerRuntime
+import Testing
+
+@Suite("Renamed JSON keys keep their former spelling")
+struct FormerKeysTests {
+    /// A record area in format 1, with a VM that has the name of a renamed key.
+    private static let stored = """
+        {"format":1,"master":{"answers":[{"id":"a","isAccepted":false,"isUnknownMachine":true,"text":""}],\
+        "definitions":{},"ledger":{"count":0,"entries":[]},"machines":[{"bond":"usb","claims":[{"cause":"host-lost",\
+        "host":0,"intent":{"epoch":3,"number":4},"isRunning":true,"issued":{"epoch":3,"sequence":2},"masterNumber":1,\
+        "number":1,"proofs":[{"boundMilliseconds":0,"by":"lab1","clause":"tombstone","evidenceFromNanoseconds":0,\
+        "host":1,"hostName":"lab2","issuedAtNanoseconds":0,"number":1,"removedIn":3}],"wallSeconds":0}],\
+        "definitionHash":"","failures":0,"isStopForced":false,"isWantedOn":true,"memoryMiB":1,"name":"machine",\
+        "note":"","order":0,"priority":"restart","startDelaySeconds":0,"wantedSince":{"epoch":2,"sequence":2}}],\
+        "master":0,"masterNumber":1,"nextIntent":5,"settings":{"longestWaitSeconds":300,"parallelStarts":16,\
+        "stableRunSeconds":60,"stopGraceSeconds":60},"version":{"epoch":3,"sequence":3}},"report":{"beat":1,"boot":"b",\
+        "epoch":3,"host":0,"number":1,"requests":[],"results":[{"intent":{"epoch":2,"number":1},"machine":"machine",\
+        "outcome":"handed-over","ranSeconds":1,"text":""}],"running":[],"seen":{"epoch":3,"sequence":3},"totalMiB":1,\
+        "waiting":{"machine":"x"}}}
+        """
+
+    @Test("the pool record is read and written in format 1, byte for byte")
+    func record() throws {
+        let payload = try RecordPayload(decoding: Array(Self.stored.utf8), of: 0, hostCount: 2)
+        #expect(payload.master?.vm("machine")?.startOrders.first?.proofs.first?.host == "lab2")
+        #expect(payload.report.waiting == ["machine": "x"])
+        #expect(String(decoding: try payload.encoded(), as: UTF8.self) == Self.stored)
+    }
+
+    @Test("a backup with former keys is read, and each such key is reported")
+    func backup() async throws {
+        try await confirmation { reported in
+            let decoder = FormerKeys.decoder { if ($0, $1) == ("machines", "vms") { reported() } }
+            _ = try decoder.decode(PoolBackup.self, from: Data(#"{"machines":[],"settings":{}}"#.utf8))
+        }
+    }
+
+    @Test("output has both spellings, names the former ones, and keeps large numbers exact")
+    func output() throws {
+        var report = VMListReport()
+        report.record.epoch = .max
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = .sortedKeys
+        let expected = """
+            {"deprecatedKeys":{"machines":"vms"},"machines":[],\
+            "record":{"epoch":18446744073709551615,"sequence":0},"vms":[],"warnings":[]}
+            """
+        #expect(String(decoding: try encoder.encode(BothSpellings(report)), as: UTF8.self) == expected)
+    }
+}

@@ -1,0 +1,74 @@
+import FailoverPlanner
+import FoundationEssentials
+import ManagerAPI
+import PoolModel
+import Testing
+
+@testable import Control
+@testable import ManagerCore
+
+@Suite("A backup of the pool's record")
+struct PoolBackupTests {
+    /// A backup with VMs of 6 KiB each, as libvirt's definitions have.
+    static func large(_ count: Int) -> PoolBackup {
+        var backup = PoolBackup(PoolFixture().record)
+        backup.settings.parallelMoves = 5
+        backup.vms = (0..<count).map { index in
+            let text = String(repeating: "<feature policy=\"require\" name=\"flag\"/>\n", count: 150)
+            var request = Registration(
+                name: "vm\(index)",
+                memoryMiB: 1,
+                definition: "<name>\(index)</name>" + text
+            )
+            request.isStarted = false
+            return request
+        }
+        return backup
+    }
+
+    @Test("a thousand VMs come in pieces that the control socket takes, each VM once")
+    func portions() throws {
+        let backup = PoolBackupTests.large(1000)
+        let portions = backup.portions { try? $0.jsonBytes().count }
+        #expect(portions.flatMap(\.vms) == backup.vms)
+        for portion in portions {
+            let bytes = try JSONEncoder().encode(PoolImportCommand(portion)).count
+            #expect(bytes < AdminFraming.requestLimitBytes / 2, "\(bytes) bytes")
+        }
+        #expect(portions.first?.settings.parallelMoves == 5)
+        #expect(portions.dropFirst().allSatisfy { $0.settings == PoolSettingsChange() })
+        #expect(
+            PoolBackupTests.large(0).portions { try? $0.jsonBytes().count }.map(\.settings.parallelMoves) == [
+                5
+            ]
+        )
+    }
+
+    @Test("a VM's host is known by its name, in a pool with fewer hosts or in another order")
+    func hosts() throws {
+        var pool = PoolFixture()
+        var decider = RestartDecider()
+        for (name, host) in [("a", 0), ("b", 1), ("c", 2)] { pool.register(name, host: host, with: &decider) }
+        pool.register("anywhere", with: &decider)
+        pool.record.settings.failuresToTolerate = 2
+        let file = try JSONEncoder().encode(PoolBackup(pool.record, hosts: pool.liveset.hosts))
+        let backup = try JSONDecoder().decode(PoolBackup.self, from: file)
+        let matched = backup.matched(to: ["lab3", "lab1"])
+        #expect(matched.vms.map(\.name) == ["a", "anywhere", "b", "c"])
+        #expect(matched.vms.map(\.host) == [1, nil, nil, 0])
+        #expect(matched.settings.failuresToTolerate == 1)
+
+        var smaller = PoolFixture(hostCount: 2)
+        var next = RestartDecider()
+        #expect(smaller.ask(.restore(matched), with: &next)?.isAccepted == true)
+    }
+
+    @Test("a backup by an earlier version, which has rows alone, is still taken")
+    func earlier() {
+        var pool = PoolFixture()
+        var decider = RestartDecider()
+        for (name, host) in [("a", 0), ("c", 2)] { pool.register(name, host: host, with: &decider) }
+        let matched = PoolBackup(pool.record).matched(to: ["lab1", "lab2"])
+        #expect(matched.vms.map(\.host) == [0, nil])
+    }
+}

@@ -1,0 +1,231 @@
+import ManagerAPI
+import PoolModel
+import Testing
+
+@testable import ManagerCore
+
+@Suite("The pool record follows what runs")
+struct RealityTests {
+    private var pool = PoolFixture()
+    private var decider = RestartDecider()
+
+    private static func request(_ name: String, uuid: String, disk: GuestNeeds.DiskUse = .write)
+        -> Registration
+    {
+        var request = Registration(name: name, memoryMiB: 100, definition: "registered")
+        var needs = GuestNeeds()
+        (needs.uuid, needs.disks, needs.firmware) = (uuid, ["/disk": disk], ["/vars"])
+        (request.priority, request.needs, request.host) = (.restart, needs, 1)
+        return request
+    }
+
+    init() {
+        for host in 0..<3 { pool.reports[host]?.hypervisor = HypervisorReport() }
+        pool.ask(.register(Self.request("db", uuid: "u1")), with: &decider)
+    }
+
+    private mutating func answer(_ hosts: [Int] = [0, 1, 2]) {
+        let version = pool.record.version
+        for host in hosts { pool.reports[host]?.hypervisor?.checked = version }
+        pool.decide(&decider)
+    }
+
+    private mutating func run() {
+        answer()
+        pool.obey()
+        pool.decide(&decider)
+    }
+
+    private mutating func loseHost() {
+        pool.remove(1)
+        pool.certify(1)
+        pool.decide(&decider)
+    }
+
+    private mutating func reportDrift(_ text: String) throws {
+        let vm = try #require(pool.record.vm("db"))
+        let live = NewDefinition(text: text, basedOn: vm.definitionHash, needs: vm.needs)
+        pool.reports[1]?.hypervisor?.drifts = [.init(orderID: vm.startOrders[0].orderID, definition: live)]
+    }
+
+    @Test("a first start waits for a silent host in maintenance, until it is confirmed off")
+    mutating func firstStart() {
+        var rest = MaintenanceRequest(host: 2, isOn: true)
+        pool.ask(.maintenance(rest), with: &decider)
+        pool.remove(2)
+        pool.certify(2)
+        pool.silent = [2]
+        answer([0, 1])
+        #expect(pool.record.vm("db")?.note.hasPrefix("waits for lab3") == true)
+        rest.confirmsOff = true
+        pool.ask(.maintenance(rest), with: &decider)
+        #expect(pool.place("db") == 1)
+    }
+
+    @Test(
+        "a guest is recognised by its UUID, whatever its name",
+        arguments: [("other", "u1", 2), ("db", "u2", 1)]
+    )
+    mutating func identity(name: String, uuid: String, place: Int) {
+        pool.run(name, on: 2, by: nil)
+        pool.reports[2]?.running[0].uuid = uuid
+        answer()
+        #expect(pool.record.vm("db")?.startOrders.map(\.host) == [place])
+    }
+
+    @Test("a UUID or a written disk is not registered twice")
+    mutating func twins() {
+        let texts = [Self.request("a", uuid: "u1"), Self.request("b", uuid: "u2", disk: .share)].map {
+            pool.ask(.register($0), with: &decider)?.text ?? ""
+        }
+        #expect(texts[0].contains("has the uuid") && texts[1].contains("has the disk"))
+        #expect(pool.record.vms.count == 1)
+    }
+
+    @Test("the last report of a dead host gives the definition for the restart")
+    mutating func lastReport() throws {
+        run()
+        try reportDrift("live")
+        loseHost()
+        #expect(Array(pool.record.definitions.values) == ["live"])
+        #expect(pool.startOrder("db")?.cause == .hostLost)
+    }
+
+    @Test(
+        "what another host has seen outranks the last report of a silent manager, until that one goes on",
+        arguments: [(UInt64(7), "seen"), (8, "own")]
+    )
+    mutating func standIn(beat: UInt64, recorded: String) throws {
+        run()
+        try reportDrift("seen")
+        var seen = pool.reports[1]?.hypervisor
+        seen?.drifts[0].ownersBeat = 7
+        pool.reports[2]?.hypervisor = seen
+        try reportDrift("own")
+        pool.reports[1]?.beat = beat
+        loseHost()
+        #expect(Array(pool.record.definitions.values) == [recorded] && pool.record.vm("db")?.doubt == nil)
+    }
+
+    @Test("the next member with a working manager watches a host, also after that host has failed")
+    func wards() {
+        var liveset = LivesetSnapshot(hosts: ["a", "b", "", "d", "e"], own: 1, boot: "boot")
+        (liveset.members, liveset.storageLive) = ([0: 1, 1: 1, 3: 1, 4: 1], [0, 1, 3, 4])
+        #expect(liveset.wards(among: [0, 1, 3, 4], late: []) == [0])
+        #expect(liveset.wards(among: [1, 3, 4], late: []) == [])
+        #expect(liveset.wards(among: [0, 1, 3, 4], late: [0]) == [0, 4])
+        liveset.members[4] = nil
+        #expect(liveset.wards(among: [0, 1, 3, 4], late: [0]) == [0, 4, 3])
+    }
+
+    @Test("a VM does not migrate to a host that lacks its processor, but is restarted there")
+    mutating func unreceivable() {
+        run()
+        for host in [0, 2] { pool.reports[host]?.hypervisor?.inspection.unreceivable = ["u1": "lacks aes"] }
+        let answer = pool.ask(.maintenance(MaintenanceRequest(host: 1, isOn: true)), with: &decider)
+        #expect(answer?.isAccepted == false && answer?.text.contains("lacks aes") == true)
+        loseHost()
+        #expect(pool.startOrder("db")?.cause == .hostLost)
+    }
+
+    @Test("a definition that cannot be stored keeps the VM down until the operator decides")
+    mutating func doubt() throws {
+        run()
+        try reportDrift(String(repeating: "x", count: 70_000))
+        loseHost()
+        pool.ask(.start(name: "db", host: nil), with: &decider)
+        answer()
+        #expect(pool.record.vm("db")?.note.hasPrefix("needs the operator") == true)
+        pool.ask(.start(name: "db", host: nil, overrides: StartOverrides(trustsRecord: true)), with: &decider)
+        answer()
+        #expect(pool.place("db") != nil)
+    }
+
+    @Test(
+        "the restart after a host's loss knows since when no manager watched, and forgets it once the VM runs"
+    )
+    mutating func unwatched() {
+        run()
+        pool.reports[1]?.beatWallSeconds = -5
+        loseHost()
+        #expect(pool.record.vm("db")?.diskHistory?.unwatched?.lowerBound == -5)
+        run()
+        #expect(pool.startOrder("db")?.isRunning == true && pool.record.vm("db")?.diskHistory == nil)
+    }
+
+    @Test(
+        "a VM is not started beside an unmanaged guest on its disk, or over a managed save",
+        arguments: [false, true]
+    )
+    mutating func heldBack(isSaved: Bool) {
+        if isSaved {
+            pool.reports[2]?.hypervisor?.inspection.saved = ["u1"]
+        } else {
+            let guest = UnmanagedGuest(name: "old", uuid: "u2", disks: ["/disk": .write])
+            pool.reports[2]?.hypervisor?.inspection.unmanaged = [guest]
+        }
+        answer()
+        #expect(pool.place("db") == nil && pool.record.vm("db")?.note.contains("on lab3") == true)
+        pool.reports[2]?.hypervisor?.inspection = Inspection()
+        answer()
+        #expect(pool.place("db") == 1)
+    }
+
+    @Test("the first report of a run says which file the VM writes")
+    mutating func diskHomes() throws {
+        run()
+        var homes = DiskHomes(host: 1, order: try #require(pool.startOrder("db")).orderID.number)
+        for inode: UInt64 in [7, 8] {
+            homes.files["/disk"] = DiskHomes.File(inode: inode, localDevice: "8:1")
+            pool.reports[1]?.hypervisor?.inspection.homes = ["u1": homes]
+            pool.decide(&decider)
+        }
+        #expect(pool.record.vm("db")?.diskHomes?.files["/disk"]?.inode == 7)
+        let answer = pool.ask(.move(name: "db", host: 2), with: &decider)
+        #expect(answer?.text.hasSuffix("is not on a shared file system") == true)
+    }
+
+    @Test("an import refuses a VM whose name another VM has")
+    mutating func namesake() {
+        let backup = PoolBackup(
+            settings: PoolSettingsChange(),
+            vms: [Self.request("db", uuid: "u2")],
+            hosts: nil
+        )
+        let answer = pool.ask(.restore(backup), with: &decider)
+        #expect(answer?.text.hasPrefix("another VM is called 'db'") == true)
+    }
+
+    @Test(
+        "a shutdown cancels arrivals, and the boot ends it but not an operator's maintenance",
+        arguments: [false, true]
+    )
+    mutating func shutdown(isResting: Bool) {
+        run()
+        pool.ask(.move(name: "db", host: 2), with: &decider)
+        var request = MaintenanceRequest(host: 2, isOn: true)
+        if isResting { pool.ask(.maintenance(request), with: &decider) }
+        request.endingBoot = "boot-2"
+        pool.ask(.maintenance(request), with: &decider)
+        #expect(pool.record.vm("db")?.startOrders.last?.arrival?.cancellation == "its destination shuts down")
+        pool.reports[2]?.boot = "next"
+        pool.decide(&decider)
+        #expect(
+            pool.record.isInMaintenance(2) == isResting && pool.record.maintenance(of: 2)?.endingBoot == nil
+        )
+    }
+
+    @Test("only a host with the newest firmware state gets the VM")
+    mutating func firmware() {
+        run()
+        pool.reports[0]?.hypervisor?.inspection.firmware["/vars"] = 4
+        pool.reports[1]?.hypervisor?.inspection.firmware["/vars"] = 5
+        loseHost()
+        pool.ask(.start(name: "db", host: nil, overrides: StartOverrides(trustsRecord: true)), with: &decider)
+        answer()
+        #expect(pool.place("db") == nil)
+        pool.reports[2]?.hypervisor?.inspection.firmware["/vars"] = 5
+        pool.decide(&decider)
+        #expect(pool.place("db") == 2)
+    }
+}

@@ -1,0 +1,163 @@
+import FailoverPlanner
+import ManagerAPI
+import PoolModel
+import Testing
+
+@testable import ManagerCore
+
+@Suite("Operators' requests")
+struct RequestTests {
+    @Test("a stopped VM stays off, and starts again when asked")
+    func stopAndStart() {
+        var pool = PoolFixture()
+        var decider = RestartDecider()
+        pool.register("db", host: 1, with: &decider)
+        pool.obey()
+        pool.decide(&decider)
+        #expect(pool.ask(.stop(name: "db", isForced: false), with: &decider)?.isAccepted == true)
+        pool.end("db", outcome: .stopped)
+        pool.decide(&decider)
+        pool.decide(&decider)
+        #expect(pool.place("db") == nil)
+        #expect(pool.record.vm("db")?.note == "is off")
+        #expect(pool.ask(.start(name: "db", host: 2), with: &decider)?.isAccepted == true)
+        #expect(pool.place("db") == 2)
+        #expect(pool.startOrder("db")?.cause == .requested)
+    }
+
+    @Test("a start that is taken back before it began ends once its host has seen that")
+    func takenBack() {
+        var pool = PoolFixture()
+        var decider = RestartDecider()
+        pool.register("db", host: 1, with: &decider)
+        pool.ask(.stop(name: "db", isForced: false), with: &decider)
+        pool.decide(&decider)
+        #expect(pool.place("db") == 1)
+        pool.reports[1]?.seen = pool.record.version
+        pool.decide(&decider)
+        #expect(pool.place("db") == nil)
+    }
+
+    @Test("a request is carried out once however often it is read")
+    func once() {
+        var pool = PoolFixture()
+        var decider = RestartDecider()
+        let request = Registration(name: "db", memoryMiB: 10, definition: "x")
+        pool.reports[1]?.requests = [ManagerRequest(id: "a", by: "me", kind: .register(request))]
+        pool.decide(&decider)
+        pool.decide(&decider)
+        #expect(pool.record.answers.count == 1)
+        #expect(pool.record.answers.first?.isAccepted == true)
+        #expect(pool.record.ledger.entries.filter { $0.kind == .request }.count == 1)
+        pool.reports[1]?.requests = []
+        pool.decide(&decider)
+        #expect(pool.record.answers.isEmpty)
+    }
+
+    @Test("answers that were seen make room for the next one, however many there are")
+    func room() {
+        var pool = PoolFixture()
+        var decider = RestartDecider()
+        pool.record.answers = (0..<64).map { ManagerAnswer(id: "old\($0)", isAccepted: true, text: "") }
+        let request = Registration(name: "db", memoryMiB: 10, definition: "x")
+        #expect(pool.ask(.register(request), with: &decider)?.isAccepted == true)
+        #expect(pool.record.answers.count == 1)
+    }
+
+    @Test("the answer to a start or a stop reports what the VM does already")
+    func alreadySo() {
+        var pool = PoolFixture()
+        var decider = RestartDecider()
+        pool.register("db", host: 1, with: &decider)
+        pool.obey()
+        pool.decide(&decider)
+        func text(_ kind: ManagerRequest.Kind) -> String? { pool.ask(kind, with: &decider)?.text }
+        #expect(text(.start(name: "db", host: 1)) == "it runs on lab2 already")
+        #expect(
+            text(.start(name: "db", host: 2))
+                == "it runs on lab2 already; 'holdfast vm migrate db --host lab3' moves it"
+        )
+        var settings = PoolSettingsChange()
+        settings.stopGraceSeconds = 0
+        #expect(text(.pool(settings)) == "stop-grace = 0 s is not in 1 s ... 20 min")
+        settings.stopGraceSeconds = 600
+        #expect(text(.pool(settings)) == "changed")
+        let stop = ManagerRequest.Kind.stop(name: "db", isForced: false)
+        #expect(text(stop) == "it is asked to stop, is stopped after 600 s, and stays off")
+        #expect(text(.start(name: "db", host: nil))?.hasPrefix("it is still being stopped on lab2") == true)
+        #expect(text(stop) != "it is off already")
+        pool.end("db", outcome: .stopped)
+        pool.decide(&decider)
+        #expect(text(stop) == "it is off already")
+    }
+
+    @Test("what cannot be done is refused with the reason")
+    func refusals() {
+        var pool = PoolFixture()
+        var decider = RestartDecider()
+        pool.register("db", with: &decider)
+        func text(_ kind: ManagerRequest.Kind) -> String {
+            guard let answer = pool.ask(kind, with: &decider), !answer.isAccepted else { return "accepted" }
+            return answer.text
+        }
+        var bad = Registration(name: "db", memoryMiB: 10, definition: "x")
+        #expect(text(.register(bad)).contains("there is a VM 'db' already"))
+        bad.name = "a b"
+        #expect(text(.register(bad)).contains("is not a valid VM name"))
+        bad.name = "../etc"
+        #expect(text(.register(bad)).contains("is not a valid VM name"))
+        (bad.name, bad.memoryMiB) = ("ok", 0)
+        #expect(text(.register(bad)).contains("memory = 0 MiB is not in"))
+        (bad.memoryMiB, bad.definition) = (1, String(repeating: "x", count: 70_000))
+        #expect(text(.register(bad)).contains("at most 65536"))
+        #expect(text(.remove(name: "db")).contains("is on; stop it first"))
+        #expect(text(.start(name: "none", host: nil)).contains("there is no VM 'none'"))
+        #expect(pool.ask(.remove(name: "none"), with: &decider)?.isUnknownVM == true)
+        #expect(pool.ask(.remove(name: "db"), with: &decider)?.isUnknownVM == nil)
+        #expect(text(.start(name: "db", host: 9)).contains("there is no host in row 9"))
+        var settings = VMSettingsChange(name: "db")
+        settings.startDelaySeconds = -1
+        #expect(text(.set(settings)).contains("start-delay = -1 s is not in 0 ... 3600 s"))
+    }
+
+    @Test("a full record refuses further VMs and says so")
+    func full() {
+        var pool = PoolFixture()
+        var decider = RestartDecider()
+        var refused: String?
+        // Chance does not compress.
+        var chance = Chance(seed: 1)
+        let letters = Array("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789")
+        for index in 0..<20 where refused == nil {
+            let request = Registration(
+                name: "m\(index)",
+                memoryMiB: 1,
+                definition: String((0..<30_000).map { _ in letters.randomElement(using: &chance) ?? "a" })
+            )
+            let answer = pool.ask(.register(request), with: &decider)
+            if answer?.isAccepted == false { refused = answer?.text }
+        }
+        #expect(refused?.contains("the pool record is full") == true)
+    }
+
+    @Test("settings change alone, and a removed VM is forgotten with its definition")
+    func setAndRemove() {
+        var pool = PoolFixture()
+        var decider = RestartDecider()
+        pool.register("db", host: 1, with: &decider)
+        pool.obey()
+        pool.decide(&decider)
+        var settings = VMSettingsChange(name: "db")
+        (settings.priority, settings.order) = (.bestEffort, 3)
+        pool.ask(.set(settings), with: &decider)
+        #expect(pool.record.vm("db")?.priority == .bestEffort)
+        #expect(pool.record.vm("db")?.order == 3)
+        #expect(pool.record.vm("db")?.memoryMiB == 100)
+        pool.ask(.stop(name: "db", isForced: true), with: &decider)
+        pool.end("db", outcome: .stopped)
+        pool.decide(&decider)
+        #expect(pool.ask(.remove(name: "db"), with: &decider)?.isAccepted == true)
+        #expect(pool.record.vms.isEmpty)
+        #expect(pool.record.definitions.isEmpty)
+    }
+}
