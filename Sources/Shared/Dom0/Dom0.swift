@@ -57,11 +57,11 @@ package enum Dom0 {
     /// Opens a UDP port in firewalld, if that runs, and returns why that failed; XAPI opens only xhad's.
     package static func openFirewall(port: UInt16) -> String? {
         let (program, limit) = ("/usr/bin/firewall-cmd", TimeSpan.seconds(30))
-        guard error(running: program, ["--state"], within: limit) == nil else { return nil }
+        guard failure(running: program, ["--state"], within: limit) == nil else { return nil }
         // A reload of firewalld keeps only permanent rules.
         let rule = "--add-port=\(port)/udp"
-        return error(running: program, [rule], within: limit)
-            ?? error(running: program, ["--permanent", rule], within: limit)
+        return failure(running: program, [rule], within: limit)
+            ?? failure(running: program, ["--permanent", rule], within: limit)
     }
 
     /// Whether XAPI has started this process.
