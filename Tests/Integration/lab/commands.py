@@ -1,0 +1,70 @@
+"""Runs commands, and waits for conditions.
+
+A case can fail in three ways. `Failed` is what a busy machine can also cause, so `--repeat-late` tries such a case once
+more. `Broken` and a plain `assert` are never repeated.
+"""
+
+import subprocess
+import time
+from pathlib import Path
+
+TREE = Path(__file__).resolve().parents[3]
+
+
+class Failed(Exception):
+    """Something did not happen, which a busy machine can also cause."""
+
+
+class Broken(Exception):
+    """A VM ran twice or lost data, or a secret got out."""
+
+
+def run(*words, check=True, timeout=400, **options):
+    """Runs a command to its end. `stdout` of the result also has the error output, unless `stderr` says otherwise."""
+    words = [str(word) for word in words]
+    options = {"stderr": subprocess.STDOUT, **({} if "input" in options else {"stdin": subprocess.DEVNULL}), **options}
+    try:
+        result = subprocess.run(words, stdout=subprocess.PIPE, text=True, errors="replace", timeout=timeout, **options)
+    except subprocess.TimeoutExpired as error:
+        raise Failed(f"{' '.join(words)}: no end after {timeout} s: {error.stdout}") from None
+    if check and result.returncode:
+        raise Failed(f"{' '.join(words)}: exit status {result.returncode}: {result.stdout}{result.stderr or ''}")
+    return result
+
+
+def expect(condition, sentence):
+    """Like `assert`, for what a busy machine can make false."""
+    __tracebackhide__ = True
+    if not condition:
+        raise Failed(sentence)
+
+
+def wait_for(seconds, sentence, condition, every=0.5, ignoring=()):
+    """Waits until the condition gives a true value, and returns it. `Failed` and `ignoring` count as false."""
+    __tracebackhide__ = True
+    deadline, problem = time.monotonic() + seconds, ""
+    while time.monotonic() < deadline:
+        try:
+            if value := condition():
+                return value
+        except (Failed, *ignoring) as error:
+            problem = f" ({error})"
+        time.sleep(every)
+    raise Failed(f"not within {seconds} s: {sentence}{problem}")
+
+
+def within(seconds, sentence, condition, **options):
+    """Waits until the condition holds, and returns how long that took."""
+    __tracebackhide__ = True
+    begun = time.monotonic()
+    wait_for(seconds, sentence, condition, **options)
+    return time.monotonic() - begun
+
+
+def happens(seconds, condition):
+    """Whether the condition comes to hold. A case notes its messages in this way, and judges behaviour first."""
+    try:
+        wait_for(seconds, "", condition)
+    except Failed:
+        return False
+    return True

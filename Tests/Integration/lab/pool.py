@@ -1,0 +1,284 @@
+"""A running `holdfast-lab`, seen from outside."""
+
+import json
+import os
+import shutil
+import subprocess
+import tempfile
+import tomllib
+from pathlib import Path
+
+from lab.commands import TREE, Broken, Failed, expect, run, within
+
+
+def option_words(options):
+    """Turns `hosts=2, keep_limits=True` into `--hosts 2 --keep-limits`."""
+    words = []
+    for key, value in options.items():
+        if value is not None and value is not False:
+            words += ["--" + key.replace("_", "-"), *([] if value is True else [value])]
+    return words
+
+
+class Pool:
+    """A context manager. At its end it always asks the checker, and takes the lab down.
+
+    `options` are those of `holdfast-lab up`. A subclass sets `defaults` and `needs`, and overrides `before_boot`,
+    `after_boot` and `check`.
+    """
+
+    defaults = {}
+    # Programs that must be installed, besides those that the options ask for.
+    needs = ()
+
+    def __init__(self, programs, name, **options):
+        self.programs, self.name = Path(programs).resolve(), name
+        self.options = {"hosts": 3, "profile": "default", **self.defaults, **options}
+        self.profile, self.switch = self.options["profile"], f"hfl-{name}-sw"
+        self.root = Path("/run/holdfast-lab") / name
+        # A folder for the case's own files.
+        self.work = Path("/var/tmp") / f"holdfast-{name}-{os.getpid()}"
+        # All machines, those that are in the pool, and those that cannot answer at the moment.
+        self.machines = [f"lab{number + 1}" for number in range(int(self.options["hosts"]))]
+        self.hosts, self.away = list(self.machines), set()
+        self.children = []
+        # With the lab's own VMs, a checker that has seen no write has proved nothing.
+        self.has_lab_vms = not any(map(self.options.get, ("no_guests", "bare", "xapi")))
+        # Set by the fixture, so that the logs of a failed case are kept.
+        self.has_failed = False
+
+    # --- The lab's life
+
+    def __enter__(self):
+        self.control("down", check=False)
+        self.work.mkdir(parents=True)
+        try:
+            self.before_boot()
+            self.control("up", *option_words(self.options))
+            self.after_boot()
+        except BaseException as error:
+            self.has_lab_vms = False
+            self.__exit__(type(error))
+            raise
+        return self
+
+    def before_boot(self):
+        """Hosts see only the mounts that exist now."""
+
+    def after_boot(self):
+        pass
+
+    def __exit__(self, kind=None, *_):
+        """A VM that ran twice outweighs any other failure."""
+        self.has_failed |= kind is not None
+        try:
+            self.check()
+        except BaseException:
+            self.has_failed = True
+            raise
+        finally:
+            try:
+                if self.has_failed:
+                    self.keep_logs()
+            finally:
+                self.take_down()
+
+    def check(self):
+        report = json.loads(self.control("check", "--json", check=False).stdout)
+        if report["findings"] or report["unreadableLineCount"]:
+            raise Broken(self.control("check", check=False).stdout)
+        if self.has_lab_vms and not report["writeCount"]:
+            raise Failed("no VM ever wrote, so the checker has nothing to judge")
+
+    def keep_logs(self):
+        logs = Path(tempfile.mkdtemp(prefix=f"holdfast-{self.name}-logs-", dir="/var/tmp"))
+        for folder in self.root.glob("lab*/log"):
+            shutil.copytree(folder, logs / folder.parent.name)
+        for file in [*self.root.glob("*.log"), *self.work.glob("*.log")]:
+            shutil.copy(file, logs)
+        print(f"logs: {logs}")
+
+    def take_down(self):
+        self.control("down", check=False)
+        for child in self.children:
+            child.kill()
+            child.wait()
+        for entry in os.listdir(self.work):
+            run("umount", "--lazy", self.work / entry, check=False)
+        shutil.rmtree(self.work)
+
+    def spawn(self, *words, **options):
+        """Starts a process that ends with the lab at the latest."""
+        options = {"stdin": subprocess.DEVNULL, "stdout": subprocess.DEVNULL, **options}
+        self.children.append(subprocess.Popen([str(word) for word in words], **options))
+        return self.children[-1]
+
+    def begin(self, words):
+        """Starts a command without waiting for it. Its `stdout` has all that it prints."""
+        return self.spawn(*words, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True)
+
+    # --- Faults
+
+    def control(self, *words, check=True):
+        return run(self.programs / "holdfast-lab", *words, "--id", self.name, check=check, cwd=TREE)
+
+    def fault(self, *words):
+        self.control("fault", *words)
+
+    def power_off(self, host):
+        self.fault("power-off", host)
+        self.away.add(host)
+
+    def power_on(self, host):
+        self.fault("power-on", host)
+        self.away.discard(host)
+
+    def heal(self):
+        self.fault("heal")
+        self.away.clear()
+        self.wait_until_whole()
+
+    # --- An operator's commands
+
+    def holdfast(self, *words, on=None, env=None, **options):
+        """Runs `holdfast` with the sockets of a host; without `on`, of the first host that answers."""
+        on = on or next(host for host in self.hosts if host not in self.away)
+        environment = {**os.environ, **(env or {}), "HOLDFAST_RUN_DIRECTORY": str(self.root / on / "run")}
+        return run(self.programs / "holdfast", *words, env=environment, **options)
+
+    def command(self, host, *words):
+        """The words that run `holdfast` on a host's network, for commands that reach the storage or other hosts."""
+        return [*self.on_network(host), "env", f"HOLDFAST_RUN_DIRECTORY={self.root / host / 'run'}",
+                str(self.programs / "holdfast"), *map(str, words)]
+
+    def on_network(self, host):
+        """The words that run a command in a host's network namespace."""
+        return "ip", "netns", "exec", f"hfl-{self.name}-{host}"
+
+    def ask(self, *words, **options):
+        """The answer of a command, from its JSON."""
+        result = self.holdfast(*words, "--json", stderr=subprocess.PIPE, **options)
+        expect(result.stdout.startswith(("{", "[")), f"{words} answers: {result.stdout}{result.stderr}")
+        return json.loads(result.stdout)
+
+    def refuses(self, phrase, *words, **options):
+        result = self.holdfast(*words, check=False, **options)
+        expect(result.returncode and phrase in result.stdout, f"{words} is refused with '{phrase}': {result.stdout}")
+        return result
+
+    def set_words(self, *assignments):
+        return "pool", "config", "set", *assignments, "--yes"
+
+    def set(self, *assignments, **options):
+        """Changes settings of the whole pool, each given as `KEY=VALUE`."""
+        return self.holdfast(*self.set_words(*assignments), **options)
+
+    # --- What the hosts report
+
+    def status(self, host=None):
+        """The daemon's status, whether the host is protected or not."""
+        return self.ask("status", on=host, check=False)
+
+    def master(self):
+        return self.status()["master"]
+
+    def is_well(self, host):
+        """The host is a member, and its network works."""
+        status = self.status(host)
+        return status["phase"] == "member" and status["netOK"]
+
+    def daemon_run(self, host):
+        """A value that changes with each start of the daemon."""
+        return self.status(host)["incarnation"]["nonce"]
+
+    def vms(self, on=None):
+        return self.ask("vm", "list", on=on)["vms"]
+
+    def vm(self, name, on=None):
+        found = [vm for vm in self.vms(on) if vm["name"] == name]
+        expect(found, f"the pool has {name}")
+        return found[0]
+
+    def events(self, name=None, since=0, on=None):
+        """The events of one kind on the hosts that answer, oldest first; `since` is a time of `time.time`."""
+        hosts = [on] if on else [host for host in self.hosts if host not in self.away]
+        texts = [self.holdfast("events", "--last", "2000", "--json", on=host).stdout for host in hosts]
+        events = [json.loads(line) for text in texts for line in text.splitlines() if line.startswith("{")]
+        found = [one for one in events if name in (None, one["name"]) and one["wallMilliseconds"] >= since * 1000]
+        return sorted(found, key=lambda event: event["wallMilliseconds"])
+
+    def all_vms_run(self, on=None):
+        return all(vm["state"] == "running" for vm in self.vms(on) if vm["isWantedOn"])
+
+    def is_whole(self):
+        """Every host is protected and takes VMs, and every VM runs that should."""
+        for host in self.hosts:
+            self.holdfast("status", on=host)
+        expect("objection" not in self.holdfast("host", "list", "--json").stdout, "every host takes VMs")
+        expect(self.all_vms_run(), "every VM runs")
+        return True
+
+    def wait_until_whole(self, seconds=300):
+        return within(seconds, "the pool is whole", self.is_whole)
+
+    def move(self, name, host):
+        """Starts the VM anew on the host, unless it runs there."""
+        if self.vm(name).get("host") != host:
+            self.holdfast("vm", "stop", name, "--force")
+            within(60, f"{name} is off", lambda: self.vm(name)["state"] == "off")
+            self.holdfast("vm", "start", name, "--host", host)
+        self.wait_until_whole()
+
+    # --- What this machine sees, without asking Holdfast
+
+    def configuration(self, host):
+        return self.root / host / "holdfast.toml"
+
+    def local_settings(self, host):
+        return tomllib.loads(self.configuration(host).read_text())
+
+    def log(self, host, program="holdfastd"):
+        return (self.root / host / f"log/{program}.log").read_text()
+
+    def boot_id(self, host):
+        return (self.root / host / "boot_id").read_text()
+
+    def boot_ids(self):
+        return {host: self.boot_id(host) for host in self.hosts}
+
+    def power(self, host):
+        rows = json.loads(self.control("status", "--json").stdout)["hosts"]
+        return next(row for row in rows if row["name"] == host)["power"]
+
+    def resets(self):
+        """The hosts that a watchdog, sysrq or the reset button has reset, in order."""
+        lines = (self.root / "incidents.log").read_text().splitlines()
+        return [incident["host"] for incident in map(json.loads, lines) if incident["kind"] == "reset"]
+
+    def pid(self, host, program):
+        """The oldest process of a program on a host."""
+        pids = run("ip", "netns", "pids", f"hfl-{self.name}-{host}").stdout.split()
+        lines = run("ps", "--sort", "start_time", "-o", "pid=,comm=", "-p", ",".join(pids)).stdout.splitlines()
+        found = [int(line.split()[0]) for line in lines if line.split()[1] == program[:15]]
+        expect(found, f"{program} runs on {host}")
+        return found[0]
+
+    def processes(self, pattern):
+        """The id and the words of each process whose command line matches."""
+        lines = run("pgrep", "-af", pattern, check=False).stdout.splitlines()
+        return [(int(line.split()[0]), line.split()[1:]) for line in lines]
+
+    def guests(self):
+        """The host and the process of each running VM of the process driver."""
+        found = self.processes(f"^[^ ]*holdfast-lab-guest [^ ]* {self.root}/")
+        return {words[1]: (words[2].split("/")[-1], pid) for pid, words in found}
+
+    def services(self):
+        """The processes of all daemons and managers."""
+        return {pid for pid, _ in self.processes(f"^[^ ]*(holdfastd|holdfast-manager) --config {self.root}/[^ ]*$")}
+
+    def expect_untouched(self, before, besides=()):
+        """`before` is a former answer of `guests`. The VMs of the hosts in `besides` may have restarted."""
+        after = self.guests()
+        restarted = [vm for vm, (host, _) in before.items() if host not in besides and after.get(vm) != before[vm]]
+        expect(not restarted, f"no VM restarts without need: {restarted}")
