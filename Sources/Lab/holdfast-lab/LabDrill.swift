@@ -18,10 +18,13 @@ final class LabDrill {
     private(set) var failures: [String] = []
     /// The checker found a VM with two writers, or has no verdict.
     private(set) var isInDoubt = false
+    /// Whether it is a failure that no guest has written to the lab's disks.
+    var expectsWrites: Bool
 
     init(_ session: LabSession, interrupt: Interrupt, style: Timeline.Style) {
         self.session = session
         self.interrupt = interrupt
+        expectsWrites = !session.plan.guests.isEmpty
         watch = LabPoolWatch(session)
         checker = Checker(directory: session.plan.directory)
         timeline = Timeline(style: style)
@@ -216,7 +219,7 @@ final class LabDrill {
                 "checker: \(report.writeCount) disk writes in \(runs) VM runs, never two writers on one disk",
                 else: report.findings.map(\.sentence).joined(separator: "; ")
             )
-        } else if !report.isClean, !plan.guests.isEmpty {
+        } else if report.isInDoubt || (!report.isClean && expectsWrites) {
             failures += report.findings.map(\.sentence)
             if report.findings.isEmpty {
                 failures.append("the checker had nothing to check, or could not read its logs")

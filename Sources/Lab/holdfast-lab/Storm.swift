@@ -50,11 +50,21 @@ struct Storm: ParsableCommand {
     @Flag(help: "Keep the lab's folder even if all checks pass.")
     var keep = false
 
+    @Option(
+        parsing: .upToNextOption,
+        help: "Use the running lab, and let the calling test play these faults over a pipe (docs/LAB.md)."
+    )
+    var callerFaults: [String] = []
+
     func run() throws {
         let seed = seed ?? UInt64.random(in: 1...999_999)
         var failures: [String] = []
         var isInDoubt = false
         try LabRun.guarded { interrupt throws(LabError) in
+            guard callerFaults.isEmpty else {
+                (failures, isInDoubt) = try playWithCaller(seed: seed, interrupt: interrupt)
+                return
+            }
             var plan = try options.plan()
             if withoutVMs { plan.guests = [] }
             if let vms { plan.guests = StormMoves.guests(vms) }
@@ -75,10 +85,24 @@ struct Storm: ParsableCommand {
         }
         guard failures.isEmpty else {
             for failure in failures { Terminal.say("  ✗ \(failure)") }
-            Terminal.say("to reproduce: \(command(seed))")
+            Terminal.say("to reproduce: \(callerFaults.isEmpty ? command(seed) : "seed \(seed)")")
             throw BadEnd.code(isInDoubt: isInDoubt)
         }
         Terminal.say("\(faults) faults, 0 double writers, the pool recovered after each (seed \(seed))")
+    }
+
+    /// Plays the storm on a lab that is up, and leaves it up.
+    private func playWithCaller(seed: UInt64, interrupt: Interrupt) throws(LabError) -> ([String], Bool) {
+        Terminal.say("seed \(seed)")
+        let drill = LabDrill(try options.choice.session(), interrupt: interrupt, style: .quiet)
+        // The caller's libvirt guests have disks of their own.
+        drill.expectsWrites = drill.plan.driver == .process
+        let caller = StormCaller(faults: callerFaults, seed: seed)
+        try drill.judged { () throws(LabError) in
+            try caller.check(drill)
+            try play(drill, StormFaults(seed: seed, plan: drill.plan), seed: seed, caller: caller)
+        }
+        return (drill.failures, drill.isInDoubt)
     }
 
     /// The command line that reproduces this storm.
@@ -97,18 +121,20 @@ struct Storm: ParsableCommand {
         var failures: [String]
     }
 
-    private func play(_ drill: LabDrill, _ drawn: StormFaults, seed: UInt64) throws(LabError) {
+    private func play(_ drill: LabDrill, _ drawn: StormFaults, seed: UInt64, caller: StormCaller? = nil)
+        throws(LabError)
+    {
         var drawn = drawn
-        for fault in drawn.clockRates() {
+        for fault in drawn.clockRates() where caller == nil {
             try drill.session.apply(fault)
             Terminal.say(fault.sentence)
         }
         var stirring = StormMoves(seed: seed, plan: drill.plan)
         for number in 1...max(1, faults) {
-            let blow = drawn.next()
+            let before = bootCounts(drill)
+            let blow = try caller?.strike(drill) ?? drawn.next()
             if moves { try stirring.begin(drill) }
             drill.timeline.begin("fault \(number) of \(faults): \(blow.sentence)")
-            let before = bootCounts(drill)
             let waits = blow.mayWaitForMajorityLease(hostCount: drill.plan.hostCount)
             let timeout = timeout + (waits ? drill.watch.majorityLeaseSeconds : 0)
             for fault in blow.faults { strike(fault, drill) }
@@ -116,17 +142,23 @@ struct Storm: ParsableCommand {
             let mended = drill.timeline.elapsed
             try drill.session.apply(.heal)
             try stirring.end(drill)
-            let isWhole = try drill.waitUntilWhole(seconds: timeout, vms: drill.plan.guests)
+            try caller?.check(drill)
+            // The caller checks its own VMs. Only it can ask a stand-in for XAPI whether the pool is whole.
+            let vms = caller == nil ? drill.plan.guests : []
+            var isWhole = true
+            if drill.plan.xapiStandIn == nil {
+                isWhole = try drill.waitUntilWhole(seconds: timeout, vms: vms)
+            }
             let took = drill.timeline.elapsed - mended
             if !isWhole {
-                let missing = drill.watch.obstacles(vms: drill.plan.guests).joined(separator: "; ")
+                let missing = drill.watch.obstacles(vms: vms).joined(separator: "; ")
                 drill.fail(
                     "fault \(number) (\(blow.sentence)): not healthy \(Timeline.short(timeout)) after "
                         + "the repair: \(missing)"
                 )
             }
             judgeEnds(of: blow, number, before: before, drill)
-            if isWhole, !withoutVMs { try judgeLedger(number, drill) }
+            if isWhole, !vms.isEmpty { try judgeLedger(number, drill) }
             let report = drill.askChecker(says: false)
             show(
                 Line(

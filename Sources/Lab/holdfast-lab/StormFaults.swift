@@ -24,6 +24,8 @@ struct Blow {
     var seconds: Double
     /// The hosts that may be reset, if the faults were chosen as a combination.
     var mayEndOnly: Set<Int>?
+    /// The fault and its host, if the storm's caller has played it.
+    var name: String?
 
     /// The hosts that this step may stop, at most one of them by fencing.
     ///
@@ -64,7 +66,7 @@ struct Blow {
     }
 
     var sentence: String {
-        faults.map(\.sentence).joined(separator: "; ") + ", for \(Timeline.short(seconds))"
+        name ?? faults.map(\.sentence).joined(separator: "; ") + ", for \(Timeline.short(seconds))"
     }
 }
 
