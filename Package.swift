@@ -155,10 +155,7 @@ let package = Package(
         system("Manager/CMicroHTTP", pkgConfig: "libmicrohttpd", apt: "libmicrohttpd-dev"),
         system("Manager/CXML", pkgConfig: "libxml-2.0", apt: "libxml2-dev"),
         library("Manager/FailoverPlanner", ["ManagerAPI", "PoolModel"]),
-        library(
-            "Manager/Hypervisors",
-            ["CLibvirt", "CXML", "LinuxPlatform", "ManagerAPI", "PoolModel", "StorageAccess"]
-        ),
+        library("Manager/Hypervisors", ["CLibvirt", "CXML", "LinuxPlatform", "ManagerAPI", "PoolModel"]),
         library("Manager/ManagerAPI", ["DaemonAPI", "PoolModel"]),
         library("Manager/ManagerCore", ["DaemonAPI", "FailoverPlanner", "ManagerAPI", "PoolModel"]),
         library(
@@ -169,7 +166,7 @@ let package = Package(
                 "Statefile", "StatefileLayout", logging,
             ]
         ),
-        library("Manager/StorageAccess", ["DaemonAPI", "LinuxPlatform", "ManagerAPI", "PoolModel"]),
+        library("Manager/StorageAccess", ["LinuxPlatform", "ManagerAPI", "PoolModel"]),
         program(
             "Manager/holdfast-manager",
             [
@@ -249,10 +246,7 @@ let package = Package(
             ]
         ),
         program("Lab/holdfast-silence-check", ["LinuxPlatform", "NodeRuntime", "PoolModel"]),
-        program(
-            "Lab/holdfast-storage-probe",
-            ["DaemonAPI", "LinuxPlatform", "ManagerAPI", "PoolModel", "StorageAccess"]
-        ),
+        program("Lab/holdfast-storage-probe", ["ManagerAPI", "StorageAccess"]),
 
         tests("Engine/ByteFormatTests", ["ByteFormat", "MessageAuthentication"]),
         tests("Engine/FlightFormatTests", ["ByteFormat", "FlightFormat", "LivesetEngine", "PoolModel"]),

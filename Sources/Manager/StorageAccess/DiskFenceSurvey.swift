@@ -6,18 +6,13 @@ package enum DiskFenceSurvey {
     /// The fence of the disk at `path`, which the emulator `pid` has open.
     ///
     /// It blocks for as long as the disk's server hangs.
-    package static func fence(of path: String, pid: Int32, _ store: ReservationService)
-        throws(EarlyStartObstacle) -> DiskFence
-    {
+    package static func fence(of path: String, pid: Int32) throws(EarlyStartObstacle) -> DiskFence {
         let status: FileStatus
         do throws(SystemError) { status = try FileStatus.of(path) } catch {
             throw EarlyStartObstacle("\(error)")
         }
         guard status.kind == .regular else {
-            do throws(FencingError) {
-                let (unit, key) = try store.reservation(of: path)
-                return .reservation(path: path, unit: unit, key: key)
-            } catch { throw EarlyStartObstacle("this host has not reserved \(path): \(error)") }
+            throw EarlyStartObstacle("\(path) is not a file, and only files on NFS allow an early start")
         }
         guard let rule = OwnMounts.rule() else { throw EarlyStartObstacle("this host's name cannot be read") }
         let folder = "/proc/\(pid)/fdinfo"

@@ -23,7 +23,6 @@ final class ManagerService {
     private let signals: StopSignals
     private let log: ManagerLog
     private let boot: String
-    private let reservations: ReservationService
     private var unstartedStore: RecordStore?
     private var guestLock: StaleWriteGuard
 
@@ -39,10 +38,6 @@ final class ManagerService {
         do {
             signals = try StopSignals()
             log = try ManagerLog(host: settings.host.name)
-            reservations = try ReservationService(deathTime: settings.timing.derived.certainlyDead) {
-                [socket = settings.paths.daemonSocket] in
-                try? AdminClient(path: socket, timeout: .seconds(2)).call(LivesCommand())
-            }
         } catch {
             throw ManagerFailure(.system, "the manager cannot start: \(error)")
         }
@@ -188,10 +183,7 @@ final class ManagerService {
                 address,
                 common,
                 changed: { waker.wake() },
-                store: reservations,
-                findFence: { [reservations] path, pid throws(EarlyStartObstacle) in
-                    try DiskFenceSurvey.fence(of: path, pid: pid, reservations)
-                }
+                findFence: DiskFenceSurvey.fence
             )
         }
     }
@@ -211,11 +203,7 @@ final class ManagerService {
             store: store,
             host: LinuxHost(storages: StorageProbe(), statefiles: probe),
             operators: shared,
-            shutOuts: ShutOutQueue(
-                daemonSocket: settings.paths.daemonSocket,
-                waker: waker,
-                store: reservations
-            ),
+            shutOuts: ShutOutQueue(daemonSocket: settings.paths.daemonSocket, waker: waker),
             log: LoopLog(log.logger)
         )
     }
@@ -249,7 +237,6 @@ final class ManagerService {
             rearming: rearming
         )
         try monitor.start()
-        reservations.onLoss(monitor.reportLostReservation)
         return (monitor, rearming)
     }
 

@@ -185,12 +185,6 @@ final class PoolMonitor: Sendable {
         log(event)
     }
 
-    @Sendable func reportLostReservation(_ sentence: String) {
-        let event = makeEvent(.reservationLost, .warning, sentence, subject: host)
-        history.append(event)
-        log(event)
-    }
-
     /// Sends an event to the journal and the hooks.
     private func log(_ event: EventReport) {
         if let kind = EventKind(rawValue: event.name), let level = EventLevel(rawValue: event.level) {

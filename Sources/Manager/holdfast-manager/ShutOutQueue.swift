@@ -11,17 +11,11 @@ import Synchronization
 final class ShutOutQueue: ShutOutPort, Sendable {
     private let daemonSocket: String
     private let waker: Waker
-    private let store: ReservationService
     private let answers = Mutex<[(shutOut: ShutOut, answer: ShutOutAnswer)]>([])
 
-    /// A write under way can hold the answer up for 45 s.
-    ///
-    /// The certificate comes sooner.
-    private static let preemptLimit = TimeSpan.seconds(10)
-
     /// `waker` is the loop's.
-    init(daemonSocket: String, waker: Waker, store: ReservationService) {
-        (self.daemonSocket, self.waker, self.store) = (daemonSocket, waker, store)
+    init(daemonSocket: String, waker: Waker) {
+        (self.daemonSocket, self.waker) = (daemonSocket, waker)
     }
 
     func takeAnswers() -> [(shutOut: ShutOut, answer: ShutOutAnswer)] {
@@ -58,13 +52,6 @@ final class ShutOutQueue: ShutOutPort, Sendable {
                     client,
                     objection: objection
                 )
-            case .reservation(let path, let unit, let key):
-                let (named, life) = (ReservationKey(rawValue: key), shutOut.life)
-                guard named == ReservationKey(row: life.row, number: life.number) else {
-                    return "the key \(ReservationKey.text(key)) is not that of the failed life"
-                }
-                let deadline = BootClock().now() + ShutOutQueue.preemptLimit
-                try store.shutOut(path, unit: unit, key: key, until: deadline) { objection() == nil }
             }
             return nil
         } catch { return error.description }

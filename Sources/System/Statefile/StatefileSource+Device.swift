@@ -28,7 +28,7 @@ extension StatefileSource {
     }
 
     /// The iSCSI login; sessions of the daemon and the manager take over those of their former runs.
-    package func login(for purpose: StatefileUse.Purpose, user: String?) throws(StatefileError) -> ISCSILogin
+    private func login(for purpose: StatefileUse.Purpose, user: String?) throws(StatefileError) -> ISCSILogin
     {
         let lasting: UInt16?
         switch purpose {

@@ -1,4 +1,5 @@
 import DaemonAPI
+import FoundationEssentials
 import ManagerAPI
 import PoolModel
 import Testing
@@ -73,6 +74,15 @@ private struct EarlyPool {
 
 @Suite("Early starts [ACT-4] [ACT-5]")
 struct EarlyStartTests {
+    @Test("a SCSI reservation in the report of an earlier version is an obstacle")
+    func formerFence() throws {
+        let text = #"{"byDisk":{"/dev/sdb":{"reservation":{"key":7,"path":"/dev/sdb","unit":"naa.6"}}}}"#
+        let former = try JSONDecoder().decode(DiskFences.self, from: Data(text.utf8))
+        #expect(former.byDisk.isEmpty && former.obstacle != nil)
+        let present = DiskFences(byDisk: ["/nfs/db": EarlyPool.fence])
+        #expect(try JSONDecoder().decode(DiskFences.self, from: JSONEncoder().encode(present)) == present)
+    }
+
     @Test("the order waits for storage, and the links wait for the certificate")
     func wholeWay() throws {
         var early = EarlyPool()

@@ -20,9 +20,10 @@ struct VMSet: VMRequest {
             this long; default off), restart-budget (such restarts per hour; default 3), on-host-shutdown \
             (migrate, restart or wait), on-guest-storage-loss (overrides the pool's setting).
 
-            Recovery: early-start (off or links-down). With links-down, the VM boots on another host as soon as \
-            storage has shut its failed host out, and gets its network when that host is certified dead. For some \
-            seconds two copies then run: one without its disks, one without its network. See docs/RECOVERY.md.
+            Experimental: early-start (off or links-down). With links-down, the VM boots on another host as soon \
+            as its NFS server has shut its failed host out, and gets its network when that host is certified dead. \
+            For some seconds two copies then run: one without its disks, one without its network. See \
+            docs/RECOVERY.md.
 
             EXAMPLE: holdfast vm set database ha-restart-priority=restart order=0 start-delay=30s
             EXAMPLE: holdfast vm set scratch ha-restart-priority=

@@ -73,9 +73,6 @@ final class DomainRun {
     /// Since when nothing of it is left, and libvirt has not said how it ended.
     var goneSince: MonotonicInstant?
     var unsent = UnsentWrites()
-    var units: Units = [:]
-    /// Whether its units were taken over from the source of its migration; nil before that has begun.
-    var hasUnits: LiveValue<Bool>?
     var early = EarlyStartState()
     var isPaused = false
     var pause: Guest.Pause?

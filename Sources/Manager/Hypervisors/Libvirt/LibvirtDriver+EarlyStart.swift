@@ -2,7 +2,7 @@ import LinuxPlatform
 package import ManagerAPI
 import PoolModel
 
-/// Finds out how the process `pid` could be shut out of the file or device at `path`.
+/// Finds out how the process `pid` could be shut out of the file at `path`.
 ///
 /// It may block.
 package typealias DiskFenceFinder =
@@ -91,7 +91,7 @@ extension StartChecks {
         for disk in domain.disks where disk.isWritable {
             guard let identity = disk.identity else { continue }
             guard let path = try? path(of: disk) else {
-                return DiskFences(obstacle: "its disk \(identity) is neither a file nor a device of its host")
+                return DiskFences(obstacle: "its disk \(identity) is not a file of its host")
             }
             paths.append((identity, path))
         }

@@ -26,7 +26,7 @@ extension LibvirtDriver {
             phase: .incoming
         )
         let run = DomainRun(record, .incoming, now: now)
-        (run.address, run.units) = (address.migrationURI, definition.units)
+        run.address = address.migrationURI
         _ = watch.takeEnding(definition.uuid)
         files.remove(definition.uuid)
         try files.write(record)
@@ -127,10 +127,6 @@ extension LibvirtDriver {
         do throws(HypervisorError) { try enclose(run) } catch {
             try kill(name)
             throw error
-        }
-        try LeaseCheck.require(for: name, permit, now: clock.now)
-        guard takeUnitsOver(for: run) else {
-            throw .preparing(name: name, reason: "the reservations of its disks are being taken over")
         }
         try release(run, permit)
     }

@@ -1,7 +1,6 @@
 import LinuxPlatform
 package import ManagerAPI
 package import PoolModel
-import StorageAccess
 
 /// Starting.
 extension LibvirtDriver {
@@ -85,11 +84,10 @@ extension LibvirtDriver {
         // Discard a late event from an earlier run of this domain.
         _ = watch.takeEnding(definition.uuid)
         (run.isAwaited, run.isNeverResumed) = (true, true)
-        (runs[definition.uuid], run.units) = (run, definition.units)
-        followUnits()
+        runs[definition.uuid] = run
         let (answers, watch, gate, inspector) = (answers, watch, run.gate, inspector)
         let firmware = definition.firmwareFiles(order.firmware, ownStore: settings.directory)
-        let (emulator, findFence, store) = (emulator, findFence, store)
+        let (emulator, findFence) = (emulator, findFence)
         queue.add {
             let checks = StartChecks(domain: definition, connection: connection)
             let result = Result { () throws(HypervisorError) in
@@ -102,12 +100,6 @@ extension LibvirtDriver {
                         : "the connection to libvirt broke before the start; see"
                     throw .failed(name: order.name, reason: reason + " 'systemctl status libvirtd'")
                 }
-                try store?.prepare(
-                    definition.units,
-                    of: order.name,
-                    for: order.hasLinksDown ? .earlyStart : .start,
-                    startsEarly: order.startsEarly
-                )
                 do throws(LibvirtError) { return try connection.createPaused(xml) } catch {
                     throw error.atStart(of: order.name)
                 }

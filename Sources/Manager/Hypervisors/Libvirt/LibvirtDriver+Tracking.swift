@@ -67,10 +67,7 @@ extension LibvirtDriver: GuestTracker {
         return lives[orderID]?.currentDefinition(recorded: recorded, now: clock.now())
     }
 
-    package func track(_ vms: [TrackedVM], disks: PoolDisks) {
-        inspector.track(vms, disks: disks)
-        trackUnits(of: vms)
-    }
+    package func track(_ vms: [TrackedVM], disks: PoolDisks) { inspector.track(vms, disks: disks) }
     package func track(processors: [String: String]) { inspector.track(processors: processors) }
     package var edits: [String: LiveDefinition] { inspector.edits }
     package var inspection: Inspection {
@@ -148,8 +145,6 @@ extension LibvirtDriver: GuestTracker {
             if let texts = sight?.texts[uuid], live.take(texts, hasLinksDown: run.record.hasLinksDown) {
                 run.migrationBlocker = live.state?.migrationBlocker
                 run.hindrance = live.hindrance
-                run.units = live.state?.units ?? [:]
-                followUnits()
                 if live.state?.hasNetworkDisk == true, !run.record.hasNetworkDisk {
                     run.record.hasNetworkDisk = true
                     try? files.write(run.record)

@@ -1,7 +1,6 @@
 import LinuxPlatform
 package import ManagerAPI
 import PoolModel
-package import StorageAccess
 import Synchronization
 
 /// The hypervisor of plain Linux hosts: QEMU/KVM guests through libvirt.
@@ -23,9 +22,6 @@ package final class LibvirtDriver: HypervisorDriver {
     /// For looks at disks, which hang with their server.
     let diskQueue: CallQueue
     let findFence: DiskFenceFinder
-    let store: ReservationService?
-    /// By UUID, for the VMs that start early.
-    var earlyUnits: [String: (definition: String, units: Units)] = [:]
     let inspector: Inspector
     let carrier: FirmwareCarrier
     /// By start order.
@@ -71,14 +67,13 @@ package final class LibvirtDriver: HypervisorDriver {
         _ address: LibvirtAddress,
         _ settings: DriverSettings,
         changed: @escaping @Sendable () -> Void = {},
-        store: ReservationService? = nil,
         findFence: @escaping DiskFenceFinder = { _, _ throws(EarlyStartObstacle) in
             throw EarlyStartObstacle("this driver was given no way to examine disks")
         }
     ) throws(HypervisorError) {
         self.address = address
         self.settings = settings
-        (self.findFence, self.store) = (findFence, store)
+        self.findFence = findFence
         files = DomainFiles(directory: settings.directory)
         emulator = Emulator(runDirectory: address.runDirectory, guestCgroup: settings.guestCgroup)
         do throws(SystemError) {
@@ -220,8 +215,6 @@ package final class LibvirtDriver: HypervisorDriver {
             noteUnmanagedDisks(sight)
         }
         watch.takeDefined().forEach(inspector.checkAgain)
-        followUnits()
-        defer { followUnits() }
         followDefinitions(sight, now)
         listedAt = sight?.begun ?? listedAt
         var ends: [GuestEnd] = []

@@ -12,16 +12,11 @@ package protocol EarlyStarter: AnyObject {
 package enum DiskFence: Codable, Hashable, Sendable {
     /// The guest holds a lock on an NFSv4.1 or 4.2 server. A take-over of the client's name ends it.
     case nfs(server: String, port: UInt16, client: String, minorVersion: UInt32)
-    /// The host has reserved the SCSI logical unit with this key. PREEMPT AND ABORT ends that.
-    ///
-    /// `unit` is its identifier, and `path` its device on that host.
-    case reservation(path: String, unit: String, key: UInt64)
 
     /// The storage, for messages.
     package var storage: String {
         switch self {
         case .nfs(let server, _, _, _): "the NFS server \(server)"
-        case .reservation(_, let unit, _): "the SCSI unit \(unit)"
         }
     }
 
@@ -29,8 +24,6 @@ package enum DiskFence: Codable, Hashable, Sendable {
     package var answer: String {
         switch self {
         case .nfs(_, _, let client, _): "dropped the locks of '\(client)'"
-        case .reservation(_, _, let key):
-            "preempted the key 0x\(String(key, radix: 16)) and aborted its writes"
         }
     }
 }
@@ -44,6 +37,15 @@ package struct DiskFences: Codable, Hashable, Sendable {
 
     package init(byDisk: [String: DiskFence] = [:], obstacle: String? = nil) {
         (self.byDisk, self.obstacle) = (byDisk, obstacle)
+    }
+
+    /// Reads a fence of another version as an obstacle, so that the host's record area stays readable.
+    package init(from decoder: any Decoder) throws {
+        let fields = try decoder.container(keyedBy: CodingKeys.self)
+        obstacle = try fields.decodeIfPresent(String.self, forKey: .obstacle)
+        do { byDisk = try fields.decode([String: DiskFence].self, forKey: .byDisk) } catch {
+            obstacle = "its host holds a disk in a way that this version does not know"
+        }
     }
 }
 

@@ -102,8 +102,6 @@ package enum EventKind: String, Sendable, CaseIterable {
     case locksReleased = "locks-released"
     /// A dead host's NFS locks could not be freed.
     case locksKept = "locks-kept"
-    /// This host no longer holds the reservation of a running VM's disk.
-    case reservationLost = "reservation-lost"
     /// A protected VM does not run and could not be started.
     case vmDown = "machine-down"
     /// A protected VM is no longer down.
@@ -183,7 +181,6 @@ package enum EventKind: String, Sendable, CaseIterable {
         case .flightRecording: "ed5bb3f6809c4232a351c9a18a74d60a"
         case .locksReleased: "d27f5698d0bf45658a114540f6001c3e"
         case .locksKept: "a5798295cb4f476fb657d92e891989dc"
-        case .reservationLost: "6e1d0c7ab2f34d5e9a48c3b7f0915d26"
         case .powerSwitched: "2f798f1874434e0fa2cdabe0e64cda54"
         case .fenceAgentFailed: "1c9f16f7679c487db2716693d6f2ec77"
         case .fenceAgentBack: "1d603e96d0cd4228b72215b66da06e1f"

@@ -144,35 +144,6 @@ struct ISCSIConnection: ~Copyable {
         if unsafe task == nil { call.failToBegin() }
     }
 
-    /// Sends any command, with `data` or with room for a reply.
-    ///
-    /// The corresponding C function is `iscsi_scsi_command_async`.
-    borrowing func startCommand(lun: Int32, _ command: [UInt8], data: [UInt8], replyLimit: Int) {
-        let direction = !data.isEmpty ? SCSI_XFER_WRITE : replyLimit > 0 ? SCSI_XFER_READ : SCSI_XFER_NONE
-        let count = Int32(data.isEmpty ? replyLimit : data.count)
-        unsafe queue(call, keepsAnswer: true) { context, callback, call in
-            // The task copies the command, and owns the memory that `scsi_malloc` gives.
-            var command = command
-            let way = Int32(direction.rawValue)
-            guard let task = unsafe scsi_create_task(Int32(command.count), &command, way, count) else {
-                return nil
-            }
-            if !data.isEmpty, let room = unsafe scsi_malloc(task, data.count) {
-                unsafe room.copyMemory(from: data, byteCount: data.count)
-                _ = unsafe scsi_task_add_data_out_buffer(
-                    task,
-                    count,
-                    room.assumingMemoryBound(to: UInt8.self)
-                )
-            }
-            if unsafe iscsi_scsi_command_async(context, lun, task, callback, nil, call) == 0 {
-                return unsafe task
-            }
-            unsafe scsi_free_scsi_task(task)
-            return nil
-        }
-    }
-
     /// Sends TEST UNIT READY, using either `call` or `probe`.
     ///
     /// The corresponding C function is `iscsi_testunitready_task`.
