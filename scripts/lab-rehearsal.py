@@ -260,7 +260,7 @@ def play_drills(options, labs):
     lab.do("lab1", "drill lab1 --fault power --yes", [64])
     lab.do("lab1", "drill lab2 --fault power --force", [64])
     lab.do("lab1", "drill lab2 --fault power --dry-run")
-    for fault in options.which or ["daemon", "storage", "network", "power"]:
+    for fault in options.which or ["daemon", "power"]:
         # Drill a host that runs a protected VM.
         vms = lab.ask("lab1", "vm list")["vms"]
         host = next(vm["host"] for vm in vms if vm["haRestartPriority"] == "restart")

@@ -2,12 +2,11 @@
 package enum DrillFault: String, Codable, Sendable, CaseIterable {
     /// The host is reset at once, without last words.
     case power
-    /// Its daemon cannot use the statefile for a while.
-    case storage
-    /// Its daemon neither sends nor receives heartbeats for a while.
-    case network
     /// Its daemon is killed.
     case daemon
+
+    /// The host is reset, and its VMs restart elsewhere.
+    package var resetsHost: Bool { self == .power }
 }
 
 /// `drill-outlook`: whether a drill may be held now, and what follows from it.
@@ -27,12 +26,8 @@ package struct DrillOutlook: Codable, Sendable, Equatable {
     /// Something that another host can see.
     package enum Sight: String, Codable, Sendable {
         case unheard
-        case slotStill = "slot-still"
         case removed
         case certified
-        /// It is a member although its own lease would have ended.
-        case outlived
-        case slotBack = "slot-back"
         case heardAgain = "heard-again"
     }
 
@@ -48,10 +43,6 @@ package struct DrillOutlook: Codable, Sendable, Equatable {
         }
     }
 
-    /// The host is reset, and its VMs restart elsewhere.
-    package var resetsHost = false
-    /// The fault ends by itself after this time, or with the daemon's run.
-    package var faultMilliseconds = 0
     package var steps: [Step] = []
 
     package init() {}
@@ -75,8 +66,6 @@ package struct DrillOrder: AdminCommand, Hashable {
     package var epoch: UInt64 = 0
     /// The order is void after this time on that host's clock, in seconds since 1970.
     package var untilWallSeconds: Int64 = 0
-    /// The operator has agreed to a reset of the host.
-    package var mayReset = false
     /// The operator, for the log.
     package var by: String?
 

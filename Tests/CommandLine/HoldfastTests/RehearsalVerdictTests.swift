@@ -77,7 +77,7 @@ struct RehearsalVerdictTests {
             .init(.certified, earliestMilliseconds: 20_000, latestMilliseconds: 23_000),
         ]
         (host.name, host.standing, host.incarnation.number) = ("lab2", .member, 7)
-        var watch = DrillWatch(.power, outlook, host: host, timing: quiet().timing, lost: [])
+        var watch = DrillWatch(outlook, host: host, timing: quiet().timing, lost: [])
         for (now, age) in [(100_000, 300), (102_000, 1000), (106_200, 5200), (111_000, 10_000)] {
             (host.heartbeatAgeMilliseconds, host.isHeard) = (age, age < 5000)
             host.standing = now < 111_000 ? .member : .removed

@@ -1,11 +1,8 @@
 import DaemonAPI
 import DaemonRules
-import LinuxPlatform
 import LivesetEngine
 import PoolModel
 import Testing
-
-@testable import holdfastd
 
 @Suite("When a drill is held")
 struct DrillRuleTests {
@@ -30,21 +27,12 @@ struct DrillRuleTests {
         return ""
     }
 
-    @Test("the prediction says which faults reset the host")
-    func resets() throws {
-        let resets = try DrillFault.allCases.filter {
-            try rule.outlook($0, on: target, pool(of: 3)).resetsHost
+    @Test("the prediction has the steps of each fault")
+    func steps() throws {
+        let sights = try DrillFault.allCases.map {
+            try rule.outlook($0, on: target, pool(of: 3)).steps.map(\.sight)
         }
-        #expect(resets == [.power, .network])
-        #expect(try rule.outlook(.storage, on: target, pool(of: 2)).resetsHost)
-        var strict = rule
-        strict.onStorageLoss = .fence
-        #expect(try strict.outlook(.storage, on: target, pool(of: 3)).resetsHost)
-        #expect(
-            try rule.outlook(.power, on: target, pool(of: 3)).steps.map(\.sight) == [
-                .unheard, .removed, .certified,
-            ]
-        )
+        #expect(sights == [[.unheard, .removed, .certified], [.heardAgain]])
     }
 
     @Test("no drill is held on top of another fault", arguments: DrillFault.allCases)
@@ -58,13 +46,12 @@ struct DrillRuleTests {
         #expect(refusal(fault, status).contains("armed pool"))
     }
 
-    @Test("no drill is held that could reset the wrong host or keep its host out")
+    @Test("no drill is held that could keep its host out")
     func dangers() {
-        #expect(refusal(.network, pool(of: 2)).contains("needs three"))
         var (status, limited) = (pool(of: 3), rule)
         (limited.removalLimit, status.peers[target].recentRemovals) = (3, 2)
         #expect(refusal(.power, status, limited).contains("removal-limit"))
-        #expect(refusal(.storage, status, limited) == "")
+        #expect(refusal(.daemon, status, limited) == "")
         limited.agents = [FenceAgent(host: "lab2", program: "/usr/sbin/fence_ipmilan")]
         #expect(refusal(.power, pool(of: 3), limited).contains("switched off"))
     }
@@ -82,15 +69,5 @@ struct DrillRuleTests {
         (otherRun.nonce, otherView.epoch) = ("1", 4)
         #expect(DrillRule.staleness(of: otherRun, status, wallSeconds: 0) != nil)
         #expect(DrillRule.staleness(of: otherView, status, wallSeconds: 0) != nil)
-    }
-
-    @Test("a fault ends by itself")
-    func endsByItself() {
-        let cut = DrillSwitch().storage
-        #expect(!cut.isInForce)
-        cut.begin(until: BootClock().now() + .seconds(3600))
-        #expect(cut.isInForce)
-        cut.begin(until: BootClock().now())
-        #expect(!cut.isInForce)
     }
 }

@@ -18,12 +18,10 @@ struct Drill: VMRequest {
             ledger. It is refused unless all members are well. Every fault ends by itself, also if the \
             command is interrupted. It exits with 3 if a step is late or missing.
 
-            power resets the host. network cuts its heartbeats, so it fences itself. storage cuts its daemon \
-            from the statefile; it lives on vouches where the pool allows that, and else fences itself. daemon \
-            kills its daemon, which restarts.
+            power resets the host. daemon kills its daemon, which restarts.
 
             EXAMPLE: holdfast drill lab2 --fault power --dry-run
-            EXAMPLE: holdfast drill lab2 --fault storage
+            EXAMPLE: holdfast drill lab2 --fault daemon
             """
     )
 
@@ -70,17 +68,17 @@ struct Drill: VMRequest {
             throw CommandFailure(.usage, "a host cannot measure its own fault; run the drill on another host")
         }
         let vms = try connection.ask(.manager, VMListCommand()).vms
-        let impact = DrillImpact(fault, outlook, host: host, vms: vms, plan: try plan())
+        let impact = DrillImpact(fault, host: host, vms: vms, plan: try plan())
         let lost = vms.filter { impact.restarts[$0.name] != nil }
-        var watch = DrillWatch(fault, outlook, host: row, timing: status.timing, lost: lost)
+        var watch = DrillWatch(outlook, host: row, timing: status.timing, lost: lost)
         var outcome = Outcome(
             host: host,
             fault: fault,
-            resetsHost: outlook.resetsHost,
+            resetsHost: fault.resetsHost,
             impact: impact,
             steps: watch.lines
         )
-        let touches = impact.lines(resetsHost: outlook.resetsHost, output.ink).joined(separator: "\n")
+        let touches = impact.lines(resetsHost: fault.resetsHost, output.ink).joined(separator: "\n")
         if !output.json { print("\(touches)\n\n\(table(watch.lines, isMeasured: false))\n") }
         if dryRun { return try output.show(outcome) { _ in "nothing was changed" } }
         guard impact.losses.isEmpty || force else {
@@ -95,7 +93,6 @@ struct Drill: VMRequest {
         // The operator may have taken long over the question.
         let now = DrillImpact(
             fault,
-            outlook,
             host: host,
             vms: try connection.ask(.manager, VMListCommand()).vms,
             plan: try plan()
@@ -104,7 +101,7 @@ struct Drill: VMRequest {
             throw CommandFailure(.refused, "no drill is held: the VMs of \(host) have changed; run it again")
         }
         try note("begin a \(fault.rawValue) drill on \(host)")
-        try hold(try order(row, status, outlook), outlook, &watch)
+        try hold(try order(row, status), outlook, &watch)
         let isAsPredicted = watch.lines.allSatisfy(\.isAsPredicted)
         (outcome.steps, outcome.isAsPredicted) = (watch.lines, isAsPredicted)
         let verdict = isAsPredicted ? "as predicted" : "NOT as predicted"
@@ -138,13 +135,10 @@ struct Drill: VMRequest {
         return hosts.first { $0.name == host }?.clockAheadSeconds ?? 0
     }
 
-    private func order(_ row: HostReport, _ status: StatusReport, _ outlook: DrillOutlook)
-        throws(CommandFailure)
-        -> DrillOrder
-    {
+    private func order(_ row: HostReport, _ status: StatusReport) throws(CommandFailure) -> DrillOrder {
         var order = DrillOrder()
         (order.token, order.by) = (String(KernelRandom.bits64(), radix: 16), asker.name)
-        (order.host, order.fault, order.mayReset) = (host, fault.rawValue, outlook.resetsHost)
+        (order.host, order.fault) = (host, fault.rawValue)
         (order.nonce, order.epoch) = (row.incarnation.nonce, status.epoch)
         order.untilWallSeconds = WallClock.secondsSince1970 + (try clockAhead()) + Int64(Self.deliverySeconds)
         return order

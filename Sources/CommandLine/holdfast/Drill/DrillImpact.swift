@@ -17,19 +17,15 @@ struct DrillImpact: Encodable, Equatable {
     var untouched: [String] = []
 
     /// `plan` is the planner's answer for the pool without `host`.
-    init(_ fault: DrillFault, _ outlook: DrillOutlook, host: String, vms: [VMReport], plan: PoolAnswer) {
-        let length = TimeText.span(outlook.faultMilliseconds)
-        let end = outlook.resetsHost ? "It fences itself, which resets it" : "It keeps running"
+    init(_ fault: DrillFault, host: String, vms: [VMReport], plan: PoolAnswer) {
         effect =
             switch fault {
             case .power: "\(host) is reset at once, without a shutdown"
-            case .storage: "The daemon of \(host) loses the statefile for up to \(length). \(end)"
-            case .network: "The daemon of \(host) loses all heartbeats for up to \(length). \(end)"
             case .daemon:
                 "The daemon of \(host) is killed. Its watchdog resets it unless the daemon is back in time"
             }
         for vm in vms where vm.host == host && vm.state != "off" {
-            if !outlook.resetsHost {
+            if !fault.resetsHost {
                 untouched.append(vm.name)
             } else if plan.notRestartable.contains(vm.name) {
                 losses[vm.name] = plan.reasons[vm.name] ?? "no host can take it"

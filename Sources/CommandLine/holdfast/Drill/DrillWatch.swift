@@ -19,7 +19,6 @@ struct DrillWatch {
         var isAsPredicted = false
     }
 
-    private let fault: DrillFault
     private let outlook: DrillOutlook
     private let before: HostReport
     private let timing: TimingReport
@@ -30,14 +29,8 @@ struct DrillWatch {
     private var seen: [DrillOutlook.Sight: Int] = [:]
     private var restartedAt: Int?
 
-    init(
-        _ fault: DrillFault,
-        _ outlook: DrillOutlook,
-        host: HostReport,
-        timing: TimingReport,
-        lost: [VMReport]
-    ) {
-        (self.fault, self.outlook, before, self.timing, self.lost) = (fault, outlook, host, timing, lost)
+    init(_ outlook: DrillOutlook, host: HostReport, timing: TimingReport, lost: [VMReport]) {
+        (self.outlook, before, self.timing, self.lost) = (outlook, host, timing, lost)
     }
 
     var hasBegun: Bool { !seen.isEmpty }
@@ -49,20 +42,14 @@ struct DrillWatch {
         guard let host = status.hosts.first(where: { $0.name == before.name }) else { return }
         let now = Int(status.takenAtNanoseconds / 1_000_000)
         let isSameRun = host.incarnation == before.incarnation
-        let age = fault == .storage ? host.slotAgeMilliseconds : host.heartbeatAgeMilliseconds
-        if !hasBegun, isSameRun, let age { lastSign = now - age }
+        if !hasBegun, isSameRun, let age = host.heartbeatAgeMilliseconds { lastSign = now - age }
         for step in outlook.steps where seen[step.sight] == nil {
             let isSeen =
                 switch step.sight {
                 case .unheard: !host.isHeard || !isSameRun
-                case .slotStill: !host.isStorageLive
                 case .removed:
                     host.standing != .member || host.removedIn != before.removedIn || hasNewLife(host, status)
                 case .certified: host.certificate?.number ?? 0 >= before.incarnation.number
-                case .outlived:
-                    hasBegun && now - (lastSign ?? now) >= step.earliestMilliseconds && isSameRun
-                        && isWell(host)
-                case .slotBack: hasBegun && host.isStorageLive && isSameRun
                 case .heardAgain:
                     !isSameRun && host.incarnation.number == before.incarnation.number && isWell(host)
                 }
@@ -112,11 +99,8 @@ struct DrillWatch {
     private func words(_ sight: DrillOutlook.Sight) -> String {
         switch sight {
         case .unheard: "it is no longer heard"
-        case .slotStill: "its slot stands still"
         case .removed: "a view removes it"
         case .certified: "it is certified dead"
-        case .outlived: "it lives on vouches"
-        case .slotBack: "it has the statefile again"
         case .heardAgain: "its new daemon is a member"
         }
     }

@@ -84,7 +84,7 @@ extension Assembly {
             start: stage.start,
             codec: HeartbeatCodec(generation: generation, hostCount: settings.hostCount),
             authenticator: HMACAuthenticator(following: keys),
-            transport: DrilledTransport(transport, shared.drill),
+            transport: transport,
             links: try CarrierWatch(networks: shared.settings.heartbeat.networks.map(\.interfaces)),
             exchange: exchange,
             fence: parts.fence,

@@ -129,7 +129,7 @@ struct Assembly {
         try threads.startStorage(
             exchange: exchange,
             waker: wakers.storage,
-            port: DrilledStatefile(port(device, found, engineSettings, parts.statefile), shared.drill),
+            port: port(device, found, engineSettings, parts.statefile),
             codec: found.header.codec,
             ioDeadline: engineSettings.timing.ioDeadline,
             authenticator: HMACAuthenticator(following: keys),
@@ -142,7 +142,7 @@ struct Assembly {
             start: run.engine,
             codec: HeartbeatCodec(generation: found.header.generation, hostCount: engineSettings.hostCount),
             authenticator: HMACAuthenticator(following: keys),
-            transport: DrilledTransport(transport, shared.drill),
+            transport: transport,
             links: try CarrierWatch(networks: shared.settings.heartbeat.networks.map(\.interfaces)),
             exchange: exchange,
             fence: parts.fence,

@@ -64,7 +64,6 @@ final class DaemonSharedState: Sendable {
     /// When the daemon started.
     let startedAt: MonotonicInstant
     let rehearsal: RehearsalRequests
-    let drill = DrillSwitch()
     private let state: Mutex<State>
     let endSigns = EndSigns()
     private let hasRecordedFence = Atomic<Bool>(false)

@@ -144,7 +144,7 @@ struct EngineParts: ~Copyable {
     let start: EngineStart
     let codec: HeartbeatCodec
     let authenticator: HMACAuthenticator
-    let transport: DrilledTransport
+    let transport: LiveTransport
     let links: CarrierWatch
     let exchange: RoundExchange
     let fence: FenceLink
@@ -156,7 +156,7 @@ struct EngineParts: ~Copyable {
     /// Builds the loop with a new engine.
     consuming func makeLoop()
         -> EngineLoop<
-            BootClock, DrilledTransport, CarrierWatch, EngineSideOfRounds, ThreadedOrderSink,
+            BootClock, LiveTransport, CarrierWatch, EngineSideOfRounds, ThreadedOrderSink,
             HMACAuthenticator
         >
     {

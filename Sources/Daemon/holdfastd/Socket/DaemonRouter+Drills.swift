@@ -8,7 +8,6 @@ import LivesetEngine
 import NodeRuntime
 import PoolModel
 import StatefileLayout
-import Synchronization
 
 // Predicts drills for the operator, and carries out those for this host (docs/REHEARSAL.md).
 extension DaemonRouter {
@@ -28,15 +27,15 @@ extension DaemonRouter {
                     "this host knows no drill '\(order.fault)' on \(order.host)"
                 )
             }
-            let (outlook, status) = try outlook(fault, on: order.host, requests)
-            if let reason = refusal(order, fault, outlook, status, shared) {
+            let status = try outlook(fault, on: order.host, requests).status
+            if let reason = refusal(order, fault, status, shared) {
                 throw AdminFailure(.wrongPhase, "no drill is held: \(reason)")
             }
             let parts = try requests.parts()
             let sentence = "\(order.by ?? "an operator") holds a drill: a \(fault.rawValue) fault begins here"
             requests.log.note(.drill, .warning, sentence, ["REASON": fault.rawValue])
             do throws(SystemError) {
-                _ = try PlatformThread.start(name: "hf-drill") { cause(fault, outlook, parts, shared.drill) }
+                _ = try PlatformThread.start(name: "hf-drill") { cause(fault, parts) }
             } catch {
                 throw AdminFailure(.failed, "no drill is held: \(error)")
             }
@@ -52,24 +51,19 @@ extension DaemonRouter {
             throw AdminFailure(.notReady, "the engine has not published its first status yet; ask again")
         }
         var rule = DrillRule(hosts: parts.header.hostNames)
-        (rule.onStorageLoss, rule.storageLossLimit) = (policy.onStorageLoss, policy.storageLossLimit)
-        (rule.removalLimit, rule.selfFenceLimit) = (policy.removalLimit, policy.selfFenceLimit)
-        (rule.crashLimit, rule.agents) = (policy.crashLimit, requests.shared.settings.fencing.agents)
+        (rule.removalLimit, rule.crashLimit) = (policy.removalLimit, policy.crashLimit)
+        rule.agents = requests.shared.settings.fencing.agents
         return (try rule.outlook(fault, on: try requests.host(name, parts), status), status)
     }
 
     private static func refusal(
         _ order: DrillOrder,
         _ fault: DrillFault,
-        _ outlook: DrillOutlook,
         _ status: EngineStatus,
         _ shared: DaemonSharedState
     ) -> String? {
         if let reason = DrillRule.staleness(of: order, status, wallSeconds: WallClock.secondsSince1970) {
             return reason
-        }
-        if outlook.resetsHost, !order.mayReset {
-            return "\(order.host) would be reset, because its [policy] differs from that of the asking host"
         }
         // One minute as a member clears the count of crashes.
         let isYoung = BootClock().now() - shared.startedAt < .seconds(120)
@@ -77,21 +71,14 @@ extension DaemonRouter {
             return
                 "the daemon of \(order.host) started less than 2 min ago and could reach its crash-limit; wait"
         }
-        return shared.drill.done.withLock { $0.insert(order.token).inserted } ? nil : "it was held already"
+        // Either fault ends this run of the daemon, so an order cannot be carried out twice.
+        return nil
     }
 
-    private static func cause(
-        _ fault: DrillFault,
-        _ outlook: DrillOutlook,
-        _ parts: RunningParts,
-        _ drill: DrillSwitch
-    ) {
+    private static func cause(_ fault: DrillFault, _ parts: RunningParts) {
         BootClock().sleep(until: BootClock().now() + notice)
-        let end = BootClock().now() + .milliseconds(outlook.faultMilliseconds)
         switch fault {
         case .power: parts.fence.fire()
-        case .storage: drill.storage.begin(until: end)
-        case .network: drill.network.begin(until: end)
         case .daemon: kill(getpid(), SIGKILL)
         }
     }
