@@ -248,11 +248,14 @@ let package = Package(
         program("Lab/holdfast-silence-check", ["LinuxPlatform", "NodeRuntime", "PoolModel"]),
         program("Lab/holdfast-storage-probe", ["ManagerAPI", "StorageAccess"]),
 
-        tests("Engine/ByteFormatTests", ["ByteFormat", "MessageAuthentication"]),
-        tests("Engine/FlightFormatTests", ["ByteFormat", "FlightFormat", "LivesetEngine", "PoolModel"]),
+        tests("Engine/ByteFormatTests", ["ByteFormat", "MessageAuthentication", "RuntimeFakes"]),
+        tests(
+            "Engine/FlightFormatTests",
+            ["ByteFormat", "FlightFormat", "LivesetEngine", "PoolModel", "RuntimeFakes"]
+        ),
         tests(
             "Engine/HeartbeatWireTests",
-            ["ByteFormat", "HeartbeatWire", "MessageAuthentication", "PoolModel"]
+            ["ByteFormat", "HeartbeatWire", "MessageAuthentication", "PoolModel", "RuntimeFakes"]
         ),
         tests(
             "Engine/LivesetEngineTests",
@@ -268,7 +271,7 @@ let package = Package(
         tests("Engine/PoolModelTests", ["PoolModel"]),
         tests(
             "Engine/StatefileLayoutTests",
-            ["ByteFormat", "MessageAuthentication", "PoolModel", "StatefileLayout"]
+            ["ByteFormat", "MessageAuthentication", "PoolModel", "RuntimeFakes", "StatefileLayout"]
         ),
         tests(
             "System/LinuxPlatformTests",
@@ -353,7 +356,7 @@ let package = Package(
             [
                 "ByteFormat", "Control", "DaemonAPI", "FailoverPlanner", "HypervisorContract", "Hypervisors",
                 "LinuxPlatform", "ManagerAPI", "ManagerCore", "ManagerRuntime", "MessageAuthentication",
-                "PoolModel", "Statefile", "StatefileLayout", logging,
+                "PoolModel", "RuntimeFakes", "Statefile", "StatefileLayout", logging,
             ]
         ),
         tests(

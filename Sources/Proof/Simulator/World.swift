@@ -46,6 +46,7 @@ package final class World {
     var vmRuns: [Int]
     var explainedOrders: Set<LedgerKey> = []
     var finishedOrders: Set<StartOrderID> = []
+    var features = FeatureLog()
     var scripts: [@Sendable (World) -> Void] = []
     /// How often everything was repaired; a fault that is still to begin does not outlive that.
     var repairCount = 0
@@ -168,6 +169,7 @@ package final class World {
     private func carryOut(_ event: WorldEvent) {
         time = event.time
         eventCount += 1
+        if time >= features.nextSampleAt { sampleFeatures() }
         let host = machine(event.host)
         switch event.kind {
         case .script:

@@ -29,6 +29,8 @@ struct SwarmReport {
         let restartedVMs: Int
         let fences: [String: Int]
         let certificates: [String: Int]
+        /// In how many runs each feature met each other.
+        let meetings: [String: [String: Int]]
         /// These two fields are set only with `--coverage`.
         let unreachedClauses: [String]?
         let failedTemplates: [String]?
@@ -62,12 +64,28 @@ struct SwarmReport {
             fences         \(list(tally.fencesInWords.map { ($0.reason, $0.count) }))
             certificates   \(list(tally.certificatesInWords.map { ($0.clause, $0.count) }))
             VMs            \(tally.restarts) restarted
+            runs in which two features were at work at the same instant:
+            \(meetings)
 
             """
     }
 
+    /// The lower half of a table; its diagonal counts the runs in which a feature was at work at all.
+    private var meetings: String {
+        func line(_ cells: [String]) -> String {
+            cells.map { String(repeating: " ", count: max(1, 10 - $0.count)) + $0 }.joined()
+        }
+        let rows = tally.meetingsInWords
+        let lines = rows.enumerated().map { line([$1.feature] + $1.counts.prefix($0 + 1).map { "\($0)" }) }
+        return ([line([""] + rows.map(\.feature))] + lines).joined(separator: "\n")
+    }
+
     var json: String {
         get throws {
+            let names = tally.meetingsInWords.map(\.feature)
+            let meetings = tally.meetingsInWords.map {
+                Dictionary(uniqueKeysWithValues: zip(names, $0.counts))
+            }
             let document = Document(
                 firstSeed: seeds.lowerBound,
                 lastSeed: seeds.upperBound,
@@ -83,6 +101,7 @@ struct SwarmReport {
                 certificates: Dictionary(
                     uniqueKeysWithValues: tally.certificatesInWords.map { ($0.clause, $0.count) }
                 ),
+                meetings: Dictionary(uniqueKeysWithValues: zip(names, meetings)),
                 unreachedClauses: coverage?.unreached.map(\.words),
                 failedTemplates: coverage?.failures
             )

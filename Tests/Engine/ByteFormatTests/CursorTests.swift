@@ -1,4 +1,5 @@
 import ByteFormat
+import RuntimeFakes
 import Testing
 
 @Suite("Cursors over bytes")

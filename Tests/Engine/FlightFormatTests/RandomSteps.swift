@@ -1,6 +1,7 @@
 import ByteFormat
 import LivesetEngine
 import PoolModel
+import RuntimeFakes
 
 @testable import FlightFormat
 

@@ -1,6 +1,7 @@
 import ByteFormat
 import LivesetEngine
 import PoolModel
+import RuntimeFakes
 import Testing
 
 @testable import FlightFormat

@@ -2,6 +2,7 @@ import ByteFormat
 import HeartbeatWire
 import MessageAuthentication
 import PoolModel
+import RuntimeFakes
 import Testing
 
 @Suite("Heartbeat datagrams")

@@ -1,5 +1,6 @@
 import ByteFormat
 import PoolModel
+import RuntimeFakes
 import StatefileLayout
 import Testing
 

@@ -1,6 +1,7 @@
 import ByteFormat
 import MessageAuthentication
 import PoolModel
+import RuntimeFakes
 import StatefileLayout
 import Testing
 

@@ -5,6 +5,7 @@ import LinuxPlatform
 import ManagerAPI
 import MessageAuthentication
 import PoolModel
+import RuntimeFakes
 import Statefile
 import StatefileLayout
 import Testing
@@ -65,7 +66,7 @@ struct RecordMediumTests {
         var pool = PoolFixture()
         var decider = RestartDecider()
         // Chance does not compress.
-        var chance = Chance(seed: 1)
+        var chance = SeededGenerator(seed: 1)
         let letters = Array("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789")
         for index in 0..<vms {
             let text = String((0..<400).map { _ in letters.randomElement(using: &chance) ?? "a" })

@@ -1,6 +1,7 @@
 import FailoverPlanner
 import ManagerAPI
 import PoolModel
+import RuntimeFakes
 import Testing
 
 @testable import ManagerCore
@@ -126,7 +127,7 @@ struct RequestTests {
         var decider = RestartDecider()
         var refused: String?
         // Chance does not compress.
-        var chance = Chance(seed: 1)
+        var chance = SeededGenerator(seed: 1)
         let letters = Array("abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789")
         for index in 0..<20 where refused == nil {
             let request = Registration(

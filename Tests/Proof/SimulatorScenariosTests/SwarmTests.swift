@@ -1,4 +1,5 @@
 import PoolModel
+import Simulator
 import Testing
 
 @testable import SimulatorScenarios
@@ -60,7 +61,7 @@ struct SwarmTests {
     func kindsAlone(fault: SwarmFault) {
         let index = SwarmFault.allCases.firstIndex(of: fault) ?? 0
         var plan = Swarm.Plan(seed: UInt64(index) + 1, hosts: 3)
-        plan.hasManagers = SwarmFault.ofManagers.contains(fault)
+        plan.hasManagers = (SwarmFault.ofManagers + SwarmFault.ofMixedWorlds).contains(fault)
         plan.without = Set(SwarmFault.allCases).subtracting([fault])
         let playback = Swarm.run(plan)
         #expect(playback.failure == nil, "\(playback.failure ?? "")")
@@ -80,6 +81,19 @@ struct SwarmTests {
             #expect(plans.contains { $0.timing == timing })
         }
         #expect(plans.map(\.hosts) == (UInt64(1)...60).map { Swarm.Plan(seed: $0, hosts: 2...5).hosts })
+    }
+
+    @Test("features meet only if they are at work at the same instant", arguments: [false, true])
+    func meetings(overlaps: Bool) throws {
+        let text = """
+            hosts 3
+            at 20s power off lab3
+            at \(overlaps ? 28 : 60)s cut storage of all
+            run 70s
+            """
+        let met = try Scenario(text: text, file: "meetings").play().metFeatures
+        #expect(met.isSuperset(of: [FeaturePair(.failover, .failover), FeaturePair(.array, .array)]))
+        #expect(met.contains(FeaturePair(.array, .failover)) == overlaps)
     }
 
     @Test("sums over runs add up")

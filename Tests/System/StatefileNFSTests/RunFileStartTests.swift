@@ -1,3 +1,4 @@
+import RuntimeFakes
 import Testing
 
 @testable import Statefile
@@ -102,7 +103,7 @@ import Testing
     /// Two starts that do not come to their end, and a third that does.
     @Test func threeCrashesAfterEachOtherLoseNothing() {
         let seed: UInt64 = 4
-        var generator = SmallGenerator(seed)
+        var generator = SeededGenerator(seed: seed)
         for scenario in 0..<6_000 {
             var history = FolderHistory(keepsRuns: scenario % 2 == 0)
             var crashes: [String] = []
@@ -168,20 +169,5 @@ import Testing
             }
         }
         Issue.record("a start has no end")
-    }
-}
-
-/// Numbers that a seed gives again (SplitMix64).
-struct SmallGenerator: RandomNumberGenerator {
-    private var state: UInt64
-
-    init(_ seed: UInt64) { state = seed }
-
-    mutating func next() -> UInt64 {
-        state &+= 0x9e37_79b9_7f4a_7c15
-        var mixed = state
-        mixed = (mixed ^ (mixed >> 30)) &* 0xbf58_476d_1ce4_e5b9
-        mixed = (mixed ^ (mixed >> 27)) &* 0x94d0_49bb_1331_11eb
-        return mixed ^ (mixed >> 31)
     }
 }

@@ -104,7 +104,7 @@ struct UnplugTests {
         let writer = try PoolHost(0, of: header, at: through, folder: folder, ioDeadline: .milliseconds(250))
         var witness = Witness(host: try PoolHost(1, of: header, at: address, folder: folder))
         var book = Book()
-        var generator = SmallGenerator(20)
+        var generator = SeededGenerator(seed: 20)
         var tally = (cuts: 0, unknown: 0, late: 0)
         while tally.cuts < cutCount {
             let what = "cut \(tally.cuts + 1)"

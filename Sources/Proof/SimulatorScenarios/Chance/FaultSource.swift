@@ -18,7 +18,9 @@ struct FaultSource {
     init(settings: WorldSettings, without: Set<SwarmFault>, chance: SeededRandom) {
         self.settings = settings
         self.chance = chance
-        kinds = SwarmFault.allCases.filter { !without.contains($0) }
+        // The features of a mixed world are drawn more often than the others, so that they meet.
+        let features = SwarmFault.ofMixedWorlds
+        kinds = (SwarmFault.allCases + features + features).filter { !without.contains($0) }
     }
 
     var hosts: Int { settings.hostCount }
@@ -130,6 +132,7 @@ struct FaultSource {
         case .migration: migration(host)
         case .maintenance: manager(host, .beginMaintenance, then: .endMaintenance)
         case .recordArea: act(.manager(.spoilRecord, host))
+        case .wholeArray: wholeArray()
         }
     }
 

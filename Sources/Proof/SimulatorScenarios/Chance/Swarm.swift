@@ -32,6 +32,9 @@ package enum Swarm {
         /// Most VMs start early; it needs `hasManagers`.
         package var startsEarly = false
 
+        /// Whether the world has every feature, and not only managers.
+        var isMixed: Bool { hasManagers && !without.isSuperset(of: SwarmFault.ofMixedWorlds) }
+
         /// The timing profiles by name.
         package static let profiles: [String: TimingChoice] = Dictionary(
             uniqueKeysWithValues: Words.profile.pairs.map { ($0.phrase, $0.value) }
@@ -87,7 +90,9 @@ package enum Swarm {
         let world = scenario.makeWorld()
         let boot = world.settings.hosts.bootTime.upperBound + .seconds(8)
         let stretch = stretch(plan.timing)
-        var without = plan.hasManagers ? plan.without : plan.without.union(SwarmFault.ofManagers)
+        var without =
+            plan.hasManagers
+            ? plan.without : plan.without.union(SwarmFault.ofManagers + SwarmFault.ofMixedWorlds)
         if chance.oneIn(2) {
             scenario.acts.append(TimedAct(.zero, FaultSource.bothKeys))
         } else {

@@ -78,8 +78,15 @@ package enum SwarmFault: String, CaseIterable, Sendable {
     case migration
     case maintenance
     case recordArea
+    /// The array answers everybody with errors, changes its controller, or is gone for long.
+    case wholeArray
 
     package static let ofManagers: [SwarmFault] = [
         .manager, .hypervisor, .vm, .migration, .maintenance, .recordArea,
     ]
+
+    /// The kinds that make a world with managers a mixed one.
+    ///
+    /// A run that leaves them all out draws what it always drew, so the seeds that catch mutants stay valid.
+    package static let ofMixedWorlds: [SwarmFault] = [.wholeArray]
 }

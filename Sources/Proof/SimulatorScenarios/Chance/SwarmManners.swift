@@ -15,6 +15,7 @@ struct SwarmManners {
         manners.hosts()
         manners.policies()
         manners.majorityLease()
+        if plan.isMixed { manners.mixed() }
         chance = manners.chance
         return manners.settings
     }
@@ -66,6 +67,11 @@ struct SwarmManners {
         if plan.startsEarly { add("early-start {yesno}", .phrase("yes")) }
         let slow = chance.oneIn(2)
         addSpans("boot-time {span} to {span}", slow ? 3 : 0.5, slow ? 20 : 2)
+    }
+
+    /// What only a mixed world has.
+    private mutating func mixed() {
+        if !plan.startsEarly, chance.oneIn(4) { add("early-start {yesno}", .phrase("yes")) }
     }
 
     /// Mostly a short Tm, so that runs reach its end.

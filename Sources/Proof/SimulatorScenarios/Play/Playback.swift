@@ -1,5 +1,6 @@
 package import LivesetEngine
 package import PoolModel
+package import Simulator
 
 /// The result of one run of a scenario.
 package struct Playback: Sendable {
@@ -25,6 +26,8 @@ package struct Playback: Sendable {
     package internal(set) var events = 0
     /// The clauses of the protocol that any host has passed.
     package internal(set) var reached = ClauseSet()
+    /// The pairs of features that were at work together.
+    package internal(set) var metFeatures: Set<FeaturePair> = []
     /// Identifies the run by a hash over its whole trace; zero when nobody asked for it.
     package internal(set) var traceHash: UInt64 = 0
     /// The last trace entries and each host's status; set only after a failure.

@@ -93,6 +93,7 @@ struct Player {
         result.simulated = world.now
         result.events = world.eventCount
         result.reached = world.reached
+        result.metFeatures = world.metFeatures
         if hashesTrace || !result.failures.isEmpty { result.traceHash = TraceHash(of: world.trace).value }
         if !result.failures.isEmpty { result.tail = world.reportTail(400) }
         return result

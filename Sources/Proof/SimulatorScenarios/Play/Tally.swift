@@ -1,5 +1,6 @@
 import LivesetEngine
 package import PoolModel
+import Simulator
 
 /// Statistics summed over runs.
 package struct Tally: Sendable {
@@ -23,6 +24,9 @@ package struct Tally: Sendable {
     /// How many runs reached each clause of the protocol.
     package private(set) var coverage = ClauseCoverage()
 
+    /// In how many runs each pair of features met.
+    private var meetings: [FeaturePair: Int] = [:]
+
     /// No run yet.
     package init() {}
 
@@ -39,6 +43,7 @@ package struct Tally: Sendable {
         }
         restarts = playback.chronicle.lost.count { $0.restart != nil }
         coverage.add(playback.reached)
+        for pair in playback.metFeatures { meetings[pair] = 1 }
     }
 
     /// Adds other runs.
@@ -52,10 +57,18 @@ package struct Tally: Sendable {
         certificates.merge(other.certificates, uniquingKeysWith: +)
         restarts += other.restarts
         coverage.add(other.coverage)
+        meetings.merge(other.meetings, uniquingKeysWith: +)
     }
 
     /// Simulated hours of pools.
     package var poolHours: Double { simulated.inSeconds / 3600 }
+
+    /// For each feature: in how many runs it met each feature, in the same order.
+    package var meetingsInWords: [(feature: String, counts: [Int])] {
+        Feature.allCases.map { one in
+            (one.rawValue, Feature.allCases.map { meetings[FeaturePair(one, $0)] ?? 0 })
+        }
+    }
 
     /// The fence count for every reason, by name.
     package var fencesInWords: [(reason: String, count: Int)] {
