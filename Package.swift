@@ -122,7 +122,6 @@ let package = Package(
         ),
 
         system("Shared/CExpat", pkgConfig: "expat", apt: "libexpat1-dev"),
-        system("Shared/CJSON", pkgConfig: "json-c", apt: "libjson-c-dev"),
         library("Shared/ClusterStack", ["LivesetEngine", "PoolModel"]),
         library(
             "Shared/Config",
@@ -132,10 +131,7 @@ let package = Package(
                 "StatefileLayout",
             ]
         ),
-        library(
-            "Shared/Control",
-            ["CJSON", "DaemonAPI", "LinuxPlatform", "LivesetEngine", "PoolModel", logging]
-        ),
+        library("Shared/Control", ["DaemonAPI", "LinuxPlatform", "LivesetEngine", "PoolModel", logging]),
         library("Shared/DaemonAPI", ["PoolModel"]),
         library("Shared/Dom0", ["ClusterStack", "LinuxPlatform", "PoolModel"]),
         library("Shared/PoolChange", ["LivesetEngine", "PoolModel"]),

@@ -48,8 +48,7 @@ def fill(lab, programs, numbers):
     vms = [{"name": f"off-{number}", "memoryMiB": 64, "priority": "restart", "order": 0, "startDelaySeconds": 0, "isStarted": False,
             "definition": definition(number)} for number in numbers]
     root = Path("/run/holdfast-lab", lab)
-    # Every version reads the former key.
-    (root / "backup.json").write_text(json.dumps({"settings": {}, "machines": vms}))
+    (root / "backup.json").write_text(json.dumps({"settings": {}, "vms": vms}))
     run(programs / "holdfast", "pool", "import", root / "backup.json", "--wait", 120, "--run-directory", root / "lab1/run")
 
 

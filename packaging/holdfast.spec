@@ -22,7 +22,6 @@ BuildRequires:  gcc
 BuildRequires:  git
 BuildRequires:  make
 BuildRequires:  pkgconfig(expat)
-BuildRequires:  pkgconfig(json-c)
 BuildRequires:  pkgconfig(fuse3)
 BuildRequires:  pkgconfig(libcrypto)
 BuildRequires:  pkgconfig(libiscsi)

@@ -26,7 +26,6 @@ enum Layers {
         "CISCSI": ["Statefile"],
         "CNFS": ["Statefile"],
         "CExpat": ["Config"],
-        "CJSON": ["Control"],
         "CLibvirt": ["Hypervisors"],
         "CXML": ["Hypervisors"],
         "CMicroHTTP": ["ManagerRuntime"],

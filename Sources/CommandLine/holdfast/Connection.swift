@@ -33,8 +33,7 @@ struct Connection: ParsableArguments {
     func client(of server: Server) -> AdminClient {
         AdminClient(
             path: directory + "/" + server.socketName,
-            timeout: .seconds(timeout),
-            coding: FoundationCoding()
+            timeout: .seconds(timeout)
         )
     }
 

@@ -27,7 +27,6 @@ struct Storm: ParsableCommand {
     var timeout = 90.0
 
     @Option(
-        name: [.long, .customLong("machines")],
         help: "Run this many VMs, with mixed priorities and orders, instead of the demo's three."
     )
     var vms: Int?
@@ -36,7 +35,7 @@ struct Storm: ParsableCommand {
     var moves = false
 
     @Flag(
-        name: [.customLong("without-vms"), .customLong("without-machines")],
+        name: .customLong("without-vms"),
         help: "Run without VMs. The checker then has nothing to check."
     )
     var withoutVMs = false

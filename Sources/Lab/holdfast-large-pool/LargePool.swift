@@ -53,7 +53,7 @@ enum LargePool {
         for name in names.dropFirst() { network.heartbeatAgesMilliseconds[name] = 300 }
         figures.rounds = HistogramReport(boundsMicroseconds: (0..<15).map { 1000 << $0 })
         (report.networks, figures.heartbeatDelays) = ([network], [figures.rounds])
-        var router = AdminRouter(coding: FoundationCoding())
+        var router = AdminRouter()
         router.on(FiguresCommand.self) { [figures] _, _ in figures }
         router.on(StatusCommand.self) { [report] _, _ in report }
         router.on(EventsCommand.self) { _, _ in EventsReport(events: [], oldestKept: 1, next: 1) }

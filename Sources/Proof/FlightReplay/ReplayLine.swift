@@ -1,4 +1,4 @@
-import FoundationEssentials
+import Control
 
 /// The first line of the JSON output.
 struct ReplayHead: Encodable {
@@ -24,10 +24,8 @@ struct ReplayLine: Encodable {
 
     /// Encodes a value as one line of JSON.
     static func json(_ value: some Encodable) -> String {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
         // Encoding cannot fail: the values are numbers, Booleans and strings.
-        guard let data = try? encoder.encode(value) else { return "{}" }
+        guard let data = try? value.jsonBytes() else { return "{}" }
         return String(decoding: data, as: UTF8.self)
     }
 }

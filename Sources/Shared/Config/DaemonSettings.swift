@@ -89,8 +89,6 @@ package struct HeartbeatNetwork: Sendable, Equatable {
     package var interfaces: [String] = []
     /// An address that answers ICMP echo while the network works.
     package var pingTarget: NetworkAddress?
-    /// The file says `witness` instead of `ping-target`.
-    package var usesFormerKey = false
     /// Where the other hosts are, by their names in the host table.
     package var peers: [String: AddressAndPort] = [:]
 }

@@ -12,13 +12,8 @@ extension HeartbeatNetwork {
                 "must be one address of this host: with a wildcard the networks cannot be told apart"
             )
         }
-        for key in ["ping-target", "witness"] {
-            guard let text = table.text(key) else { continue }
-            if pingTarget != nil {
-                table.complain(key, "is the former name of ping-target; remove one of the two")
-            }
-            pingTarget = HeartbeatNetwork.address(text, key, table, likeBind: bindAddress)
-            usesFormerKey = key == "witness"
+        pingTarget = table.text("ping-target").flatMap {
+            HeartbeatNetwork.address($0, "ping-target", table, likeBind: bindAddress)
         }
         let inner = table.table("peers")
         peers = HeartbeatNetwork.peers(reading: inner, port: port, own: own, like: bindAddress)

@@ -9,16 +9,6 @@ import Testing
 private func read(_ toml: String) throws -> DaemonSettings { try DaemonSettings(toml: toml, file: "h.toml") }
 
 @Suite struct SettingsTests {
-    @Test func theFormerKeyOfThePingTargetStillWorks() throws {
-        let settings = try read(
-            SampleText.correct.split(separator: "ping-target").joined(separator: "witness")
-        )
-        let network = try #require(settings.heartbeat.networks.first)
-        #expect(network.pingTarget?.description == "10.77.0.254")
-        #expect(network.usesFormerKey)
-        #expect(try read(SampleText.correct).heartbeat.networks.allSatisfy { !$0.usesFormerKey })
-    }
-
     @Test func aCorrectFileGivesItsValuesAndTheDefaults() throws {
         let settings = try read(SampleText.correct)
         #expect(settings.host.name == "lab1")

@@ -26,7 +26,7 @@ struct HostLeave: DaemonOrder {
     )
 
     @Flag(
-        name: [.customLong("stop-vms"), .customLong("stop-machines")],
+        name: .customLong("stop-vms"),
         help: "Stop the VMs that run on this host first; they stay off."
     )
     var stopVMs = false

@@ -90,10 +90,7 @@ struct PoolImport: VMRequest {
 
     private func read() throws(CommandFailure) -> PoolBackup {
         do {
-            let decoder = FormerKeys.decoder { [file] former, present in
-                StandardError.write("warning: \(file): the key '\(former)' is now called '\(present)'\n")
-            }
-            return try decoder.decode(PoolBackup.self, from: Data(contentsOf: URL(filePath: file)))
+            return try PoolBackup(jsonBytes: Data(contentsOf: URL(filePath: file)))
         } catch let error as DecodingError {
             throw CommandFailure(.badData, "\(file) is not a backup of a pool: \(error)")
         } catch {

@@ -70,7 +70,7 @@ struct Status: ParsableCommand {
                 let report = withManagers(try client.ask(.daemon, StatusCommand()))
                 let text =
                     output.json
-                    ? try Output.json(BothSpellings(report), isOneLine: true)
+                    ? try Output.json(report, isOneLine: true)
                     : StatusText(report: report, ink: output.ink).text
                 print(text)
             } catch {

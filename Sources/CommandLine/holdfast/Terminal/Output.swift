@@ -36,16 +36,13 @@ struct Output: ParsableArguments {
 
     /// Prints `value` as JSON when that was asked for, else the text.
     func show(_ value: some Encodable, _ text: (Ink) -> String) throws(CommandFailure) {
-        print(json ? try Output.json(BothSpellings(value)) : text(ink))
+        print(json ? try Output.json(value) : text(ink))
     }
 
     /// A value as JSON of several lines with sorted keys, or of one line.
     static func json(_ value: some Encodable, isOneLine: Bool = false) throws(CommandFailure) -> String {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        if !isOneLine { encoder.outputFormatting.insert(.prettyPrinted) }
         do {
-            return String(decoding: try encoder.encode(value), as: UTF8.self)
+            return String(decoding: try value.jsonBytes(isOneLine: isOneLine), as: UTF8.self)
         } catch {
             throw CommandFailure(
                 .badData,

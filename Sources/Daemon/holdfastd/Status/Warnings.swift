@@ -16,12 +16,6 @@ enum SafetyWarnings {
         func warn(_ code: String, _ message: String) {
             list.append(WarningReport(code: code, message: message))
         }
-        if settings.heartbeat.networks.contains(where: \.usesFormerKey) {
-            warn(
-                "former-key",
-                "heartbeat.network.witness still works, but is now called ping-target; rename it"
-            )
-        }
         if settings.policy.removalLimit == 0 {
             warn(
                 "removal-limit-off",

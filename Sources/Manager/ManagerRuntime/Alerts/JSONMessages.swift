@@ -1,4 +1,5 @@
 import Config
+import Control
 import DaemonAPI
 import FoundationEssentials
 import ManagerCore
@@ -93,8 +94,6 @@ extension IncidentText {
     }
 
     private static func json(_ value: some Encodable) throws -> Data {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        return try encoder.encode(value)
+        Data(try value.jsonBytes())
     }
 }

@@ -13,7 +13,7 @@ package final class DaemonClient: DaemonPort {
 
     /// The daemon that listens at `path`.
     package init(path: String) {
-        client = AdminClient(path: path, timeout: DaemonClient.timeout, coding: FoundationCoding())
+        client = AdminClient(path: path, timeout: DaemonClient.timeout)
     }
 
     /// `liveset`.

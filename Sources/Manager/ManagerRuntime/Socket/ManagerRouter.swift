@@ -15,7 +15,7 @@ package enum ManagerRouter {
 
     /// Creates the router over the shared state.
     package static func make(_ shared: ManagerSharedState) -> AdminRouter {
-        var router = AdminRouter(coding: FoundationCoding())
+        var router = AdminRouter()
         addRequests(&router, shared)
         addPool(&router, shared)
         router.on(VMListCommand.self) { _, _ in ReportBuilder(shared.view).list() }

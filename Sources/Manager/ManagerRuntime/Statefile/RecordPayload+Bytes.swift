@@ -12,10 +12,7 @@ extension RecordPayload {
 
     /// The bytes; the same value gives the same bytes.
     package func encoded() throws -> [UInt8] {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        encoder.keyEncodingStrategy = FormerKeys.recordEncoding
-        let plain = Array(try encoder.encode(self))
+        let plain = Array(try RecordKey.encoder().encode(self))
         guard plain.count > RecordPayload.plainLimit else { return plain }
         let size = (0..<4).map { UInt8(truncatingIfNeeded: plain.count >> ($0 * 8)) }
         return [RecordPayload.compressedMark] + size + BlockCompression.compress(plain)
@@ -38,7 +35,7 @@ extension RecordPayload {
         var payload = self
         while true {
             do { return try payload.withShorterLedger(limitBytes: limitBytes) } catch {
-                let sizes = try payload.report.requests.map { try JSONEncoder().encode($0).count }
+                let sizes = try payload.report.requests.map { try $0.jsonBytes().count }
                 let drifts =
                     payload.report.hypervisor?.drifts.enumerated().filter { $1.definition != nil } ?? []
                 if let largest = sizes.indices.max(by: { sizes[$0] < sizes[$1] }),
@@ -91,7 +88,7 @@ extension RecordPayload {
     package init(decoding bytes: [UInt8], of row: Int, hostCount: Int, known: PoolRecord? = nil) throws {
         var payload: RecordPayload
         do {
-            let (decoder, data) = (FormerKeys.recordDecoder(), Data(try RecordPayload.plain(bytes)))
+            let (decoder, data) = (RecordKey.decoder(), Data(try RecordPayload.plain(bytes)))
             if let known, let outline = try? decoder.decode(Outline.self, from: data),
                 outline.master?.version == known.version
             {

@@ -52,12 +52,10 @@ struct ScenarioParser {
             return
         }
         if text.hasPrefix("found ") { return try readFinding(text.split(separator: " ")) }
-        let words = text.split { $0 == " " || $0 == "," || $0 == "\t" }.map { Self.formerWords[$0] ?? $0 }
+        let words = text.split { $0 == " " || $0 == "," || $0 == "\t" }
         if words.first == "hosts" || hosts != nil { return try readWords(words) }
         throw mistake("comes too early", word: words.first, ["hosts NUMBER"])
     }
-
-    private static let formerWords: [Substring: Substring] = ["machine": "vm", "machines": "vms"]
 
     private static var prose: [(String, WritableKeyPath<Scenario, [String]>)] {
         [("xhad:", \.xhad), ("why:", \.why)]

@@ -1,4 +1,3 @@
-import Control
 package import DaemonAPI
 package import PoolChange
 
@@ -6,7 +5,7 @@ package import PoolChange
 package struct ChangeCommand: AdminCommand {
     package typealias Reply = Accepted
     package static let name = "pool-change"
-    @Verbatim package var request: ChangeRequest
+    package var request: ChangeRequest
     /// The id of the configuration that the request was made for; nil if it fits any.
     package var basis: UInt32?
 
@@ -27,7 +26,7 @@ package struct ConfigurationCommand: AdminCommand {
 /// The pool configuration as one host has it.
 package struct ConfigurationReport: Codable, Sendable {
     /// The newest decided configuration, without its keys.
-    @Verbatim package var configuration: PoolConfiguration
+    package var configuration: PoolConfiguration
     /// The tickets of this host's requests that are neither decided nor refused.
     package var openTickets: [String] = []
     /// Why requests were refused, by ticket.
@@ -79,21 +78,5 @@ package struct VersionsReport: Codable, Sendable, Equatable {
 
     package init(featureLevel: Int, newestVersion: String?, hosts: [Host]) {
         (self.featureLevel, self.newestVersion, self.hosts) = (featureLevel, newestVersion, hosts)
-    }
-}
-
-/// Carries a value as one string, because the control socket renames keys that earlier versions used.
-@propertyWrapper
-package struct Verbatim<Value: Codable & Sendable>: Codable, Sendable {
-    package var wrappedValue: Value
-
-    package init(wrappedValue: Value) { self.wrappedValue = wrappedValue }
-
-    package init(from decoder: any Decoder) throws {
-        wrappedValue = try Value(jsonBytes: String(from: decoder).utf8)
-    }
-
-    package func encode(to encoder: any Encoder) throws {
-        try String(decoding: wrappedValue.jsonBytes(), as: UTF8.self).encode(to: encoder)
     }
 }

@@ -40,7 +40,7 @@ enum TOMLWriter {
     private static func inline(_ value: ConfigValue) -> String {
         switch value {
         // TOML has the escapes of JSON.
-        case .text(let text), .other(let text): String(decoding: JSONValue.text(text).bytes, as: UTF8.self)
+        case .text(let text), .other(let text): String(decoding: (try? text.jsonBytes()) ?? [], as: UTF8.self)
         case .integer, .real, .truth: value.written
         case .list(let list): list.isEmpty ? "[]" : "[ \(list.map(inline).joined(separator: ", ")) ]"
         case .table(let table):

@@ -41,13 +41,11 @@ package final class AdminClient {
     package let path: String
     /// How long a call waits for its reply.
     package let timeout: TimeSpan
-    private let coding: any WireCoding
     private var stream: UnixStream?
     private var lastID: UInt64 = 0
 
     /// A client of the socket at `path`.
-    package init(path: String, timeout: TimeSpan = .seconds(5), coding: any WireCoding = SmallCoding()) {
-        self.coding = coding
+    package init(path: String, timeout: TimeSpan = .seconds(5)) {
         self.path = path
         self.timeout = timeout
     }
@@ -78,7 +76,7 @@ package final class AdminClient {
         do throws(AdminClientError) {
             let head = AdminFraming.RequestHead(id: lastID, command: Command.name)
             let request = AdminFraming.OutgoingRequest(head: head, command: command)
-            guard let line = try? AdminFraming.line(request, coding) else {
+            guard let line = try? AdminFraming.line(request) else {
                 let reason = "the request could not be encoded"
                 throw .malformedReply(path: path, command: Command.name, reason: reason)
             }
@@ -162,15 +160,11 @@ package final class AdminClient {
         _ line: [UInt8],
         of: Command.Type
     ) throws(AdminClientError) -> Command.Reply {
-        let reply = AdminFraming.ResultReply<Command.Reply>.self
+        typealias Reply = AdminFraming.ResultReply<Command.Reply>
         // A good reply is parsed once.
-        if let good = try? coding.decode(reply, from: line, formerKeys: true), good.ok,
-            good.id == lastID
-        {
-            return good.result
-        }
+        if let good = try? Reply(jsonBytes: line), good.ok, good.id == lastID { return good.result }
         do {
-            let head = try coding.decode(AdminFraming.ReplyHead.self, from: line, formerKeys: false)
+            let head = try AdminFraming.ReplyHead(jsonBytes: line)
             if let failure = head.error { throw AdminClientError.refused(failure) }
             guard head.id == lastID else {
                 throw AdminClientError.malformedReply(
@@ -179,7 +173,7 @@ package final class AdminClient {
                     reason: "id \(head.id) instead of \(lastID)"
                 )
             }
-            return try coding.decode(reply, from: line, formerKeys: true).result
+            return try Reply(jsonBytes: line).result
         } catch let error as AdminClientError {
             throw error
         } catch {

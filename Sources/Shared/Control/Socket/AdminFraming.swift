@@ -39,8 +39,8 @@ package enum AdminFraming {
     }
 
     /// One line, newline included.
-    static func line(_ value: some Encodable, _ coding: any WireCoding = SmallCoding()) throws -> [UInt8] {
-        try coding.encode(value) + [UInt8(ascii: "\n")]
+    static func line(_ value: some Encodable) throws -> [UInt8] {
+        try value.jsonBytes() + [UInt8(ascii: "\n")]
     }
 
     /// The line that refuses request `id`.

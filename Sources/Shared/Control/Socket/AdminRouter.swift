@@ -7,10 +7,9 @@ package import DaemonAPI
 package struct AdminRouter: Sendable {
     private typealias Handler = @Sendable (UInt64, [UInt8], AdminPeer) -> [UInt8]
     private var handlers: [String: Handler] = [:]
-    private let coding: any WireCoding
 
     /// A router that knows no command.
-    package init(coding: any WireCoding = SmallCoding()) { self.coding = coding }
+    package init() {}
 
     /// Replaces the handlers of these commands with a refusal.
     package mutating func refuse(_ names: [String], with failure: AdminFailure) {
@@ -23,7 +22,7 @@ package struct AdminRouter: Sendable {
         _ body: @escaping @Sendable (Command, AdminPeer) throws(AdminFailure) -> Command.Reply
     ) {
         precondition(handlers[Command.name] == nil, "a command has one handler")
-        handlers[Command.name] = { [coding] id, line, peer in
+        handlers[Command.name] = { id, line, peer in
             guard !peer.mayOnlyAsk || Command.self is any AdminQuestion.Type else {
                 let sentence =
                     "user \(peer.userID) has read-only access: '\(Command.name)' is for root; run it with sudo"
@@ -31,7 +30,7 @@ package struct AdminRouter: Sendable {
             }
             let command: Command
             do {
-                command = try coding.decode(Command.self, from: line, formerKeys: true)
+                command = try Command(jsonBytes: line)
             } catch {
                 return AdminFraming.refusalLine(
                     id: id,
@@ -44,7 +43,7 @@ package struct AdminRouter: Sendable {
             do throws(AdminFailure) {
                 let result = try body(command, peer)
                 let reply = AdminFraming.ResultReply(id: id, ok: true, result: result)
-                guard let data = try? AdminFraming.line(reply, coding) else {
+                guard let data = try? AdminFraming.line(reply) else {
                     throw AdminFailure(
                         .failed,
                         "the reply of '\(Command.name)' could not be encoded; this is a bug"
@@ -64,7 +63,7 @@ package struct AdminRouter: Sendable {
     package func answer(line: [UInt8], peer: AdminPeer) -> [UInt8] {
         let head: AdminFraming.RequestHead
         do {
-            head = try coding.decode(AdminFraming.RequestHead.self, from: line, formerKeys: false)
+            head = try AdminFraming.RequestHead(jsonBytes: line)
         } catch {
             let sentence =
                 "the line is not a JSON object with a number 'id' and a string 'command': \(Self.say(error))"

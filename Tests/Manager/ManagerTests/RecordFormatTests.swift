@@ -1,14 +1,12 @@
-import Control
 import DaemonAPI
-import FoundationEssentials
 import ManagerAPI
 import ManagerCore
 import ManagerRuntime
 import Testing
 
-@Suite("Renamed JSON keys keep their former spelling")
-struct FormerKeysTests {
-    /// A record area in format 1, with a VM that has the name of a renamed key.
+@Suite("The pool record keeps its format")
+struct RecordFormatTests {
+    /// A record area in format 1, with a VM that has the name of a key.
     private static let stored = """
         {"format":1,"master":{"answers":[{"id":"a","isAccepted":false,"isUnknownMachine":true,"text":""}],\
         "definitions":{},"ledger":{"count":0,"entries":[]},"machines":[{"bond":"usb","claims":[{"cause":"host-lost",\
@@ -30,26 +28,5 @@ struct FormerKeysTests {
         #expect(payload.master?.vm("machine")?.startOrders.first?.proofs.first?.host == "lab2")
         #expect(payload.report.waiting == ["machine": "x"])
         #expect(String(decoding: try payload.encoded(), as: UTF8.self) == Self.stored)
-    }
-
-    @Test("a backup with former keys is read, and each such key is reported")
-    func backup() async throws {
-        try await confirmation { reported in
-            let decoder = FormerKeys.decoder { if ($0, $1) == ("machines", "vms") { reported() } }
-            _ = try decoder.decode(PoolBackup.self, from: Data(#"{"machines":[],"settings":{}}"#.utf8))
-        }
-    }
-
-    @Test("output has both spellings, names the former ones, and keeps large numbers exact")
-    func output() throws {
-        var report = VMListReport()
-        report.record.epoch = .max
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = .sortedKeys
-        let expected = """
-            {"deprecatedKeys":{"machines":"vms"},"machines":[],\
-            "record":{"epoch":18446744073709551615,"sequence":0},"vms":[],"warnings":[]}
-            """
-        #expect(String(decoding: try encoder.encode(BothSpellings(report)), as: UTF8.self) == expected)
     }
 }
