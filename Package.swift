@@ -230,7 +230,10 @@ let package = Package(
         library("Lab/LabWorld", ["LabPlatform"]),
         program(
             "Lab/holdfast-lab",
-            ["Control", "DaemonAPI", "LabPlatform", "LabWorld", "ManagerAPI", "PoolModel", argumentParser]
+            [
+                "Config", "Control", "DaemonAPI", "LabPlatform", "LabWorld", "ManagerAPI", "PoolChange",
+                "PoolModel", argumentParser,
+            ]
         ),
         program("Lab/holdfast-lab-guest", ["LabPlatform", "LabWorld"]),
         program("Lab/holdfast-lab-host", ["LabPlatform", "LabWorld"]),

@@ -1,6 +1,6 @@
 import LabPlatform
 
-/// A bench process (hardware, disk, relay) seen from the supervisor.
+/// A bench process (hardware, disk) seen from the supervisor.
 final class BenchProcess {
     let pid: Int32
     let name: String

@@ -23,17 +23,18 @@ package struct LabClone: Codable, Equatable, Sendable {
     /// Its own programs use the original's name.
     package static func name(of host: String) -> String { host + "-clone" }
 
-    /// The configuration of a host as its clone needs it: with the clone's own address and cgroup.
-    static func configuration(_ original: String, of host: String, address: (old: String, new: String))
-        -> String
-    {
-        let lines = original.split(separator: "\n", omittingEmptySubsequences: false).map { line in
-            if line.hasPrefix("bind = ") {
-                return String(line.replacing("\"\(address.old)\"", with: "\"\(address.new)\""))
-            }
-            guard line.hasPrefix("guest-cgroup = ") else { return String(line) }
-            return String(line.replacing("/\(host)/", with: "/\(name(of: host))/"))
+    /// A file of a host as its clone needs it: with the clone's own addresses and cgroup.
+    static func adapting(_ original: String, of host: Int, in plan: LabPlan) -> String {
+        // The pool stores IPv6 addresses with all their groups.
+        func quoted(_ host: Int, _ link: LabLink) -> String {
+            "\"" + plan.address(host, on: link).replacing("::", with: ":0:0:0:") + "\""
         }
-        return lines.joined(separator: "\n")
+        var text = original
+        for link in LabLink.allCases {
+            for old in [host, NetworkPlan.spare(host)] {
+                text.replace(quoted(old, link), with: quoted(number(of: host), link))
+            }
+        }
+        return text.replacing("/lab\(host)/guests\"", with: "/\(name(of: "lab\(host)"))/guests\"")
     }
 }

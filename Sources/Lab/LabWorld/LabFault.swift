@@ -44,15 +44,17 @@ package enum LabFault: Codable, Equatable, Sendable {
     case endClone(hosts: [Int])
     /// The state directory is lost, and the daemon or the whole host restarts.
     case loseState(hosts: [Int], withReset: Bool)
-    /// Every host gets this timing profile through a rolling restart.
+    /// The pool gets this timing profile, for which it restarts its daemons in turn.
     case changeTiming(profile: String)
+    /// The pool is changed by commands on this member.
+    case change(LabChange, via: Int)
     /// The hosts' boot clocks drift at this rate: positive is fast, negative is slow and 0 is exact.
     case driftClock(hosts: [Int], partsPerMillion: Int)
     /// Adds a fault to the statefile's server.
     case breakServer(ServerFault)
     /// Repairs one server fault, or all of them if nil.
     case mendServer(ServerFault?)
-    /// Repairs everything except clock drift and powers on every host.
+    /// Repairs everything except clock drift, powers on every host, and restores hosts, addresses and times.
     case heal
 
     /// The description for logs and timelines.
@@ -91,7 +93,8 @@ package enum LabFault: Codable, Equatable, Sendable {
         case .endClone(let hosts): "clone of \(names(hosts)) switched off"
         case .loseState(let hosts, let withReset):
             "state directory of \(names(hosts)) gone, \(withReset ? "host reset" : "daemon restarted")"
-        case .changeTiming(let profile): "timing profile \(profile) on every host, daemons restarted in turn"
+        case .changeTiming(let profile): "timing profile \(profile) is set, daemons restart in turn"
+        case .change(let change, let member): "\(change.sentence) from lab\(member)"
         case .driftClock(let hosts, 0): "clock of \(names(hosts)) runs at the correct rate"
         case .driftClock(let hosts, let rate):
             "clock of \(names(hosts)) runs \(abs(rate)) ppm too \(rate > 0 ? "fast" : "slow")"
@@ -176,8 +179,8 @@ package struct LabStatus: Codable, Sendable {
     package var networkFaults: [String]
     /// What is wrong with the real server of the statefile.
     package var serverFaults: [String]
-    /// A rolling restart is in progress after a timing change.
-    package var isRestarting: Bool
+    /// The changes of the pool whose commands have not ended yet.
+    package var openChanges: [String]
     /// Failures of the lab itself.
     ///
     /// If there are any, its verdicts are invalid.

@@ -2,7 +2,7 @@ import LabPlatform
 
 /// The files that a lab starts from.
 enum LabFolder {
-    /// Makes the folder of a plan with disks, keys and configurations.
+    /// Makes the folder of a plan with its disks.
     static func make(_ plan: LabPlan) throws(LabError) {
         let paths = LabPaths(root: plan.directory)
         for folder in [paths.root, paths.guestDisks, paths.writeLogs] {
@@ -14,7 +14,6 @@ enum LabFolder {
         for guest in plan.guests {
             try makeDisk("\(paths.guestDisks)/\(guest.name).disk", bytes: GuestRecord.diskBytes)
         }
-        let key = (0..<64).map { _ in String(Int.random(in: 0..<16), radix: 16) }.joined()
         if plan.statefile == .iscsi {
             let secret = (0..<24).map { _ in String(Int.random(in: 0..<16), radix: 16) }.joined()
             try FileTree.write(
@@ -30,9 +29,9 @@ enum LabFolder {
             }
             try FileTree.write("lab\(index)\n", to: host.root + "/name")
             try SkewedClock.drift(host.clock, partsPerMillion: 0)
-            try FileTree.write(key + "\n", to: host.key, mode: 0o600)
-            let file = host.configuration + (plan.isBare ? ".sample" : "")
-            try FileTree.write(HostConfiguration(plan: plan, host: index).text, to: file)
+            if plan.isBare {
+                try FileTree.write(LabSetup(plan, host: index).sample, to: host.configuration + ".sample")
+            }
         }
     }
 

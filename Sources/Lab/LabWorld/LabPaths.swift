@@ -14,6 +14,8 @@ package struct LabPaths: Sendable {
     package var incidents: String { root + "/incidents.log" }
     /// The supervisor's output.
     package var supervisorLog: String { root + "/supervisor.log" }
+    /// Why commands that change the pool had to be repeated.
+    package var changeLog: String { root + "/changes.log" }
     /// Pids of the lab's processes with their start ticks, for cleaning up after a crash.
     package var processes: String { root + "/processes" }
     /// The folder of the backing files that all hosts share.
@@ -52,8 +54,8 @@ package struct HostPaths: Sendable {
     package var boot: String { root + "/boot.json" }
     /// Configuration of the daemon and the manager.
     package var configuration: String { root + "/holdfast.toml" }
-    /// The pool key.
-    package var key: String { root + "/pool.key" }
+    /// The host's own key, which `pool create` or `pool join` makes.
+    package var key: String { root + "/host.key" }
     /// The mount with the watchdog and sysrq.
     package var devices: String { root + "/dev" }
     /// The watchdog's file.
@@ -66,7 +68,7 @@ package struct HostPaths: Sendable {
     package var statefile: String { shared + "/statefile" }
     /// A link to the loop device over that path, if the lab has them.
     package var statefileDevice: String { root + "/statefile-device" }
-    /// How its boot clock runs (`SkewedClock`).
+    /// How its boot clock runs (`SkewedClock`), and which datagrams it loses (`LoopbackLoss`).
     package var clock: String { root + "/clock" }
     /// Kept across boots.
     package var state: String { root + "/state" }

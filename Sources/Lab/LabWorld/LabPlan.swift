@@ -89,6 +89,12 @@ package struct LabPlan: Codable, Equatable, Sendable {
     package var xapiStandIn: String?
     /// The hosts have no configuration and the statefile is empty, for `holdfast pool create`.
     package var isBare = false
+    /// Further settings of the pool, as KEY=VALUE.
+    package var poolSettings: [String]?
+    /// Further settings of each host's own file, as KEY=VALUE, or HOST:KEY=VALUE for one host.
+    package var hostSettings: [String]?
+
+    static let profiles = ["fast", "default", "conservative"]
 
     package init(id: String, binaries: String, directory: String? = nil) {
         self.id = id
@@ -105,6 +111,19 @@ package struct LabPlan: Codable, Equatable, Sendable {
 
     /// The hosts' names: lab1, lab2, ...
     package var hostNames: [String] { (1...hostCount).map { "lab\($0)" } }
+
+    /// How many hosts the statefile has room for; one row stays vacant, as in most real pools.
+    var room: Int { hostCount + 1 }
+
+    var heartbeatLinks: [LabLink] { Array(LabLink.allCases.prefix(heartbeatNetworkCount)) }
+
+    /// A host's address for heartbeats.
+    func address(_ host: Int, on link: LabLink) -> String {
+        guard mode == .loopback else { return NetworkPlan(self).address(host, on: link) }
+        // Two labs usually get different third bytes. If they collide, binding fails with a clear error.
+        let third = 1 + id.utf8.reduce(UInt32(7)) { ($0 &* 31 &+ UInt32($1)) % 247 }
+        return "127.\(10 + link.number).\(third).\(host)"
+    }
 
     /// Throws if this plan cannot be built.
     ///
@@ -143,7 +162,7 @@ package struct LabPlan: Codable, Equatable, Sendable {
                     + "the lab cannot hold writes back"
             )
         }
-        guard ["fast", "default", "conservative"].contains(profile) else {
+        guard LabPlan.profiles.contains(profile) else {
             throw LabError("--profile \(profile): choose fast, default or conservative")
         }
         guard ["stay", "fence"].contains(onStorageLoss) else {

@@ -70,7 +70,7 @@ package final class LabSession {
         LabCleanup.sweep(directory: directory, keepsFolder: keepsFolder)
     }
 
-    /// Builds and starts a lab.
+    /// Builds and starts a lab, and makes its pool unless the hosts are bare or belong to XAPI.
     ///
     /// If `isLeashed` is set, the lab ends when this process exits.
     package static func up(_ wanted: LabPlan, isLeashed: Bool) throws(LabError) -> LabSession {
@@ -97,7 +97,15 @@ package final class LabSession {
         let pipe = try LabDescriptor.pipe()
         let pid = try Processes.start(start, input: isLeashed ? pipe.reading : nil, output: log, errors: log)
         pipe.reading.close()
-        return try wait(for: plan, supervisor: pid, leash: isLeashed ? pipe.writing : nil)
+        let session = try wait(for: plan, supervisor: pid, leash: isLeashed ? pipe.writing : nil)
+        guard !plan.isBare, plan.xapiStandIn == nil else { return session }
+        do {
+            try LabOperator(plan).makePool()
+        } catch {
+            session.down(keepsFolder: true)
+            throw LabError("the pool was not made; the lab's folder \(plan.directory) is kept: \(error)")
+        }
+        return session
     }
 
     private static func wait(

@@ -6,6 +6,8 @@ package enum LabLink: String, Codable, Sendable, CaseIterable {
     case stor
 
     var number: Int { self == .mgmt ? 0 : 1 }
+    /// The name that `pool create` gives it.
+    var poolName: String { "net\(number + 1)" }
     var bridge: String { "br-\(rawValue)" }
     /// The host's end of its cable.
     package var interface: String { rawValue }
@@ -47,8 +49,13 @@ package struct NetworkPlan: Sendable {
         usesIPv6 ? "fd00:77:0:\(link.number)::\(host)" : "10.77.\(link.number).\(host)"
     }
 
+    /// The number of a host's second address, to which it can move.
+    ///
+    /// It is the same modulo 16, by which loopback mode tells the hosts apart.
+    static func spare(_ host: Int) -> Int { host + 96 }
+
     /// The address for ip(8), without duplicate address detection, which would block it for a second.
-    private func added(_ host: Int, on link: LabLink) -> String {
+    func added(_ host: Int, on link: LabLink) -> String {
         address(host, on: link) + (usesIPv6 ? "/64 nodad" : "/24")
     }
 

@@ -34,21 +34,12 @@ struct StatefilePlace {
         }
     }
 
-    /// The contents of the configuration's `[statefile]` section.
-    var settings: String {
+    /// The further settings that the host needs for it.
+    var settings: [String: String] {
         switch plan.statefile {
-        case .file, .block: "path = \"\(address)\"\nlate-write-wait = \"\(lateWriteWait)\""
-        case .iscsi:
-            "url = \"\(address)\"\nchap-file = \"\(secrets)\"\ninitiator-name = \"\(initiatorName)\""
-        case .nfs: "url = \"\(address)\""
-        }
-    }
-
-    /// Further options of `holdfast statefile`.
-    var options: [String] {
-        switch plan.statefile {
-        case .file, .block, .nfs: []
-        case .iscsi: ["--chap-file", secrets, "--initiator-name", initiatorName]
+        case .file, .block: ["statefile.late-write-wait": lateWriteWait]
+        case .iscsi: ["statefile.chap-file": secrets, "statefile.initiator-name": initiatorName]
+        case .nfs: [:]
         }
     }
 

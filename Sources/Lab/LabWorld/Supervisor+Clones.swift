@@ -47,7 +47,6 @@ extension Supervisor {
         }
         try FileTree.write(name + "\n", to: host.root + "/name")
         try SkewedClock.drift(host.clock, partsPerMillion: 0)
-        try FileTree.write(FileTree.text(original.paths.key) ?? "", to: host.key, mode: 0o600)
         let clone = try makeHost(LabClone.number(of: original.index), name: name)
         if plan.statefile == .block {
             try LoopDevices.attach(clone.paths.statefile, as: clone.paths.statefileDevice)
@@ -72,16 +71,14 @@ extension Supervisor {
     }
 
     private func copyConfiguration(of original: LabHost, to clone: LabHost) throws(LabError) {
-        guard var text = FileTree.text(original.paths.configuration) else {
-            throw LabError("cannot read \(original.paths.configuration)")
+        // A host that has just lost its state has no copy of the pool configuration; its clone fetches one.
+        let copy = clone.paths.state + "/pool/configuration.json"
+        let files = [
+            (original.paths.configuration, clone.paths.configuration), (original.paths.key, clone.paths.key),
+        ]
+        for (from, to) in files + (FileTree.exists(copy) ? [(copy, copy)] : []) {
+            guard let text = FileTree.text(from) else { throw LabError("cannot read \(from)") }
+            try FileTree.write(LabClone.adapting(text, of: original.index, in: plan), to: to, mode: 0o600)
         }
-        let networks = NetworkPlan(plan)
-        for link in LabLink.allCases {
-            let address = (
-                networks.address(original.index, on: link), networks.address(clone.index, on: link)
-            )
-            text = LabClone.configuration(text, of: original.name, address: address)
-        }
-        try FileTree.write(text, to: clone.paths.configuration)
     }
 }

@@ -50,7 +50,8 @@ extension Supervisor {
             try applyNetwork()
         case .loseState(let list, let withReset):
             for host in chosen(list) { try loseState(of: host, withReset: withReset) }
-        case .changeTiming(let profile): try changeTiming(to: profile)
+        case .changeTiming(let profile): try request(.set("timing.profile=\(profile)"))
+        case .change(let change, let member): try request(change, via: member)
         case .driftClock(let list, let rate):
             for host in chosen(list) { try SkewedClock.drift(host.paths.clock, partsPerMillion: rate) }
         case .breakServer(let fault): try server?.apply((server?.faults ?? []).union([fault]))
@@ -66,7 +67,9 @@ extension Supervisor {
         if case .breakServer(let fault) = fault, !fault.isPossible(on: plan.statefile) {
             return "'\(fault.rawValue)' is not possible with a statefile on \(plan.statefile.rawValue)"
         }
-        if case .changeTiming(let profile) = fault { return objection(toTimes: profile) }
+        if case .changeTiming(let profile) = fault, !LabPlan.profiles.contains(profile) {
+            return "there is no profile '\(profile)': conservative, default or fast"
+        }
         if case .clone = fault, plan.driver == .libvirt {
             return "a host with a libvirtd cannot be cloned: use a lab with --driver process"
         }
@@ -79,22 +82,12 @@ extension Supervisor {
         case .freeze, .suspend, .thaw, .powerOff, .powerOn, .reset, .cutStorage, .slowStorage,
             .restoreStorage, .stallingDeath,
             .silenceNetwork,
-            .restoreNetwork, .loseFrames, .cutOneWay, .kill, .stop, .loseState, .changeTiming, .driftClock,
+            .restoreNetwork, .loseFrames, .cutOneWay, .kill, .stop, .loseState, .changeTiming, .change,
+            .driftClock,
             .breakServer,
             .mendServer, .heal:
             nil
         }
-    }
-
-    /// The header of the statefile states the largest D of the pool, so no host can join with a larger one.
-    private func objection(toTimes profile: String) -> String? {
-        let fromSlow = ["conservative", "default", "fast"]
-        guard let wanted = fromSlow.firstIndex(of: profile), let least = fromSlow.firstIndex(of: plan.profile)
-        else {
-            return "there is no profile '\(profile)': conservative, default or fast"
-        }
-        guard wanted < least else { return nil }
-        return "the statefile of this lab was formatted for '\(plan.profile)', and '\(profile)' is slower"
     }
 
     private func die(_ victims: [LabHost], stalling stalls: [LabStall]) {
@@ -153,9 +146,22 @@ extension Supervisor {
     func applyNetwork() throws(LabError) {
         if let topology {
             try topology.apply(network, hosts: hosts.filter { isOn($0) }.map(\.index))
-        } else if let relay {
-            guard relay.command(LabJSON.line(network)) == "ok" else {
-                throw LabError("the relay does not answer")
+        } else {
+            for link in plan.heartbeatLinks {
+                for from in hosts {
+                    for to in hosts where to !== from {
+                        let percent = network.lossPercent(
+                            LabDirection(from: from.index, to: to.index),
+                            on: link
+                        )
+                        try LoopbackLoss.set(
+                            from.paths.clock,
+                            link: link.number,
+                            to: to.index,
+                            percent: percent
+                        )
+                    }
+                }
             }
         }
     }
@@ -183,7 +189,6 @@ extension Supervisor {
         for host in hosts { endClone(of: host) }
         duties.removeAll { if case .fault = $0.duty { true } else { false } }
         endStops()
-        if timing != plan.profile { try changeTiming(to: plan.profile) }
         network = NetworkFaults()
         let all = hosts.map(\.index)
         try healStorage(all, shuffled: false)
@@ -193,5 +198,6 @@ extension Supervisor {
             setFrozen(host, false)
             if host.power == .off { powerOn(host) }
         }
+        try undoChanges()
     }
 }

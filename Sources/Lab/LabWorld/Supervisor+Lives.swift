@@ -1,19 +1,12 @@
 import Glibc
 import LabPlatform
 
-/// Faults in the state that a host inherits across restarts: lost files, changed timing and paused programs.
+/// Faults in the state that a host inherits across restarts: lost files and paused programs.
 extension Supervisor {
-    /// The delay between hosts in a rolling restart.
-    ///
-    /// One restart takes a few seconds.
-    static let rollingPause = 8 * LabClock.second
-
     /// A scheduled action.
     enum Duty {
         /// Resumes a paused process, if the pid still has this start time.
         case goOn(pid: Int32, ticks: UInt64)
-        /// Restarts a host's daemon gracefully.
-        case restartDaemon(LabHost)
         /// Applies a later part of a fault.
         case fault(LabFault)
     }
@@ -27,7 +20,6 @@ extension Supervisor {
             switch duty {
             case .goOn(let pid, let ticks):
                 if Processes.startTicks(pid) == ticks { Processes.signal(pid, SIGCONT) }
-            case .restartDaemon(let host): restartDaemon(host)
             case .fault(let fault):
                 do { try apply(fault) } catch { broken.append("\(fault.sentence): \(error)") }
             }
@@ -72,40 +64,8 @@ extension Supervisor {
         try emptyState(of: host)
     }
 
-    private func emptyState(of host: LabHost) throws(LabError) {
+    func emptyState(of host: LabHost) throws(LabError) {
         FileTree.removeAll(host.paths.state)
         try FileTree.makeFolder(host.paths.state, mode: 0o700)
-    }
-
-    /// Changes `[timing]` on every host and schedules a rolling restart of the daemons.
-    func changeTiming(to profile: String) throws(LabError) {
-        duties.removeAll { if case .restartDaemon = $0.duty { true } else { false } }
-        timing = profile
-        var due = LabClock.now
-        for host in hosts {
-            guard let text = FileTree.text(host.paths.configuration) else {
-                throw LabError("cannot read \(host.paths.configuration)")
-            }
-            let lines = text.split(separator: "\n", omittingEmptySubsequences: false).map { line in
-                line.hasPrefix("profile = ") ? "profile = \"\(profile)\"" : String(line)
-            }
-            try FileTree.write(lines.joined(separator: "\n"), to: host.paths.configuration)
-            duties.append((due, .restartDaemon(host)))
-            due += Supervisor.rollingPause
-        }
-        restartingUntil = due
-    }
-
-    /// Sends SIGHUP, as 'systemctl restart' does.
-    ///
-    /// The host's first process starts the new run.
-    private func restartDaemon(_ host: LabHost) {
-        guard isOn(host) else { return }
-        note(host.name, "fault", "holdfastd of \(host.name) is restarted")
-        for pid in host.stop.processes where Processes.programName(pid) == "holdfastd" {
-            // Skip a process that only checks the configuration.
-            let words = FileTree.text("/proc/\(pid)/cmdline")?.split(separator: "\0") ?? []
-            if !words.contains("--check-config") { Processes.hangUp(pid) }
-        }
     }
 }

@@ -32,6 +32,7 @@ extension Supervisor {
             try LibvirtHome(plan: plan, host: host.index).prepare(plan, boot: host.boot)
         }
         if let topology { try topology.connect(host.index, faults: network) }
+        if changes.withSpareAddress.contains(host.index) { try topology?.addSpareAddress(host.index) }
         try connectStorage(of: host)
         _ = host.disk.command(host.storage.words)
         _ = host.hardware.command(host.lastEnd == "watchdog" ? "power-cycle watchdog" : "power-cycle")
@@ -64,7 +65,7 @@ extension Supervisor {
                 name: name,
                 path: plan.binaries + "/" + name,
                 arguments: ["--config", host.paths.configuration],
-                condition: plan.isBare ? host.paths.configuration : nil
+                condition: host.paths.configuration
             )
         }
         guard plan.driver == .libvirt else { return product }

@@ -2,7 +2,7 @@ import LabPlatform
 
 /// Creates a lab's statefile and the hosts' paths to it.
 extension Supervisor {
-    /// Starts the server or attaches the devices, then formats the statefile over the first host's path.
+    /// Starts the server or attaches the devices.
     func buildStatefile() throws(LabError) {
         if plan.statefile.hasServer, let topology {
             server = try StorageServer(plan: plan, topology: topology)
@@ -10,8 +10,6 @@ extension Supervisor {
         if plan.statefile == .block {
             for host in hosts { try LoopDevices.attach(host.paths.statefile, as: host.paths.statefileDevice) }
         }
-        guard !plan.isBare else { return }
-        try StatefileFormatting(plan: plan, topology: topology).run { note("", "lab", $0) }
     }
 
     /// Sets up a host's side of the path to the server at each boot.
@@ -32,7 +30,7 @@ extension Supervisor {
         for host in hosts where isOn(host) || host === booting {
             if case .slow(let milliseconds, _) = host.storage {
                 // Choose the rate so that reading all slots, as each round does, takes about this long.
-                let bits = Int64(plan.hostCount) * 4096 * 8
+                let bits = Int64(plan.room) * 4096 * 8
                 try topology.slowStorage(host.index, bitsPerSecond: bits * 1000 / Int64(max(milliseconds, 1)))
                 slowed.insert(host.index)
             } else if slowed.remove(host.index) != nil {

@@ -11,16 +11,12 @@ package final class Supervisor {
     var hosts: [LabHost] = []
     /// All clones, whether on or off.
     var clones: [LabHost] = []
-    /// The timing profile in the hosts' configurations.
-    var timing: String
-    /// The end time of the current rolling restart.
-    var restartingUntil: Int64 = 0
+    var changes = LabChangeQueue()
     /// The scheduled actions.
     var duties: [(due: Int64, duty: Duty)] = []
     var network = NetworkFaults()
     var broken: [String] = []
     let topology: Topology?
-    var relay: BenchProcess?
     /// The real server of the statefile, if the lab has one.
     var server: StorageServer?
     /// Hosts whose storage cable is slow.
@@ -50,7 +46,6 @@ package final class Supervisor {
     private init(plan: LabPlan, isLeashed: Bool) throws(LabError) {
         self.plan = plan
         paths = LabPaths(root: plan.directory)
-        timing = plan.profile
         signals = try Signals()
         topology =
             plan.mode == .netns ? try Topology(NetworkPlan(plan)) : nil
@@ -66,18 +61,8 @@ package final class Supervisor {
     }
 
     private func build() throws(LabError) {
-        let program = plan.binaries + "/holdfast-lab-host"
         if let cgroup = plan.cgroup { try FileTree.makeFolder(cgroup + "/bench") }
         if let topology { try topology.buildSwitch() }
-        if plan.mode == .loopback {
-            relay = try BenchProcess(
-                "relay",
-                program: program,
-                arguments: ["relay", plan.directory],
-                cgroup: nil,
-                log: paths.supervisorLog
-            )
-        }
         for index in 1...plan.hostCount {
             hosts.append(try makeHost(index, name: "lab\(index)"))
         }
@@ -139,6 +124,8 @@ package final class Supervisor {
         while let (pid, end) = Processes.reap() {
             if let host = machines.first(where: { $0.power == .on(launcher: pid) }) {
                 firstProcessEnded(host, end)
+            } else if pid == changes.process {
+                changeEnded(end)
             } else if let bench = machines.flatMap({ [$0.hardware, $0.disk] }).first(where: { $0.pid == pid }
             ),
                 !isEnding
@@ -215,7 +202,7 @@ package final class Supervisor {
             hosts: hosts.map(\.status) + clones.filter { $0.power != .off }.map(\.status),
             networkFaults: network.sentences,
             serverFaults: server?.faults.map(\.sentence).sorted() ?? [],
-            isRestarting: LabClock.now < restartingUntil,
+            openChanges: changes.open.map(\.change.sentence),
             broken: broken
         )
     }
@@ -224,6 +211,7 @@ package final class Supervisor {
     ///
     /// `LabCleanup` removes the rest.
     private func tearDown() {
+        if let process = changes.process { Processes.end(process) }
         for host in machines {
             host.stop.now()
             _ = host.disk.command("drop")
@@ -234,7 +222,7 @@ package final class Supervisor {
         }
         server?.end()
         LoopDevices.detach(below: plan.directory)
-        for bench in machines.flatMap({ [$0.hardware, $0.disk] }) + (relay.map { [$0] } ?? []) {
+        for bench in machines.flatMap({ [$0.hardware, $0.disk] }) {
             bench.finish()
         }
         for _ in 0..<200 where machines.contains(where: { Processes.startTicks($0.disk.pid) != nil }) {

@@ -39,6 +39,11 @@ struct Topology {
         try batch(plan.namespace(host), plan.hostBatch(host))
     }
 
+    func addSpareAddress(_ host: Int) throws(LabError) {
+        let address = plan.added(NetworkPlan.spare(host), on: .mgmt)
+        try batch(plan.namespace(host), "addr add \(address) dev \(LabLink.mgmt.interface)\n")
+    }
+
     /// Creates the tap devices for an emulated host.
     func addTaps(_ host: Int, _ links: [LabLink]) throws(LabError) {
         let commands = links.flatMap { link in

@@ -20,7 +20,9 @@ struct HostMain {
         case ("supervise-leashed", 2): try Supervisor.run(directory: words[1], isLeashed: true)
         case ("hardware", 3): try Hardware.run(directory: words[1], host: words[2])
         case ("disk", 3): try LabDisk.run(directory: words[1], host: words[2])
-        case ("relay", 2): try Relay.run(directory: words[1])
+        case ("change", 4):
+            let change = try LabJSON.decode(LabChange.self, from: words[2])
+            try LabOperator(LabPlan.load(directory: words[1])).make(change, via: Int(words[3]) ?? 1)
         case ("launch", 2): return try HostLaunch.run(folder: words[1])
         case ("init", 2): try HostInit.run(folder: words[1])
         case ("clock", 1): LabDescriptor(duplicating: 1).write(text: "\(LabClock.now)\n")

@@ -77,10 +77,9 @@ struct LoseState: ParsableCommand {
 struct ChangeTiming: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "timing",
-        abstract: "Change [timing] on all hosts, and restart one daemon after the other, 8 s apart.",
+        abstract: "Give the pool another timing profile; it restarts one daemon after the other.",
         discussion: """
-            A profile that is slower than the lab's own is refused: the statefile was not formatted for it. 'heal' \
-            changes it back in the same way.
+            The change goes on after this command has returned. 'heal' changes the profile back.
 
             Example: holdfast-lab fault timing fast
             """

@@ -1,3 +1,4 @@
+import Config
 import Control
 import DaemonAPI
 import LabPlatform
@@ -58,6 +59,9 @@ final class HostWatch {
             managerRestsUntil = LabClock.now + pause(after: error)
         }
     }
+
+    /// The pool configuration as the daemon has it.
+    var configuration: ConfigurationReport? { try? daemon.call(ConfigurationCommand()) }
 
     /// The lines of the restart ledger after this number.
     func ledger(since number: UInt64) -> LedgerReport? {

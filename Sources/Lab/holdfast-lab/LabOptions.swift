@@ -63,6 +63,17 @@ struct LabOptions: ParsableArguments {
     @Flag(help: "Keep the limits on flapping and boot loops (FAULT-7, FAULT-8), which a lab turns off.")
     var keepLimits = false
 
+    @Option(help: ArgumentHelp("A further setting of the pool; repeat it.", valueName: "key=value"))
+    var set: [String] = []
+
+    @Option(
+        help: ArgumentHelp(
+            "A further setting of each host's own file, or of one host's; {host} is its name. Repeat it.",
+            valueName: "[host:]key=value"
+        )
+    )
+    var hostSet: [String] = []
+
     @Option(help: "The folder with the Holdfast programs (default: this program's folder).")
     var binaries: String?
 
@@ -88,6 +99,7 @@ struct LabOptions: ParsableArguments {
         plan.lateWriteMilliseconds = lateWrites
         plan.weights = weights.split(separator: ",").compactMap { Int($0) }
         plan.keepsLimits = keepLimits
+        (plan.poolSettings, plan.hostSettings) = (set, hostSet)
         plan.xapiStandIn = xapiStandIn
         try plan.check()
         return plan
@@ -108,7 +120,7 @@ struct LabOptions: ParsableArguments {
         if lateWrites != 0 { words += " --late-writes \(lateWrites)" }
         if !weights.isEmpty { words += " --weights \(weights)" }
         if keepLimits { words += " --keep-limits" }
-        return words
+        return words + set.map { " --set '\($0)'" }.joined() + hostSet.map { " --host-set '\($0)'" }.joined()
     }
 
     static func ownFolder() throws(LabError) -> String {

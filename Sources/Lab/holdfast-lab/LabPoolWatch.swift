@@ -1,7 +1,9 @@
+import Config
 import DaemonAPI
 import LabPlatform
 import LabWorld
 import ManagerAPI
+import PoolChange
 
 /// Collects the state and events of a lab's pool and reports the events in time order.
 final class LabPoolWatch {
@@ -11,7 +13,8 @@ final class LabPoolWatch {
     private let incidents: IncidentTail
     private let consoles: [(host: String, tail: ConsoleTail)]
     private var ledgerNumber: UInt64 = 0
-    private var lastRun: [String: String] = [:]
+    /// What identifies the newest run of each VM.
+    private(set) var lastRun: [String: String] = [:]
     private var reported: [TimelineEntry] = []
     private var lastManagerLook: Int64 = 0
     private(set) var hardware: LabStatus?
@@ -144,13 +147,22 @@ final class LabPoolWatch {
             }
             obstacles += hostObstacles(host.name, status, names)
         }
-        if hardware?.isRestarting == true { obstacles.append("a rolling restart is in progress") }
+        obstacles += (hardware?.openChanges ?? []).map { "a command has not ended: \($0)" }
         let masters = hosts.filter { $0.status?.isActingMaster == true }
         if masters.count != 1 { obstacles.append("\(masters.count) hosts act as master") }
         if Set(hosts.compactMap { $0.status?.epoch }).count > 1 {
             obstacles.append("hosts show different epochs")
         }
-        return obstacles + vmObstacles(vms)
+        obstacles += vmObstacles(vms)
+        return obstacles.isEmpty ? configurationObstacles : obstacles
+    }
+
+    private var configurationObstacles: [String] {
+        let reports = hosts.compactMap(\.configuration)
+        let isSettled =
+            reports.count == hosts.count && Set(reports.map(\.configuration.id)).count == 1
+            && reports.allSatisfy { $0.configuration.work == nil && $0.waitingFor.isEmpty }
+        return isSettled ? [] : ["a change of the pool configuration is not in force on every host"]
     }
 
     private func hostObstacles(_ name: String, _ status: StatusReport, _ names: [String]) -> [String] {

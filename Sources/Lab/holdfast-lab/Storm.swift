@@ -8,7 +8,8 @@ struct Storm: ParsableCommand {
         discussion: """
             The seed is printed first. The same seed gives the same faults. An independent checker runs after each \
             fault. Two in five faults test the state that a host inherits across restarts: a clone, a lost state \
-            directory, changed timing or a paused program. If a VM runs twice or the pool does not recover, the \
+            directory, changed timing or a paused program. One in six strikes while the pool is being changed. \
+            If a VM runs twice or the pool does not recover, the \
             storm stops and keeps the lab's folder.
 
             Example: sudo holdfast-lab storm --faults 50 --seed 7 --hosts 3 --profile fast
@@ -30,6 +31,9 @@ struct Storm: ParsableCommand {
         help: "Run this many VMs, with mixed priorities and orders, instead of the demo's three."
     )
     var vms: Int?
+
+    @Flag(help: "Change the pool during every fault: its hosts, addresses, key or settings.")
+    var changes = false
 
     @Flag(help: "Move VMs and put hosts into maintenance during the faults.")
     var moves = false
@@ -76,7 +80,7 @@ struct Storm: ParsableCommand {
             let usual = ["vm-db": "lab1", "vm-web": "lab2", "vm-batch": "lab\(plan.hostCount)"]
             try drill.judged { () throws(LabError) in
                 try drill.form(home: vms == nil ? usual : [:])
-                try play(drill, StormFaults(seed: seed, plan: plan), seed: seed)
+                try play(drill, StormFaults(seed: seed, plan: plan, onlyChanges: changes), seed: seed)
             }
             (failures, isInDoubt) = (drill.failures, drill.isInDoubt)
             keepsFolder = keep || !failures.isEmpty
@@ -99,7 +103,12 @@ struct Storm: ParsableCommand {
         let caller = StormCaller(faults: callerFaults, seed: seed)
         try drill.judged { () throws(LabError) in
             try caller.check(drill)
-            try play(drill, StormFaults(seed: seed, plan: drill.plan), seed: seed, caller: caller)
+            try play(
+                drill,
+                StormFaults(seed: seed, plan: drill.plan, onlyChanges: false),
+                seed: seed,
+                caller: caller
+            )
         }
         return (drill.failures, drill.isInDoubt)
     }
@@ -108,7 +117,7 @@ struct Storm: ParsableCommand {
     private func command(_ seed: UInt64) -> String {
         "holdfast-lab storm --faults \(faults) --seed \(seed) \(options.words)"
             + (withoutVMs ? " --without-vms" : "") + (vms.map { " --vms \($0)" } ?? "")
-            + (moves ? " --moves" : "")
+            + (moves ? " --moves" : "") + (changes ? " --changes" : "")
     }
 
     private struct Line: Encodable {
@@ -135,7 +144,9 @@ struct Storm: ParsableCommand {
             if moves { try stirring.begin(drill) }
             drill.timeline.begin("fault \(number) of \(faults): \(blow.sentence)")
             let waits = blow.mayWaitForMajorityLease(hostCount: drill.plan.hostCount)
-            let timeout = timeout + (waits ? drill.watch.majorityLeaseSeconds : 0)
+            let timeout = timeout + (waits ? drill.watch.majorityLeaseSeconds : 0) + blow.changeSeconds
+            let runs = runsToKeep(during: blow, drill)
+            try blow.change?.begin(drill)
             for fault in blow.faults { strike(fault, drill) }
             try drill.watch(seconds: blow.seconds)
             let mended = drill.timeline.elapsed
@@ -157,6 +168,9 @@ struct Storm: ParsableCommand {
                 )
             }
             judgeEnds(of: blow, number, before: before, drill)
+            for (vm, run) in runs where drill.watch.lastRun[vm] != run {
+                drill.fail("fault \(number) (\(blow.sentence)): \(vm) was restarted without need")
+            }
             if isWhole, !vms.isEmpty { try judgeLedger(number, drill) }
             let report = drill.askChecker(says: false)
             show(
@@ -170,6 +184,14 @@ struct Storm: ParsableCommand {
                 )
             )
             if !drill.failures.isEmpty { return }
+        }
+    }
+
+    /// The runs of the VMs that neither a change of the pool nor its fault may restart.
+    private func runsToKeep(during blow: Blow, _ drill: LabDrill) -> [String: String] {
+        guard blow.change != nil, !moves, let mayEnd = blow.mayEndOnly else { return [:] }
+        return drill.watch.lastRun.filter { vm, _ in
+            !mayEnd.contains { "lab\($0)" == drill.watch.writer(of: vm)?.host }
         }
     }
 

@@ -26,6 +26,8 @@ struct Blow {
     var mayEndOnly: Set<Int>?
     /// The fault and its host, if the storm's caller has played it.
     var name: String?
+    /// The change of the pool that is in progress when the faults strike.
+    var change: StormChange?
 
     /// The hosts that this step may stop, at most one of them by fencing.
     ///
@@ -50,7 +52,7 @@ struct Blow {
         case .breakServer, .mendServer: return []
         case .loseState(let hosts, _): return Set(hosts)
         case .stop(let hosts, let program, _): return program == "holdfastd" ? Set(hosts) : []
-        case .clone, .endClone, .changeTiming: return []
+        case .clone, .endClone, .changeTiming, .change: return []
         case .kill, .thaw, .heal, .powerOn, .restoreStorage, .restoreNetwork, .driftClock: return []
         }
     }
@@ -65,8 +67,16 @@ struct Blow {
         return hidesFormerLife || (mayEnd(hostCount: hostCount)?.count ?? hostCount) * 2 > hostCount
     }
 
+    /// The further time that the pool gets to finish a change, and to take it back.
+    var changeSeconds: Double {
+        let changesTimes = faults.contains { if case .changeTiming = $0 { true } else { false } }
+        return change != nil || changesTimes ? 150 : 0
+    }
+
     var sentence: String {
-        name ?? faults.map(\.sentence).joined(separator: "; ") + ", for \(Timeline.short(seconds))"
+        name ?? (change.map { $0.sentence + "; meanwhile " } ?? "")
+            + faults.map(\.sentence).joined(separator: "; ")
+            + ", for \(Timeline.short(seconds))"
     }
 }
 
@@ -74,11 +84,13 @@ struct Blow {
 struct StormFaults {
     private var random: SeededGenerator
     private var lives: StormLives
+    private var changes: StormChanges
     /// A separate random stream, so that the other faults of a seed do not change.
     private var stalls: SeededGenerator
     private let plan: LabPlan
 
-    init(seed: UInt64, plan: LabPlan) {
+    init(seed: UInt64, plan: LabPlan, onlyChanges: Bool) {
+        changes = StormChanges(seed: seed, plan: plan, isConstant: onlyChanges)
         random = SeededGenerator(seed: seed)
         lives = StormLives(seed: seed, plan: plan)
         stalls = SeededGenerator(seed: seed ^ 0x57A_11ED)
@@ -100,7 +112,8 @@ struct StormFaults {
         // Short faults end before any host reacts. Long faults end after all hosts have reacted.
         let seconds = Double(Int.random(in: 3...180, using: &random)) / 10
         let blow = lives.next() ?? Blow(faults: faults, seconds: seconds)
-        return stallingDeath() ?? blow
+        let other = stallingDeath() ?? blow
+        return changes.next() ?? other
     }
 
     /// One step in ten, in a pool that must survive it.

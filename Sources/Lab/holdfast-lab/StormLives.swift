@@ -35,8 +35,7 @@ struct StormLives {
             )
         case 5, 6:
             guard let faster else { return Blow(faults: [manager], seconds: seconds, mayEndOnly: []) }
-            // On a busy machine a restart can take longer than W, which resets the host. The next host's
-            // restart does not wait for it. `scripts/lab-lives.sh` checks that no host is reset otherwise.
+            // On a busy machine a restart can take longer than W, which resets the host.
             return Blow(faults: [.changeTiming(profile: faster)], seconds: 2 * seconds, mayEndOnly: all)
         default: return clone(of: host, seconds, isAlone: kind == 7)
         }
@@ -77,7 +76,7 @@ struct StormLives {
         }
     }
 
-    /// The next faster profile; the header of the statefile allows no slower one.
+    /// The next faster profile, whose W is shorter than the one that the daemons inherit.
     private var faster: String? {
         switch plan.profile {
         case "conservative": "default"

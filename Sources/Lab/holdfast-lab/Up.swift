@@ -10,7 +10,7 @@ struct Up: ParsableCommand {
 
     @OptionGroup var options: LabOptions
 
-    @Flag(inversion: .prefixedNo, help: "Wait until the pool has formed, then start three VMs.")
+    @Flag(inversion: .prefixedNo, help: "Start three VMs once the pool is made.")
     var guests = true
 
     @Flag(

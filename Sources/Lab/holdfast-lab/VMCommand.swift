@@ -140,7 +140,7 @@ struct VMCommand: ParsableCommand {
     /// Seconds per host.
     ///
     /// A host that is slower than this also needs seconds to start a program.
-    private static let longestForming = 15.0
+    private static let longestForming = 25.0
 
     private struct Line: Encodable {
         var trial: String

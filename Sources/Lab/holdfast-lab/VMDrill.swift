@@ -119,8 +119,17 @@ final class VMDrill {
         }
     }
 
-    /// Waits for the first view and starts the VMs.
+    /// Makes the pool and starts the VMs.
     func form() throws(LabError) {
+        func line(_ words: [String]) -> String {
+            "holdfast " + words.map { "'\($0)'" }.joined(separator: " ")
+        }
+        _ = try boots(within: 300)
+        let created = try order(host(1), line(LabSetup(pool.plan, host: 1).create), seconds: 300)
+        let token = try LabSetup.token(in: created)
+        for host in pool.hosts.dropFirst() {
+            try order(host, line(LabSetup(pool.plan, host: host.number).join(token: token)), seconds: 300)
+        }
         try waitUntilWhole(seconds: 300, vms: [])
         for (index, guest) in plan.guests.enumerated() {
             let home = "lab\(index % plan.hostCount + 1)"
@@ -149,14 +158,16 @@ final class VMDrill {
 
     // MARK: Actions for trials
 
-    /// Runs a command that has to succeed.
-    func order(_ host: VMHost, _ command: String, seconds: Double = 60) throws(LabError) {
+    /// Runs a command that has to succeed, and returns its output.
+    @discardableResult
+    func order(_ host: VMHost, _ command: String, seconds: Double = 60) throws(LabError) -> String {
         guard let answer = pool.ask(host, command, seconds: seconds * timeout) else {
             throw LabError("\(host.name) does not answer")
         }
         guard answer.status == 0 else {
             throw LabError("\(host.name): '\(command)' ended with \(answer.status): \(answer.output)")
         }
+        return answer.output
     }
 
     /// Asks the pool to fence a host.

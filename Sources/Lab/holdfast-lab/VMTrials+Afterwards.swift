@@ -66,7 +66,10 @@ extension VMTrials {
                 "'holdfast watchdog test' on a host that left: reset within \(words(bound)), reported by 'info'"
         ) { drill throws(LabError) in
             let host = drill.host(victim)
-            let refused = drill.pool.ask(host, "holdfast watchdog test --yes --config /lab/holdfast.toml")
+            let refused = drill.pool.ask(
+                host,
+                "holdfast watchdog test --yes --config \(VMPlan.configuration)"
+            )
             guard let refused, refused.status != 0 else {
                 return VMTrial.Outcome(seen: "a member was tested", seconds: 0, isAsExpected: false)
             }
@@ -82,7 +85,7 @@ extension VMTrials {
             let since = LabClock.now
             try drill.launch(
                 host,
-                "holdfast watchdog test --yes --config /lab/holdfast.toml >/dev/console 2>&1"
+                "holdfast watchdog test --yes --config \(VMPlan.configuration) >/dev/console 2>&1"
             )
             var outcome = try judge(
                 drill,
@@ -94,7 +97,7 @@ extension VMTrials {
             )
             if let obstacle = try drill.obstacleAfterWaiting(seconds: 300) { outcome.seen += "; \(obstacle)" }
             let reported =
-                drill.pool.ask(host, "holdfast watchdog info --config /lab/holdfast.toml")?.output ?? ""
+                drill.pool.ask(host, "holdfast watchdog info --config \(VMPlan.configuration)")?.output ?? ""
             let line = reported.split(separator: "\n").first { $0.hasPrefix("last test: ") }.map(String.init)
             outcome.seen += "; \(line ?? "'info' reports no test: \(reported)")"
             outcome.isAsExpected = outcome.isAsExpected && line?.contains("reset this host after") == true

@@ -4,22 +4,19 @@ import Testing
 
 @Suite("A clone of a host")
 struct CloneTests {
-    @Test("its configuration differs from the host's in its own address and cgroup only")
+    @Test("its files differ from the host's in its own addresses and cgroup only")
     func configuration() {
         var plan = LabPlan(id: "t", binaries: "/b", directory: "/d")
         plan.cgroup = "/sys/fs/cgroup/holdfast-lab-t"
-        let original = HostConfiguration(plan: plan, host: 1).text
-        let address = ("10.77.0.1", "10.77.0.11")
-        let copy = LabClone.configuration(original, of: "lab1", address: address)
+        let original = LabSetup(plan, host: 1).sample
+        let copy = LabClone.adapting(original, of: 1, in: plan)
         let lines = zip(original.split(separator: "\n"), copy.split(separator: "\n"))
         let changed = lines.filter { $0 != $1 }.map { String($1) }
-        #expect(
-            changed == [
-                "bind = \"10.77.0.11\"",
-                "guest-cgroup = \"/sys/fs/cgroup/holdfast-lab-t/lab1-clone/guests\"",
-            ]
-        )
-        #expect(original.split(separator: "\n").count == copy.split(separator: "\n").count)
+        #expect(changed == [#"fencing.guest-cgroup="/sys/fs/cgroup/holdfast-lab-t/lab1-clone/guests""#])
+        let addresses = #"["10.77.0.1","10.77.0.2","10.77.1.1"]"#
+        #expect(LabClone.adapting(addresses, of: 1, in: plan) == #"["10.77.0.11","10.77.0.2","10.77.1.11"]"#)
+        plan.usesIPv6 = true
+        #expect(LabClone.adapting(#""fd00:77:0:0:0:0:0:1""#, of: 1, in: plan) == #""fd00:77:0:0:0:0:0:11""#)
     }
 
     @Test("its ports, addresses and cards are nobody else's")

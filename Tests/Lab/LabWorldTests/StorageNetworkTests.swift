@@ -28,10 +28,10 @@ struct StorageNetworkTests {
 
     @Test("a host's configuration names its lab's storage path")
     func places() {
-        #expect(place(.file).settings.hasPrefix("path = \"/d/lab2/shared/statefile\""))
-        #expect(place(.block).settings.hasPrefix("path = \"/d/lab2/statefile-device\""))
+        #expect(place(.file).address == "/d/lab2/shared/statefile")
+        #expect(place(.block).address == "/d/lab2/statefile-device")
         #expect(place(.iscsi).address.hasPrefix("iscsi://holdfast@10.78.1.100,10.78.2.100/iqn."))
-        #expect(place(.iscsi).settings.contains("initiator-name = \"iqn.2026-01.invalid.holdfast:t-lab2\""))
+        #expect(place(.iscsi).settings["statefile.initiator-name"] == "iqn.2026-01.invalid.holdfast:t-lab2")
         let folder = "nfs://10.78.1.100/d/disks/server/statefile"
         #expect(place(.nfs).address == folder + "?nfsport=2049&mountport=20048")
     }

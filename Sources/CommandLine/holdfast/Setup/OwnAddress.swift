@@ -42,6 +42,10 @@ struct OwnAddress {
                 "'\(network)' is neither an address nor a network such as 10.0.0.0/24"
             )
         }
+        // Every address of 127.0.0.0/8 is this host's own. Hosts that share one machine use them.
+        if parts.count == 1, !base.isIPv6, base.bytes[0] == 127 {
+            return OwnAddress(interface: "lo", address: base)
+        }
         guard let found = all.first(where: { $0.commonBits(base) >= length }) else {
             throw CommandFailure(.usage, "this host has no address in \(network); it has \(list(all))")
         }

@@ -27,8 +27,7 @@ enum VMInit {
         hostname "$lab_host"
         echo "$lab_host" >/lab/name
         cat /proc/sys/kernel/random/boot_id >/lab/boot_id
-        cp "/lab/hosts/$lab_host.toml" /lab/holdfast.toml
-        chmod 600 /lab/pool.key /lab/chap 2>/dev/null
+        chmod 600 /lab/chap 2>/dev/null
         ip link set lo up
         ip addr add "$lab_address/24" dev eth0
         ip link set eth0 up
@@ -50,6 +49,7 @@ enum VMInit {
         [ "$lab_caged" = yes ] && cage="/lab/bin/setpriv --bounding-set=-sys_boot --inh-caps=-sys_boot"
 
         keep() {
+            while [ ! -e \#(VMPlan.configuration) ]; do sleep 0.2; done
             while :; do
                 "$@" >/dev/console 2>&1 </dev/null
                 echo "LAB: $1 ended with $?" >/dev/console
@@ -59,10 +59,11 @@ enum VMInit {
             done
         }
         # Protect the daemon from the OOM killer, as the systemd unit does.
-        (echo -1000 >/proc/self/oom_score_adj; keep $cage holdfastd --config /lab/holdfast.toml) &
-        (keep holdfast-manager --config /lab/holdfast.toml) &
+        (echo -1000 >/proc/self/oom_score_adj; keep $cage holdfastd --config \#(VMPlan.configuration)) &
+        (keep holdfast-manager --config \#(VMPlan.configuration)) &
         # One long-running process reports the status of this host to the lab.
-        (while :; do
+        (while [ ! -e \#(VMPlan.configuration) ]; do sleep 0.5; done
+        while :; do
             holdfast status --watch --interval 1 --json >/dev/vport0p1 2>/dev/null
             sleep 0.5
         done) &

@@ -1,6 +1,6 @@
 import LabPlatform
 
-/// The initrd of the emulated hosts: busybox, modules, Holdfast and each host's configuration.
+/// The initrd of the emulated hosts: busybox, modules and Holdfast.
 struct VMInitrd {
     let plan: VMPlan
     let kernel: VMKernel
@@ -29,14 +29,7 @@ struct VMInitrd {
         try addBusybox(to: &archive)
         try addModules(to: &archive)
         try addPrograms(to: &archive)
-        for host in 1...plan.lab.hostCount {
-            try archive.add(
-                text: VMConfiguration(plan: plan, host: host).text,
-                as: "lab/hosts/lab\(host).toml"
-            )
-        }
         let paths = LabPaths(root: plan.lab.directory)
-        try archive.add(copyOf: paths.host("lab1").key, as: "lab/pool.key")
         if FileTree.exists(paths.chapSecrets) { try archive.add(copyOf: paths.chapSecrets, as: "lab/chap") }
         return try archive.finish()
     }

@@ -23,6 +23,9 @@ package struct VMPlan: Sendable {
         self.kernel = kernel
     }
 
+    /// Each host's configuration file, on its own disk.
+    package static let configuration = "/state/etc/holdfast.toml"
+
     /// How many crashes of the daemon in a row end in a fence.
     package static let crashLimit = 3
 

@@ -35,7 +35,6 @@ package final class VMPool {
         try topology.buildSwitch()
         if plan.lab.statefile.hasServer { server = try StorageServer(plan: plan.lab, topology: topology) }
         for name in plan.lab.hostNames { disks.append(try makeDisk(name)) }
-        try StatefileFormatting(plan: plan.lab, topology: topology).run()
         for host in 1...plan.lab.hostCount { try topology.addTaps(host, plan.links) }
         // From here on, this process and the emulators that it starts use the lab's network.
         try Namespaces.enterNetwork(plan.network.switchNamespace)
