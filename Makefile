@@ -53,7 +53,7 @@ demo: deps  ## Pull the plug, the storage cable and the network cable of a pool 
 demo-xapi:  ## The same with two hosts below a stand-in for XCP-ng's XAPI (root)
 	@scripts/install-deps.sh --xapi
 	@scripts/quick.sh build
-	@scripts/xapi/demo.py $(SCRATCH)-quick/release
+	@Tests/Integration/xapi-demo $(SCRATCH)-quick/release
 
 xcp-bundle: build  ## Build the RPM for XCP-ng and XenServer, in SCRATCH/xcp
 	@scripts/install-deps.sh --xapi

@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
-"""Measures Holdfast as XAPI's cluster stack, three times for each case. HOLDFAST_BUNDLE names the bundle's tree.
+"""Measures Holdfast as XAPI's cluster stack, three times for each case.
 
-usage: Benchmarks/xapi.py PROGRAMS [CASE...]      (root; all cases take about half an hour)
+usage: Benchmarks/xapi.py PROGRAMS BUNDLE [CASE...]      (root; all cases take about half an hour)
+BUNDLE is the output folder of packaging/xcp/build.sh.
 """
 
 import re
@@ -10,10 +11,10 @@ import time
 from pathlib import Path
 
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "scripts/xapi"))
-from pool import Pool, expect, play, run
+from lab import expect, run
+from lab.xapi.pool import XAPIPool
+from lab.xapi.shared import STACKS
 from processor import processor_seconds
-from shared import STACKS
 
 TIMER = f"""import os, statistics, sys, time
 os.chroot(sys.argv[1])
@@ -103,9 +104,8 @@ CASES = {"power": power, "power_t10": power, "network": network, "leave": leave,
 
 
 def measure(name):
-    options = ["--boot-delay", 45_000] if name == "network" else []
-    with Pool(sys.argv[1], 64 if name == "query_64" else 3, speed=0.25 if name == "idle" else 1,
-              options=["--statefile", "block", *options]) as pool:
+    with XAPIPool(sys.argv[1], "xapi", bundle=sys.argv[2], hosts=64 if name == "query_64" else 3, statefile="block",
+                  speed=0.25 if name == "idle" else 1, boot_delay=45_000 if name == "network" else None) as pool:
         if name.startswith("storage_"):
             pool.configure('[policy]\nstorage-loss-limit = "never"')
         pool.enable(10 if name == "power_t10" else 60)
@@ -114,9 +114,10 @@ def measure(name):
             pool.fault("heal")
             pool.wait_until_whole()
             results.append(CASES[name](pool))
-    print(f"{name}: {'; '.join(results)}")
+    print(f"{name}: {'; '.join(results)}", flush=True)
 
 
-if len(sys.argv) < 2 or not set(sys.argv[2:]) <= set(CASES):
+if len(sys.argv) < 3 or not set(sys.argv[3:]) <= set(CASES):
     sys.exit(f"{__doc__}Cases: {' '.join(CASES)}")
-sys.exit(max([play(lambda: measure(name)) for name in sys.argv[2:] or CASES]))
+for case in sys.argv[3:] or CASES:
+    measure(case)

@@ -10,7 +10,7 @@
 #   --servers also the iSCSI and NFS servers, libvirtd and QEMU, for the long tests
 #   --packages       also the tools that build the Debian and RPM packages and their repository
 #   --package-tests  also those that check the packages, and what the containers need
-#   --recovery also fence agents, an IPMI simulator and FUSE for Python; scripts/recovery needs --servers too
+#   --recovery also fence agents, an IPMI simulator and FUSE for Python; their cases need --servers too
 #   --check   say what is missing and install nothing; exit status 1 when something is
 #
 # Exit status: 0 everything is there; 1 something is missing; 2 this machine is not one that the script knows.
@@ -27,7 +27,7 @@ if [ "${1:-}" = --servers ]; then
     packages+=(python3 bindfs qemu-utils qemu-block-extra swtpm swtpm-tools ovmf)
     shift
 elif [ "${1:-}" = --recovery ]; then
-    packages+=(fence-agents ipmitool openipmi openssl python3-requests python3-venv python3-fusepy binutils gcc sg3-utils nfs-common)
+    packages+=(fence-agents ipmitool openipmi openssl python3-requests python3-venv python3-fusepy binutils nfs-common)
     shift
 elif [ "${1:-}" = --xapi ]; then
     packages+=(busybox-static binutils rpm)

@@ -3,8 +3,8 @@
 # kernels are only unpacked into a cache folder, never installed on this machine.
 #
 # usage: scripts/install-vm-deps.sh [--short | --xen] [--check]      (root, for apt)
-#   --short   only what 'scripts/test-vm.sh BINARIES --short' needs: QEMU and the cloud kernel
-#   --xen     only what scripts/xapi/xen.py needs: QEMU, the full kernel and Xen; Xen is only unpacked
+#   --short   only what CI's cases need: QEMU and the cloud kernel
+#   --xen     only what test_xen.py needs: QEMU, the full kernel and Xen; Xen is only unpacked
 #   --check   say what is missing and install nothing; exit status 1 when something is
 #
 # The cache is $HOLDFAST_LAB_CACHE, or /var/cache/holdfast-lab. Below it: kernels/cloud, kernels/full and xen.

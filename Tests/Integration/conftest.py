@@ -23,6 +23,7 @@ def pytest_addoption(parser):
     add("--lab-id", default="it", help="what the ids of this run's labs begin with; at most 9 letters")
     add("--lab", action="append", default=[], metavar="KEY=VALUE",
         help="an option of 'holdfast-lab up' for every pool, such as statefile=nfs or profile=fast")
+    add("--bundle", type=Path, help="the output folder of packaging/xcp/build.sh; the XAPI cases then run that bundle")
     add("--faults", type=int, help="how many faults a storm plays")
     add("--seed", type=int, default=1, help="the seed of the storms")
     add("--repeat-late", action="store_true", help="repeat a case once if a busy machine can have caused its failure")
@@ -111,6 +112,8 @@ def new_pool(request, programs, lab_id):
         for word in request.config.getoption("lab"):
             key, value = word.split("=", 1)
             options[key.replace("-", "_")] = value
+        if request.node.get_closest_marker("xapi"):
+            options["bundle"] = request.config.getoption("bundle")
         options.update(arguments)
         pool = options.pop("kind", Pool)(programs, lab_id + ["", "b", "c"][len(pools)], **options)
         skip_without_lab(pool.options.get("statefile"), pool.options.get("driver"))
@@ -131,6 +134,13 @@ def pool(new_pool):
 
 
 @pytest.fixture
+def bundle(pytestconfig):
+    if not pytestconfig.getoption("bundle"):
+        pytest.skip("it needs the XCP-ng bundle; build it with packaging/xcp/build.sh, and name its folder with --bundle")
+    return pytestconfig.getoption("bundle").resolve()
+
+
+@pytest.fixture
 def play(programs, lab_id):
     """Runs a command of `holdfast-lab` that makes, judges and removes its own lab: `storm`, `outages` or `vm`."""
     def command(*words, minutes=10, prefix=()):
@@ -142,6 +152,8 @@ def play(programs, lab_id):
         finally:
             run(*lab, "down", "--id", lab_id, check=False)
         print(result.stdout)
+        if result.returncode == 75:
+            pytest.skip(result.stdout.splitlines()[-1])
         if result.returncode:
             sentence = f"holdfast-lab {words[0]}: exit status {result.returncode}: {result.stdout[-1500:]}"
             raise {1: Broken, 2: Failed}.get(result.returncode, AssertionError)(sentence)

@@ -15,7 +15,7 @@ struct Up: ParsableCommand {
 
     @Flag(
         help:
-            "Run a stand-in for XAPI on each host, and control it with scripts/xapi/xe. Run this in the source tree."
+            "Run a stand-in for XAPI on each host; Tests/Integration/xe controls it. Run this in the source tree."
     )
     var xapi = false
 
@@ -37,7 +37,7 @@ struct Up: ParsableCommand {
             if let vms { plan.guests = StormMoves.guests(vms) }
             return plan
         }
-        let standIn = (FileTree.link("/proc/self/cwd") ?? "") + "/scripts/xapi/dom0.py"
+        let standIn = (FileTree.link("/proc/self/cwd") ?? "") + "/Tests/Integration/lab/xapi/dom0.py"
         guard FileTree.exists(standIn) else {
             throw LabError("--xapi: \(standIn) does not exist; run this at the top of the source tree")
         }

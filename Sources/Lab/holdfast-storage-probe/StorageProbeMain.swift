@@ -2,7 +2,7 @@ import Glibc
 import ManagerAPI
 import StorageAccess
 
-/// Runs the manager's code for NFS one step at a time, in the emulated machines of `scripts/recovery`.
+/// Runs the manager's code for NFS one step at a time, in the machines of test_nfs_kernels.py.
 ///
 ///     names                           prints what this host reports about its first NFS mount
 ///     fence PATH PID                  prints how the process can be shut out of the disk

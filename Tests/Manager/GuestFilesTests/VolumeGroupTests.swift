@@ -3,7 +3,7 @@ import Testing
 
 @testable import Hypervisors
 
-/// The case `lvm_overlays` in scripts/guests/storage.py makes the volumes, and runs this in its VM.
+/// The case `lvm_overlays` in test_guest_storage.py makes the volumes, and runs this in its VM.
 @Suite(
     "Overlays in a real LVM volume group",
     .enabled(if: ProcessInfo.processInfo.environment["HOLDFAST_TEST_LVM"] != nil)

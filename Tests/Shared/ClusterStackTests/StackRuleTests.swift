@@ -184,7 +184,8 @@ import Testing
         try JSONEncoder().encode(samples).write(to: file)
         defer { try? FileManager.default.removeItem(at: file) }
         let reader =
-            URL(filePath: #filePath).deletingLastPathComponent().path + "/../../../scripts/xapi/liveset.py"
+            URL(filePath: #filePath).deletingLastPathComponent().path
+            + "/../../Integration/lab/xapi/liveset.py"
         let ending = try ChildProcess.start("/usr/bin/env", ["python3", reader, file.path], errors: 2).ending(
             deadline: .distantFuture
         )

@@ -1,0 +1,145 @@
+"""A libvirt guest that writes a rising counter to its disk."""
+
+import re
+import tempfile
+import uuid
+from pathlib import Path
+
+from lab import Broken, expect, run, within
+
+
+def disk_xml(path, target="vdb", kind="raw", extra=""):
+    return (f"<disk type='file' device='disk'><driver name='qemu' type='{kind}' cache='directsync'/>"
+            f"<source file='{path}'/><target dev='{target}' bus='virtio'/>{extra}</disk>")
+
+
+class Guest:
+    """A VM, and everything that was ever seen on its disk."""
+
+    def __init__(self, pool, name, devices="", system="", disk=None, kind="raw", memory=16, machine="pc"):
+        self.pool, self.uuid, self.name = pool, str(uuid.uuid4()), name
+        self.disk = disk or self.new_disk()
+        self.records = {}
+        self.xml = f"""<domain type='qemu'><name>{name}</name><uuid>{self.uuid}</uuid><memory unit='MiB'>{memory}</memory>
+            <vcpu>1</vcpu><os><type arch='x86_64' machine='{machine}'>hvm</type>{system}</os><features><acpi/></features>
+            <devices>{disk_xml(pool.shared / "boot.img", "vda", extra="<readonly/><boot order='1'/>")}
+            {disk_xml(self.disk, kind=kind, extra="<boot order='2'/>")}{devices}
+            <controller type='usb' model='none'/><memballoon model='none'/></devices></domain>"""
+
+    def new_path(self):
+        return self.pool.shared / uuid.uuid4().hex[:8]
+
+    def new_disk(self):
+        path = self.new_path()
+        path.write_bytes(bytes(512 * 1024))
+        return path
+
+    def set_source(self, kind, source):
+        """Lets the VM reach its disk in another way than as a file."""
+        head, tail = self.xml.split(f"<source file='{self.disk}'/>")
+        self.xml = f"'{kind}'".join(head.rsplit("'file'", 1)) + source + tail
+
+    def register(self, *words, **options):
+        return self.pool.holdfast("vm", "register", self.name, "--definition", "-", "--ha-restart-priority", "restart", *words,
+                                 input=self.xml, **options)
+
+    def start(self, host):
+        self.register("--host", host)
+        self.wait_until_running()
+        expect(self.host == host, f"{self.name} starts on {host}")
+        return self
+
+    def create(self, host):
+        self.pool.virsh(host, "create", "/dev/stdin", input=self.xml)
+
+    def ask(self, verb, *words, **options):
+        return self.pool.holdfast("vm", verb, self.entry["name"], *words, **options).stdout
+
+    def virsh(self, verb, *words, **options):
+        return self.pool.virsh(self.host, verb, self.uuid, *words, **options)
+
+    @property
+    def entry(self):
+        found = [vm for vm in self.pool.vms() if vm.get("uuid", vm["name"]) in (self.uuid, self.name)]
+        expect(found, f"the pool has {self.name}")
+        return found[0]
+
+    @property
+    def host(self):
+        host = self.entry.get("host")
+        expect(host, f"{self.name} has a host")
+        return host
+
+    def emulators(self):
+        return run("pgrep", "-f", f"qemu-system.* -uuid {self.uuid}", check=False).stdout.split()
+
+    def says(self, phrase, seconds=60):
+        within(seconds, f"{self.name} says '{phrase}'", lambda: phrase in self.entry["note"])
+
+    def wait_until_running(self, besides=None, seconds=90):
+        def runs():
+            entry = self.entry
+            return entry["state"] == "running" and entry["host"] != besides and entry["note"].startswith("runs")
+        return within(seconds, f"{self.name} runs", runs)
+
+    def is_recorded(self, text):
+        return str(text) in self.ask("definition")
+
+    def wait_until_recorded(self, text):
+        return within(20, f"the pool record has {text}", lambda: self.is_recorded(text))
+
+    def stop(self):
+        self.ask("stop", "--force")
+        within(30, f"{self.name} is off", lambda: self.entry["state"] == "off")
+
+    def snapshot(self, path=None):
+        path = path or self.new_path()
+        self.virsh("snapshot-create-as", "--disk-only", "--no-metadata", "--diskspec", f"vdb,file={path}")
+        self.disk = path
+
+    def copy_disk(self, ending="--pivot", path=None):
+        path = path or self.new_path()
+        self.virsh("blockcopy", "vdb", path, "--format", "raw", "--transient-job", "--wait", *ending.split())
+        if ending:
+            self.disk = path
+        return path
+
+    def content(self):
+        # A copy that stayed near the disk would look like the target of a block copy.
+        with tempfile.NamedTemporaryFile() as copy:
+            run("qemu-img", "convert", "-U", "-O", "raw", self.disk, copy.name)
+            return Path(copy.name).read_bytes()
+
+    def count(self):
+        """Reads the disk that the guest must use, and returns its highest counter."""
+        found = {int(number): life for number, life in re.findall(rb"counter=(\d{10}) run=(\w{16})", self.content())}
+        highest = max(found, default=0)
+        if highest < max(self.records, default=0) or any(self.records.get(key, life) != life for key, life in found.items()):
+            raise Broken(f"{self.name} counted backwards, or wrote a number twice")
+        self.records.update(found)
+        lives = [self.records[number] for number in sorted(self.records)]
+        if sum(one != other for one, other in zip(lives, lives[1:])) >= max(1, len(set(lives))):
+            raise Broken(f"two runs of {self.name} wrote in turns")
+        return highest
+
+    def counts_on(self, seconds=60):
+        before = self.count()
+        return within(seconds, f"{self.name} writes to {self.disk}", lambda: self.count() > before)
+
+    def check_disk(self):
+        """The counter cannot show this: writes to a base image are also seen through its overlay."""
+        disks = self.virsh("domblklist")
+        if str(self.disk) not in disks:
+            raise Broken(f"{self.name} does not run from {self.disk}: {disks}")
+
+    def fail_over(self):
+        host = self.host
+        self.pool.power_off(host)
+        self.wait_until_running(besides=host)
+
+    def stays_down(self, phrase, stale):
+        """The VM must wait for the operator, and must not touch its `stale` disk."""
+        content = stale.read_bytes()
+        within(90, f"{self.name} waits, or runs again", lambda: phrase in self.entry["note"] or stale.read_bytes() != content)
+        if stale.read_bytes() != content:
+            raise Broken(f"{self.name} was started from its stale disk")

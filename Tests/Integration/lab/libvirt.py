@@ -1,0 +1,82 @@
+"""A pool of libvirt hosts, for cases that treat guests as operators and backup tools do.
+
+The guests' disks are in one folder that all hosts share. It is a FUSE mount (bindfs), because libvirt migrates a guest only
+if its disks are on a file system that it knows as shared.
+"""
+
+import re
+
+from lab import Pool, expect, run, within
+
+
+class LibvirtPool(Pool):
+    defaults = {"driver": "libvirt", "no_guests": True, "profile": "fast"}
+    needs = ("bindfs", "qemu-img")
+    # The guests' pause between two records, in ticks of 55 ms.
+    ticks = 6
+
+    @property
+    def shared(self):
+        return self.work / "shared"
+
+    def before_boot(self):
+        for folder in self.work / "disks", self.shared:
+            folder.mkdir()
+        self.spawn("bindfs", "-f", "-o", "subtype=glusterfs", self.work / "disks", self.shared)
+        within(10, "bindfs is mounted", self.shared.is_mount)
+
+    def after_boot(self):
+        self.wait_until_whole()
+        self.holdfast("pool", "set-master", "lab1")
+        sector = bytearray((self.root / "lab1/run/boot/vm-db.img").read_bytes())
+        sector[509] = self.ticks
+        (self.shared / "boot.img").write_bytes(sector)
+
+    def keep_logs(self):
+        if self.away < set(self.hosts):
+            print(self.holdfast("vm", "list", check=False).stdout)
+        super().keep_logs()
+
+    def is_whole(self):
+        """Many cases have a VM that must stay down, so this asks only about the hosts."""
+        for host in self.hosts:
+            self.holdfast("status", on=host)
+            self.virsh(host, "uri")
+        expect("objection" not in self.holdfast("host", "list", "--json").stdout, "every host takes VMs")
+        return True
+
+    def virsh(self, host, *words, **options):
+        socket = self.root / host / "run/libvirt/libvirt-sock"
+        return run("virsh", "-q", "-c", f"qemu+unix:///system?socket={socket}", *words, **options).stdout
+
+    def migration_uri(self, host):
+        return self.local_settings(host)["manager"]["migration-uri"]
+
+    def address(self, host):
+        return re.search("//(.*):", self.migration_uri(host))[1]
+
+    def inside(self, host, *words):
+        """Runs a command in the mount namespaces of a host's libvirtd and manager."""
+        for program in ("libvirtd", "holdfast-manager"):
+            run("nsenter", "-m", "-p", "-t", self.pid(host, program), *words)
+
+    def alerted(self, name, phrase):
+        lines = self.holdfast("events", "--last", "1000", "--json").stdout.splitlines()
+        return any(f'"{name}"' in line and phrase in line for line in lines)
+
+    def stop_manager(self, host):
+        run("kill", "-STOP", self.pid(host, "holdfast-manager"))
+        self.away.add(host)
+
+    def hide_libvirt(self, host, peers="0.0.0.0/0"):
+        """Keeps other hosts from this host's libvirtd."""
+        port = re.search(r":(\d+)/", self.migration_uri(host))[1]
+        run(*self.on_network(host), "nft", "add table ip hide; add chain ip hide in { type filter hook input priority 0; };"
+            f"add rule ip hide in ip saddr {peers} tcp dport {port} drop")
+
+    def heal(self):
+        self.fault("heal")
+        for host in self.away:
+            within(30, "the manager runs", lambda: run("kill", "-CONT", self.pid(host, "holdfast-manager")))
+        self.away.clear()
+        self.wait_until_whole()

@@ -1,0 +1,133 @@
+"""Small emulated machines with Debian's kernel: NFS clients, and a server with nfsd."""
+
+import itertools
+import re
+import shutil
+import subprocess
+import time
+
+from lab import Failed, Pool, run, within
+from lab.linux import linux_kernel, make_initrd
+
+NETWORK = "10.77.0."
+SERVER = NETWORK + "200"
+# The loop runs one command for each line of the second serial port, and ends its output with the exit status.
+SHELL = """export PATH=/usr/sbin:/usr/bin:/sbin:/bin LD_LIBRARY_PATH=/usr/lib/x86_64-linux-gnu
+    ip link set lo up; ip link set eth0 up; exec </dev/ttyS1 >/dev/ttyS1 2>&1; stty raw -echo; echo @ready
+    while read -r number line; do eval "$line" </dev/null; echo "@$number=$?@"; done"""
+
+
+def pack(pool, name, modules, programs, packages):
+    folder = pool.work / name
+    if not folder.exists():
+        folder.mkdir()
+        make_initrd(folder, SHELL, "virtio_net crc32c_generic " + modules, programs, packages)
+        shutil.rmtree(folder / "initrd")
+    return folder / "initrd.img"
+
+
+class Machine:
+    """A machine on the bridge br-mgmt of the lab's switch."""
+
+    def __init__(self, pool, name, number, initrd):
+        self.pool, self.name, self.address, self.tap = pool, name, f"{NETWORK}{number}", f"tap{number}"
+        self.log, self.numbers, self.is_ready = pool.work / f"{name}.shell", itertools.count(), False
+        self.log.write_text("")
+        run("ip", "-n", pool.switch, "tuntap", "add", self.tap, "mode", "tap")
+        run("ip", "-n", pool.switch, "link", "set", self.tap, "master", "br-mgmt", "up")
+        self.process = pool.spawn(
+            "ip", "netns", "exec", pool.switch, "qemu-system-x86_64", "-accel", "tcg", "-cpu", "max", "-m", "512",
+            "-nodefaults", "-display", "none", "-no-reboot", "-kernel", linux_kernel(), "-initrd", initrd,
+            "-append", "console=ttyS0 quiet panic=-1 cryptomgr.notests", "-serial", f"file:{pool.work}/{name}.console",
+            "-chardev", f"stdio,id=line,logfile={self.log}", "-serial", "chardev:line",
+            "-nic", f"tap,ifname={self.tap},script=no,downscript=no,model=virtio,mac=02:77:00:00:01:{number:02x}",
+            stdin=subprocess.PIPE, bufsize=0)
+
+    def text(self):
+        return self.log.read_text(errors="replace")
+
+    def shell(self, command, check=True, seconds=240):
+        """Runs a command and returns its output; `status` is then its exit status."""
+        if not self.is_ready:
+            within(400, f"{self.name} boots", lambda: "@ready" in self.text())
+            self.is_ready = True
+            self.shell(f"hostname {self.name}; ip address add {self.address}/24 dev eth0; mkdir -p /etc /var/run /var/lock")
+        number, start, deadline = next(self.numbers), len(self.text()), time.monotonic() + seconds
+        self.process.stdin.write(f"{number} {' '.join(command.split())}\n".encode())
+        while not (end := re.search(f"@{number}=(\\d+)@\n", self.text()[start:])):
+            if time.monotonic() > deadline:
+                raise Failed(f"{self.name} does not finish '{command}': {self.text()[start:]}")
+            time.sleep(0.05)
+        output, self.status = end.string[:end.start()].strip(), int(end[1])
+        if check and self.status:
+            raise Failed(f"{self.name}: '{command}' exits with {self.status}: {output}")
+        return output
+
+    def freeze(self):
+        self.process.send_signal(19)
+
+    def thaw(self):
+        self.process.send_signal(18)
+
+
+class Client(Machine):
+    """A host with the kernel's NFS client, qemu-io as its guest, and Holdfast's programs."""
+
+    def __init__(self, pool, name, number):
+        self.holdfast, self.probe = pool.programs / "holdfast", pool.programs / "holdfast-storage-probe"
+        programs = ["/usr/bin/qemu-io", "/usr/bin/qemu-img", "/sbin/rpcbind", "/sbin/rpc.statd", self.holdfast, self.probe]
+        super().__init__(pool, name, number, pack(pool, "client", "nfsv3 nfsv4", programs, "libtirpc-common netbase"))
+
+    def mount(self, server, path, options):
+        self.shell("umount /mnt", check=False)
+        self.shell(f"mount -t nfs -o {options},addr={server},clientaddr={self.address} {server}:{path} /mnt")
+
+    def open(self, path, cache):
+        """Starts the guest, and returns whether it got its disk. That is qcow2, because qemu-io shares a raw image."""
+        self.shell("rm -f /tmp/orders; mkfifo /tmp/orders; exec 7<>/tmp/orders; : >/tmp/guest")
+        self.shell(f"qemu-io -f qcow2 -t {cache} {path} </tmp/orders >>/tmp/guest 2>&1 & guest=$!")
+        within(120, "qemu-io starts", lambda: self.shell("grep qemu-io /tmp/guest"))
+        return "qemu-io>" in self.shell("cat /tmp/guest")
+
+    def order(self, command):
+        """Gives the guest a command, and returns what it prints."""
+        self.shell(f": >/tmp/guest; echo '{command}' >&7")
+        within(200, f"qemu-io finishes '{command}'", lambda: self.shell("grep 'qemu-io>' /tmp/guest"))
+        return self.shell("cat /tmp/guest")
+
+    def close(self):
+        self.shell("kill -9 $guest; wait $guest; exec 7>&-", check=False)
+
+
+class Server(Machine):
+    """Linux's nfsd, which exports /disks."""
+
+    def __init__(self, pool):
+        programs = ["/usr/sbin/rpc.nfsd", "/usr/sbin/rpc.mountd", "/usr/sbin/exportfs"]
+        super().__init__(pool, "server", 200, pack(pool, "server", "nfsd", programs,
+                                                  "nfs-kernel-server libtirpc-common netbase"))
+
+    def serve_nfs(self):
+        self.shell("""mkdir -p /export /var/lib/nfs/v4recovery; touch /var/lib/nfs/etab /var/lib/nfs/rmtab;
+            mount -t tmpfs none /export; mkdir /export/disks; mount -t nfsd none /proc/fs/nfsd;
+            echo '/export *(rw,fsid=0,insecure,no_root_squash,no_subtree_check)' >/etc/exports;
+            exportfs -a && rpc.mountd -N 3 && rpc.nfsd -N 3 -G 10 4""")
+        self.shell("echo Y >/proc/fs/nfsd/v4_end_grace", check=False)
+
+
+class Bench(Pool):
+    """A switch for machines, without a lab or a pool."""
+
+    needs = ("qemu-system-x86_64", "qemu-io", "ganesha.nfsd", "rpcbind", "rpc.statd")
+
+    def __enter__(self):
+        self.work.mkdir(parents=True, mode=0o700)
+        run("ip", "netns", "add", self.switch)
+        run("ip", "-n", self.switch, "-batch", "-", input=f"""link set lo up
+            link add br-mgmt address 02:77:00:00:00:fe up type bridge
+            address add {NETWORK}254/24 dev br-mgmt\n""")
+        return self
+
+    def __exit__(self, *_):
+        self.take_down()
+        run("ip", "netns", "delete", self.switch, check=False)

@@ -1,0 +1,102 @@
+"""A pool for the faster ways of recovery (docs/RECOVERY.md): fence agents, and managers that see an NFS mount."""
+
+import time
+from datetime import datetime
+from pathlib import Path
+
+from lab import Failed, Pool, run, within
+from lab.boards import SECRET, toml
+
+
+class RecoveryPool(Pool):
+    def after_boot(self):
+        self.work.chmod(0o700)
+        self.write_secret("secret", SECRET)
+        # A bridge borrows a port's MAC address, and changes it when that host loses power. The boards need a fixed one.
+        run("ip", "-n", self.switch, "link", "set", "br-mgmt", "address", "02:77:00:00:00:fe")
+        super().after_boot()
+
+    def other(self, host=None):
+        """The next host; without `host`, one that is not the master."""
+        return self.hosts[(self.hosts.index(host or self.master()) + 1) % len(self.hosts)]
+
+    def show_mount(self, host, name, version, server, device="0:51"):
+        """Shows the host's present manager a host name and the mount table of an NFS client."""
+        pid = self.pid(host, "holdfast-manager")
+        inner = next(line for line in Path(f"/proc/{pid}/status").read_text().splitlines() if "NSpid" in line).split()[-1]
+        table = f"90 22 {device} / /srv/disks rw - nfs4 nas:/disks rw,vers={version},proto=tcp,sec=sys,addr={server}\n"
+        for text, place in ((name + "\n", "/proc/sys/kernel/hostname"), (table, f"/proc/{inner}/mountinfo")):
+            source = self.work / f"{host}-{Path(place).name}"
+            source.write_text(text)
+            run("nsenter", "-m", "-p", "-t", pid, "mount", "--bind", source, place)
+
+    def write_secret(self, name, text):
+        (self.work / name).touch(mode=0o600)
+        (self.work / name).write_text(text + "\n")
+
+    def boards(self, kind, first_port=6231):
+        boards = {host: kind(self, host, first_port + row) for row, host in enumerate(self.hosts)}
+        for board in boards.values():
+            board.wait_until_listening()
+        return boards
+
+    def set_agents(self, agents, *settings):
+        """Replaces the fence agents."""
+        self.set(f"fencing.agent={toml(list(agents))}", *settings)
+        self.wait_until_whole()
+
+    def restart_managers(self):
+        self.fault("kill-manager", "all")
+        time.sleep(1)
+        self.wait_until_whole()
+
+    def place(self, host):
+        """Makes sure that a VM runs on the host, and returns its name."""
+        if not any(vm.get("host") == host for vm in self.vms()):
+            self.move("vm-db", host)
+        return next(vm["name"] for vm in self.vms() if vm.get("host") == host)
+
+    def wait_until_moved(self, name, host):
+        within(120, f"{name} has left {host}", lambda: (vm := self.vm(name))["state"] == "running" and vm["host"] != host)
+
+    def isolate(self, host):
+        """The host runs on, and nobody can see that."""
+        self.unplug_network(host)
+        self.fault("cut-storage", host)
+
+    def unplug_network(self, host):
+        self.fault("cut-network", host, "--silent")
+        self.away.add(host)
+
+    def manager_log(self):
+        """The times and texts of the lines that all managers have logged."""
+        lines = [line for host in self.hosts for line in self.log(host, "holdfast-manager").splitlines()]
+        return [(datetime.fromisoformat(line.split()[0]).timestamp(), line) for line in lines if line[:4].isdigit()]
+
+    def told(self, name, phrase, since=0, seconds=60):
+        within(seconds, f"the event {name} says '{phrase}'",
+               lambda: any(phrase in event["sentence"] for event in self.events(name, since)))
+
+    def levels(self, host, on):
+        report = self.ask("fence", "list", on=on, check=False)
+        return [level for level in report["levels"] if level["host"] == host]
+
+    def first_write(self, name, besides, since):
+        """When another host first wrote to the VM's disk, in seconds of the lab's clock after `since`."""
+        logs = [self.root / "writes" / f"{host}.log" for host in self.hosts if host != besides]
+        writes = [int(line.split()[0]) / 1e9 for log in logs if log.exists() for line in log.read_text().splitlines() if name in line]
+        later = [at - since for at in writes if at > since]
+        if not later:
+            raise Failed(f"no other host has written the disk of {name}")
+        return min(later)
+
+    def fail_over(self, host, fault):
+        """Returns the seconds from the fault to the view, the certificate and the new copy's first write, and the proof."""
+        name = self.place(host)
+        wall, clock = time.time(), time.clock_gettime(time.CLOCK_BOOTTIME)
+        fault(host)
+        self.wait_until_moved(name, host)
+        within(30, f"{name} writes", lambda: self.first_write(name, host, clock))
+        view, certificate = (self.events(kind, wall)[0] for kind in ("view-adopted", "certified"))
+        seconds = [event["wallMilliseconds"] / 1000 - wall for event in (view, certificate)]
+        return (*seconds, self.first_write(name, host, clock)), "power" if "DEAD-4" in certificate["sentence"] else "other"

@@ -1,0 +1,168 @@
+"""Debian's fence agents against emulated management boards."""
+
+import statistics
+import time
+
+import pytest
+
+from lab import Broken, expect, run, within
+from lab.boards import IPMI, SECRET, Redfish
+from lab.recovery import RecoveryPool
+
+pytestmark = [pytest.mark.pool(kind=RecoveryPool), pytest.mark.needs("fence_ipmilan", "ipmitool", "ipmi_sim")]
+
+
+@pytest.mark.slow
+@pytest.mark.needs("fence_redfish", "sushy-emulator")
+def test_table(pool):
+    """Pulls plugs without agents, with IPMI and with Redfish, in one pool; each must need at most 0.45 of the first."""
+    kinds = {"no agent": {}, "IPMI": pool.boards(IPMI), "Redfish": pool.boards(Redfish, 8001)}
+    print(f"  {'profile default':<16}{'lost host':<11}{'view':>7}{'proof':>7}{'new copy':>10}  of no agent  each run")
+    plain, slow = {}, []
+    for kind, boards in kinds.items():
+        pool.set_agents(board.agent() for board in boards.values())
+        for role in ("member", "master"):
+            runs = []
+            for _ in range(3):
+                seconds, proof = pool.fail_over(pool.master() if role == "master" else pool.other(), pool.power_off)
+                expect((proof == "power") == bool(boards), f"the proof is by power only with agents; it was: {proof}")
+                runs.append(seconds)
+                pool.heal()
+            view, proof, start = map(statistics.median, zip(*runs))
+            share = start / plain.setdefault(role, start)
+            print(f"  {kind:<16}{role:<11}{view:>5.1f} s{proof:>5.1f} s{start:>8.1f} s{share:>13.2f}  "
+                  + " ".join(f"{seconds[2]:.1f}" for seconds in runs))
+            slow += [f"{kind} ({role})"] if boards and share > 0.45 else []
+    expect(not slow, f"at most 0.45 of the time without agents: {', '.join(slow)}")
+
+
+@pytest.mark.pool(profile="fast")
+def test_checks(pool):
+    """`fence test` finds each mistake, the hourly check alerts, and no secret shows anywhere."""
+    boards = pool.boards(IPMI)
+    board = boards["lab2"]
+    pool.write_secret("wrong", "not-" + SECRET)
+    pool.write_secret("public", SECRET)
+    (pool.work / "public").chmod(0o644)
+    pool.set_agents([board.agent({"verbose": True}, "wrong"), board.agent({"lanpuls": 1}, level=2),
+                     board.agent({"power_wait": 1}, "public", level=3), boards["lab3"].agent(), boards["lab1"].agent(host="lab9")],
+                    "fencing.agent-check-interval=5s")
+    pool.holdfast("fence", "test", "lab3", on="lab1")
+    pool.refuses("another host", "fence", "test", "lab3", on="lab3")
+    result = pool.holdfast("fence", "test", "lab2", on="lab1", check=False)
+    print("  " + result.stdout.strip().replace("\n", "\n  "))
+    for phrase in ("level 1: 'monitor' of fence_ipmilan failed", "no option lanpuls", "chmod 600"):
+        expect(result.returncode == 3 and phrase in result.stdout, f"the test says '{phrase}'")
+    pool.told("fence-agent-failed", "the pool has no host 'lab9'")
+    pool.told("fence-agent-failed", "(level 1 of lab2) does not work")
+    pool.write_secret("wrong", SECRET)
+    pool.told("fence-agent-back", "(level 1 of lab2) works again")
+    print("  " + pool.holdfast("timing", "--vms", on="lab1").stdout.strip().replace("\n", "\n  "))
+    found = run("grep", "-rl", SECRET, *(pool.root / host / "log" for host in pool.hosts), check=False).stdout
+    if found or SECRET in result.stdout:
+        raise Broken(f"a log or the answer holds the secret: {found}")
+    expect(not pool.events("power-switched"), "no check switches the power")
+
+
+@pytest.mark.ci
+def test_second_agent(pool):
+    """The first board hangs; the second one switches off a master that is cut off and still runs, and on again."""
+    first, second = pool.boards(IPMI), pool.boards(IPMI, 6241)
+    pool.set_agents([board.agent(timeout="2s") for board in first.values()]
+                    + [board.agent(level=2, power_on=True) for board in second.values()])
+    host, begun = pool.master(), time.time()
+    first[host].behave("hangs")
+    seconds, proof = pool.fail_over(host, pool.isolate)
+    print(f"  the new copy wrote after {seconds[2]:.1f} s")
+    expect(proof == "power", "the proof is by power")
+    pool.told("fence-agent-failed", "no answer within 2", begun)
+    pool.told("power-switched", f"(level 2 of {host}) confirmed", begun)
+    pool.told("power-switched", "switched on again", begun)
+    expect(pool.power(host) != "off", "it has power again")
+    pool.heal()
+
+
+@pytest.mark.pool(profile="fast")
+def test_two_supplies(pool):
+    """With two agents on one level, one that confirms is no proof: the host is certified dead by time."""
+    first, second = pool.boards(IPMI), pool.boards(IPMI, 6241)
+    pool.set_agents(board.agent(timeout="3s") for board in [*first.values(), *second.values()])
+    host = pool.other()
+    second[host].behave("hangs")
+    expect(pool.fail_over(host, pool.power_off)[1] != "power", "one supply proves nothing")
+    second[host].behave("honest")
+    time.sleep(2)  # The board works off its queue.
+    pool.heal()
+    expect(pool.fail_over(host, pool.power_off)[1] == "power", "both supplies are a proof")
+    pool.heal()
+
+
+@pytest.mark.pool(profile="fast")
+def test_spared(pool):
+    """No agent switches a host that leaves, or any host while the whole network is gone."""
+    pool.set_agents(board.agent() for board in pool.boards(IPMI).values())
+    # The boards stay within reach: only the heartbeats are dropped.
+    rules = "table inet hold { chain input { type filter hook input priority 0; udp dport 7694 drop; }; }"
+    for host in pool.hosts:
+        run(*pool.on_network(host), "nft", rules)
+    pool.told("hold-changed", "")
+    time.sleep(15)
+    for host in pool.hosts:
+        run(*pool.on_network(host), "nft", "delete table inet hold")
+    pool.wait_until_whole()
+    host = pool.other()
+    pool.holdfast("host", "maintenance", "on", host)
+    within(60, f"{host} has left", lambda: pool.status(host)["phase"] == "left")
+    time.sleep(15)
+    asked = run("grep", "-r", "is asked to switch", *(pool.root / host / "log" for host in pool.hosts), check=False).stdout
+    expect(not asked and all(pool.power(host) != "off" for host in pool.hosts), f"no agent was asked to switch: {asked}")
+
+
+def test_rehearsal(pool):
+    """A rehearsal starts no agent: not for a check, not for a test, and not when it would remove a host."""
+    calls, program = pool.work / "calls", pool.work / "agent"
+    program.write_text(f"#!/bin/sh\ncat >>{calls}\n")
+    program.chmod(0o700)
+    pool.set_agents(({"host": host, "program": str(program)} for host in pool.hosts), "fencing.agent-check-interval=5s")
+    within(60, "the armed pool checks the agents", calls.exists)
+
+    def report():
+        return pool.ask("pool", "rehearsal", check=False).get("rehearsal", {})
+
+    pool.holdfast("pool", "ha-disable", "--yes")
+    within(60, "the rehearsal begins", lambda: pool.holdfast("pool", "ha-enable", "--rehearse"))
+    within(120, "all hosts rehearse", lambda: report().get("members") == pool.hosts)
+    calls.unlink()
+    pool.refuses("no agent runs", "fence", "test", "lab2")
+    pool.power_off("lab3")
+    within(90, "it would restart VMs", lambda: any(decision["kind"] == "restart" for decision in report()["decisions"]))
+    expect(not calls.exists(), "no agent has run")
+
+
+@pytest.mark.pool(profile="fast")
+def test_liar(pool):
+    """A board that says off for a running host is alerted, and no host asks it again until the operator trusts it."""
+    boards = pool.boards(IPMI)
+    master = pool.master()
+    host, third = pool.other(master), pool.other(pool.other(master))
+    pool.set_agents([boards[host].agent()])
+    for asker in (master, third):
+        within(60, "the first check passes", lambda: pool.levels(host, asker)[0]["state"] == "working")
+    boards[host].behave("lies")
+    pool.refuses("distrusted", "fence", "test", host, on=third)
+    pool.told("fence-agent-lied", f"said that {host} is off")
+    within(30, "the master has heard of it", lambda: pool.levels(host, master)[0]["state"] == "distrusted")
+    pool.restart_managers()
+    begun = time.time()
+    expect(pool.fail_over(host, pool.isolate)[1] != "power" and not pool.events("power-switched", begun), "it is not asked")
+    pool.heal()
+    pool.refuses("distrusted", "fence", "test", host, "--trust", on=master)
+    boards[host].behave("honest")
+    pool.refuses("distrusted", "fence", "test", host, on=master)
+    pool.holdfast("fence", "test", host, "--trust", on=master)
+    within(30, "all hosts trust it", lambda: all(pool.levels(host, asker)[0]["state"] != "distrusted" for asker in pool.hosts))
+
+    # The host has lost only its network, so its slot still changes when the board says off.
+    boards[host].behave("lies")
+    expect(pool.fail_over(host, pool.unplug_network)[1] != "power", "the lie is not believed")
+    pool.heal()

@@ -1,0 +1,315 @@
+"""Cases in which a protected VM could stay down."""
+
+import json
+import os
+import re
+import shutil
+import subprocess
+import time
+
+import pytest
+
+from lab import TREE, expect, happens, run, within
+from lab.guest import Guest
+from lab.libvirt import LibvirtPool
+from lab.linux import linux_kernel, make_initrd
+
+pytestmark = [pytest.mark.libvirt, pytest.mark.pool(kind=LibvirtPool)]
+
+
+def test_hung_manager(pool):
+    """The master's manager hangs: another host says so, becomes master, and restarts VMs."""
+    guest = Guest(pool, "db").start("lab3")
+    pool.stop_manager("lab1")
+    pool.power_off("lab3")
+    print(f"  restarted after {guest.wait_until_running(besides='lab3'):.0f} s")
+    pool.refuses("manager of this host does not answer", "status", on="lab1")
+    pool.refuses("the manager of lab1 is silent", "status")
+    within(20, "it is alerted", lambda: pool.alerted("manager-silent", "lab1"))
+    script = 'mount -t tmpfs -o ro none "$1/run/guests" && exec "$2" --config "$1/holdfast.toml"'
+    text = run("unshare", "-m", "sh", "-c", script, "-", pool.root / "lab2", pool.programs / "holdfast-manager", check=False).stdout
+    expect("EROFS" in text and "another" not in text, f"a read-only directory is named: {text}")
+
+
+def test_failed_starts(pool):
+    """A start that fails waits before the next, and an order leaves a host whose libvirtd hangs."""
+    bad = Guest(pool, "bad", machine="pc-q35-99.0")
+    bad.register(check=False)
+    time.sleep(20)
+    orders = bad.ask("ledger").count("is to start it")
+    expect(0 < orders < 10, f"a failing start is ordered a few times in 20 s, not {orders} times")
+    bad.says("does not support machine type")
+    guest = Guest(pool, "good").start("lab2")
+    guest.ask("set", "affinity=lab3")
+    daemon = pool.pid("lab3", "libvirtd")
+    run("kill", "-STOP", daemon)
+    try:
+        run("kill", "-KILL", *guest.emulators())
+        guest.says("lab3 waits")
+        print(f"  started elsewhere after {guest.wait_until_running(besides='lab3'):.0f} s")
+    finally:
+        run("kill", "-CONT", daemon)
+    within(30, "nothing is left on lab3", lambda: len(guest.emulators()) == 1)
+    guest.counts_on()
+    ledger = bad.ask("ledger")
+    expect(bad.entry["failures"] < 12 and "bad running" not in ledger, f"the failing start backs off: {ledger}")
+
+
+def test_dead_hosts_lock(pool):
+    """A dead host's disk lock is waited out. qemu-io holds it here, in place of an NFS server."""
+    guest = Guest(pool, "locked").start("lab3")
+    guest.counts_on()
+    pool.power_off("lab3")
+    holder = pool.spawn("qemu-io", "-f", "raw", guest.disk, stdin=subprocess.PIPE)
+    is_told = happens(60, lambda: "still locked for lab3, which is certified dead; an NFSv4 server lets go by" in guest.entry["note"])
+    time.sleep(15)
+    tries = guest.ask("ledger").count("is to start it") - 1
+    expect(tries == 1 and guest.entry["failures"] == 0, f"one order waits for the lock, not {tries}, and no failure is counted")
+    expect(is_told, "the VM says whose lock it is, and until when")
+    expect("its disk is still locked for lab3" in " ".join(pool.holdfast("status", check=False).stdout.split()), "status says so too")
+    holder.kill()
+    print(f"  it wrote {guest.counts_on():.1f} s after the lock was gone")
+
+
+def test_paused_guests(pool):
+    """A disk error pauses a guest until the storage is back. Sleep is ended, and a person's pause is respected."""
+    thin = pool.work / "thin"
+    thin.mkdir()
+    pool.inside("lab1", "sh", "-c", f"mount -t tmpfs -o size=4k none {thin}; truncate -s 512k {thin}/disk")
+    full = Guest(pool, "full", disk=thin / "disk")
+    full.xml = full.xml.replace("directsync", "writethrough")
+    full.register()
+    sleeper, held = Guest(pool, "sleeper").start("lab2"), Guest(pool, "held").start("lab2")
+    sleeper.counts_on()
+    held.virsh("suspend")
+    sleeper.virsh("qemu-monitor-command", "--hmp", "o/h 0x604 0x2400")
+    within(30, "the sleeper is woken", lambda: "wakeup" in sleeper.virsh("domstate", "--reason"))
+    within(60, "the disk error is alerted", lambda: pool.alerted("machine-down", "full is protected and is paused by a disk"))
+    within(30, "the pause is alerted", lambda: pool.alerted("machine-down", "held is protected and is paused by somebody"))
+    emulator = full.emulators()
+    pool.inside("lab1", "mount", "-o", "remount,size=1m", thin)
+    within(30, "it goes on", lambda: pool.alerted("machine-back", "full"))
+    expect(full.emulators() == emulator and held.entry["state"] == "paused", "neither was restarted")
+
+
+def test_lost_disks(pool):
+    """A host that alone has lost a guest's disk gives the guest up. Without the statefile it fences itself."""
+    pool.set("on-guest-storage-loss=5s")
+    folder = pool.shared / "array"
+    folder.mkdir()
+    (folder / "disk").write_bytes(bytes(512 * 1024))
+    paths = [pool.spawn("nsenter", "-m", "-t", pool.pid("lab2", program), "bindfs", "-f", "-o", "nonempty", pool.work / "disks/array",
+                       folder) for program in ("libvirtd", "holdfast-manager")]
+    time.sleep(1)
+    guest = Guest(pool, "stranded", disk=folder / "disk").start("lab2")
+    guest.counts_on()
+    boot = pool.boot_id("lab2")
+    for path in paths:
+        path.kill()
+    print(f"  path with errors: restarted after {guest.wait_until_running(besides='lab2'):.0f} s")
+    guest.counts_on()
+    expect(pool.boot_id("lab2") == boot and "only this host had lost" in guest.ask("ledger"), "lab2 stays up and says why")
+
+    cut = Guest(pool, "cut", disk="/var/lib/libvirt/images/vm-db.disk").start("lab3")
+    cut.disk = pool.root / "disks/guests/vm-db.disk"
+    cut.counts_on()
+    emulator = cut.emulators()
+    for host in pool.hosts:
+        pool.fault("cut-storage", host)
+    time.sleep(35)
+    pool.heal()
+    cut.counts_on()
+    expect(cut.emulators() == emulator, "an outage of the whole array kills nothing")
+    pool.fault("cut-storage", "lab3")
+    print(f"  cable pulled: restarted after {cut.wait_until_running(besides='lab3', seconds=120):.0f} s")
+    cut.counts_on()
+
+
+def test_definitions(pool):
+    """What cannot start is known at registration, on every host. An ISO keeps nothing down."""
+    def warns(phrase, guest):
+        text = guest.register("--no-start", check=False).stdout
+        expect(phrase in text, f"'{phrase}' in: {text}")
+
+    pool.refuses("not domain XML", "vm", "register", "text", "--memory", "64", "--definition", "-", input="hello")
+    pool.refuses("takes 16 MiB", "vm", "register", "x", "--memory", "8", "--definition", "-", input=Guest(pool, "x").xml)
+    local = pool.work / "local"
+    local.mkdir()
+    for name in ("base", "cd.iso"):
+        (local / name).write_bytes(bytes(512 * 1024))
+    for host in ("lab1", "lab2"):
+        pool.inside(host, "mount", "-t", "tmpfs", "none", local)
+    run("qemu-img", "create", "-f", "qcow2", "-F", "raw", "-b", local / "base", pool.shared / "cloud")
+    cloud = Guest(pool, "cloud", disk=pool.shared / "cloud", kind="qcow2")
+    warns(f"lab2 does not reach {local}/base", cloud)
+    pool.refuses("takes 16 MiB", "vm", "set", "cloud", "memory=8")
+    cloud.ask("start")
+    cloud.wait_until_recorded(local / "base")
+    within(20, "the plan knows it", lambda: "does not reach" in pool.holdfast("pool", "status", check=False).stdout)
+    pool.set("ha-host-failures-to-tolerate=1")
+    within(20, "the promise names it", lambda: not pool.refuses("except that cloud would stay down", "pool", "status"))
+    pool.set("ha-host-failures-to-tolerate=none")
+    warns("does not support machine type", Guest(pool, "future", machine="pc-q35-99.0"))
+    warns("does not reach /no/kernel", Guest(pool, "kernel", system="<kernel>/no/kernel</kernel>"))
+    warns("volume none/a", Guest(pool, "volume", "<disk type='volume'><source pool='none' volume='a'/><target dev='vdc'/></disk>"))
+    huge = Guest(pool, "huge", memory=1 << 20)
+    huge.xml = huge.xml.replace("<vcpu>", "<memoryBacking><hugepages/></memoryBacking><vcpu>")
+    warns("free huge pages", huge)
+    card = "<interface type='hostdev'><source><address type='pci' bus='9' slot='0' function='1'/></source></interface>"
+    warns("of type hostdev", Guest(pool, "sr-iov", card))
+    Guest(pool, "folder", f"<filesystem><source dir='{pool.shared}'/><target dir='x'/></filesystem>").start("lab2")
+    pool.refuses("<filesystem>", "host", "maintenance", "on", "lab2")
+    drive = f"<disk type='file' device='cdrom'><source file='{local}/cd.iso'/><target dev='hdc'/></disk>"
+    installed = Guest(pool, "installed", drive)
+    installed.xml = installed.xml.replace("<vcpu>1", "<vcpu current='1'>200")
+    installed.start("lab3").fail_over()
+
+
+def test_large_requests(pool):
+    """An oversized request and an import that brings nothing new hold up no restart."""
+    guest = Guest(pool, "db").start("lab2")
+    large = Guest(pool, "large").xml.replace("<vcpu>", f"<description>{os.urandom(490_000).hex()}</description><vcpu>")
+    pool.refuses("at most 65536", "vm", "register", "large", "--definition", "-", input=large)
+    backup = pool.work / "backup.json"
+    pool.holdfast("pool", "export", backup)
+    pool.stop_manager("lab3")
+    pool.holdfast("pool", "import", backup)
+    guest.fail_over()
+    expect(backup.stat().st_mode & 0o777 == 0o600, "only root reads the export")
+
+
+def test_new_format(pool):
+    """The statefile is formatted while VMs run. The new pool forms, and takes them over."""
+    guests = [Guest(pool, host).start(host) for host in ("lab1", "lab3")]
+    emulators = [guest.emulators() for guest in guests]
+    pool.holdfast("pool", "export", pool.work / "backup.json")
+    pool.holdfast("pool", "ha-disable", "--yes")
+    for host in pool.hosts:
+        within(20, "it is disarmed", lambda: "not armed" in pool.holdfast("status", on=host, check=False).stdout)
+    pool.holdfast("statefile", "format", pool.root / "disks/statefile", *(f"--host={host}" for host in pool.hosts), "--profile",
+                 pool.profile, "--key-file", pool.root / "lab1/pool.key", "--force", "--yes")
+    pool.wait_until_whole()
+    expect(not pool.vms(), "the old record is gone")
+    pool.holdfast("pool", "import", pool.work / "backup.json")
+    for guest in guests:
+        guest.wait_until_running()
+    expect([guest.emulators() for guest in guests] == emulators, "the guests were not touched")
+    guests[1].fail_over()
+
+
+def test_reboot(pool):
+    """At a shutdown each VM migrates, is restarted elsewhere, or waits for the boot."""
+    share = f"<filesystem><source dir='{pool.shared}'/><target dir='x'/></filesystem>"
+    mover, stuck, waiter = Guest(pool, "mover").start("lab1"), Guest(pool, "stuck", share).start("lab1"), Guest(pool, "waiter").start("lab1")
+    waiter.ask("set", "on-host-shutdown=wait")
+    waiter.counts_on()
+    units = TREE / "systemd"
+    text = ""
+    for unit in ("evacuate", "leave"):
+        words = re.search("ExecStop=(.*)", (units / f"holdfast-{unit}.service").read_text())[1].split()
+        text += pool.holdfast(*words[1:], on="lab1").stdout
+    for phrase in ("mover migrates to", "stuck is shut down, and restarted on", "when lab1 is back", "takes at most"):
+        expect(phrase in text, f"'{phrase}' in: {text}")
+    pool.power_off("lab1")
+    for guest in (mover, stuck):
+        guest.wait_until_running(besides="lab1")
+        guest.counts_on()
+    expect(len(set(mover.records.values())) == 1, "the first was never restarted")
+    waiter.says("waits until lab1 has booted")
+    pool.heal()
+    waiter.wait_until_running()
+    expect(waiter.host == "lab1", "the last starts where it was")
+
+
+def test_slow_migration(pool):
+    """A migration ends at its time limit, or when the operator cancels it."""
+    noise = pool.work / "noise"
+    noise.write_bytes(os.urandom(48 << 20))
+    guest = Guest(pool, "heavy", memory=64)
+    # An image that is loaded into the guest's memory, so that there is something to send.
+    guest.xml = guest.xml.replace("</os>", f"<kernel>{linux_kernel()}</kernel><initrd>{noise}</initrd></os>").replace(">64<", ">256<")
+    guest.start("lab1")
+    time.sleep(3)
+    guest.virsh("migrate-setspeed", "1")
+    emulator = guest.emulators()
+    guest.ask("migrate")
+    within(30, "it is being sent", lambda: len(guest.emulators()) == 2)
+    guest.ask("migrate", "--cancel")
+    within(30, "it is cancelled", lambda: "operator cancelled it" in guest.ask("ledger"))
+    guest.wait_until_running()
+    pool.set("migration-limit=5s")
+    guest.ask("migrate")
+    within(40, "the limit ends it", lambda: "longer than migration-limit" in guest.ask("ledger"))
+    guest.wait_until_running()
+    expect(guest.emulators() == emulator, "it runs on where it was")
+
+
+def test_readiness(pool):
+    """Later restart groups wait until a port accepts, and a program agrees."""
+    port, program, web = [Guest(pool, name) for name in ("port", "program", "web")]
+    for order, (guest, check) in enumerate([(port, "tcp:127.0.0.1:5432"), (program, f"program:{pool.work}/ready"), (web, "")]):
+        guest.register("--no-start", "--order", order)
+        guest.ask("set", f"ready={check}")
+        guest.ask("start", "--host", "lab2", "--no-wait")
+    program.says("waits until port (order 0) is ready")
+    pool.spawn(*pool.on_network("lab2"), "python3", "-c",
+              "import socket, time; server = socket.create_server(('127.0.0.1', 5432)); time.sleep(60)")
+    web.says("waits until program (order 1) is ready")
+    shutil.copy("/bin/true", pool.work / "ready")
+    web.wait_until_running()
+
+
+@pytest.mark.kernel
+def test_guest_agent(pool):
+    """A Linux guest is ready when its agent answers, and is restarted when it falls silent, within a budget."""
+    script = "sleep 2; /usr/sbin/qemu-ga -t / -p /dev/vport*p1 & sleep 15; kill $!; sleep 1000"
+    initrd = make_initrd(pool.work, script, "virtio_console virtio_balloon", ["/usr/sbin/qemu-ga"], packages="qemu-guest-agent")
+    guest = Guest(pool, "linux", "<channel type='unix'><target type='virtio' name='org.qemu.guest_agent.0'/></channel>",
+                  f"<kernel>{linux_kernel()}</kernel><initrd>{initrd}</initrd>", memory=192)
+    guest.xml = guest.xml.replace("memballoon model='none'", "memballoon model='virtio'")
+    guest.register("--no-start")
+    guest.ask("set", "ready=agent", "guest-heartbeat=10s", "restart-budget=1")
+    expect("not ready yet" in guest.ask("start"), "the start waits for the agent")
+    guest.virsh("setmem", "180M")
+    guest.wait_until_recorded(">184320</currentMemory>")
+    within(60, "it is restarted", lambda: "guest agent was silent" in guest.ask("ledger"))
+    guest.says("restart-budget is used up", 180)
+
+
+@pytest.mark.needs("tgtd")
+def test_iscsi_disk(pool):
+    """A guest with its disk on a real iSCSI target writes again soon after its host's loss."""
+    guest = Guest(pool, "on-iscsi")
+    address, inside = pool.address("lab1"), pool.on_network("lab1")
+    control = ("-C", os.getpid() % 30000 + 1)
+    pool.spawn(*inside, "tgtd", "-f", *control, "--iscsi", f"portal={address}:3260", stderr=subprocess.DEVNULL)
+    admin = (*inside, "tgtadm", *control, "--lld", "iscsi", "--tid", "1")
+    within(10, "tgtd answers", lambda: run(*admin, "-m", "target", "-o", "new", "-T", "iqn.2026-01.invalid:disk"))
+    run(*admin, "-m", "logicalunit", "-o", "new", "--lun", "1", "-b", guest.disk)
+    run(*admin, "-m", "target", "-o", "bind", "-I", "ALL")
+    guest.set_source("network", f"<source protocol='iscsi' name='iqn.2026-01.invalid:disk/1'><host name='{address}'/></source>")
+    guest.start("lab3").counts_on()
+    pool.power_off("lab3")
+    print(f"  it wrote again {guest.counts_on():.1f} s after the power loss")
+
+
+def test_audit(pool):
+    """The audit names autostart, a disk that one host lacks, and exactly the pairs that cannot migrate."""
+    def found(*codes):
+        findings = json.loads(pool.holdfast("pool", "check", "--json", check=False).stdout)["findings"]
+        return [(each["code"], *each["hosts"], each["text"]) for each in findings if each["code"] in codes]
+
+    codes = ("autostart", "autostart-twice", "no-migration", "no-answer", "libvirt-down", "vm-obstacle")
+    expect(found(*codes) == [], "a sound pool has none of these findings")
+    for name, hosts in (("alone", ["lab1"]), ("both", ["lab2", "lab3"])):
+        guest = Guest(pool, name)
+        for host in hosts:
+            pool.virsh(host, "define", "/dev/stdin", input=guest.xml)
+            pool.virsh(host, "autostart", name)
+    pool.hide_libvirt("lab3", pool.address("lab1"))
+    pool.inside("lab2", "mount", "-t", "tmpfs", "none", pool.shared)
+    Guest(pool, "web").start("lab1")
+    within(40, "lab2 lacks the disk", lambda: any("lab2" in text for _, text in found("vm-obstacle")))
+    seen = found(*codes[:-1])
+    expect([each[:-1] for each in seen] == [("autostart-twice", "lab2", "lab3"), ("autostart", "lab1"), ("no-migration", "lab1")]
+           and "to lab3" in seen[-1][-1], f"the findings are the expected ones: {seen}")

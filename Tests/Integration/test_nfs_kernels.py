@@ -1,0 +1,146 @@
+"""What real kernels and servers do when Holdfast's code shuts a host out. These cases need no pool, and time nothing.
+
+The hosts `old` and `new` are emulated machines. `old` is frozen, shut out by `new`, and thawed.
+"""
+
+import time
+
+import pytest
+
+from lab import Broken, expect, run, within
+from lab.boards import ADDRESS
+from lab.machines import SERVER, Bench, Client, Server
+
+pytestmark = [pytest.mark.kernel, pytest.mark.slow, pytest.mark.pool(kind=Bench)]
+
+OLD, NEW = "write -P 0x11 0 4096", "write -P 0x22 0 4096"
+
+
+def check_fencing(host, target, phrase, status=3):
+    output = host.shell(f"{host.holdfast} storage check-fencing {target}", check=False)
+    expect(host.status == status and phrase in output, f"check-fencing {target} says '{phrase}': {output}")
+    return output
+
+
+def writes(host):
+    """Whether the guest's write and its flush succeed."""
+    return "wrote 4096" in host.order(OLD.replace("write", "write -f"))
+
+
+def shut_out(old, new, disk, cache, fence):
+    """`fence` runs while `old` is frozen. Afterwards nothing of `old` may reach the disk."""
+    expect(old.open(disk, cache) and writes(old), "the old guest writes")
+    # With a host cache, this write is still in the memory of `old` when it is frozen.
+    old.order(OLD)
+    old.freeze()
+    try:
+        fence()
+        expect(new.open(disk, "none") and "wrote" in new.order(NEW), "the new guest writes")
+    finally:
+        old.thaw()
+    for stage in ("beside the new guest", "after the new guest has ended"):
+        wrote = [writes(old) for _ in range(3)]
+        old.shell("sync")
+        new.close()
+        seen = new.shell(f"qemu-io -U -r -f qcow2 -t none -c 'read -P 0x22 0 4096' {disk}", check=False)
+        if any(wrote) or "verification failed" in seen:
+            raise Broken(f"with cache={cache}, the old guest wrote {stage}: {wrote} {seen}")
+        expect("read 4096" in seen, f"the disk can be read: {seen}")
+    old.close()
+
+
+def start_ganesha(pool):
+    """Serves NFSv3 with locks, and NFSv4. Returns the exported folder."""
+    folder = pool.work / "export"
+    folder.mkdir()
+    (pool.work / "ganesha.conf").write_text(f"""
+        NFS_CORE_PARAM {{ Protocols = 3, 4; Enable_RQUOTA = false; }}
+        NFSV4 {{ Graceless = true; RecoveryRoot = {pool.work}/recovery; }}
+        NFS_KRB5 {{ Active_krb5 = false; }}
+        EXPORT {{ Export_Id = 1; Path = {folder}; Pseudo = /disks; Protocols = 3, 4; Access_Type = RW; Squash = None;
+                  SecType = sys; FSAL {{ Name = VFS; }} }}""")
+    # The PID namespace ends all three programs together. The empty folders hide this machine's own portmapper and statd.
+    pool.spawn("ip", "netns", "exec", pool.switch, "unshare", "-mpf", "--kill-child", "sh", "-ec", f"""
+        mount -t tmpfs none /run; mount -t tmpfs none /var/lib/nfs; mkdir /run/rpcbind /var/lib/nfs/sm /var/lib/nfs/sm.bak
+        echo 'hosts: files' >/run/nsswitch.conf; mount --bind /run/nsswitch.conf /etc/nsswitch.conf
+        rpcbind; rpc.statd --no-notify 2>/dev/null
+        ganesha.nfsd -F -f {pool.work}/ganesha.conf -L {pool.work}/ganesha.log -p /run/ganesha.pid""")
+    within(60, "ganesha listens", lambda: ":2049 " in run("ip", "netns", "exec", pool.switch, "ss", "-lnt").stdout)
+    return folder
+
+
+def nfs4(old, new, label, server):
+    for version, cache in (("4.2", "none"), ("4.1", "writeback")):
+        for host in (old, new):
+            host.mount(server, "/disks", f"vers={version}")
+        new.shell("qemu-img create -f qcow2 /mnt/disk 1M")
+        client = old.shell(f"{old.probe} names")
+        take_over = f"{new.probe} take-over {server} {version[-1]}"
+
+        def fence():
+            expect(not new.open("/mnt/disk", "none"), "the disk is locked")
+            new.close()
+            expect("has no client" in new.shell(f"{take_over} '{client}x'", check=False), "a wrong name is no proof")
+            new.shell(f"{take_over} '{client}'")
+        shut_out(old, new, "/mnt/disk", cache, fence)
+        print(f"  {label}, NFSv{version}, cache={cache}: after the take-over of '{client}', the thawed guest cannot write")
+    old.shell("qemu-img create -f qcow2 /mnt/own 1M")
+    expect(old.open("/mnt/own", "none") and writes(old), "another guest starts")
+    expect(f"'{client}'" in old.shell(f"{old.probe} fence /mnt/own $guest"), "its host reports how to shut it out")
+    expect("holds no lock" in old.shell(f"{old.probe} fence /mnt/disk $guest", check=False), "but not for a file without a lock")
+    print("  " + check_fencing(old, "/mnt/own", "whose lease is", 0).replace("\n", "\n  "))
+    if not writes(old) or new.open("/mnt/own", "none"):
+        raise Broken("check-fencing has taken the lock of a running guest")
+    old.close()
+    new.close()
+
+
+def nfs_refusals(host):
+    host.shell("hostname renamed")
+    check_fencing(host, "/mnt", "has no client 'Linux NFSv4.1 renamed'")
+    host.shell(f"hostname {host.name}; echo Y >/sys/module/nfs/parameters/recover_lost_locks")
+    check_fencing(host, "/mnt", "recover_lost_locks")
+    host.shell("echo N >/sys/module/nfs/parameters/recover_lost_locks; umount /mnt")
+    host.shell("echo unique >/sys/fs/nfs/net/nfs_client/identifier")
+    host.mount(SERVER, "/disks", "vers=4.2")
+    check_fencing(host, "/mnt", f"knows this host as 'Linux NFSv4.2 unique/{host.name}'", 0)
+    host.mount(SERVER, "/disks", "vers=4.0")
+    check_fencing(host, "/mnt", "NFSv4.0")
+    check_fencing(host, "/tmp", "not on NFS")
+
+
+def nfs3(old, new, folder):
+    for host in (old, new):
+        host.shell("""mkdir -p /var/lib/nfs/sm /var/lib/nfs/sm.bak /run/rpcbind; echo _rpc:x:1:1::/: >/etc/passwd;
+            rpcbind && rpc.statd --no-notify""")
+        host.mount(ADDRESS, folder, "vers=3,proto=tcp,mountproto=tcp")
+    check_fencing(old, "/mnt", "NFSv3")
+    name, address = old.shell(f"{old.probe} names").split()
+    expect(old.open("/mnt/disk", "none") and new.open("/mnt/own", "none"), "both guests start")
+
+    def is_locked(file):
+        return f":{(folder / file).stat().st_ino} " in run("sh", "-c", "cat /proc/locks").stdout
+    expect(is_locked("disk") and is_locked("own"), "the server holds the locks of both hosts")
+    old.freeze()
+    new.shell(f"{new.probe} notify {ADDRESS} {name} {address}")
+    within(30, "the lock of the dead host is gone", lambda: not is_locked("disk"))
+    time.sleep(2)
+    if not is_locked("own"):
+        raise Broken("the notice has freed the locks of the host that sent it")
+    new.close()
+    expect(new.open("/mnt/disk", "none") and writes(new), "the new guest writes")
+    print("  nfs-ganesha, NFSv3: the notice frees the lock of the dead host, and not that of its sender")
+    # The reason for the borrowed address.
+    new.shell(f"{new.probe} notify {ADDRESS} {name} {new.address}")
+    within(30, "a notice from a host's own address frees that host's locks", lambda: not is_locked("disk"))
+
+
+def test_kernel_nfs(pool):
+    """Linux's NFS client against Linux's nfsd and nfs-ganesha: client names, take-over, restart notice, check-fencing."""
+    server, old, new = Server(pool), Client(pool, "old", 101), Client(pool, "new", 102)
+    folder = start_ganesha(pool)
+    server.serve_nfs()
+    nfs4(old, new, "Linux's nfsd", SERVER)
+    nfs4(old, new, "nfs-ganesha", ADDRESS)
+    nfs_refusals(old)
+    nfs3(old, new, folder)

@@ -1,0 +1,261 @@
+"""Holdfast as the cluster stack below a stand-in for XAPI: hosts, storage and network fail, and strangers send datagrams."""
+
+import json
+import os
+import sys
+import time
+
+import pytest
+
+from lab import expect, run, within
+from lab.xapi.pool import LONGER_THAN_D, XAPIPool
+from lab.xapi.shared import uuid_of
+
+pytestmark = [pytest.mark.xapi, pytest.mark.pool(kind=XAPIPool)]
+
+
+@pytest.mark.ci
+def test_failover(pool):
+    """A supporter dies, then the coordinator, then all. The statefile has XAPI's smallest size and old content."""
+    (pool.root / "disks/statefile").write_bytes(os.urandom(266_240))
+    pool.enable()
+    pool.script("lab1", "ha_start_daemon", code=15)
+    pool.script("lab1", "ha_set_pool_state", "init", code=15)
+    pool.script("lab1", "ha_propose_master", says="TRUE\n")
+    pool.script("lab2", "ha_propose_master", says="FALSE\n")
+    pool.script("lab2", "dumpstatefile", "--json", says="266240")
+    pool.cli("lab1", "pool", "set-master", uuid_of("lab2"), code=1, says="XAPI controls")
+    plan = pool.cli("lab1", "xapi", "plan", code=3, says="its CD 'setup.iso' is on SR 'Local ISOs', which is not shared")
+    expect("then no place for vm-" in plan, plan)
+    mover = pool.file("lab1", "/sys/fs/cgroup/cpu/cgroup.procs").read_text().strip()
+    pool.inside("lab1", "/bin/grep", "-q", "supervise", f"/proc/{mover}/cmdline")
+    for host in "lab3", "lab1":
+        pool.fault("power-off", host)
+        pool.wait_for_vms(besides=host)
+        pool.cli(pool.coordinator, "why", host, says="certified dead")
+        pool.fault("heal")
+        pool.wait_until_whole()
+    expect(pool.xapi_events("wake") and pool.coordinator != "lab1", "XAPI was woken, and has a new coordinator")
+    fences = ["Host lab3 is fenced.*nobody hears it", "Host lab1 is fenced.*nobody hears it"]
+    pool.expect_messages("HOST_FENCED", *fences)
+    pool.expect_messages("COORDINATOR_CHANGED", f"Host {pool.coordinator} is the new coordinator. Host lab1 has left")
+    pool.fault("power-off", "all")
+    pool.fault("heal")
+    pool.wait_until_whole()
+    pool.expect_messages("HOST_FENCED", *fences, *["is fenced"] * 3)
+    pool.expect_messages("STATEFILE_LOST")
+
+
+@pytest.mark.ci
+def test_lost_storage(pool):
+    """XAPI would restart a VM on a host without storage, so that host is fenced first."""
+    pool.enable()
+    pool.evacuate("lab3")
+    boots = pool.boots()
+    pool.fault("cut-storage", "lab3")
+    within(50, "lab3 is certified dead", lambda: "lab3" not in pool.query("lab1")["liveness"])
+    pool.fault("power-off", "lab2")
+    pool.wait_for_vms(besides="lab2")
+    expect(pool.boots()["lab1"] == boots["lab1"], "lab1 was not reset")
+    pool.expect_messages("STATEFILE_LOST", "Host lab3 has lost the statefile.*It is fenced when")
+    pool.expect_messages("HOST_FENCED", "Host lab3 is fenced.*without storage", "Host lab2 is fenced")
+
+
+def test_coordinator_without_storage(pool):
+    """The coordinator loses its storage, and later two hosts of three do."""
+    pool.enable()
+    for cut in ["lab1"], ["lab2", "lab3"]:
+        pool.wait_until_whole()
+        boots = pool.boots()
+        for host in cut:
+            pool.fault("cut-storage", host)
+        seconds = within(120, "the VMs move", lambda: {*pool.homes().values()} <= {*pool.hosts} - {*cut})
+        print(f"  {' and '.join(cut)}: the VMs run elsewhere after {seconds:.0f} s")
+        pool.wait_for_vms()
+        expect([host for host, boot in pool.boots().items() if boot != boots[host]] == cut, f"only {cut} were reset")
+        pool.fault("heal")
+    pool.expect_messages("HOST_FENCED", "Host lab1 is fenced.*without storage", *["Host lab[23] is fenced.*without storage"] * 2)
+
+
+def test_uneven_storage(pool):
+    """With XAPI's default timeout, all hosts lose the storage for longer than the stall limit. It returns 30 s apart."""
+    pool.enable(60)
+    pool.wait_until_whole()
+    boots = pool.boots()
+    pool.fault("cut-storage", "all")
+    time.sleep(65)
+    pool.fault("restore-storage", "lab2")
+    pool.survives(30)
+    time.sleep(10)
+    expect(pool.boots() == boots, "no host was reset")
+    pool.expect_messages("STATEFILE_LOST", "No host reaches the statefile")
+
+
+def test_staying_without_storage(pool):
+    """The operator lets a host stay without storage. XAPI hears of each loss once, although the daemons restart."""
+    pool.configure('[policy]\nstorage-loss-limit = "never"')
+    pool.enable()
+    pool.wait_until_whole()
+    pool.fault("cut-storage", "lab3", "--error")
+    pool.expect_messages("STATEFILE_LOST", "Host lab3 has lost the statefile.*It stays")
+    pool.upgrade("lab1")
+    pool.survives(2 * LONGER_THAN_D)
+    pool.survives(LONGER_THAN_D, "cut-storage", "lab1", "--error")
+    pool.expect_messages("STATEFILE_LOST", "Host lab3 has lost", "Host lab1 has lost the statefile.*It stays")
+
+
+def test_death_with_stall(pool):
+    """With XAPI's default timeout, a host's death stalls the storage for 55 s. A supporter dies, then the coordinator."""
+    pool.enable(60)
+    for victim in "lab3", "lab1":
+        pool.wait_until_whole()
+        boots = pool.boots()
+        pool.fault("power-off", victim)
+        pool.fault("cut-storage", "all")
+        time.sleep(55)
+        pool.fault("restore-storage", "all")
+        print(f"  {victim}: its VMs write again {pool.wait_for_vms(besides=victim):.0f} s after the stall")
+        expect([host for host, boot in pool.boots().items() if boot != boots[host]] == [victim], "nobody else was reset")
+        pool.fault("heal")
+    pool.expect_messages("STATEFILE_LOST", *["No host reaches the statefile"] * 2)
+    pool.expect_messages("HOST_FENCED", "Host lab3 is fenced", "Host lab1 is fenced")
+
+
+def test_boots_alone(pool):
+    """After a power cut one host of three boots. It waits for a silent majority, which outlasts XAPI's time to join."""
+    pool.enable(60)
+    pool.wait_until_whole()
+    pool.fault("power-off", "all")
+    pool.fault("power-on", "lab1")
+    seconds = within(200, "every VM is on lab1", lambda: {*pool.homes().values()} == {"lab1"})
+    print(f"  the VMs are ordered after {seconds:.0f} s")
+    pool.wait_for_vms()
+
+
+@pytest.mark.ci
+def test_quick_reboot(pool):
+    """A host dies and boots between two polls. XAPI sees its death, and so restarts its best-effort VM."""
+    pool.enable()
+    pool.xe("vm-set-best-effort", "vm-batch")
+    pool.wait_until_whole()
+    coordinator = pool.pids("lab1", r"xapi\.py")
+    pool.signal("STOP", coordinator)
+    pool.fault("reset", "lab3")
+    time.sleep(20)
+    pool.signal("CONT", coordinator)
+    within(20, "the best-effort VM restarts", lambda: pool.homes()["vm-batch"] and len(pool.xapi_events("start")) == 4)
+    within(20, "lab3 joins", lambda: "lab3" in pool.query("lab2")["liveness"])
+    pool.expect_messages("HOST_FENCED", "Host lab3 is fenced")
+
+
+def test_no_poll(pool):
+    """A coordinator that does not poll keeps a host out for a minute, and no longer."""
+    pool.enable()
+    pool.signal("STOP", pool.pids("lab1", r"xapi\.py"))
+    pool.fault("reset", "lab3")
+    within(30, "lab3 is certified dead", lambda: "lab3" not in pool.query("lab2")["liveness"])
+    seconds = within(70, "lab3 joins", lambda: "lab3" in pool.query("lab2")["liveness"])
+    expect(seconds > 50, f"lab3 waits for a minute, not for {seconds:.0f} s")
+
+
+def test_waking(pool):
+    """With XAPI's own delays and polls of 20 s, a certificate is followed by XAPI's own work only."""
+    for host in pool.hosts:
+        pool.cli(host, "xapi", "install", "--keep-poll-interval")
+        pool.xe("toolstack-restart", on=host)
+    time.sleep(1)
+    pool.wait_for_xapi(*pool.hosts)
+    pool.set_speed(1)
+    pool.enable()
+    time.sleep(25)
+    # A new coordinator has a fuse of 10 s, and hosts enable themselves 10 s after its start.
+    for host, limit in ("lab3", 4), ("lab1", 32):
+        count = len(pool.xapi_events("start"))
+        pool.fault("power-off", host)
+        within(60, f"{host} is certified dead", lambda: host not in pool.query("lab2")["liveness"])
+        certified = time.monotonic()
+        within(120, "a VM starts", lambda: pool.xapi_events("start")[count:])
+        delay = pool.xapi_events("start")[count]["at"] - certified
+        print(f"  {host}: the first VM starts {max(delay, 0):.1f} s after the certificate")
+        expect(delay < limit, f"that is within {limit} s")
+    expect(any(one["host"] == "lab2" for one in pool.xapi_events("wake")), "the supporter was woken")
+
+
+def test_not_waking(pool):
+    """With `wake = false`, XAPI finds a death by its own poll."""
+    pool.configure("[xapi]\nwake = false")
+    pool.enable()
+    pool.fault("power-off", "lab1")
+    pool.wait_for_vms(besides="lab1")
+    expect(not pool.xapi_events("wake"), "XAPI is never woken")
+
+
+def test_hold_out(pool):
+    """A host that was removed three times stays out, until `ha_clear_excluded` lets it in."""
+    pool.enable(BootJoinTimeout=25)
+    for _ in range(3):
+        pool.wait_until_whole()
+        pool.fault("power-off", "lab3")
+        within(60, "lab3 is certified dead", lambda: "lab3" not in pool.query("lab1")["liveness"])
+        pool.fault("heal")
+    pool.ran("lab3", "ha_start_daemon -> 13")
+    pool.ran("lab3", "stays out by itself")
+    pool.script("lab3", "ha_clear_excluded")
+    pool.wait_until_whole()
+
+
+def test_short_cut(pool):
+    """With XAPI's default timeout, a host outlasts 17 s without its network."""
+    pool.enable(60)
+    pool.wait_until_whole()
+    pool.survives(17, "cut-network", "lab1")
+
+
+def forge(pool, row, is_signed):
+    """Sends lab1 a heartbeat of lab2 that claims to be the tombstone of `row`; returns the new rejections."""
+    def rejections():
+        return sum(one["count"] for one in json.loads(pool.cli("lab1", "status", "--json"))["rejections"])
+
+    pool.wait_until_whole()
+    before = rejections()
+    key = next((pool.root / "lab1/state/xapi").glob("*/pool.key")).read_text().strip() if is_signed else os.urandom(32).hex()
+    run("ip", "netns", "exec", f"hfl-{pool.name}-lab1", sys.executable, "-c", f"""if True:
+        import hmac, socket
+        tap = socket.socket(socket.AF_INET, socket.SOCK_RAW, socket.IPPROTO_UDP)
+        while (found := tap.recvfrom(9000))[1][0] != "10.77.0.2":
+            pass
+        body = bytearray(found[0][28:-32])
+        body[24:26], body[56:64] = [{row}, 4], (1 << 60).to_bytes(8, "little")
+        socket.socket(type=socket.SOCK_DGRAM).sendto(body + hmac.digest(bytes.fromhex("{key}"), body, "sha256"), ("10.77.0.1", 694))""")
+    within(10, "the datagram is counted as rejected", lambda: rejections() > before)
+
+
+def test_forged_datagram(pool):
+    """A stranger says in a member's name that it has left. xhad authenticates no datagram."""
+    pool.enable()
+    forge(pool, sorted(pool.hosts, key=uuid_of).index("lab2"), is_signed=False)
+    pool.survives(LONGER_THAN_D)
+
+
+def test_wild_index(pool):
+    """Heartbeats with the right key name rows that the pool does not have."""
+    pool.enable()
+    daemon = pool.daemon("lab1")
+    for row in 3, 63, 64, 255:
+        forge(pool, row, is_signed=True)
+    pool.survives(LONGER_THAN_D)
+    expect(pool.daemon("lab1") == daemon, "the daemon did not crash")
+
+
+def test_corrupt_slot(pool):
+    """The slot of an absent host is damaged, after the coordinator has lost storage for a while. Under xhad the pool is lost."""
+    pool.enable()
+    pool.survives(13, "cut-storage", "lab1", "--error")
+    expect(pool.coordinator == "lab1", "the coordinator keeps its role without storage")
+    pool.fault("power-off", "lab3")
+    boots = pool.boots()
+    pool.damage_slot("lab3")
+    pool.wait_for_vms(besides="lab3")
+    expect(pool.boots() == boots, "the others live")
+    pool.fault("heal")
+    pool.wait_until_whole()

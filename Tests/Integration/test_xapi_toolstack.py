@@ -1,0 +1,128 @@
+"""Holdfast as the cluster stack below a stand-in for XAPI: XAPI itself hangs or fails."""
+
+import subprocess
+import time
+
+import pytest
+
+from lab import expect, within
+from lab.xapi.pool import LONGER_THAN_D, XAPIPool
+
+pytestmark = [pytest.mark.xapi, pytest.mark.pool(kind=XAPIPool)]
+
+
+def test_toolstack(pool):
+    """A hung XAPI is restarted. If it hangs again, mastership moves, or the host is fenced where that is configured."""
+    pool.configure('[xapi]\non-failure = "fence"', "lab3")
+    pool.enable(XapiHealthCheckInterval=2, XapiHealthCheckTimeout=8)
+    boots = pool.boots()
+    for stays in True, False:
+        hung = pool.pids("lab1", r"xapi\.py")
+        pool.signal("STOP", hung)
+        within(60, "the hung XAPI is gone", lambda: not set(hung) & set(pool.pids("lab1", r"xapi\.py")))
+        pool.wait_until_whole()
+        expect((pool.coordinator == "lab1") == stays and pool.boots() == boots, "only the second hang moves mastership")
+    (pool.root / "lab3/run/sick").touch()
+    within(60, "the failure is reported", lambda: pool.cli("lab3", "status", code=3, says="XAPI does not answer"))
+    within(60, "lab3 is fenced", lambda: pool.boots()["lab3"] != boots["lab3"])
+    pool.wait_until_whole()
+    pool.cli("lab1", "why", "lab3", says="XAPI failed")
+    pool.expect_messages("HOST_FENCED", "Host lab3 is fenced.*last words.*XAPI failed")
+    expect("Host lab1 handed its role over" in pool.messages("COORDINATOR_CHANGED")[0], "XAPI hears of the handover")
+
+
+def test_dead_toolstack(pool):
+    """No handover begins while all hosts lack storage. A former coordinator whose XAPI never recovers keeps its VMs."""
+    pool.enable(XapiHealthCheckInterval=2, XapiHealthCheckTimeout=8, XapiRestartAttempts=0, XapiRestartTimeout=15)
+    time.sleep(8)
+    boots, starts, xapi = pool.boots(), pool.xapi_events("start"), pool.pids("lab1", r"xapi\.py")
+    pool.fault("cut-storage", "all", "--error")
+    (pool.root / "lab1/run/sick").touch()
+    time.sleep(LONGER_THAN_D)
+    expect(xapi[0] in pool.pids("lab1", r"xapi\.py"), "XAPI is left alone")
+    pool.fault("heal")
+    within(90, "lab1 stays", lambda: "so they keep running" in pool.log("lab1"))
+    (pool.root / "lab1/run/sick").unlink()
+    pool.wait_until_whole()
+    expect(pool.coordinator != "lab1" and (pool.boots(), pool.xapi_events("start")) == (boots, starts), "only mastership has moved")
+    # The handover is over. A later failure with a young VM is a supporter's failure, also for the next daemon.
+    (pool.root / "lab1/run/sick").touch()
+    pool.evacuate("lab2")
+    pool.upgrade("lab1")
+    time.sleep(LONGER_THAN_D)
+    expect(pool.boots() == boots, "no host was reset")
+
+
+def test_failed_promotion(pool):
+    """XAPI fails on a host from its promotion on. The host keeps the VMs that it ran as a supporter."""
+    pool.enable(XapiHealthCheckInterval=2, XapiHealthCheckTimeout=8, XapiRestartAttempts=0, XapiRestartTimeout=15)
+    pool.evacuate("lab1")
+    time.sleep(8)
+    for host in "lab2", "lab3":
+        (pool.root / host / "run/sick").touch()
+    pool.fault("power-off", "lab1")
+    boots = pool.boots()
+    within(120, "a handover ends", lambda: "after the handover" in pool.log("lab2") + pool.log("lab3"))
+    time.sleep(6)
+    expect(pool.boots() == boots, "no host was reset")
+
+
+def test_unrecorded_vm(pool):
+    """A former coordinator is fenced if its XAPI started a VM while it was failing, and never recovers. Its daemon restarts meanwhile."""
+    pool.enable(XapiHealthCheckInterval=2, XapiHealthCheckTimeout=8, XapiRestartAttempts=0, XapiRestartTimeout=25)
+    time.sleep(8)
+    boots = pool.boots()
+    (pool.root / "lab1/run/sick").touch()
+    pool.evacuate("lab2")
+    within(60, "mastership moves", lambda: pool.coordinator != "lab1")
+    pool.upgrade("lab1")
+    within(90, "lab1 is fenced", lambda: pool.boots()["lab1"] != boots["lab1"])
+    expect("may not have recorded the domains" in pool.log("lab1"), "the log has the reason")
+    pool.wait_until_whole()
+
+
+def test_unrecorded_promotion(pool):
+    """A supporter's good health checks do not show that a failing coordinator has recorded its VM."""
+    pool.enable(XapiHealthCheckInterval=1, XapiHealthCheckTimeout=12, XapiRestartAttempts=0, XapiRestartTimeout=15)
+    pool.evacuate("lab1")
+    (pool.root / "lab1/run/sick").touch()
+    for name, host in pool.homes().items():
+        pool.xe("vm-shutdown", name, on=host)
+        pool.xe("vm-start", name, on=host)
+    time.sleep(5)
+    for host in "lab2", "lab3":
+        (pool.root / host / "run/sick").touch()
+    within(120, "the promoted host is fenced", lambda: "may not have recorded" in pool.log("lab2") + pool.log("lab3"))
+
+
+def test_busy_toolstack(pool):
+    """Toolstack restarts that outlast the health check fence nobody, while each host's processors are busy."""
+    pool.enable(30, XapiHealthCheckInterval=2, XapiHealthCheckTimeout=4, XapiRestartTimeout=10)
+    time.sleep(8)
+    before = pool.boots(), pool.xapi_events("start")
+    loads = [subprocess.Popen([*pool.entry(host), "/bin/sh", "-c", "until [ -e /run/holdfast/calm ]; do :; done"]) for host in pool.hosts]
+    try:
+        for host in pool.hosts:
+            (pool.root / host / "run/sick").touch()
+            pool.xe("toolstack-restart", on=host)
+        within(120, "the last remedy is used", lambda: "so they keep running" in pool.log("lab1"))
+    finally:
+        for host, load in zip(pool.hosts, loads):
+            (pool.root / host / "run/sick").unlink(missing_ok=True)
+            (pool.root / host / "run/calm").touch()
+            load.wait()
+    pool.wait_until_whole()
+    expect((pool.boots(), pool.xapi_events("start")) == before, "no host was reset, and no VM restarted")
+
+
+def test_lasting_toolstack(pool):
+    """A coordinator that cannot end its XAPI is fenced. Here the process has an unexpected name."""
+    (pool.root / "lab1/run/renamed").touch()
+    pool.xe("toolstack-restart")
+    pool.wait_for_xapi("lab1")
+    pool.enable(XapiHealthCheckInterval=2, XapiHealthCheckTimeout=8, XapiRestartAttempts=0)
+    boots = pool.boots()
+    pool.signal("STOP", pool.pids("lab1", r"xapi\.py"))
+    within(90, "lab1 is fenced", lambda: pool.boots()["lab1"] != boots["lab1"])
+    expect("XAPI did not end" in pool.log("lab1"), "the log has the reason")
+    pool.wait_until_whole()
