@@ -10,6 +10,7 @@ import pytest
 from _pytest.runner import runtestprotocol
 
 from lab import TREE, Broken, Failed, Pool, run
+from lab.containers import Containers, cgroup_mount
 
 # The programs that an option of `holdfast-lab up` needs.
 SERVERS = {"iscsi": ["tgtd"], "nfs": ["ganesha.nfsd"], "libvirt": ["libvirtd", "virsh", "qemu-system-x86_64"]}
@@ -141,10 +142,30 @@ def bundle(pytestconfig):
 
 
 @pytest.fixture
+def new_containers(request, programs, lab_id):
+    """Makes the network of this many container hosts, and removes the hosts after the case."""
+    skip_without_lab()
+    skip_without("debootstrap", "systemd-nspawn")
+    if not cgroup_mount("cgroup2"):
+        pytest.skip("no cgroup v2 is mounted")
+    sites = []
+
+    def bring_up(count, programs=programs):
+        sites.append(stack.enter_context(Containers(programs, lab_id, count)))
+        return sites[-1]
+
+    with ExitStack() as stack:
+        yield bring_up
+        for site in sites:
+            site.has_failed = ERRORS in request.node.stash
+
+
+@pytest.fixture
 def play(programs, lab_id):
     """Runs a command of `holdfast-lab` that makes, judges and removes its own lab: `storm`, `outages` or `vm`."""
     def command(*words, minutes=10, prefix=()):
-        skip_without_lab(*words)
+        if "loopback" not in words:
+            skip_without_lab(*words)
         lab = [*prefix, programs / "holdfast-lab"]
         try:
             result = run("timeout", "--kill-after=60", f"{minutes}m", *lab, *words, "--id", lab_id,

@@ -17,6 +17,10 @@ function standing(host, report) {
         return isMember ? ["Entering maintenance", "info"] : ["In maintenance", "info"];
     }
     if (isMember) {
+        // A host without VMs writes "left" once the pool is disabled [LEAVE-2]. Nobody has taken it out of the pool.
+        if (phase === "left" && report.poolState === "disabled") {
+            return isRehearsing(report) && !host.isLate ? ["Rehearsing", "info"] : ["Not armed", "warning"];
+        }
         if (phase === "left") return ["Left", "off"];
         if (phase === "fenced") return ["Fenced", "bad"];
         if (host.isLate) return [host.isSilent ? "Silent" : "Not heard", "bad"];

@@ -1,40 +1,29 @@
-#!/usr/bin/python3
 """Drives the Cockpit page in Chromium against a lab of three hosts. The page runs on lab1.
 
-usage: scripts/page/cases.py PROGRAMS [CASE...]      (root; without cases: all)
-Screenshots go to PROGRAMS/../page-screenshots.
-Exit status: 0 passed; 1 a VM ran twice; 2 any other failure, which a busy machine can cause.
+Screenshots go to the folder page-screenshots beside the folder of the programs.
 """
 
-import json
-import os
-import sys
 import time
-from pathlib import Path
 
-sys.dont_write_bytecode = True
-from browser import Broken, Browser, Failed, expect, private_machine, run, wait
-from selenium.webdriver import Keys
+import pytest
 
-LAB = os.environ.get("HOLDFAST_LAB_ID", "page")
-ROOT = Path("/run/holdfast-lab") / LAB
-AUDIT = Path(__file__).with_name("audit.js").read_text()
+from lab import TREE, expect
+
+Keys = pytest.importorskip("selenium.webdriver").Keys
+from lab.browser import Browser, private_machine, wait  # noqa: E402
+
+pytestmark = [pytest.mark.page, pytest.mark.needs("chromedriver", "/usr/lib/cockpit/cockpit-ws", "sudo")]
+AUDIT = (TREE / "Tests/Integration/lab/audit.js").read_text()
 
 
-class Stage(Browser):
-    def __init__(self, work, programs):
+class Page(Browser):
+    def __init__(self, work, pool):
         super().__init__(work)
-        self.programs, self.pictures = programs, programs.parent / "page-screenshots"
+        self.pool, self.pictures = pool, pool.programs.parent / "page-screenshots"
         self.pictures.mkdir(exist_ok=True)
 
-    def fault(self, *words):
-        run(self.programs / "holdfast-lab", "fault", *words, "--id", LAB)
-
-    def holdfast(self, *words):
-        return run(self.programs / "holdfast", *words, "--run-directory", ROOT / "lab1/run").stdout
-
     def vms(self):
-        return {vm["name"]: vm for vm in json.loads(self.holdfast("vm", "list", "--json"))["vms"]}
+        return {vm["name"]: vm for vm in self.pool.vms()}
 
     def look(self, name):
         """Takes a screenshot, and checks what it shows for accessibility."""
@@ -52,23 +41,43 @@ class Stage(Browser):
         return host, [vm["name"] for vm in vms if vm.get("host") == host]
 
 
+@pytest.fixture
+def visitor(pool, request):
+    """A browser before the login. Its console must stay free of complaints."""
+    # The lab keeps this folder to itself. On a real host, the socket's own permissions decide.
+    (pool.root / "lab1/run").chmod(0o755)
+    with private_machine(pool.programs, pool.root / "lab1/run") as work, Page(work, pool) as page:
+        yield page
+        page.driver.save_screenshot(str(page.pictures / f"end-of-{request.node.name}.png"))
+        assert not page.complaints()
+
+
+@pytest.fixture
+def page(visitor):
+    """The overview of a healthy pool, as an administrator sees it."""
+    visitor.log_in("ada")
+    visitor.become_administrator()
+    visitor.sees("#verdict", "nothing is missing", 120)
+    return visitor
+
+
 def host_row(name):
     return f"#hosts tr[data-name='{name}']"
 
 
-def access(page):
+def test_access(visitor):
     """Without rights the page says so, the group holdfast may look, and sudo unlocks the buttons."""
-    page.log_in("otto")
-    page.sees("#verdict", "You may not see this pool")
-    page.log_in("vera")
-    page.sees("#verdict h2", "Protected")
-    page.sees("nav", "Read-only")
-    expect(not page.find("[aria-label='Maintenance: lab2']").is_enabled(), "vera can click Maintenance")
-    page.click("What if: lab2 dies")
-    page.sees("dialog", "would stay down")
+    visitor.log_in("otto")
+    visitor.sees("#verdict", "You may not see this pool")
+    visitor.log_in("vera")
+    visitor.sees("#verdict h2", "Protected")
+    visitor.sees("nav", "Read-only")
+    expect(not visitor.find("[aria-label='Maintenance: lab2']").is_enabled(), "vera can click Maintenance")
+    visitor.click("What if: lab2 dies")
+    visitor.sees("dialog", "would stay down")
 
 
-def looks(page):
+def test_looks(page):
     """Both styles and a narrow window are legible."""
     for style in ["Dark", "Light"]:
         page.choose_style(style)
@@ -83,7 +92,7 @@ def looks(page):
     page.driver.set_window_size(1500, 1300)
 
 
-def keyboard(page):
+def test_keyboard(page):
     """The keyboard alone opens and closes a dialog, and the focus survives the redraws."""
     def focus():
         return page.driver.switch_to.active_element.get_attribute("aria-label")
@@ -101,7 +110,7 @@ def keyboard(page):
     expect(focus() == "Why: lab2", f"after the dialog, the focus is on {focus()}")
 
 
-def priority(page):
+def test_priority(page, pool):
     """A changed priority reaches the pool record, under the user's name."""
     page.click("VMs")
     for label, word in [("Not protected", ""), ("Protected", "restart")]:
@@ -112,7 +121,7 @@ def priority(page):
         page.closes()
         page.sees("#vms tr[data-name='vm-web']", label)
         expect(page.vms()["vm-web"]["haRestartPriority"] == word, "the pool record has another priority")
-    expect("ada" in page.holdfast("vm", "ledger", "vm-web"), "the ledger does not name ada")
+    expect("ada" in pool.holdfast("vm", "ledger", "vm-web").stdout, "the ledger does not name ada")
     page.click("Dismiss")
     page.click("Why: vm-web")
     page.sees("dialog", "could take it")
@@ -123,7 +132,7 @@ def priority(page):
     page.find("#vm-search").send_keys(Keys.BACKSPACE * 2)
 
 
-def vm_actions(page):
+def test_vm_actions(page):
     """A VM is stopped, started and migrated."""
     row = "#vms tr[data-name='vm-batch']"
     page.click("VMs")
@@ -137,7 +146,7 @@ def vm_actions(page):
         page.click("Dismiss")
 
 
-def refusal(page):
+def test_refusal(page):
     """A refused request shows the master's reason, and the dialog stays open for a better one."""
     page.click("Change: failures to tolerate")
     page.find("#failures").send_keys(Keys.BACKSPACE, "3", Keys.ENTER)
@@ -149,7 +158,7 @@ def refusal(page):
     page.click("Dismiss")
 
 
-def maintenance(page):
+def test_maintenance(page):
     """The dry run names the VMs and moves none. Then the host is emptied, leaves, and gets its VMs back."""
     host, names = page.busy_peer()
     page.click(f"Maintenance: {host}")
@@ -173,7 +182,7 @@ def maintenance(page):
     page.click("Dismiss")
 
 
-def host_loss(page):
+def test_host_loss(page, pool):
     """The page shows a loss within 3 s, and the VMs restart where the what-if said."""
     host, names = page.busy_peer()
     page.click(f"What if: {host} dies")
@@ -185,10 +194,10 @@ def host_loss(page):
     page.script("""const row = document.querySelector(arguments[0]);
         new MutationObserver(() => { if (row.querySelector(".badge.bad")) window.seenAt ??= Date.now(); })
             .observe(row, { subtree: true, attributes: true, childList: true });""", host_row(host))
-    page.fault("power-off", host)
+    pool.fault("power-off", host)
     died = time.time()
     seen = wait(30, "the page shows the loss", lambda: page.script("return window.seenAt")) / 1000 - died
-    print(f"  the loss of {host} was shown after {seen:.1f} s")
+    print(f"the loss of {host} was shown after {seen:.1f} s")
     expect(seen < 3, "that is more than 3 s")
     page.sees("#verdict", "Protection is reduced")
     page.look("silent")
@@ -196,7 +205,7 @@ def host_loss(page):
     page.sees("#incident", f"{names[0]} on {foretold[names[0]][0]}")
     wait(60, "the VMs run where the what-if said", lambda: all(
         page.vms()[name]["note"] == f"runs on {foretold[name][0]}" for name in names))
-    print(f"  the restarts were shown after {time.time() - died:.0f} s; the what-if said {foretold[names[-1]][2]}")
+    print(f"the restarts were shown after {time.time() - died:.0f} s; the what-if said {foretold[names[-1]][2]}")
     page.look("dead")
     page.choose_style("Dark")
     page.look("dead-dark")
@@ -205,110 +214,64 @@ def host_loss(page):
     page.sees("dialog", "certified dead")
     page.look("why-host")
     page.click("Close")
-    page.fault("power-on", host)
+    pool.fault("power-on", host)
+    page.sees("#verdict", "nothing is missing", 120)
 
 
-def cables(page):
+def test_cables(page, pool):
     """A lost path to the storage and a link that fails in one direction are told apart."""
-    page.fault("cut-storage", "lab3")
+    pool.fault("cut-storage", "lab3")
     page.sees(host_row("lab3"), "Storage lost")
     page.sees(host_row("lab3"), "vouched")
-    page.fault("restore-storage", "lab3")
+    pool.fault("restore-storage", "lab3")
     page.sees("#verdict", "nothing is missing")
-    page.fault("one-way", "lab3", "lab1")
+    pool.fault("one-way", "lab3", "lab1")
     page.sees(host_row("lab3"), "Not heard")
     page.sees(host_row("lab1"), "not lab3")
     page.look("one-way")
-    page.fault("heal")
+    pool.fault("heal")
+    page.sees("#verdict", "nothing is missing", 120)
 
 
-def hung_manager(page):
+def test_hung_manager(page, pool):
     """A manager that hangs is reported, and does not stop the picture."""
-    page.fault("stop-manager", "lab1", "--seconds", 10)
+    pool.fault("stop-manager", "lab1", "--seconds", 10)
     page.sees("#verdict", "manager of this host does not answer")
     before = page.text("#own dd")
     wait(3, "the lease is still updated", lambda: page.text("#own dd") != before)
 
 
-def rehearsal(page):
+def test_rehearsal(page, pool):
     """A disabled pool and a rehearsal both say that nothing is protected."""
-    page.holdfast("pool", "ha-disable", "--yes")
+    # In a disabled pool, a host without VMs has the phase "left" [LEAVE-2]. The page must show it like the others.
+    for name in page.vms():
+        pool.move(name, "lab3")
+    pool.holdfast("pool", "ha-disable", "--yes")
     page.sees("#verdict", "High availability is off")
-    page.sees(host_row("lab2"), "Not armed")
+    wait(60, "lab2 has the phase left", lambda: pool.status("lab2")["phase"] == "left")
+    time.sleep(3)
+    for host in pool.hosts:
+        page.sees(host_row(host), "Not armed")
     page.look("disabled")
-    page.holdfast("pool", "ha-enable", "--rehearse")
+    pool.holdfast("pool", "ha-enable", "--rehearse")
     page.sees("#verdict", "Rehearsal: nothing is armed")
-    page.sees(host_row("lab2"), "Rehearsing")
+    for host in pool.hosts:
+        page.sees(host_row(host), "Rehearsing")
     page.sees("#own", "Not armed")
     page.look("rehearsal")
     page.click("Show the verdict")
     page.sees("dialog", "0 false fences")
     page.look("rehearsal-verdict")
     page.click("Close")
-    page.holdfast("pool", "ha-enable")
+    pool.holdfast("pool", "ha-enable")
     page.sees("#verdict", "nothing is missing", 120)
 
 
-def dead_daemon(page):
+def test_dead_daemon(page, pool):
     """Without an answer from the daemon, the page shows no picture as if it were current."""
-    page.fault("power-off", "lab1")
+    pool.fault("power-off", "lab1")
     page.sees("#verdict", "Holdfast does not answer on this host")
     expect(not page.text("#hosts"), "the hosts are still shown")
     page.look("no-daemon")
-    page.fault("power-on", "lab1")
+    pool.fault("power-on", "lab1")
     page.sees(host_row("lab1"), "Member", 120)
-
-
-CASES = [access, looks, keyboard, priority, vm_actions, refusal, maintenance, host_loss, cables, hung_manager, rehearsal,
-         dead_daemon]
-
-
-def play(page, cases):
-    is_administrator = False
-    for case in cases:
-        began = time.monotonic()
-        print(f"{case.__name__}: {case.__doc__}", flush=True)
-        try:
-            if case is not access:
-                if not is_administrator:
-                    page.log_in("ada")
-                    page.become_administrator()
-                    is_administrator = True
-                page.click("Overview")
-                page.sees("#verdict", "nothing is missing", 120)
-            case(page)
-        except Exception:
-            page.driver.save_screenshot(str(page.pictures / "failure.png"))
-            print(f"  see {page.pictures}/failure.png; the console: {page.complaints()}")
-            raise
-        complaints = page.complaints()
-        expect(not complaints, f"the browser's console: {complaints}")
-        print(f"  passed in {time.monotonic() - began:.0f} s", flush=True)
-
-
-def main():
-    names = sys.argv[2:]
-    if len(sys.argv) < 2 or set(names) - {case.__name__ for case in CASES}:
-        sys.exit(f"{__doc__}Cases: {' '.join(case.__name__ for case in CASES)}")
-    programs = Path(sys.argv[1]).absolute()
-    lab = programs / "holdfast-lab"
-    with private_machine(programs, ROOT / "lab1/run") as work:
-        try:
-            run(lab, "up", "--id", LAB, "--profile", "default")
-            # The lab keeps this folder to itself. On a real host, the socket's own permissions decide.
-            (ROOT / "lab1/run").chmod(0o755)
-            with Stage(work, programs) as page:
-                play(page, [case for case in CASES if case.__name__ in names or not names])
-        finally:
-            check = run(lab, "check", "--id", LAB, check=False)
-            run(lab, "down", "--id", LAB, check=False)
-            if check.returncode == 1:
-                raise Broken(check.stdout)
-
-
-if __name__ == "__main__":
-    try:
-        main()
-    except Exception as error:
-        print(f"page: {type(error).__name__}: {error}", file=sys.stderr)
-        sys.exit(1 if isinstance(error, Broken) else 2)

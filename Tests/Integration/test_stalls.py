@@ -1,17 +1,20 @@
-"""A pool whose statefile is on a real GlusterFS with one brick on each of its hosts (docs/STORAGE.md)."""
+"""The statefile's server fails, or a host's death stalls the storage (docs/STORAGE.md)."""
 
-import shutil
 import time
 
+import pytest
+
 from lab import expect, run, within
-from pool import Pool
+from lab.bare import BarePool
 
 # The default place is outside the folders that each host has for itself.
 SOCKET = "/run/gluster/glusterd.socket"
 
 
-class GlusterPool(Pool):
+class GlusterPool(BarePool):
     """Each host runs its own glusterd, brick and FUSE client on the network `stor`. They end with the host."""
+
+    needs = ("glusterd", "glusterfs")
 
     def on_network(self, host):
         # The launcher is the first process with that name, and the host's own first process is its child.
@@ -21,7 +24,7 @@ class GlusterPool(Pool):
     def place(self, host):
         return self.work / "mount/statefile"
 
-    def make_volume(self):
+    def after_boot(self):
         (self.work / "mount").mkdir(parents=True)
         addresses = {host: f"10.77.1.{host[3:]}" for host in self.machines}
         for host in self.machines:
@@ -42,18 +45,31 @@ class GlusterPool(Pool):
             run(*self.on_network(host), "glusterfs", "--volfile-server", addresses[host], "--volfile-id", "ha", self.work / "mount")
             within(60, f"{host} can write", lambda: run(*self.on_network(host), "touch", self.work / "mount" / host))
 
-    def __exit__(self, *details):
-        super().__exit__(*details)
-        shutil.rmtree(self.work, ignore_errors=True)
-
     def check_statefile(self):
         return run(*self.command("lab1", "statefile", "check", "--config", self.root / "lab1/holdfast.toml"), check=False)
 
 
-def gluster(pool):
+@pytest.mark.parametrize("statefile", ["iscsi", "nfs"])
+def test_an_outage_of_the_server_stops_no_host(play, statefile):
+    play("outages", "--statefile", statefile, "--profile", "default", "--kind", "stopped", "--seconds", 10, minutes=6)
+
+
+def test_a_death_that_stalls_the_storage_costs_no_other_host(play):
+    play("outages", "--statefile", "nfs", "--profile", "default", "--kind", "death", "--seconds", 20, minutes=6)
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("statefile", ["iscsi", "nfs"])
+def test_vms_run_soon_after_each_of_ten_long_stalls(play, statefile):
+    play("outages", "--statefile", statefile, "--profile", "default", "--kind", "death", "--timed",
+         "--seconds", *[30, 70, 110] * 3, 30, minutes=40)
+
+
+@pytest.mark.slow
+@pytest.mark.pool(kind=GlusterPool)
+def test_a_death_on_a_real_glusterfs(pool):
     """The master loses power with its GlusterFS brick, and nobody else is reset. As a pool of two, it was warned."""
-    pool.make_volume()
-    token = pool.create().split("--token ")[1].strip()
+    token = pool.create()
     joined, of_two = pool.join("lab2", token), pool.check_statefile()
     pool.join("lab3", token)
     pool.start_vms()
@@ -63,7 +79,7 @@ def gluster(pool):
     before, victim = pool.guests(), pool.ask("status")["master"]
     expect(victim in [host for host, _ in before.values()], f"{victim} runs a VM")
     # The lab kills a host's processes before it removes the cables. Real power loss closes no connection.
-    pool.control("fault", "cut-network", victim, "--link", "stor", "--silent")
+    pool.fault("cut-network", victim, "--link", "stor", "--silent")
     pool.power_off(victim)
     begun = time.monotonic()
 
@@ -75,7 +91,7 @@ def gluster(pool):
     stall = time.monotonic() - begun
     expect(not pool.resets(), f"no host is reset: {pool.resets()} after {stall:.0f} s")
     took = within(120, "all VMs run", lambda: len(pool.guests()) == len(before))
-    print(f"  the storage stalled for {stall:.0f} s, and the VMs of {victim} ran {took:.0f} s after that")
+    print(f"the storage stalled for {stall:.0f} s, and the VMs of {victim} ran {took:.0f} s after that")
     expect(not pool.resets(), f"no host is reset: {pool.resets()}")
     pool.expect_untouched(before, besides=[victim])
     expect("storage-stall" in joined and of_two.returncode == 3 and "GlusterFS" in of_two.stdout, "a pool of two is warned")

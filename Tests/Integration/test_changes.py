@@ -1,26 +1,15 @@
-#!/usr/bin/env python3
-"""Makes pools from bare hosts and changes them while VMs run (docs/POOL.md). Each case gets a new lab.
-
-usage: scripts/changes/cases.py PROGRAMS [CASE...]      (root; without cases: all)
-  HOLDFAST_LAB_STATEFILE            file (default), block, iscsi or nfs
-  HOLDFAST_LAB_PROFILE              default (default) or fast
-  HOLDFAST_CHANGES, HOLDFAST_SEED   of the storm (30, 1)
-Exit status: 0 passed; 1 a VM ran twice; 2 any other failure, which a busy machine can cause.
-"""
+"""Makes pools from bare hosts, and changes them while VMs run (docs/POOL.md)."""
 
 import json
-import os
 import shutil
-import sys
 import time
-from pathlib import Path
 
-sys.dont_write_bytecode = True
-sys.path.append(str(Path(__file__).resolve().parents[1] / "guests"))
-from gluster import GlusterPool, gluster
-from lab import Failed, expect, play_cases, run, within
-from pool import Pool
-from storm import bury, storm
+import pytest
+
+from lab import expect, run, within
+from lab.bare import BarePool
+
+pytestmark = pytest.mark.pool(kind=BarePool)
 
 
 def refused_join(pool, phrase, host, token, *words):
@@ -35,7 +24,8 @@ def firewall(pool, host, rule=None):
     run(*pool.on_network(host), "nft", "-f", "-", input=rules + "\n")
 
 
-def joining(pool):
+@pytest.mark.pool(hosts=5)
+def test_wrong_joins_are_refused_and_a_fourth_host_joins(pool):
     """Every wrong join is refused before anything is written; the fourth host joins and nothing restarts."""
     token = pool.form(3)
     refused_join(pool, "the token is wrong", "lab4", token[::-1])
@@ -55,21 +45,22 @@ def joining(pool):
     once = pool.token("--uses", "1")["token"]
     before, services, begun = pool.guests(), pool.services(), time.monotonic()
     pool.join("lab4", once, "--json")
-    print(f"  the fourth host was armed after {time.monotonic() - begun:.1f} s")
+    print(f"the fourth host was armed after {time.monotonic() - begun:.1f} s")
     refused_join(pool, "used up", "lab5", once)
     pool.wait_until_whole()
     pool.expect_untouched(before)
     expect(services <= pool.services(), "no daemon and no manager restarts")
     pool.holdfast("vm", "migrate", next(iter(before)), "--host", "lab4")
-    bury(pool, "lab4")
+    pool.bury("lab4")
     within(60, "the VM of the new host runs elsewhere", lambda: len(pool.guests()) == len(before))
 
 
-def changing(pool):
+@pytest.mark.pool(vms=6)
+def test_a_running_pool_changes(pool):
     """Addresses, networks, policies, times and the key change, and hosts go, while the VMs keep running."""
     pool.form(3)
     before = pool.guests()
-    pool.refuses("no such key", "pool", "config", "set", "timing.profil=fast", "--yes")
+    pool.refuses("no such key", *pool.set_words("timing.profil=fast"))
     pool.refuses("not an address of this host", "pool", "address", "lab2", "10.77.0.102", "--yes")
     pool.add_address("lab2", "10.77.0.102")
     firewall(pool, "lab2", "ip daddr 10.77.0.102 udp dport 7694")
@@ -82,8 +73,7 @@ def changing(pool):
     expect(services == pool.services(), "a new address and a new key restart nothing")
     pool.holdfast("pool", "network", "add", "second", *(f"lab{n}=10.77.1.{n}" for n in (1, 2, 3)), "--yes")
     pool.holdfast("pool", "network", "drop", "net1", "--yes", on="lab2")
-    pool.holdfast("pool", "config", "set", "timing.storage-stall-tolerance=7s", "timing.majority-lease=200s",
-                  "policy.removal-limit=9", "--yes")
+    pool.set("timing.storage-stall-tolerance=7s", "timing.majority-lease=200s", "policy.removal-limit=9")
     pool.wait_until_whole()
     for host in pool.hosts:
         status = pool.ask("status", on=host)
@@ -97,12 +87,13 @@ def changing(pool):
     pool.expect_untouched(before, besides=["lab1"])
 
 
-def returning(pool):
+@pytest.mark.pool(hosts=4)
+def test_hosts_come_back(pool):
     """A host that missed rotations or lost its state comes back, a removed one does not, and all survive a blackout."""
     pool.form(4)
     stolen = (pool.root / "lab4/state/pool/configuration.json").read_text()
-    bury(pool, "lab3")
-    bury(pool, "lab4")
+    pool.bury("lab3")
+    pool.bury("lab4")
     pool.holdfast("pool", "remove", "lab4", "--yes")
     pool.hosts.remove("lab4")
     for _ in range(2):
@@ -111,31 +102,31 @@ def returning(pool):
     (pool.root / "old.key").write_text(json.loads(stolen)["keys"]["current"])
     dump = run(*pool.command("lab1", "statefile", "dump", "--config", pool.root / "lab1/holdfast.toml", "--key-file", pool.root / "old.key"))
     expect("code" in dump.stdout, f"the old key no longer fits the members' records: {dump.stdout}")
-    pool.control("fault", "heal")
+    pool.fault("heal")
     pool.away.clear()
     pool.wait_until_whole()
-    within(30, "lab4 says that it was removed", lambda: "was removed from the pool" in (pool.root / "lab4/log/holdfastd.log").read_text())
-    pool.control("fault", "power-off", "all")
+    within(30, "lab4 says that it was removed", lambda: "was removed from the pool" in pool.log("lab4"))
+    pool.fault("power-off", "all")
     (pool.root / "lab2/state/pool/configuration.json").unlink()
-    pool.control("fault", "heal")
+    pool.fault("heal")
     pool.wait_until_whole()
     pool.join("lab4", pool.token()["token"], "--force")
     pool.wait_until_whole()
 
 
-def disarmed(pool):
+def test_a_pool_changes_before_it_is_armed(pool):
     """A pool gets and loses hosts before it was ever armed, rehearses, and goes live."""
-    token = pool.create("--disarmed").split("--token ")[1].strip()
+    token = pool.create("--disarmed")
     for host in ("lab2", "lab3"):
         pool.join(host, token)
     expect("findings" in pool.ask("pool", "check", check=False), "the audit needs no pool record")
     # The change waits for a host that dies in it, until that host is removed.
-    pool.begin(pool.command("lab1", "pool", "config", "set", "timing.profile=conservative", "--yes"))
-    within(30, "the change has begun", lambda: pool.ask("pool", "config", "show").get("changing"))
+    pool.begin(pool.command("lab1", *pool.set_words("timing.profile=conservative")))
+    within(30, "the change has begun", lambda: pool.shown().get("changing"))
     pool.power_off("lab3")
     within(120, "lab3 is removed", lambda: pool.holdfast("pool", "remove", "lab3", "--yes"))
     pool.hosts.remove("lab3")
-    pool.holdfast("pool", "config", "set", "timing.profile=default", "--yes")
+    pool.set("timing.profile=default")
     for _ in range(2):
         pool.holdfast("pool", "ha-enable", "--rehearse")
         within(30, "the pool goes live", lambda: pool.holdfast("pool", "ha-enable"))
@@ -143,18 +134,19 @@ def disarmed(pool):
     time.sleep(2)
     pool.refuses("has left", "pool", "key", "rotate", "--yes")
     for host in pool.hosts:
-        pool.control("fault", "kill-daemon", host)
+        pool.fault("kill-daemon", host)
     within(60, "the key is rotated", lambda: pool.holdfast("pool", "key", "rotate", "--yes"))
     within(30, "the pool is enabled", lambda: pool.holdfast("pool", "ha-enable"))
     pool.start_vms()
     expect(not pool.resets(), "no host is reset")
 
 
-def inheriting(pool):
+@pytest.mark.pool(hosts=4)
+def test_a_new_machine_inherits_nothing(pool):
     """A new machine inherits no fence agent and no host key, too large settings are refused, and the statefile moves."""
     token = pool.form(3)
     before, file = pool.guests(), pool.root / "pool.toml"
-    plain, agent = pool.ask("pool", "config", "show")["toml"], '[[fencing.agent]]\nhost = "lab4"\nprogram = "fence_ipmilan"\n'
+    plain, agent = pool.shown()["toml"], '[[fencing.agent]]\nhost = "lab4"\nprogram = "fence_ipmilan"\n'
     file.write_text(plain + agent * 450)
     pool.refuses("shorten them", "pool", "config", "apply", file, "--yes")
     file.write_text(plain + agent)
@@ -163,7 +155,7 @@ def inheriting(pool):
     expect("host key of lab2" in run(*pool.join_command("lab4", token), check=False).stdout, "a copied key is refused")
     (pool.root / "lab4/host.key").unlink()
     expect("fence agent names lab4" in run(*pool.join_command("lab4", token), check=False).stdout, "the agent stops the join")
-    pool.holdfast("pool", "config", "set", "fencing.agent=", "--yes")
+    pool.set("fencing.agent=")
     pool.join("lab4", token)
     pool.wait_until_whole()
     pool.holdfast("statefile", "move", pool.root / "disks/second-statefile", "--yes", "--config", pool.root / "lab1/holdfast.toml")
@@ -173,20 +165,21 @@ def inheriting(pool):
     pool.expect_untouched(before)
 
 
-def taking_back(pool):
+def test_new_times_are_taken_back(pool):
     """New times are taken back by themselves when one daemon cannot restart."""
     pool.form(3)
     before, file = pool.guests(), pool.root / "lab3/holdfast.toml"
     text = file.read_text()
     file.write_text(text + "typo\n")
-    pool.refuses("taken back", "pool", "config", "set", "timing.storage-stall-tolerance=7s", "--yes")
+    pool.refuses("taken back", *pool.set_words("timing.storage-stall-tolerance=7s"))
     file.write_text(text)
     pool.wait_until_whole()
-    expect('profile = "' in pool.ask("pool", "config", "show")["toml"], "the former times are in force")
+    expect('profile = "' in pool.shown()["toml"], "the former times are in force")
     pool.expect_untouched(before)
 
 
-def rotations(pool):
+@pytest.mark.pool(vms=30)
+def test_twenty_rotations_of_the_key(pool):
     """The key is rotated 20 times in a row while VMs write, start and stop, and nobody is fenced."""
     pool.form(3)
     busy, *_ = before = pool.guests()
@@ -194,31 +187,8 @@ def rotations(pool):
     for number in range(20):
         pool.holdfast("vm", "start" if number % 2 else "stop", busy, "--wait", "0")
         pool.holdfast("pool", "key", "rotate", "--yes", on=pool.hosts[number % 3])
-    print(f"  {(time.monotonic() - begun) / 20:.1f} s a rotation")
+    print(f"{(time.monotonic() - begun) / 20:.1f} s a rotation")
     pool.wait_until_whole()
     del before[busy]
     pool.expect_untouched(before)
     expect(not pool.resets() and services == pool.services(), "no host is reset, and nothing restarts")
-
-
-# The machines and the VMs of each case.
-SIZES = {joining: (5, 3), changing: (3, 6), returning: (4, 3), disarmed: (3, 3), taking_back: (3, 3),
-         inheriting: (4, 3), rotations: (3, 30), gluster: (3, 3), storm: (5, 30)}
-
-
-def play(case, programs):
-    statefile, profile = os.environ.get("HOLDFAST_LAB_STATEFILE", "file"), os.environ.get("HOLDFAST_LAB_PROFILE", "default")
-    kind = GlusterPool if case is gluster else Pool
-    with kind(programs, os.environ.get("HOLDFAST_LAB_ID", "changes"), statefile, profile, *SIZES[case]) as pool:
-        try:
-            case(pool)
-        except Failed:
-            # A VM that ran twice matters more than whatever else went wrong.
-            if pool.guests():
-                pool.check()
-            raise
-        pool.check()
-
-
-if __name__ == "__main__":
-    sys.exit(play_cases(SIZES, play, __doc__))

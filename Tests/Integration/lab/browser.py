@@ -1,17 +1,14 @@
 """The real Cockpit and the real Chromium, for the test and the benchmark of the page.
 
-Cockpit needs accounts, and looks for pages and programs in fixed places. The calling script therefore moves into a mount
+Cockpit needs accounts, and looks for pages and programs in fixed places. The caller therefore moves into a mount
 namespace with its own /etc, /home and /usr/local/bin, and changes nothing on the machine. Cockpit listens on loopback only.
 """
 
-import os
 import secrets
 import shutil
 import socket
 import subprocess
-import sys
 import tempfile
-import time
 from contextlib import contextmanager
 from pathlib import Path
 
@@ -20,9 +17,8 @@ from selenium.common.exceptions import WebDriverException
 from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.common.by import By
 
-TREE = Path(__file__).resolve().parents[2]
-sys.path.append(str(TREE / "scripts/guests"))
-from lab import Broken, Failed, expect, run
+from lab.commands import TREE, Failed, run, wait_for
+from lab.namespaces import private_mounts
 
 PASSWORD = secrets.token_hex(12)
 # ada may use sudo, vera is in the group holdfast, and otto has no rights.
@@ -31,26 +27,15 @@ ACCOUNTS = {"ada": ["--groups", "sudo"], "vera": ["--groups", "holdfast"], "otto
 
 def wait(seconds, sentence, condition):
     """Polls often enough to measure with, and returns the condition's value."""
-    deadline, problem = time.monotonic() + seconds, ""
-    while time.monotonic() < deadline:
-        try:
-            if value := condition():
-                return value
-        except (WebDriverException, Failed) as error:
-            problem = f" ({str(error).splitlines()[0]})"
-        time.sleep(0.1)
-    raise Failed(f"not within {seconds} s: {sentence}{problem}")
+    return wait_for(seconds, sentence, condition, every=0.1, ignoring=[WebDriverException])
 
 
 @contextmanager
 def private_machine(programs, run_directory):
     """Installs the page and the accounts for this process only. `holdfast` talks to the sockets in `run_directory`."""
-    if "HOLDFAST_PAGE_NAMESPACE" not in os.environ:
-        os.environ["HOLDFAST_PAGE_NAMESPACE"] = "1"
-        os.execvp("unshare", ["unshare", "--mount", sys.executable, *sys.argv])
-    work = Path(tempfile.mkdtemp(prefix="holdfast-page-"))
-    run("mount", "-t", "tmpfs", "-o", "mode=755", "tmpfs", work)
-    try:
+    with tempfile.TemporaryDirectory(prefix="holdfast-page-", dir="/tmp") as folder, private_mounts():
+        work = Path(folder)
+        run("mount", "-t", "tmpfs", "-o", "mode=755", "tmpfs", work)
         run("cp", "-a", "/etc", work / "etc")
         for folder in ["bin", "home", "share/cockpit"]:
             (work / folder).mkdir(parents=True)
@@ -68,9 +53,6 @@ def private_machine(programs, run_directory):
             run("useradd", "--no-log-init", "--create-home", "--base-dir", work / "home", "--shell", "/bin/sh", *groups, name)
             run("chpasswd", input=f"{name}:{PASSWORD}\n")
         yield work
-    finally:
-        run("umount", "--lazy", work)
-        work.rmdir()
 
 
 class Browser:

@@ -39,8 +39,8 @@ def active_alerts(**labels):
 
 
 class Servers:
-    def __init__(self, folder):
-        self.folder, self.children, self.mails, self.posts = folder, [], [], []
+    def __init__(self, pool):
+        self.pool, self.folder, self.mails, self.posts = pool, pool.work, [], []
         self.webhook_status = 204
 
     def start(self, rules):
@@ -49,9 +49,13 @@ class Servers:
                         "-addext", f"subjectAltName=IP:{ADDRESS}", "-keyout", folder / "key", "-out", folder / "ca"], check=True, capture_output=True)
         tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
         tls.load_cert_chain(folder / "ca", folder / "key")
-        Controller(self, hostname=ADDRESS, port=587, tls_context=tls, require_starttls=True, auth_required=True, ready_timeout=30,
-                   server_hostname="lab", authenticator=lambda *call: AuthResult(success=call[-1].password == SECRET.encode(), handled=False)).start()
-        threading.Thread(target=ThreadingHTTPServer((ADDRESS, 8080), self.webhook()).serve_forever, daemon=True).start()
+        self.mail_server = Controller(
+            self, hostname=ADDRESS, port=587, tls_context=tls, require_starttls=True, auth_required=True, ready_timeout=30,
+            server_hostname="lab",
+            authenticator=lambda *call: AuthResult(success=call[-1].password == SECRET.encode(), handled=False))
+        self.mail_server.start()
+        self.web_server = ThreadingHTTPServer((ADDRESS, 8080), self.webhook())
+        threading.Thread(target=self.web_server.serve_forever, daemon=True).start()
         (folder / "textfiles").mkdir()
         self.spawn("prometheus-node-exporter", "--collector.disable-defaults", "--collector.textfile",
                    f"--collector.textfile.directory={folder}/textfiles", "--web.listen-address=127.0.0.1:9100")
@@ -66,12 +70,13 @@ class Servers:
         self.spawn("prometheus", f"--config.file={folder}/prometheus.yml", f"--storage.tsdb.path={folder}/data", "--web.listen-address=127.0.0.1:9090")
 
     def spawn(self, *words):
-        self.children.append(subprocess.Popen(words, stderr=open(self.folder / f"{words[0]}.log", "w")))
+        self.pool.spawn(*words, stderr=open(self.folder / f"{words[0]}.log", "w"))
 
     def stop(self):
-        for child in self.children:
-            child.kill()
-            child.wait()
+        """The other servers end with the lab."""
+        self.mail_server.stop()
+        self.web_server.shutdown()
+        self.web_server.server_close()
 
     async def handle_DATA(self, server, session, envelope):
         self.mails.append(email.message_from_bytes(envelope.content, policy=email.policy.strict))

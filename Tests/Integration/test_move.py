@@ -1,0 +1,123 @@
+"""A pool moves to another statefile while its VMs run. It must recover by itself from a move that is cut off."""
+
+import time
+
+import pytest
+
+from lab import Pool, expect, run, within
+
+STEPS = ["every host tries", "switched off", "every host stops using", "copied and read back", "the hosts follow"]
+
+
+class MovingPool(Pool):
+    def after_boot(self):
+        self.wait_until_together()
+        first, kind = self.place(), self.options.get("statefile", "file")
+        if kind == "nfs":
+            self.places = first, first.replace("statefile?", "statefile/second?")
+        elif kind == "iscsi":
+            self.places = first, first.removesuffix("/1") + "/2"
+        else:
+            # Each host has its own path to the lab's disks, but a move needs a path that all hosts share.
+            self.places = f"{self.root}/disks/first-statefile", f"{self.root}/disks/second-statefile"
+            self.move_to(self.places[1])
+
+    def place(self):
+        return self.status("lab1")["statefile"]["path"]
+
+    def other(self):
+        return self.places[0] if self.place() == self.places[1] else self.places[1]
+
+    def wait_until_together(self, place=None, seconds=180):
+        def are_together():
+            states = {(one["poolState"], one["phase"], one["statefile"]["path"]) for one in map(self.status, self.hosts)}
+            return states == {("active", "member", place or self.place())}
+        within(seconds, f"all hosts are members on {place or 'one statefile'}", are_together)
+
+    def move_command(self, place, *words):
+        return self.command("lab1", "statefile", "move", place, *words, "--yes", "--config", self.configuration("lab1"))
+
+    def move_to(self, place, seconds=30):
+        run(*self.move_command(place))
+        self.wait_until_together(place, seconds)
+
+    def move_until(self, place, step):
+        """Begins a move, and returns the running command when it announces this step."""
+        log = self.work / "move.log"
+        with log.open("w") as file:
+            command = self.spawn(*self.move_command(place), stdout=file, stderr=file)
+        within(180, f"the move says '{step}'", lambda: command.poll() is not None or step in log.read_text(), every=0.02)
+        assert step in log.read_text()
+        return command
+
+    def wait_for_vms(self, on=None):
+        within(90, "all VMs run", lambda: self.all_vms_run(on))
+
+
+pytestmark = pytest.mark.pool(kind=MovingPool)
+
+
+@pytest.mark.parametrize("statefile", ["file", "iscsi", "nfs"])
+def test_there_and_back(new_pool, statefile):
+    pool = new_pool(statefile=statefile)
+    before = pool.guests()
+    for _ in range(2):
+        pool.move_to(pool.other())
+        assert pool.guests() == before
+
+
+def test_a_refused_move_changes_nothing(pool):
+    here = pool.place()
+    run(*pool.move_command(pool.other(), "--dry-run"))
+    for nowhere in ("/nowhere/at/all", f"{here}-elsewhere/x"):
+        assert run(*pool.move_command(nowhere), check=False).returncode
+    pool.wait_until_together(here, 5)
+
+
+@pytest.mark.parametrize("step", STEPS, ids=lambda step: step.replace(" ", "-"))
+def test_the_pool_recovers_from_a_killed_command(pool, step):
+    before = pool.guests()
+    pool.move_until(pool.other(), step).kill()
+    # Its last request may still take effect.
+    time.sleep(3)
+    pool.wait_until_together()
+    assert pool.guests() == before
+
+
+def test_a_killed_move_is_taken_up_at_once(pool):
+    target = pool.other()
+    command = pool.move_until(target, "every host stops using")
+    command.kill()
+    command.wait()
+    pool.move_to(target, 60)
+
+
+def test_a_host_loses_power_while_the_hosts_stop(pool):
+    command = pool.move_until(pool.other(), "switched off")
+    pool.power_off("lab3")
+    command.wait(400)
+    pool.power_on("lab3")
+    pool.wait_until_together()
+    pool.wait_for_vms()
+
+
+def test_a_host_loses_power_once_the_new_statefile_is_declared(pool):
+    target = pool.other()
+    command = pool.move_until(target, "the hosts follow")
+    pool.power_off("lab3")
+    time.sleep(5)
+    pool.power_on("lab3")
+    command.wait(400)
+    pool.wait_until_together(target)
+    pool.wait_for_vms()
+
+
+def test_the_record_on_the_new_statefile_restarts_vms(pool):
+    pool.move_to(pool.other())
+    master = pool.master()
+    expect(master in [host for host, _ in pool.guests().values()], f"{master} runs a VM")
+    pool.power_off(master)
+    within(60, "the VMs of the master are missed", lambda: not pool.all_vms_run(), every=0.2)
+    pool.wait_for_vms()
+    pool.power_on(master)
+    pool.wait_until_together(seconds=90)

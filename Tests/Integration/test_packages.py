@@ -1,0 +1,283 @@
+"""The Debian packages on container hosts with a bare Debian, from `apt install` to the purge.
+
+The statefile is on a real tgt. The hosts cannot reach a Debian mirror, so apt's cache is filled beforehand.
+"""
+
+import itertools
+import os
+import re
+import shutil
+import tempfile
+import time
+from collections import Counter
+from pathlib import Path
+
+import pytest
+
+from lab import TREE, Broken, expect, run, within
+from lab.debian import base_system, remove
+
+pytestmark = [pytest.mark.packages, pytest.mark.needs("dpkg-buildpackage", "dh", "chrpath", "apt-ftparchive", "gpg")]
+TARGET = "iqn.2026-01.invalid.holdfast:packages"
+# The VM appends its host's name and its own PID to a shared disk. Two copies would mix their lines.
+GUEST = 'while :; do echo "$(cat /etc/hostname) $$" >>/srv/disk; sleep 0.2; done'
+# Logs, caches and the records of apt and systemd.
+MAY_CHANGE = re.compile(r"\./(var/(log|cache|tmp|backups|lib/(apt|dpkg|systemd/(timers|catalog)))|tmp|run)(/|$)|\./etc/[a-z]+-$")
+
+
+@pytest.fixture(scope="module")
+def built(pytestconfig):
+    """A folder with the Debian packages in deb/, and their repository in apt/."""
+    programs = pytestconfig.getoption("programs").absolute()
+    if "libswiftCore" in run("ldd", programs / "holdfast").stdout:
+        pytest.skip(f"packages need programs with a static Swift runtime, as 'make build' makes them; {programs} has others")
+    folder = Path(tempfile.mkdtemp(prefix="holdfast-packages-", dir="/var/tmp"))
+    try:
+        run("nice", TREE / "packaging/build.sh", "deb", programs, folder / "deb", timeout=1200,
+            env={**os.environ, "DPKG_DEB_COMPRESSOR_LEVEL": "0"})
+        run(TREE / "packaging/apt-repo.sh", folder / "deb", folder / "apt")
+        yield folder
+    finally:
+        remove(folder)
+
+
+@pytest.fixture(scope="module")
+def template(built):
+    """A bare Debian that knows the repository. It also has /opt/upgrade.deb: the same package with a higher version."""
+    root = built / "template"
+    run("cp", "-a", base_system(), root)
+    shutil.copytree(built / "apt", root / "opt/holdfast-apt")
+    run("install", "-D", "-m", "644", built / "apt/holdfast.gpg", root / "etc/apt/keyrings/holdfast.gpg")
+    source = "deb [signed-by=/etc/apt/keyrings/holdfast.gpg] file:/opt/holdfast-apt ./\n"
+    (root / "etc/apt/sources.list.d/holdfast.list").write_text(source)
+    settings = re.findall(r"^Acquire::(?:Check-(?:Date|Valid-Until)|https?::Proxy) .*\n", run("apt-config", "dump").stdout, re.M)
+    (root / "etc/apt/apt.conf.d/90machine").write_text("".join(settings))
+    run("cp", "/etc/resolv.conf", "/etc/hosts", root / "etc")
+    run("chroot", root, "sh", "-c", "apt-get update --error-on=any && apt-get install -y --download-only holdfast holdfast-lab")
+    run("dpkg-deb", "--extract", *built.glob("apt/holdfast-lab_*.deb"), built / "lab")
+    run("dpkg-deb", "--raw-extract", *built.glob("apt/holdfast_*.deb"), built / "upgrade")
+    control = built / "upgrade/DEBIAN/control"
+    control.write_text(re.sub(r"(?m)^Version: .*", r"\g<0>+upgrade", control.read_text()))
+    run("dpkg-deb", "-Znone", "--build", built / "upgrade", root / "opt/upgrade.deb")
+    return root
+
+
+@pytest.fixture
+def boot(new_containers, built, template):
+    """Boots this many hosts. The watchdog of lab3 cannot be stopped."""
+    def boot(count):
+        site = new_containers(count, built / "lab/usr/lib/holdfast")
+        for host in site.hosts:
+            host.make(template, nowayout=host.name == "lab3")
+            host.boot()
+            host.bare_files = files(host)
+        return site
+    return boot
+
+
+def files(host):
+    return {path for path in run("find", ".", cwd=host.root).stdout.splitlines() if not MAY_CHANGE.match(path)}
+
+
+def apt(host, *words, **options):
+    return host.run("apt-get", "-y", *words, **options)
+
+
+def expect_clean_purge(host):
+    """Purges Holdfast with all that apt brought, and compares the files with those of the bare host."""
+    apt(host, "autoremove", "--purge", "-o", "APT::AutoRemove::RecommendsImportant=0",
+        "-o", "APT::AutoRemove::SuggestsImportant=0", "~c")
+    assert not sorted(files(host) ^ host.bare_files)
+
+
+def running_units(host):
+    return host.run("systemctl", "list-units", "--plain", "--no-legend", "--state=active,activating", "holdfast*").stdout
+
+
+def runs_installed(host, program):
+    return host.succeeds("test", f"/proc/{host.unit(program, 'MainPID')}/exe", "-ef", f"/usr/sbin/{program}")
+
+
+class Disk:
+    """What the VM has written."""
+
+    def __init__(self, site):
+        self.site, self.file = site, site.shared / "disk"
+        self.file.touch()
+
+    def runs(self):
+        runs = [line for line, _ in itertools.groupby(self.file.read_text().split("\n")[:-1])]
+        if len(set(runs)) != len(runs):
+            raise Broken(f"two runs of the VM wrote in turns: {runs[:10]}")
+        return runs
+
+    def host(self):
+        return next(host for host in self.site.hosts if host.name == self.runs()[-1].split()[0])
+
+    def is_written(self):
+        before = self.file.stat().st_size
+        time.sleep(2)
+        return self.file.stat().st_size > before
+
+    def expect_untouched(self):
+        expect(self.is_written() and len(self.runs()) == 2, f"the VM writes, and has run twice in all: {self.runs()}")
+
+
+def start_storage(site):
+    def tgt(*words):
+        return run("tgtadm", "--control-port", port, "--lld", "iscsi", *words)
+
+    port = 2000 + os.getpid() % 30000
+    run("truncate", "-s", "256M", site.work / "lun")
+    Path("/var/run/tgtd").mkdir(exist_ok=True)
+    site.spawn(site.work / "tgtd.log", "ip", "netns", "exec", site.switch, "tgtd", "--foreground", "--control-port", port,
+               "--iscsi", "portal=10.90.0.10:3260")
+    within(10, "tgtd starts", lambda: tgt("--mode", "target", "--op", "new", "--tid", 1, "--targetname", TARGET))
+    tgt("--mode", "logicalunit", "--op", "new", "--tid", 1, "--lun", 1, "--backing-store", site.work / "lun")
+    tgt("--mode", "target", "--op", "bind", "--tid", 1, "--initiator-address", "ALL")
+
+
+def protect_a_vm_through_a_power_loss(site, disk):
+    """With few commands, in under five minutes. The further hosts get the line that the first one printed."""
+    def type_in(host, *words):
+        typed[host] += 1
+        return host.run(*words).stdout
+
+    begun, typed, (first, *others) = time.monotonic(), Counter(), site.hosts
+    type_in(first, "apt-get", "install", "-y", "holdfast")
+    text = type_in(first, "holdfast", "pool", "create", "--statefile", f"iscsi://10.90.0.10/{TARGET}/1", "--yes")
+    assert "one-portal" in text
+    for host in others:
+        type_in(host, "apt-get", "install", "-y", "holdfast")
+        type_in(host, "sh", "-c", re.search("holdfast pool join .* --token.*", text)[0] + " --yes")
+    site.wait_until_whole()
+    type_in(first, "holdfast", "vm", "register", "web", "--memory", "64MiB", "--ha-restart-priority", "restart",
+            "--", "/bin/sh", "-c", GUEST)
+    within(30, "the VM runs", lambda: len(disk.runs()) == 1)
+    lost = disk.host()
+    lost.power_off()
+    within(90, "the VM runs again", lambda: len(disk.runs()) == 2)
+    assert disk.host() is not lost
+    disk.expect_untouched()
+    assert typed[first] <= 4 and all(typed[host] <= 2 for host in others)
+    expect(time.monotonic() - begun < 300, f"it takes under 5 minutes, not {time.monotonic() - begun:.0f} s")
+    lost.power_on()
+    site.wait_until_whole(120)
+    for host in site.hosts:
+        (host.folder / "log/hardware.log").write_text("")
+    disk.expect_untouched()
+
+
+def audit(site):
+    def finds(code, phrase):
+        result = site.hosts[0].run("holdfast", "pool", "check", check=False)
+        assert result.returncode == 3 and f" {code}\n" in result.stdout and phrase in result.stdout, result.stdout
+        return result.stdout
+
+    text = finds("one-cable", "lab1, lab2, lab3: all heartbeats and the statefile use port eth0")
+    assert " one-portal" in text
+    expect("mtu" not in text and "no-answer" not in text, f"the MTU is fine: {text}")
+    # A switch port that drops large packets, which no host can see in its own settings.
+    nft = ["ip", "netns", "exec", site.switch, "nft"]
+    run(*nft, "-f", "-", input="table bridge narrow { chain forward { type filter hook forward priority 0; "
+                               "oifname lab3 ip length > 1400 drop; }; }\n")
+    # Audits within two seconds share their measurements.
+    time.sleep(2)
+    finds("small-mtu", "lab1, lab2: packets of 1480 bytes do not reach lab3")
+    run(*nft, "delete", "table", "bridge", "narrow")
+
+
+def upgrade_host_after_host(site, disk):
+    epoch = site.hosts[0].status()["epoch"]
+    for host in site.hosts:
+        assert "the daemon has restarted" in apt(host, "install", "/opt/upgrade.deb").stdout
+        assert runs_installed(host, "holdfastd")
+        within(5, f"{host} runs the new manager", lambda: runs_installed(host, "holdfast-manager"))
+        site.wait_until_whole(30)
+    expect(site.hosts[0].status()["epoch"] == epoch, "the view is the same")
+    disk.expect_untouched()
+
+
+def upgrade_with_a_broken_configuration(site, disk):
+    """The new daemon would not start. apt ends, and the old daemon and manager keep working."""
+    host = disk.host()
+    file = host.root / "etc/holdfast/holdfast.toml"
+    text = file.read_text()
+    file.write_text(text + "misspelt = 1\n")
+    assert "the old daemon keeps running" in host.run("dpkg", "--install", "/opt/upgrade.deb").stdout
+    site.wait_until_whole(30)
+    file.write_text(text)
+    within(30, "the restart goes on", lambda: runs_installed(host, "holdfastd"))
+    disk.expect_untouched()
+    site.wait_until_whole(30)
+
+
+def removal_with_a_vm_is_refused(site, disk):
+    host, begun = disk.host(), time.monotonic()
+    # A failed autoremove makes apt forget which packages it had installed by itself.
+    marks = host.root / "var/lib/apt/extended_states"
+    text = marks.read_text()
+    result = apt(host, "autoremove", "--purge", "holdfast", check=False)
+    assert result.returncode and f"VMs run on {host}" in result.stdout, result.stdout
+    marks.write_text(text)
+    expect(time.monotonic() - begun < 10, "the refusal takes less than 10 s")
+    assert host.run("dpkg-query", "-W", "-f", "${db:Status-Status}", "holdfast").stdout == "installed"
+    apt(host, "check")
+    site.wait_until_whole(30)
+    disk.expect_untouched()
+
+
+def purge_host_after_host(site, disk):
+    site.hosts[0].run("holdfast", "vm", "stop", "web")
+    within(90, "the VM has stopped", lambda: not disk.is_written())
+    within(20, "its host has no VM", lambda: not disk.host().status()["hasGuests"])
+    for host in reversed(site.hosts):
+        is_nowayout = host.name == "lab3"
+        text = apt(host, "remove", "holdfast").stdout
+        assert "has left" in text and ("nowayout" if is_nowayout else "is disarmed") in text, text
+        assert not running_units(host)
+        assert (host.root / "etc/holdfast/holdfast.toml").exists(), "a removal keeps the configuration"
+        expect_clean_purge(host)
+        # Three times as long as an armed watchdog would need.
+        time.sleep(12)
+        assert not host.was_reset()
+        assert host.succeeds("test", *(["-e", "/run/holdfast/watchdog-feeder"] if is_nowayout else ["!", "-e", "/run/holdfast"]))
+
+
+@pytest.mark.needs("lintian", "rpmbuild", "rpmlint")
+def test_lintian_and_rpmlint_find_nothing(built, pytestconfig):
+    run(TREE / "packaging/build.sh", "rpm", pytestconfig.getoption("programs").absolute(), built / "rpm", timeout=1200)
+    run(TREE / "packaging/lint.sh", built / "deb", built / "rpm", timeout=1200)
+
+
+def test_without_a_pool_nothing_runs_and_a_purge_leaves_no_file(boot):
+    host, = boot(1).hosts
+    assert "nothing runs yet" in apt(host, "install", "holdfast", "holdfast-lab").stdout
+    assert not running_units(host)
+    assert not run("find", host.root / "etc/systemd", "-type", "l", "-name", "holdfast*").stdout, "nothing is enabled"
+    host.run("getent", "group", "holdfast")
+    for program in ("holdfast-lab", "holdfast-sim"):
+        host.run(program, "--version")
+    assert not re.search("not found|undefined", host.run("sh", "-c", "ldd -r /usr/lib/holdfast/*.so").stdout)
+    apt(host, "remove", "holdfast-lab")
+    apt(host, "install", "/opt/upgrade.deb")
+    assert not running_units(host)
+    apt(host, "remove", "holdfast")
+    expect_clean_purge(host)
+
+
+@pytest.mark.slow
+@pytest.mark.needs("tgtd")
+def test_a_pool_from_installation_to_purge(boot):
+    site = boot(3)
+    start_storage(site)
+    disk = Disk(site)
+    try:
+        protect_a_vm_through_a_power_loss(site, disk)
+        audit(site)
+        upgrade_host_after_host(site, disk)
+        upgrade_with_a_broken_configuration(site, disk)
+        removal_with_a_vm_is_refused(site, disk)
+        purge_host_after_host(site, disk)
+    finally:
+        disk.runs()

@@ -1,0 +1,217 @@
+"""The units under a booted systemd, on two container hosts. Each host runs one VM."""
+
+import re
+import shutil
+import time
+
+import pytest
+
+from lab import TREE, expect, run, within
+from lab.debian import base_system
+
+pytestmark = pytest.mark.packages
+# A container shows the boot id of its machine. /run/boot_id changes with each boot of the container.
+SETTINGS = ['host.boot-id-file="/run/boot_id"', 'fencing.sysrq="/dev/holdfast-sysrq"', 'manager.memory="1 GiB"']
+
+
+def install(programs, host):
+    run(TREE / "scripts/install.sh", "install", programs, host.root, "/usr", "/etc", cwd=TREE)
+
+
+def copy_libraries(programs, host):
+    for program in ("holdfastd", "holdfast-manager", "holdfast"):
+        for library in re.findall(r"(/\S+) \(0x", run("ldd", programs / program).stdout):
+            if not (copy := host.root / library[1:]).exists() and not copy.is_symlink():
+                copy.parent.mkdir(parents=True, exist_ok=True)
+                shutil.copy(library, copy)
+
+
+@pytest.fixture
+def site(new_containers, programs):
+    """The watchdog of lab2 cannot be stopped."""
+    site = new_containers(2)
+    for host in site.hosts:
+        host.make(base_system(), nowayout=host.name == "lab2")
+        install(programs, host)
+        copy_libraries(programs, host)
+        host.boot()
+    run("truncate", "-s", "16M", site.shared / "statefile")
+    options = ["--yes", "--driver", "process", *(f"--set={setting}" for setting in SETTINGS)]
+    text = site.hosts[0].run("holdfast", "pool", "create", "--statefile", "/srv/statefile", "--hosts", 2, *options).stdout
+    site.hosts[1].run("holdfast", "pool", "join", "/srv/statefile", "--token", text.split("--token ")[1].split()[0], *options)
+    site.wait_until_whole(90)
+    for number, host in enumerate(site.hosts, 1):
+        site.hosts[0].run("holdfast", "vm", "register", f"web{number}", "--memory", "64MiB", "--host", host,
+                          "--ha-restart-priority", "restart", "--by", "test", "--", "/bin/sleep", f"100000{number}")
+        wait_for_vm(host, number, 60)
+    return site
+
+
+@pytest.fixture
+def lab1(site):
+    return site.hosts[0]
+
+
+@pytest.fixture
+def lab2(site):
+    return site.hosts[1]
+
+
+def vm(host, number):
+    """The process of the VM on this host; empty if it does not run there."""
+    return host.run("pgrep", "-f", f"^/bin/sleep 100000{number}$", check=False).stdout
+
+
+def wait_for_vm(host, number, seconds=20):
+    within(seconds, f"web{number} runs on {host}", lambda: vm(host, number))
+
+
+def wait_for_new_daemon(host, former, seconds=20):
+    within(seconds, f"a new daemon is a member on {host}", lambda: host.unit("holdfastd", "MainPID") != former and host.is_member())
+
+
+def expect_alive(host):
+    expect(host.is_on() and not host.was_reset() and host.is_member(), f"{host} is a member, and was not reset")
+
+
+def break_configuration(host):
+    """Returns the function that repairs it."""
+    file = host.root / "etc/holdfast/holdfast.toml"
+    text = file.read_text()
+    file.write_text(text + "misspelt = 1\n")
+    return lambda: file.write_text(text)
+
+
+def crash(host):
+    number, pid = host.status()["incarnation"]["number"], host.unit("holdfastd", "MainPID")
+    time.sleep(2)
+    host.run("systemctl", "kill", "-s", "KILL", "--kill-whom=main", "holdfastd")
+    wait_for_new_daemon(host, pid, 10)
+    expect(host.status()["incarnation"]["number"] == number, "it is the same member")
+    assert host.status()["fencing"]["wasInherited"], "the watchdog comes from systemd's store of descriptors"
+    time.sleep(9)
+    expect_alive(host)
+
+
+def test_the_units_are_clean_and_report_their_state(lab1):
+    within(10, "the status text says member", lambda: "member" in lab1.unit("holdfastd", "StatusText"))
+    assert "\nAllowSuspend=no" in "\n" + lab1.run("cat", "/run/systemd/sleep.conf.d/99-holdfast.conf").stdout
+    for unit in ("holdfastd", "holdfast-manager", "holdfast-leave", "holdfast-evacuate"):
+        # The container has no manual pages.
+        assert not lab1.run("systemd-analyze", "verify", "--man=no", f"/usr/lib/systemd/system/{unit}.service").stdout
+        print(lab1.run("systemd-analyze", "security", "--no-pager", unit).stdout.splitlines()[-1])
+
+
+def test_the_group_holdfast_may_look(lab1):
+    def as_nobody(group, *words):
+        return lab1.run("setpriv", "--reuid=65534", f"--regid={group}", "--clear-groups", "holdfast", *words, check=False).stdout
+
+    assert "lab1" in as_nobody("holdfast", "status")
+    assert "web1" in as_nobody("holdfast", "vm", "list")
+    assert "has read-only access" in as_nobody("holdfast", "host", "fence", "lab2", "--yes", "--by", "test")
+    assert "run it again with sudo" in as_nobody("nogroup", "status")
+
+
+def test_the_journal_explains_and_a_stopped_one_stops_nobody(lab1):
+    crash(lab1)
+    lab1.run("journalctl", "--update-catalog")
+    assert "What to do:" in lab1.journal("holdfastd", "-x")
+    export = lab1.journal("holdfastd", "-o", "export")
+    for field in ("HOST=lab1", r"EPOCH=\d+", "LIVESET=.*lab2", r"LEASE_MS=\d+", "REASON=.+", "MESSAGE_ID=[0-9a-f]{32}"):
+        assert re.search(f"^{field}", export, re.M), field
+    lab1.run("systemctl", "kill", "-s", "STOP", "systemd-journald")
+    time.sleep(25)
+    expect_alive(lab1)
+    lab1.run("systemctl", "kill", "-s", "CONT", "systemd-journald")
+
+
+def test_a_crash_keeps_the_member_and_starts_by_hand_are_no_crashes(lab1):
+    crash(lab1)
+    for _ in range(3):
+        assert not lab1.succeeds("holdfastd")
+    crash(lab1)
+
+
+def test_twenty_upgrades_touch_neither_the_view_nor_the_vm(lab1, programs):
+    def state():
+        status = lab1.status()
+        return status["incarnation"]["number"], status["epoch"], vm(lab1, 1)
+
+    before = state()
+    install(programs, lab1)
+    lab1.run("systemctl", "daemon-reload")
+    lab1.run("systemd-sysusers")
+    for number in range(1, 21):
+        lab1.run("systemctl", "restart", "holdfastd")
+        within(10, f"lab1 is a member after restart {number}", lab1.is_member)
+        expect(state() == before, f"restart {number} changes nothing")
+        time.sleep(1)
+    assert lab1.status()["fencing"]["wasInherited"]
+    expect_alive(lab1)
+
+
+def test_a_restart_waits_until_it_is_safe(lab1):
+    guest, pid = vm(lab1, 1), lab1.unit("holdfastd", "MainPID")
+    repair = break_configuration(lab1)
+    lab1.run("systemctl", "--no-block", "restart", "holdfastd")
+    time.sleep(10)
+    expect_alive(lab1)
+    assert "the restart waits" in lab1.unit("holdfastd", "StatusText")
+    repair()
+    wait_for_new_daemon(lab1, pid)
+    # The unit that leaves the pool refuses a restart, so the command as a whole fails.
+    lab1.run("systemctl", "restart", "holdfast*", check=False)
+    within(20, "lab1 is a member", lab1.is_member)
+    assert vm(lab1, 1) == guest
+
+
+def test_a_daemon_stays_when_its_restart_is_taken_back(lab1):
+    """Nothing would start it again."""
+    repair = break_configuration(lab1)
+    for verb in ("restart", "stop"):
+        lab1.run("systemctl", "--no-block", verb, "holdfastd")
+        time.sleep(3)
+    repair()
+    time.sleep(10)
+    expect_alive(lab1)
+    assert vm(lab1, 1)
+
+
+def test_a_manager_that_hangs_is_restarted(lab1, lab2):
+    former = lab1.unit("holdfast-manager", "MainPID")
+    # An idle manager must outlive its WatchdogSec.
+    time.sleep(35)
+    lab1.run("kill", "-STOP", former)
+    within(45, "the manager is gone", lambda: lab1.succeeds("test", "!", "-e", f"/proc/{former}"))
+    wait_for_vm(lab1, 1)
+    within(30, "every host takes VMs", lambda: "objection" not in lab2.run("holdfast", "host", "list", "--json").stdout)
+
+
+def test_a_reboot_moves_the_vm_and_a_nowayout_watchdog_is_fed(site, lab1, lab2):
+    def has_feeder():
+        return lab2.succeeds("pgrep", "-f", "--", "--feed-watchdog")
+
+    lab2.run("systemctl", "--no-block", "reboot")
+    within(60, "lab2 goes down", lambda: not lab2.is_on())
+    expect(lab2.container.returncode == 133 and not lab2.was_reset(), "lab2 ends by its reboot, not by its watchdog")
+    assert re.search(r"lab2 incarnation \d+ \(left", lab1.journal("holdfastd", "-o", "cat"))
+    wait_for_vm(lab1, 2)
+    lab2.boot()
+    site.wait_until_whole(90)
+    assert "web2 migrates to lab1" in lab2.journal("holdfast-evacuate", "-o", "cat")
+
+    lab2.run("systemctl", "stop", "holdfastd")
+    assert has_feeder()
+    # W is 4 s.
+    time.sleep(12)
+    expect(lab2.is_on() and not lab2.was_reset(), "lab2 is not reset")
+    lab2.run("systemctl", "start", "holdfastd")
+    within(60, "both hosts are members", lambda: lab1.is_member() and lab2.is_member())
+    assert not has_feeder(), "only the daemon feeds the watchdog of a member"
+
+
+def test_a_host_that_cannot_leave_fences_itself(lab1, lab2):
+    lab1.run("systemctl", "stop", "holdfast-manager")
+    lab1.run("holdfast", "host", "leave", "--evacuate", "--wait", 5, "--or-fence", "--by", "test", check=False)
+    within(10, "lab1 is fenced", lab1.was_reset)
+    wait_for_vm(lab2, 1, 60)
