@@ -4,15 +4,13 @@
 usage: Benchmarks/made_pool.py PROGRAMS      (root)
 """
 
-import os
 import re
 import sys
 import time
 from pathlib import Path
 
 sys.dont_write_bytecode = True
-sys.path += [str(Path(__file__).resolve().parents[1] / "scripts" / name) for name in ("changes", "guests")]
-from pool import Pool
+from lab.bare import BarePool
 from processor import processor_seconds
 
 
@@ -22,7 +20,7 @@ def mebibytes(process, field):
 
 print("| room | resident | used in the minute | CPU seconds a minute |\n|---|---|---|---|")
 for room in (4, 16, 64):
-    with Pool(sys.argv[1], os.environ.get("HOLDFAST_LAB_ID", "bench"), "file", "conservative", 3, 3) as pool:
+    with BarePool(sys.argv[1], "bench", profile="conservative") as pool:
         pool.form(3, "--hosts", room)
         time.sleep(20)
         daemon = Path(f"/proc/{pool.pid('lab2', 'holdfastd')}")

@@ -14,8 +14,8 @@ from pathlib import Path
 from statistics import median
 
 sys.dont_write_bytecode = True
-sys.path.append(str(Path(__file__).resolve().parents[1] / "scripts/page"))
-from browser import Browser, expect, private_machine, wait
+from lab import expect
+from lab.browser import Browser, private_machine, wait
 
 RUNS = 9
 

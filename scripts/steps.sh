@@ -1,71 +1,107 @@
-# Runs the steps of a test, shows the progress and prints a summary. The test scripts and .ci/run source this file.
+# Runs the steps of a test, and prints the progress, the failures and a summary. The test scripts source this file.
 #
 # Add steps with `step`, then call `finish`. A failed step does not stop the later ones, so one run shows every failure.
-# HOLDFAST_TEST_UNTIL (seconds since 1970) skips each step whose time limit would end later than that.
+# All output of a step goes to a file in SCRATCH-logs.
+# HOLDFAST_TEST_UNTIL (seconds since 1970) is when the run must end. A step that does not fit is skipped.
 # HOLDFAST_TEST_ONLY (a regular expression) selects steps by name.
 
-steps_names=() steps_minutes=() steps_commands=() steps_report=()
+steps_names=() steps_minutes=() steps_commands=() steps_places=() steps_stage=0 steps_lane=0
+steps_logs=${SCRATCH:-.build}-logs/$(basename "$0" .sh)
+rm -rf "$steps_logs" && mkdir -p "$steps_logs" || exit 1
+: >"$steps_logs/summary"
 
-# step MINUTES NAME COMMAND [ARGUMENT...]: adds a step. It fails when it takes longer than MINUTES.
-# The command exits with status 75 when it cannot run on this machine, after it has printed the reason.
+# step MINUTES NAME COMMAND [ARGUMENT...]: adds a step after the previous one. It fails when it takes longer than MINUTES.
+# While `steps_yield` is a number, steps run with the lowest priority, and MINUTES is multiplied by that number.
 step() {
     [[ $2 =~ ${HOLDFAST_TEST_ONLY:-} ]] || return 0
-    steps_minutes+=("$1") steps_names+=("$2") steps_commands+=("$(printf '%q ' "${@:3}")")
+    steps_minutes+=($(($1 * ${steps_yield:-1}))) steps_names+=("$2")
+    steps_commands+=("${steps_yield:+nice -n 19 }$(printf '%q ' "${@:3}")")
+    steps_places+=("$steps_stage $steps_lane")
 }
+
+# meanwhile: the following steps run beside those since the last `afterwards`.
+meanwhile() { steps_lane=1; }
+
+# afterwards: the following steps wait for all earlier ones.
+afterwards() { steps_stage=$((steps_stage + 1)) steps_lane=0; }
 
 # skip NAME REASON: records that a step does not run, and why.
-skip() { steps_report+=("skipped  $1: $2"); }
+skip() { echo "skipped  $1: $2" >>"$steps_logs/summary"; }
 
-# once_more_if_late COMMAND [ARGUMENT...]: repeats a lab command that exits with status 2 (a timeout), which a busy
-# machine can cause. The lab always asks its checker first, so a VM that ran twice gives status 1 and is never repeated.
-once_more_if_late() {
-    local status=0
-    "$@" || status=$?
-    [ "$status" -eq 2 ] || return "$status"
-    printf '\n--- timed out at load %s; trying once more: %s\n' "$(cut -d' ' -f1-3 /proc/loadavg)" "$*"
-    "$@"
-}
-export -f once_more_if_late
-
-steps_progress() {
-    printf '=== [step %d of %d, %d:%02d elapsed] %s%s\n' \
-        $(($1 + 1)) "${#steps_names[@]}" $((SECONDS / 60)) $((SECONDS % 60)) "${2:-}" "${steps_names[$1]}"
+# cases MINUTES NAME OPTION...: adds a step with cases of the integration suite.
+cases() {
+    step "$1" "$2" /usr/bin/python3 -B -m pytest Tests/Integration --verbose --repeat-late --durations=10 "${@:3}"
 }
 
-# steps_run INDEX: runs one step and prints a progress line every 30 s. Returns the step's exit status.
+steps_say() { printf '[%2d:%02d] %s\n' $((SECONDS / 60)) $((SECONDS % 60)) "$1"; }
+
+# steps_excerpt LOG: prints the errors in the log of a failed step, and its end.
+steps_excerpt() {
+    local errors='error:|✘|^E  |^_{3,} .* _{3,}$'
+    { head -n -50 "$1" | grep -aE "$errors" | awk '!seen[$0]++' | head -n 80; echo ...; tail -n 50 "$1"; } |
+        cut -c1-600 | sed 's/^/    /'
+}
+
+# steps_wait PID NAME LOG: waits for a step, and prints the last line of its log once a minute.
+steps_wait() {
+    local next=$((SECONDS + 60))
+    while kill -0 "$1" 2>/dev/null; do
+        sleep 0.2
+        [ "$SECONDS" -ge "$next" ] || continue
+        steps_say "  $2: $(tail -n 1 "$3" | cut -c1-100)"
+        next=$((SECONDS + 60))
+    done
+    wait "$1"
+}
+
+# steps_run INDEX: runs one step, and records its result.
 steps_run() {
-    local pid next=$((SECONDS + 30))
-    steps_progress "$1"
-    timeout --kill-after=20 "${steps_minutes[$1]}m" bash -c "${steps_commands[$1]}" </dev/null &
+    local name=${steps_names[$1]} limit=$((steps_minutes[$1] * 60)) began=$SECONDS status=0 pid log left
+    log=$steps_logs/$(($1 + 1))-$(printf %s "$name" | tr -cs 'A-Za-z0-9' -).log
+    left=$((${HOLDFAST_TEST_UNTIL:-9999999999} - $(date +%s)))
+    [ "$left" -ge 60 ] || { skip "$name" "this run has no time left; run it by hand"; return; }
+    steps_say "step $(($1 + 1)) of ${#steps_names[@]}: $name"
+    timeout --kill-after=40 $((left < limit ? left : limit)) bash -c "${steps_commands[$1]}" </dev/null >"$log" 2>&1 &
     pid=$!
     # `timeout` has a process group of its own, which Ctrl-C does not reach.
     trap 'kill "$pid"; wait "$pid"; exit 130' INT TERM
-    while kill -0 "$pid" 2>/dev/null; do
-        sleep 0.2
-        [ "$SECONDS" -lt "$next" ] || { steps_progress "$1" "still running: "; next=$((SECONDS + 30)); }
+    steps_wait "$pid" "$name" "$log" || status=$?
+    if [ "$status" -eq 0 ]; then
+        echo "passed   $name ($((SECONDS - began)) s)"
+    elif [ "$left" -lt "$limit" ] && [ $((SECONDS - began)) -ge "$left" ] && ! grep -qaE '✘|FAILED|ERROR' "$log"; then
+        echo "skipped  $name: this run's time ended after $left s of it; run it by hand"
+    else
+        echo "FAILED   $name (exit status $status after $((SECONDS - began)) s); see $log"
+        { steps_say "FAILED: $name"; steps_excerpt "$log"; } >&2
+    fi >>"$steps_logs/summary"
+    # What pytest has skipped or repeated, and its totals.
+    grep -aE '^(SKIPPED \[|REPEATED |=+ .* in [0-9.]+s)' "$log" | cut -c1-300 | sed 's/^/           /' >>"$steps_logs/summary"
+}
+
+steps_run_lane() {
+    local index
+    for index in "${!steps_names[@]}"; do
+        [ "${steps_places[index]}" != "$1 $2" ] || steps_run "$index"
     done
-    wait "$pid"
 }
 
 # finish: runs the steps, prints the summary and exits; with status 1 when a step failed.
 finish() {
-    local index name minutes left began status passed=0 failed=0
-    for index in "${!steps_names[@]}"; do
-        name=${steps_names[index]} minutes=${steps_minutes[index]} began=$SECONDS status=0
-        left=$(((${HOLDFAST_TEST_UNTIL:-9999999999} - $(date +%s)) / 60))
-        if [ "$left" -lt "$minutes" ]; then
-            skip "$name" "it can take $minutes minutes, and this run has $left left; run it by hand"
-            continue
-        fi
-        steps_run "$index" || status=$?
-        case $status in
-        0) steps_report+=("passed   $name ($((SECONDS - began)) s)") passed=$((passed + 1)) ;;
-        75) skip "$name" "it cannot run on this machine; its output above says why" ;;
-        *) steps_report+=("FAILED   $name (exit status $status after $((SECONDS - began)) s)") failed=$((failed + 1)) ;;
-        esac
+    local stage lanes lane status=0 expected
+    expected=$(($(wc -l <"$steps_logs/summary") + ${#steps_names[@]}))
+    for stage in $(seq 0 "$steps_stage"); do
+        lanes=()
+        for lane in 0 1; do
+            steps_run_lane "$stage" "$lane" &
+            lanes+=($!)
+        done
+        trap 'kill "${lanes[@]}" 2>/dev/null; wait; exit 130' INT TERM
+        wait
     done
-    printf '\n--- summary after %d s\n' "$SECONDS"
-    printf '%s\n' "${steps_report[@]}"
-    printf 'steps: %d passed, %d failed, %d skipped\n' "$passed" "$failed" $((${#steps_report[@]} - passed - failed))
-    exit $((failed > 0))
+    printf '\n--- summary after %d s; the full logs are in %s\n' "$SECONDS" "$steps_logs"
+    cat "$steps_logs/summary"
+    ! grep -q '^FAILED' "$steps_logs/summary" || status=1
+    # A step that left no result has not passed.
+    [ "$(grep -cE '^(passed|skipped|FAILED) ' "$steps_logs/summary")" -eq "$expected" ] || status=1
+    exit "$status"
 }

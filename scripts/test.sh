@@ -7,15 +7,10 @@ set -uo pipefail
 cd "$(dirname "$0")/.."
 . scripts/steps.sh
 . scripts/suites.sh
-. scripts/lab-access.sh
 programs=${SCRATCH:-.build}-quick/release
 
 step 30 "quick build, with the tests" scripts/quick.sh build --build-tests
 step 12 "unit tests" scripts/quick.sh test --skip-build --skip "$server_suites|$libvirt_suites|$long_suites"
 step 4 "short swarm with managers" "$programs/holdfast-sim" swarm --managers --seeds 1..12 --hosts 1..5 --found "$programs"
-if reason=$(lab_obstacle); then
-    skip "storm in the lab" "$reason"
-else
-    step 8 "storm in the lab" once_more_if_late "$programs/holdfast-lab" storm --faults 2 --seed 1
-fi
+cases 12 "storm in the lab" --programs="$programs" -m quick
 finish

@@ -2,6 +2,8 @@
 
 import os
 import shutil
+import signal
+import threading
 from contextlib import ExitStack
 from functools import cache
 from pathlib import Path
@@ -28,6 +30,12 @@ def pytest_addoption(parser):
     add("--faults", type=int, help="how many faults a storm plays")
     add("--seed", type=int, default=1, help="the seed of the storms")
     add("--repeat-late", action="store_true", help="repeat a case once if a busy machine can have caused its failure")
+
+
+def pytest_configure():
+    """After a time limit's SIGTERM, the labs are still judged and taken down."""
+    if threading.current_thread() is threading.main_thread():
+        signal.signal(signal.SIGTERM, signal.default_int_handler)
 
 
 @cache

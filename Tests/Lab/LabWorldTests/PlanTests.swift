@@ -17,14 +17,10 @@ struct PlanTests {
         #expect(plan().hostNames == ["lab1", "lab2", "lab3"])
     }
 
-    @Test("the plan that scripts/containers.sh writes by hand is one")
+    @Test("the plan that the container hosts of the integration suite get is one")
     func planOfTheSystemdTest() throws {
         let root = #filePath.split(separator: "/").dropLast(4).map { "/" + $0 }.joined()
-        let script = try #require(FileTree.text(root + "/scripts/containers.sh"))
-        let beginning = try #require(script.firstRange(of: "<<JSON\n"))
-        let rest = script[beginning.upperBound...]
-        let end = try #require(rest.firstRange(of: "\nJSON"))
-        let text = String(rest[..<end.lowerBound]).replacing("$host_count", with: "2")
+        let text = try #require(FileTree.text(root + "/Tests/Integration/lab/container-plan.json"))
         let plan = try LabJSON.decode(LabPlan.self, from: text)
         #expect(plan.hostCount == 2)
     }

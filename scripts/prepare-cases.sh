@@ -1,0 +1,25 @@
+#!/usr/bin/env bash
+# Installs and fetches what cases of the integration suite need, beyond `make deps`.
+#
+# usage: scripts/prepare-cases.sh [MARKER]      (root; a marker of Tests/Integration/pytest.ini; without one: for all cases)
+set -euo pipefail
+cd "$(dirname "$0")/.."
+
+case ${1:-} in
+    quick) groups=() kernels=() ;;
+    page) groups=(page) kernels=() ;;
+    packages) groups=(packages package-tests) kernels=() ;;
+    libvirt) groups=(servers) kernels=(--short) ;;
+    xapi) groups=(servers xapi) kernels=(--xen) ;;
+    ci) groups=(servers xapi recovery monitoring page packages package-tests) kernels=(--short) ;;
+    *) groups=(servers xapi recovery monitoring page packages package-tests gluster) kernels=("" --xen) ;;
+esac
+for group in "${groups[@]}"; do scripts/install-deps.sh "--$group"; done
+# The cases that lack a kernel are skipped, and say so.
+for kind in "${kernels[@]}"; do scripts/install-vm-deps.sh $kind || true; done
+# Debian does not have the emulator of a Redfish board.
+sushy=${SCRATCH:-.build}/sushy
+if [[ " ${groups[*]} " = *" recovery "* && ${1:-} != ci && ! -x $sushy/bin/sushy-emulator ]]; then
+    python3 -m venv "$sushy"
+    "$sushy/bin/pip" install --quiet sushy-tools==2.2.0
+fi
