@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Makes a signed apt repository. Copy its folder to the hosts, or serve it over HTTP (docs/PACKAGES.md).
 #
-# usage: packaging/apt-repo.sh PACKAGES OUTPUT [KEY]      (make apt-repo)
+# usage: packaging/apt-repo.sh PACKAGES OUTPUT [KEY]      (make packages)
 #   KEY   a key in your GnuPG keyring. Without it, a key without a passphrase is made once and kept in OUTPUT-key.
 set -euo pipefail
 usage="usage: packaging/apt-repo.sh PACKAGES OUTPUT [KEY]"

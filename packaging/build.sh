@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds the Debian or RPM packages from ready programs.
 #
-# usage: packaging/build.sh deb|rpm BINARIES OUTPUT      (make deb, make rpm)
+# usage: packaging/build.sh deb|rpm BINARIES OUTPUT      (make packages)
 #
 # It works on a copy of the source tree, because the package tools write into that tree and next to it.
 set -euo pipefail

@@ -1,6 +1,6 @@
 # scripts/install.sh has the list of files, and packaging/debian/holdfast-lab.install says which of them are the lab's.
 #
-# `make rpm` defines holdfast_version, and holdfast_binaries for programs that are ready. Without that, they are
+# `make packages` defines holdfast_version, and holdfast_binaries for programs that are ready. Without that, they are
 # compiled here, which needs Swift 6.2 or newer in PATH.
 %{!?holdfast_version: %global holdfast_version 0.1.0}
 %global binaries %{?holdfast_binaries}%{!?holdfast_binaries:.build/release}

@@ -3,8 +3,8 @@
 #
 # usage: scripts/install-deps.sh [--servers | --xapi | --page | --recovery | --packages | --package-tests | --monitoring |
 #                                 --gluster] [--check]
-#   --gluster        also a GlusterFS server, for the case 'gluster' of scripts/changes
-#   --monitoring     also Prometheus, Alertmanager, node_exporter and an SMTP server, for scripts/monitoring
+#   --gluster        also a GlusterFS server, for Tests/Integration/test_stalls.py
+#   --monitoring     also Prometheus, Alertmanager, node_exporter and an SMTP server, for the monitoring cases
 #   --xapi    also the tools for the XAPI lab and the XCP-ng bundle
 #   --page    also Cockpit, Chromium, sos and tgt, for the tests of the page and the support bundle
 #   --servers also the iSCSI and NFS servers, libvirtd and QEMU, for the long tests
@@ -39,7 +39,7 @@ elif [ "${1:-}" = --packages ]; then
     packages+=(build-essential chrpath debhelper dpkg-dev apt-utils gpg gpg-agent rpm)
     shift
 elif [ "${1:-}" = --package-tests ]; then
-    packages+=(lintian rpmlint debootstrap systemd-container tgt bc)
+    packages+=(lintian rpmlint debootstrap systemd-container tgt)
     shift
 elif [ "${1:-}" = --gluster ]; then
     packages+=(glusterfs-server)

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds the bundle for XCP-ng and XenServer: a tree that needs nothing of its host but the kernel, and its RPM.
 #
-# usage: packaging/xcp/build.sh BINARIES OUTPUT      (make xcp-bundle)
+# usage: packaging/xcp/build.sh BINARIES OUTPUT      (make packages KINDS=xcp)
 #
 # It links the objects of the release build again. The tree works in any folder; see launch.c.
 set -euo pipefail
