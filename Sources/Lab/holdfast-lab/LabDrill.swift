@@ -110,15 +110,16 @@ final class LabDrill {
     }
 
     private func register(_ guest: GuestPlan, host: String?) throws(LabError) {
-        var command = VMRegisterCommand(vm: guest.name, memoryMiB: guest.memoryMebibytes)
+        var spec = VMSpec()
+        (spec.memoryMiB, spec.order) = (guest.memoryMebibytes, guest.order)
+        spec.priority = RestartPriority(rawValue: guest.restartPriority) ?? .unprotected
+        var command = VMRegisterCommand(vm: guest.name, spec: spec)
         switch plan.driver {
         case .process:
             command.command = [plan.binaries + "/holdfast-lab-guest", "{guest}", plan.directory + "/{host}"]
         case .libvirt: command.definition = plan.libvirtGuests.first { $0.name == guest.name }?.definition
         }
         command.host = host
-        command.haRestartPriority = guest.restartPriority
-        command.order = guest.order
         command.start = true
         command.by = "holdfast-lab"
         do {

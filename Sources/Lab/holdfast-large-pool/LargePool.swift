@@ -116,13 +116,13 @@ enum LargePool {
                 memoryMiB: 2048 << (number % 3),
                 definition: "true"
             )
-            (vm.priority, vm.order) = (number % 5 == 0 ? .bestEffort : .restart, number % 3)
+            (vm.spec.priority, vm.spec.order) = (number % 5 == 0 ? .bestEffort : .restart, number % 3)
             reports[number % names.count].running.append(
                 RunningGuest(
                     name: vm.name,
                     orderID: nil,
                     state: .running,
-                    memoryMiB: vm.memoryMiB,
+                    memoryMiB: vm.spec.memoryMiB,
                     detail: "pid 1"
                 )
             )

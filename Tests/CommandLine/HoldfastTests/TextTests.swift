@@ -1,3 +1,4 @@
+import ArgumentParser
 import DaemonAPI
 import PoolModel
 import Testing
@@ -47,26 +48,18 @@ struct TextTests {
     )
     func memory(text: String, mebibytes: Int?) { #expect(MemorySize(argument: text)?.mebibytes == mebibytes) }
 
-    @Test(
-        "a delay is read with its unit",
-        arguments: [("30", 30), ("30s", 30), ("2min", 120), ("0", 0), ("1h", nil), ("x", nil)]
-            as [(String, Int?)]
-    )
-    func delay(text: String, seconds: Int?) { #expect(StartDelay(argument: text)?.seconds == seconds) }
-
-    @Test("a setting is a key, an equals sign and a value; the empty priority means not protected")
+    @Test("the options of vm register are rows of the table of VM settings, and wrong ones are refused")
     func settings() throws {
-        guard case .priority(.restart) = VMSetting(argument: "ha-restart-priority=restart") else {
-            Issue.record("restart")
-            return
+        func parse(_ words: String) throws {
+            _ = try VMRegister.parse(words.split(separator: " ").map(String.init))
         }
-        guard case .priority(.none) = VMSetting(argument: "ha-restart-priority=") else {
-            Issue.record("empty")
-            return
+        try parse("db --memory 1GiB --ha-restart-priority none --order -1 --start-delay 2min -- /bin/db")
+        try parse("db --set memory=1GiB --set affinity=lab2 -- /bin/db")
+        for wrong in [
+            "--ha-restart-priority sometimes", "--start-delay 1h", "--set order", "--set colour=red",
+        ] {
+            #expect(throws: (any Error).self) { try parse("db --memory 1GiB \(wrong) -- /bin/db") }
         }
-        #expect(VMSetting(argument: "ha-restart-priority=sometimes") == nil)
-        #expect(VMSetting(argument: "order") == nil)
-        #expect(VMSetting(argument: "colour=red") == nil)
     }
 
     @Test("every exit status has its own number and is in the help")

@@ -43,17 +43,17 @@ struct AdmissionTests {
         pool.ask(promise(1), with: &decider)
         var request = Registration(name: "c", memoryMiB: 600, definition: "x")
         for priority in [RestartPriority.restart, .unprotected] {
-            request.priority = priority
+            request.spec.priority = priority
             let answer = pool.ask(.register(request), with: &decider)
             #expect(answer?.isAccepted == false)
             #expect(answer?.text.contains("could no longer tolerate 1 host failure") == true)
         }
-        request.memoryMiB = 100
+        request.spec.memoryMiB = 100
         #expect(pool.ask(.register(request), with: &decider)?.isAccepted == true)
         var settings = PoolSettingsChange()
         settings.allowsOvercommit = true
         pool.ask(.pool(settings), with: &decider)
-        (request.name, request.memoryMiB) = ("d", 600)
+        (request.name, request.spec.memoryMiB) = ("d", 600)
         #expect(pool.ask(.register(request), with: &decider)?.isAccepted == true)
     }
 
@@ -68,7 +68,7 @@ struct AdmissionTests {
         pool.decide(&decider)
         #expect(pool.place("b") == 2 && isOvercommitted(pool) == true)
         var request = Registration(name: "c", memoryMiB: 100, definition: "x")
-        request.priority = .restart
+        request.spec.priority = .restart
         #expect(pool.ask(.register(request), with: &decider)?.isAccepted == true)
         #expect(pool.ask(promise(2), with: &decider)?.isAccepted == false)
     }
@@ -161,8 +161,7 @@ struct AdmissionTests {
         #expect(pool.place("a") == 0)
         pool.obey()
         pool.decide(&decider)
-        var settings = VMSettingsChange(name: "a")
-        settings.onGuestShutdown = .stayOff
+        let settings = VMSettingsChange(name: "a", settings: ["on-guest-shutdown": "stay-off"])
         pool.ask(.set(settings), with: &decider)
         pool.end("a", outcome: .shutDown)
         pool.decide(&decider)

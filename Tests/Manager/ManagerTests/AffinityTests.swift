@@ -18,9 +18,7 @@ struct AffinityTests {
     }
 
     private func affinity(_ vm: String, _ host: Int) -> ManagerRequest.Kind {
-        var settings = VMSettingsChange(name: vm)
-        settings.affinity = host
-        return .set(settings)
+        .set(VMSettingsChange(name: vm, settings: ["affinity": host < 0 ? "" : "\(host)"]))
     }
 
     @Test("a lost VM is restarted on the host of its affinity, not on the emptiest")
@@ -69,7 +67,7 @@ struct AffinityTests {
         #expect(restart(on: 0) == 0)
         #expect(restart(on: nil) == 2)
         pool.ask(affinity("db", -1), with: &decider)
-        #expect(pool.record.vm("db")?.affinity == nil)
+        #expect(pool.record.vm("db")?.spec.affinity == nil)
     }
 
     @Test("a backup brings the affinity along, by the host's name")
@@ -77,8 +75,8 @@ struct AffinityTests {
         var (pool, decider) = running()
         pool.ask(affinity("db", 2), with: &decider)
         let backup = PoolBackup(pool.record, hosts: pool.liveset.hosts)
-        #expect(backup.matched(to: ["lab3", "lab1"]).vms.map(\.affinity) == [0])
-        #expect(backup.matched(to: ["lab1", "lab2"]).vms.map(\.affinity) == [nil])
+        #expect(backup.matched(to: ["lab3", "lab1"]).vms.map(\.spec.affinity) == [0])
+        #expect(backup.matched(to: ["lab1", "lab2"]).vms.map(\.spec.affinity) == [nil])
     }
 
     @Test("a start that would break the promise is refused, also of a VM that is bound to its host")
@@ -92,7 +90,7 @@ struct AffinityTests {
         promise.failuresToTolerate = 1
         #expect(pool.ask(.pool(promise), with: &decider)?.isAccepted == true)
         var request = Registration(name: "local", memoryMiB: 500, definition: "x")
-        (request.priority, request.isStarted, request.migrationBlocker) = (
+        (request.spec.priority, request.isStarted, request.spec.migrationBlocker) = (
             .restart, false, "its disk is on this host"
         )
         #expect(pool.ask(.register(request), with: &decider)?.isAccepted == true)

@@ -25,8 +25,8 @@ private struct EarlyPool {
         pool.obey()
         pool.decide(&decider)
         pool.record.update("db") { vm in
-            (vm.policy, vm.needs) = (VMPolicy(), GuestNeeds())
-            vm.policy?.earlyStart = .linksDown
+            (vm.spec.policy, vm.needs) = (VMPolicy(), GuestNeeds())
+            vm.spec.policy?.earlyStart = .linksDown
             vm.needs?.disks = ["/nfs/db": .write, "/local/iso": .read]
         }
         pool.reports[2]?.running[0].diskFences = DiskFences(byDisk: ["/nfs/db": EarlyPool.fence])
@@ -187,8 +187,8 @@ struct EarlyStartTests {
         switch what {
         case "left": early.pool.liveset.failed = []
         case "other life": early.pool.liveset.failed[0].number = 2
-        case "off": early.pool.record.update("db") { $0.policy?.earlyStart = .off }
-        case "best-effort": early.pool.record.update("db") { $0.priority = .bestEffort }
+        case "off": early.pool.record.update("db") { $0.spec.policy?.earlyStart = .off }
+        case "best-effort": early.pool.record.update("db") { $0.spec.priority = .bestEffort }
         case "new disk": early.pool.record.update("db") { $0.needs?.disks?["/nfs/new"] = .write }
         case "firmware": early.pool.record.update("db") { $0.needs?.firmware = ["/local/vars"] }
         case "obstacle": early.pool.reports[2]?.running[0].diskFences?.obstacle = "no lock"
@@ -237,7 +237,7 @@ struct EarlyStartTests {
         #expect(!may { $0.reports[1]?.epoch -= 1 })
         #expect(!may { $0.liveset.members[1] = nil })
         #expect(!may { $0.liveset.failed[0].isPartitioned = true })
-        #expect(!may { $0.record.update("db") { $0.policy = nil } })
+        #expect(!may { $0.record.update("db") { $0.spec.policy = nil } })
     }
 
     @Test("after an early takeover only early starts are made, until all failed hosts are certified")

@@ -24,7 +24,7 @@ struct FitnessTests {
             fixture.reports[host]?.facts = facts
         }
         var request = Registration(name: "db", memoryMiB: 100, definition: "x")
-        (request.priority, request.needs, request.host) = (.restart, needs, 0)
+        (request.spec.priority, request.needs, request.host) = (.restart, needs, 0)
         fixture.ask(.register(request), with: &decider)
         fixture.obey()
         fixture.decide(&decider)

@@ -25,7 +25,7 @@ struct LargeRecordTests {
         var backup = PoolBackup(pool.record)
         for index in 0..<1000 {
             var request = Registration(name: "vm\(index)", memoryMiB: 1, definition: definition(index))
-            (request.priority, request.order) = (.restart, index % 7)
+            (request.spec.priority, request.spec.order) = (.restart, index % 7)
             backup.vms.append(request)
         }
         pool.budgetBytes = 768 << 10

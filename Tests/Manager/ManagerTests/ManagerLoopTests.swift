@@ -168,7 +168,7 @@ struct ManagerLoopTests {
             memoryMiB: 100,
             definition: #"{"command": ["/bin/sleep", "600"]}"#
         )
-        (request.priority, request.host) = (.restart, 0)
+        (request.spec.priority, request.host) = (.restart, 0)
         // Asked on a host that is not master.
         let id = hosts[2].shared.ask(.register(request), by: "test")
         #expect(eventually(hosts) { hosts[0].guests == ["db"] })
@@ -316,10 +316,9 @@ struct ManagerLoopTests {
         func call<Command: AdminCommand>(_ command: Command) -> Result<Command.Reply, AdminClientError>? {
             self.call(command, at: path, hosts)
         }
-        var register = VMRegisterCommand(vm: "web", memoryMiB: 64)
-        (register.command, register.haRestartPriority, register.host) = (
-            ["/bin/sleep", "600"], "restart", "lab2"
-        )
+        let spec = try VMSpec().applying(["memory": "64", "ha-restart-priority": "restart"])
+        var register = VMRegisterCommand(vm: "web", spec: spec)
+        (register.command, register.host) = (["/bin/sleep", "600"], "lab2")
         #expect((try request(register, at: path, hosts)?.get())?.state == .accepted)
         #expect(eventually(hosts) { hosts[1].guests == ["web"] })
         #expect(

@@ -188,8 +188,7 @@ struct MoveTests {
     @Test("a host whose VMs cannot all leave is not taken into maintenance, and each is named")
     func stuck() {
         var (pool, decider) = running()
-        var settings = VMSettingsChange(name: "db")
-        settings.isAgile = false
+        let settings = VMSettingsChange(name: "db", settings: ["agile": "false"])
         pool.ask(.set(settings), with: &decider)
         let answer = pool.ask(.maintenance(MaintenanceRequest(host: 1, isOn: true)), with: &decider)
         #expect(answer?.isAccepted == false)

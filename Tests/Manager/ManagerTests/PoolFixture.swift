@@ -55,7 +55,7 @@ struct PoolFixture {
         with decider: inout RestartDecider
     ) {
         var request = Registration(name: name, memoryMiB: memoryMiB, definition: "sleep \(name)")
-        (request.priority, request.order, request.startDelaySeconds, request.host) = (
+        (request.spec.priority, request.spec.order, request.spec.startDelaySeconds, request.host) = (
             priority, order, delay, host
         )
         ask(.register(request), with: &decider)
@@ -105,7 +105,7 @@ struct PoolFixture {
                 continue
             }
             guard reports[startOrder.host]?.runs(vm.name) == false else { continue }
-            run(vm.name, on: startOrder.host, by: startOrder.orderID, memoryMiB: vm.memoryMiB)
+            run(vm.name, on: startOrder.host, by: startOrder.orderID, memoryMiB: vm.spec.memoryMiB)
         }
     }
 

@@ -15,7 +15,7 @@ struct RealityTests {
         var request = Registration(name: name, memoryMiB: 100, definition: "registered")
         var needs = GuestNeeds()
         (needs.uuid, needs.disks, needs.firmware) = (uuid, ["/disk": disk], ["/vars"])
-        (request.priority, request.needs, request.host) = (.restart, needs, 1)
+        (request.spec.priority, request.needs, request.host) = (.restart, needs, 1)
         return request
     }
 

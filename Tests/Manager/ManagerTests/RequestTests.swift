@@ -107,18 +107,17 @@ struct RequestTests {
         #expect(text(.register(bad)).contains("is not a valid VM name"))
         bad.name = "../etc"
         #expect(text(.register(bad)).contains("is not a valid VM name"))
-        (bad.name, bad.memoryMiB) = ("ok", 0)
-        #expect(text(.register(bad)).contains("memory = 0 MiB is not in"))
-        (bad.memoryMiB, bad.definition) = (1, String(repeating: "x", count: 70_000))
+        (bad.name, bad.spec.memoryMiB) = ("ok", 0)
+        #expect(text(.register(bad)).contains("memory = 0MiB is not in"))
+        (bad.spec.memoryMiB, bad.definition) = (1, String(repeating: "x", count: 70_000))
         #expect(text(.register(bad)).contains("at most 65536"))
         #expect(text(.remove(name: "db")).contains("is on; stop it first"))
         #expect(text(.start(name: "none", host: nil)).contains("there is no VM 'none'"))
         #expect(pool.ask(.remove(name: "none"), with: &decider)?.isUnknownVM == true)
         #expect(pool.ask(.remove(name: "db"), with: &decider)?.isUnknownVM == nil)
         #expect(text(.start(name: "db", host: 9)).contains("there is no host in row 9"))
-        var settings = VMSettingsChange(name: "db")
-        settings.startDelaySeconds = -1
-        #expect(text(.set(settings)).contains("start-delay = -1 s is not in 0 ... 3600 s"))
+        let settings = VMSettingsChange(name: "db", settings: ["start-delay": "61min"])
+        #expect(text(.set(settings)).contains("start-delay = 3660s is not in 0s ... 3600s"))
     }
 
     @Test("a full record refuses further VMs and says so")
@@ -148,12 +147,14 @@ struct RequestTests {
         pool.register("db", host: 1, with: &decider)
         pool.obey()
         pool.decide(&decider)
-        var settings = VMSettingsChange(name: "db")
-        (settings.priority, settings.order) = (.bestEffort, 3)
+        let settings = VMSettingsChange(
+            name: "db",
+            settings: ["ha-restart-priority": "best-effort", "order": "3"]
+        )
         pool.ask(.set(settings), with: &decider)
-        #expect(pool.record.vm("db")?.priority == .bestEffort)
-        #expect(pool.record.vm("db")?.order == 3)
-        #expect(pool.record.vm("db")?.memoryMiB == 100)
+        #expect(pool.record.vm("db")?.spec.priority == .bestEffort)
+        #expect(pool.record.vm("db")?.spec.order == 3)
+        #expect(pool.record.vm("db")?.spec.memoryMiB == 100)
         pool.ask(.stop(name: "db", isForced: true), with: &decider)
         pool.end("db", outcome: .stopped)
         pool.decide(&decider)

@@ -61,8 +61,8 @@ struct SupervisionTests {
     }
 
     @Test mutating func anAgentIsMissedOnlyAfterItsFirstAnswerAndWithinTheBudget() {
-        seen.vm.policy = VMPolicy()
-        seen.vm.policy?.heartbeatSeconds = 10
+        seen.vm.spec.policy = VMPolicy()
+        seen.vm.spec.policy?.heartbeatSeconds = 10
         #expect(steps(0, 100) == "--")
         (seen.agentAnsweredAt, seen.isHypervisorDown) = (time(100), true)
         #expect(steps(200) == "-")

@@ -148,7 +148,7 @@ struct UnmanagedGuestTests {
         var request = Registration(name: "db", memoryMiB: 100, definition: "x")
         var needs = GuestNeeds()
         needs.migrationBlocker = "it has a hostdev of type pci"
-        (request.priority, request.host, request.needs) = (.restart, 1, needs)
+        (request.spec.priority, request.host, request.needs) = (.restart, 1, needs)
         pool.ask(.register(request), with: &decider)
         func isAgile() -> Bool? {
             SavedPool(pool.record, liveset: pool.liveset, reports: pool.reports).vms.first?.agile

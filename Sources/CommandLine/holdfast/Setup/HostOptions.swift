@@ -68,16 +68,3 @@ struct HostOptions: ParsableArguments {
     /// Where systemd keeps libvirt's guests.
     static let guestSlice = "/sys/fs/cgroup/machine.slice"
 }
-
-/// An argument of the form KEY=VALUE.
-struct Assignment: ExpressibleByArgument {
-    let key: String
-    let value: String
-
-    init(_ key: String, _ value: String) { (self.key, self.value) = (key, value) }
-
-    init?(argument: String) {
-        guard let mark = argument.firstIndex(of: "="), mark != argument.startIndex else { return nil }
-        (key, value) = (String(argument[..<mark]), String(argument[argument.index(after: mark)...]))
-    }
-}

@@ -18,6 +18,9 @@ struct WhyVM {
             ink.strong("\(vm.name) is \(vm.state)\(place) (\(priority), order \(vm.order)).")
         ]
         lines += report.sentences.map { "  " + $0 }
+        if let settings = vm.settings {
+            lines.append("  settings: " + settings.map { "\($0)=\($1)" }.sorted().joined(separator: " "))
+        }
         let proofs = report.proofs.map(\.sentence).filter { proof in
             !report.sentences.contains { $0.contains(proof) }
         }

@@ -28,16 +28,25 @@ struct VMRegister: VMRequest {
             valueName: "size"
         )
     )
-    var memory: MemorySize?
+    var memory: String?
 
-    @Option(help: "What happens when its host is lost: restart, best-effort or none.")
-    var haRestartPriority = Priority.none
+    @Option(
+        help: "What happens when its host is lost: restart, best-effort or none. (default: none)",
+        completion: .list(["restart", "best-effort", "none"])
+    )
+    var haRestartPriority: String?
 
-    @Option(help: "Its group in a restart: 0 first, -1 last.")
-    var order = 0
+    @Option(parsing: .unconditional, help: "Its group in a restart: 0 first, -1 last. (default: 0)")
+    var order: String?
 
     @Option(help: ArgumentHelp("Delay before the next restart group starts: 30s, 2min.", valueName: "delay"))
-    var startDelay: StartDelay?
+    var startDelay: String?
+
+    @Option(
+        help: ArgumentHelp("Any setting of 'holdfast vm set'; repeat it.", valueName: "key=value"),
+        completion: .list(VMSpec.keys.map { $0 + "=" })
+    )
+    var set: [Assignment] = []
 
     @Option(help: "The host to start it on. (default: the host with the most free memory)")
     var host: String?
@@ -65,24 +74,28 @@ struct VMRegister: VMRequest {
     @OptionGroup var connection: Connection
     @OptionGroup var output: Output
 
+    private var settings: [Assignment] {
+        let options = [
+            "memory": memory, "ha-restart-priority": haRestartPriority, "order": order,
+            "start-delay": startDelay,
+        ]
+        return options.compactMap { key, value in value.map { Assignment(key, $0) } } + set
+    }
+
     func validate() throws {
+        let spec = try VMSpec(settings)
         guard program.isEmpty != (definition == nil) else {
             throw ValidationError("give either a program after '--' or --definition FILE")
         }
-        guard program.isEmpty || memory != nil else {
+        guard program.isEmpty || spec.memoryMiB > 0 else {
             throw ValidationError("--memory is missing: it is required when the VM is a program")
         }
     }
 
     func run() throws {
         let text: String? = if let definition { try TextFile.read(definition) } else { nil }
-        var command = VMRegisterCommand(
-            vm: name,
-            memoryMiB: memory?.mebibytes ?? 0
-        )
-        command.haRestartPriority = haRestartPriority.rawValue
-        command.order = order
-        command.startDelaySeconds = startDelay?.seconds
+        var command = VMRegisterCommand(vm: name, spec: try VMSpec(settings))
+        command.affinity = settings.byKey[VMSpec.affinityKey].flatMap { $0.isEmpty ? nil : $0 }
         command.host = host
         command.start = start
         command.by = asker.name

@@ -1,18 +1,13 @@
 import ArgumentParser
+import ManagerAPI
 
 /// An amount of memory on the command line: `512`, `512MiB`, `4GiB`.
 struct MemorySize: ExpressibleByArgument {
     let mebibytes: Int
 
     init?(argument: String) {
-        let digits = argument.prefix { $0.isASCII && $0.isNumber }
-        let unit = argument.dropFirst(digits.count).filter { $0 != " " }
-        guard let count = Int(digits), count > 0, count <= 1 << 40 else { return nil }
-        switch unit {
-        case "", "MiB": mebibytes = count
-        case "GiB": mebibytes = count * 1024
-        default: return nil
-        }
+        guard let mebibytes = SettingKind.mebibytes.parse(argument) else { return nil }
+        self.mebibytes = mebibytes
     }
 }
 
@@ -34,16 +29,4 @@ struct StartDelay: ExpressibleByArgument {
         default: return nil
         }
     }
-}
-
-/// `ha-restart-priority` on the command line.
-enum Priority: String, ExpressibleByArgument, CaseIterable {
-    case restart
-    case bestEffort = "best-effort"
-    case none = ""
-
-    init?(argument: String) { self.init(rawValue: argument == "none" ? "" : argument) }
-
-    /// The words that help texts list; `none` stands for the empty word.
-    static var allValueStrings: [String] { ["restart", "best-effort", "none"] }
 }

@@ -51,8 +51,7 @@ package struct VMRegisterCommand: AdminCommand {
     package static let name = "vm-register"
     /// The VM's name. (`name` is the command's own.)
     package var vm: String
-    /// The memory it takes, in MiB; 0 takes it from the definition.
-    package var memoryMiB: Int
+    package var spec: VMSpec
     /// Process driver: the program and its arguments, `program` on the wire.
     ///
     /// Give this or `definition`.
@@ -61,35 +60,20 @@ package struct VMRegisterCommand: AdminCommand {
     package var definition: String?
     /// The host to run it on first, by name.
     package var host: String?
-    /// `restart`, `best-effort` or the empty word.
-    package var haRestartPriority: String?
-    /// The restart group, 0 first; -1 last.
-    package var order: Int?
-    /// How long the next restart group waits after this VM runs, in seconds.
-    package var startDelaySeconds: Int?
     /// False: it is registered and stays off.
     package var start: Bool?
-    /// `restart` or `stay-off`.
-    package var onGuestShutdown: String?
-    /// VMs of one group are kept on different hosts where that is possible.
-    package var antiAffinityGroup: String?
-    /// The preferred host, by name.
+    /// The preferred host, by name; the manager puts its row into the spec.
     package var affinity: String?
     /// The operator, for the ledger.
     package var by: String?
 
     // `command` on the wire is the request's own word.
     private enum CodingKeys: String, CodingKey {
-        case vm, memoryMiB, definition, host, haRestartPriority, order, startDelaySeconds, start, by
-        case onGuestShutdown, antiAffinityGroup, affinity
+        case vm, spec, definition, host, start, affinity, by
         case command = "program"
     }
 
-    /// A VM with these needs.
-    package init(vm: String, memoryMiB: Int) {
-        self.vm = vm
-        self.memoryMiB = memoryMiB
-    }
+    package init(vm: String, spec: VMSpec) { (self.vm, self.spec) = (vm, spec) }
 }
 
 /// `vm-set`: change settings of a VM; what is left out stays as it is.
@@ -99,8 +83,6 @@ package struct VMSetCommand: AdminCommand {
     /// The command name on the wire.
     package static let name = "vm-set"
     package var change: VMSettingsChange
-    /// The name of the preferred host, which the manager turns into `change.affinity`; empty for none.
-    package var affinity: String?
     /// The operator, for the ledger.
     package var by: String?
 

@@ -25,7 +25,7 @@ package struct PoolBackup: Codable, Hashable, Sendable {
         }
         for (index, vm) in vms.enumerated() {
             matched.vms[index].host = vm.host.flatMap(newRow)
-            matched.vms[index].affinity = vm.affinity.flatMap(newRow)
+            matched.vms[index].spec.affinity = vm.spec.affinity.flatMap(newRow)
         }
         if let failures = settings.failuresToTolerate {
             matched.settings.failuresToTolerate = min(failures, names.count - 1)

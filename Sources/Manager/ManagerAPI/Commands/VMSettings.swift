@@ -1,92 +1,82 @@
-/// What happens to a VM whose host was lost: the operator's `ha-restart-priority`.
-package enum RestartPriority: String, Codable, Sendable, CaseIterable {
-    /// Protected: it is restarted before all others and retried until it runs.
-    case restart
-    /// Restarted if the protected VMs leave enough memory.
-    case bestEffort = "best-effort"
-    /// Not restarted.
-    case unprotected = ""
-
-    /// The text shown to operators.
-    package var label: String { self == .unprotected ? "not protected" : rawValue }
-}
-
-/// What happens when a protected VM's guest shuts itself down.
-package enum GuestShutdownRule: String, Codable, Sendable, CaseIterable {
-    /// It is started again.
-    case restart
-    /// It stays off until an operator starts it.
-    case stayOff = "stay-off"
-}
-
 /// A VM to register with the pool.
-package struct Registration: Codable, Hashable, Sendable {
+package struct Registration: Hashable, Sendable {
     package var name: String
-    /// The memory it takes, in MiB.
-    package var memoryMiB: Int
+    package var spec = VMSpec()
     /// The definition, in the driver's format.
     package var definition: String
-    /// What happens when its host is lost.
-    package var priority = RestartPriority.unprotected
-    /// The restart group.
-    package var order = 0
-    /// How long the next restart group waits after this VM runs, in seconds.
-    package var startDelaySeconds = 0
     /// Where it should run first; nil for the emptiest host.
     package var host: Int?
     /// Start it at once.
     package var isStarted = true
-    /// What happens when its guest shuts itself down; nil: it is started again.
-    package var onGuestShutdown: GuestShutdownRule?
-    /// VMs of one group are kept on different hosts where that is possible.
-    package var antiAffinityGroup: String?
-    /// The row of the preferred host.
-    package var affinity: Int?
-    /// Why it cannot run on another host; nil when it can.
-    package var migrationBlocker: String?
     /// What it needs besides memory, according to the driver of the host that receives the request.
     package var needs: GuestNeeds?
-    package var policy: VMPolicy?
     /// From a backup: the newest serial of each firmware file.
     package var firmwareSerials: [String: Int]?
     /// From a backup: why it must not start without the operator's word.
     package var doubt: String?
 
+    package init(name: String, spec: VMSpec, definition: String) {
+        (self.name, self.spec, self.definition) = (name, spec, definition)
+    }
+
     /// A VM with the defaults for everything that is a choice.
     package init(name: String, memoryMiB: Int, definition: String) {
-        self.name = name
-        self.memoryMiB = memoryMiB
-        self.definition = definition
+        (self.name, self.definition) = (name, definition)
+        spec.memoryMiB = memoryMiB
     }
 }
 
-/// Changes of a VM's settings; nil leaves one as it is.
+// In a backup, the keys of the spec stand beside the others.
+extension Registration: Codable {
+    enum CodingKeys: String, CodingKey, CaseIterable {
+        case name, definition, host, isStarted, needs, firmwareSerials
+        case doubt
+    }
+
+    package init(from decoder: any Decoder) throws {
+        spec = try VMSpec(from: decoder)
+        let fields = try decoder.container(keyedBy: CodingKeys.self)
+        name = try fields.decode(String.self, forKey: .name)
+        definition = try fields.decode(String.self, forKey: .definition)
+        host = try fields.decodeIfPresent(Int.self, forKey: .host)
+        isStarted = try fields.decode(Bool.self, forKey: .isStarted)
+        needs = try fields.decodeIfPresent(GuestNeeds.self, forKey: .needs)
+        firmwareSerials = try fields.decodeIfPresent([String: Int].self, forKey: .firmwareSerials)
+        doubt = try fields.decodeIfPresent(String.self, forKey: .doubt)
+    }
+
+    package func encode(to encoder: any Encoder) throws {
+        try spec.encode(to: encoder)
+        var fields = encoder.container(keyedBy: CodingKeys.self)
+        try fields.encode(name, forKey: .name)
+        try fields.encode(definition, forKey: .definition)
+        try fields.encodeIfPresent(host, forKey: .host)
+        try fields.encode(isStarted, forKey: .isStarted)
+        try fields.encodeIfPresent(needs, forKey: .needs)
+        try fields.encodeIfPresent(firmwareSerials, forKey: .firmwareSerials)
+        try fields.encodeIfPresent(doubt, forKey: .doubt)
+    }
+}
+
+/// A change of a VM; what it leaves out stays as it is.
 package struct VMSettingsChange: Codable, Hashable, Sendable {
     package var name: String
-    /// What happens when its host is lost.
-    package var priority: RestartPriority?
-    /// The restart group.
-    package var order: Int?
-    /// How long the next restart group waits after this VM runs, in seconds.
-    package var startDelaySeconds: Int?
-    /// The memory it takes, in MiB, from its next start on.
-    package var memoryMiB: Int?
-    /// What happens when its guest shuts itself down.
-    package var onGuestShutdown: GuestShutdownRule?
-    /// VMs of one group are kept apart; empty for no group.
-    package var antiAffinityGroup: String?
-    /// The row of the preferred host; below zero for none.
-    package var affinity: Int?
-    /// Whether it can run on any host.
-    package var isAgile: Bool?
-    package var policy: VMPolicy?
+    /// New values for keys of `VMSpec.table`.
+    package var settings: [String: String]
     package var newName: String?
     package var definition: NewDefinition?
     /// Aborts its migration.
     package var cancelsMove: Bool?
 
-    /// No change.
-    package init(name: String) { self.name = name }
+    // An earlier version misses `name` and refuses the change. It would otherwise accept it without effect.
+    private enum CodingKeys: String, CodingKey {
+        case name = "target"
+        case settings, newName, definition, cancelsMove
+    }
+
+    package init(name: String, settings: [String: String] = [:]) {
+        (self.name, self.settings) = (name, settings)
+    }
 }
 
 /// A definition that replaces the recorded one.

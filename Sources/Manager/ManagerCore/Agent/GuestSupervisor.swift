@@ -55,7 +55,7 @@ struct GuestSupervisor {
 
     func awaitsReadiness(_ vm: VMEntry, _ order: StartOrder) -> Bool {
         states[order.orderID]?.awaitsReadiness
-            ?? (!order.isRunning && order.arrival == nil && vm.policy?.ready?.isEmpty == false)
+            ?? (!order.isRunning && order.arrival == nil && vm.spec.policy?.ready?.isEmpty == false)
     }
 
     mutating func look(_ seen: Observation, now: MonotonicInstant) -> Step? {
@@ -63,8 +63,9 @@ struct GuestSupervisor {
             states[seen.order.orderID]
             ?? State(firstSeen: now, awaitsReadiness: awaitsReadiness(seen.vm, seen.order), excusedAt: now)
         defer { states[seen.order.orderID] = state }
-        let (guest, policy) = (seen.guest, seen.vm.policy ?? VMPolicy())
-        if seen.isReady || now - state.firstSeen > .milliseconds((policy.readyTimeoutSeconds ?? 300) * 1000) {
+        let (guest, policy) = (seen.guest, seen.vm.spec.policy ?? VMPolicy())
+        let readySeconds = policy.readyTimeoutSeconds ?? VMPolicy.defaultReadyTimeoutSeconds
+        if seen.isReady || now - state.firstSeen > .milliseconds(readySeconds * 1000) {
             state.awaitsReadiness = false
         }
         state.error = seen.error
@@ -81,7 +82,7 @@ struct GuestSupervisor {
         state.strandedSince = seen.lostDisk != nil && seen.hasRefuge ? state.strandedSince ?? now : nil
         let awaitsLinks = guest.hasLinksDown && seen.vm.startOrders.count == 1
         state.linksDueSince = awaitsLinks ? state.linksDueSince ?? now : nil
-        guard seen.vm.isWantedOn, seen.vm.priority != .unprotected, seen.vm.startOrders.count == 1,
+        guard seen.vm.isWantedOn, seen.vm.spec.priority != .unprotected, seen.vm.startOrders.count == 1,
             guest.state == .running || guest.state == .paused, state.kill == nil
         else { return nil }
 
@@ -94,7 +95,8 @@ struct GuestSupervisor {
             now - max(answeredAt, state.excusedAt) > .milliseconds(limit * 1000)
         {
             if seen.vm.doubt == nil,
-                seen.vm.heartbeatRestarts(before: seen.wallSeconds).count < policy.restartBudget ?? 3
+                seen.vm.heartbeatRestarts(before: seen.wallSeconds).count < policy.restartBudget
+                    ?? VMPolicy.defaultRestartBudget
             {
                 state.kill = ("was killed because its guest agent was silent for \(limit) s", now, .heartbeat)
             } else {
@@ -128,7 +130,7 @@ struct GuestSupervisor {
 extension GuestSupervisor.Observation {
     fileprivate var error: String? {
         if guest.hasUnsentWrites { return GuestSupervisor.unsentWrites }
-        let acts = vm.priority != .unprotected
+        let acts = vm.spec.priority != .unprotected
         switch guest.pause {
         case .diskError:
             return "is paused by a disk error (I/O error or no space)"

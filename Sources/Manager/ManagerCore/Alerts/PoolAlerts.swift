@@ -79,8 +79,8 @@ package struct PoolAlerts: Sendable {
     private func lasts(_ alert: PoolAlert, _ record: PoolRecord) -> Bool {
         let vm = record.vm(alert.subject) ?? alert.uuid.flatMap(record.vm(uuid:))
         return switch alert.kind {
-        case .vmDown: vm.map { $0.priority == .restart && down.wasReported($0.id) } ?? false
-        case .vmAtRisk: vm.map { $0.priority == .restart && risks.wasReported($0.id) } ?? false
+        case .vmDown: vm.map { $0.spec.priority == .restart && down.wasReported($0.id) } ?? false
+        case .vmAtRisk: vm.map { $0.spec.priority == .restart && risks.wasReported($0.id) } ?? false
         case .vmTwice: vm.map { doubles.wasReported($0.name) } ?? false
         case .managerSilent: managers.wasReported(alert.subject)
         case .overcommitted: promise.value.isBroken
@@ -111,7 +111,7 @@ package struct PoolAlerts: Sendable {
     }
 
     private mutating func downVMs(_ transaction: RecordTransaction, _ now: MonotonicInstant) -> [PoolAlert] {
-        transaction.record.vms.filter { $0.priority == .restart }.compactMap { vm in
+        transaction.record.vms.filter { $0.spec.priority == .restart }.compactMap { vm in
             let (name, error) = (vm.name, transaction.evidence.guest(of: vm)?.error)
             guard vm.isWantedOn, error != nil || !vm.startOrders.contains(where: \.isRunning) else {
                 guard down.end(vm.id) else { return nil }
@@ -134,7 +134,7 @@ package struct PoolAlerts: Sendable {
     private mutating func vmsAtRisk(_ transaction: RecordTransaction, _ now: MonotonicInstant) -> [PoolAlert]
     {
         let users = DiskUsers(transaction, vms: transaction.record.vms)
-        return transaction.record.vms.filter { $0.priority == .restart }.compactMap { vm in
+        return transaction.record.vms.filter { $0.spec.priority == .restart }.compactMap { vm in
             guard let order = vm.startOrders.first, order.isRunning,
                 let risk = users.rival(of: vm) ?? transaction.risk(of: vm, on: order.host)
             else {

@@ -77,9 +77,9 @@ enum Admission {
         case .start(let name, _, _): return record.vm(name)?.isWantedOn == false
         case .set(let settings):
             guard let entry = record.vm(settings.name), entry.isWantedOn else { return false }
-            let isRaised = settings.priority == .restart && entry.priority != .restart
-            return isRaised
-                || (settings.memoryMiB ?? settings.definition?.needs?.memoryMiB ?? 0) > entry.memoryMiB
+            let (old, new) = (entry.spec, (try? entry.spec.applying(settings.settings)) ?? entry.spec)
+            return new.priority == .restart && old.priority != .restart
+                || max(new.memoryMiB, settings.definition?.needs?.memoryMiB ?? 0) > old.memoryMiB
         case .pool(let requested):
             return (requested.failuresToTolerate ?? -1) > (record.settings.failuresToTolerate ?? -1)
         case .maintenance(let requested):

@@ -83,17 +83,28 @@ enum DefinitionRules {
         return nil
     }
 
+    /// Why the driver of a VM with these needs cannot follow its settings.
+    static func driverRefusal(_ spec: VMSpec, of name: String, _ needs: GuestNeeds?) -> String? {
+        guard needs?.uuid == nil, let policy = spec.policy else { return nil }
+        if policy.ready == "agent" || (policy.heartbeatSeconds ?? 0) > 0 {
+            return "'\(name)' has no guest agent: its driver offers none"
+        }
+        guard policy.earlyStart == .linksDown else { return nil }
+        return "'\(name)' cannot start early: only the libvirt driver can keep its network links down"
+    }
+
     /// Why a change of a VM is refused; nil if it is not.
     static func refusal(_ change: VMSettingsChange, of vm: VMEntry, _ transaction: RecordTransaction)
         -> String?
     {
         let needs = change.definition?.needs ?? vm.needs
-        if let reason = memoryRefusal(change.memoryMiB, needs) ?? change.policy?.refusal { return reason }
-        if vm.uuid == nil, change.policy?.ready == "agent" || (change.policy?.heartbeatSeconds ?? 0) > 0 {
-            return "'\(vm.name)' has no guest agent: its driver offers none"
+        let spec: VMSpec
+        do throws(SettingError) { spec = try vm.spec.applying(change.settings) } catch {
+            return error.description
         }
-        if vm.uuid == nil, change.policy?.earlyStart == .linksDown {
-            return "'\(vm.name)' cannot start early: only the libvirt driver can keep its network links down"
+        let memory = change.settings["memory"] == nil ? nil : spec.memoryMiB
+        if let reason = memoryRefusal(memory, needs) ?? driverRefusal(spec, of: vm.name, vm.needs) {
+            return reason
         }
         if change.cancelsMove == true, vm.moveTo == nil,
             vm.startOrders.allSatisfy({ $0.arrival?.stage != .preparing })
@@ -123,6 +134,7 @@ enum DefinitionRules {
         if change.cancelsMove == true { return "its migration is being cancelled" }
         if change.definition != nil { return "changed; the new definition applies from its next start" }
         if change.newName != nil { return "renamed; its hypervisor shows the new name from its next start" }
-        return change.memoryMiB == nil ? "changed" : "changed; a running VM keeps the memory it started with"
+        return change.settings["memory"] == nil
+            ? "changed" : "changed; a running VM keeps the memory it started with"
     }
 }

@@ -29,7 +29,7 @@ extension Evidence {
     }
 
     private func obstacle(of vm: VMEntry) -> String? {
-        guard vm.priority == .restart else { return "its ha-restart-priority is not 'restart'" }
+        guard vm.spec.priority == .restart else { return "its ha-restart-priority is not 'restart'" }
         if let reason = vm.doubt ?? vm.agileObstacle { return reason }
         guard vm.startOrders.allSatisfy({ $0.arrival == nil && $0.mustStop == nil }) else {
             return "it is being moved to another host"

@@ -49,7 +49,8 @@ package struct Evacuation: Codable, Hashable, Sendable {
     static func isEarlier(_ left: VMEntry, _ right: VMEntry) -> Bool {
         if left.rank < right.rank { return true }
         if right.rank < left.rank { return false }
-        return left.memoryMiB == right.memoryMiB ? left.name < right.name : left.memoryMiB > right.memoryMiB
+        return left.spec.memoryMiB == right.spec.memoryMiB
+            ? left.name < right.name : left.spec.memoryMiB > right.spec.memoryMiB
     }
 }
 

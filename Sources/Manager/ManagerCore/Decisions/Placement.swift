@@ -25,7 +25,7 @@ struct Placement {
         let isTight = quick.unplaced.contains { missing in
             needs.contains { $0.name == missing.name && isProtected($0) }
         }
-        let hasGroups = needs.contains { transaction.record.vm($0.name)?.antiAffinityGroup != nil }
+        let hasGroups = needs.contains { transaction.record.vm($0.name)?.spec.antiAffinityGroup != nil }
         guard isTight || hasGroups || failures > 0 else { return quick }
         let protected = needs.filter(isProtected)
         guard !protected.isEmpty else { return quick }
@@ -83,7 +83,8 @@ struct Placement {
             )
         }
         let asked = Set(needs.map(\.name))
-        for entry in transaction.record.vms where entry.priority == .restart && !asked.contains(entry.name) {
+        for entry in transaction.record.vms
+        where entry.spec.priority == .restart && !asked.contains(entry.name) {
             guard let startOrder = entry.startOrders.first, alive.contains(HostIndex(startOrder.host)) else {
                 continue
             }
@@ -93,7 +94,7 @@ struct Placement {
             vms.append(
                 LoadedVM(
                     name: entry.name,
-                    size: entry.memoryMiB,
+                    size: entry.spec.memoryMiB,
                     home: HostIndex(startOrder.host),
                     allowed: fitting
                 )
@@ -104,8 +105,8 @@ struct Placement {
         let assignment = RestartAssignment(
             PoolLoad(alive: alive, free: free, vms: vms),
             failures: failures,
-            groups: entries.map { $0?.antiAffinityGroup },
-            orders: entries.map { $0?.order ?? 0 },
+            groups: entries.map { $0?.spec.antiAffinityGroup },
+            orders: entries.map { $0?.spec.order ?? 0 },
             preferences: needs.map(\.affinity) + others,
             budget: Placement.budget
         )
@@ -149,10 +150,10 @@ extension RecordTransaction {
                 barred[HostIndex(host)] = reason
             }
         }
-        let affinity = vm.affinity.flatMap { input.liveset.hasHost($0) ? $0 : nil }
+        let affinity = vm.spec.affinity.flatMap { input.liveset.hasHost($0) ? $0 : nil }
         return PlannerVM(
             name: vm.name,
-            memoryMiB: vm.memoryMiB,
+            memoryMiB: vm.spec.memoryMiB,
             rank: vm.rank,
             preferred: preferred.map { HostIndex($0) },
             affinity: affinity.map { HostIndex($0) },

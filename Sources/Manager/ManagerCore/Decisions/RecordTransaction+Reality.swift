@@ -89,7 +89,7 @@ extension RecordTransaction {
                 "needs the operator: \(doubt); correct its disks with 'holdfast vm edit', or confirm them with"
                 + " 'holdfast vm start --force'"
         }
-        if vm.policy?.onHostShutdown == .wait || vm.agileObstacle != nil, vm.release?.cause == .moved,
+        if vm.spec.policy?.onHostShutdown == .wait || vm.agileObstacle != nil, vm.release?.cause == .moved,
             let host = vm.release?.host, isShuttingDown(host)
         {
             return "waits until \(name(host)) has booted"

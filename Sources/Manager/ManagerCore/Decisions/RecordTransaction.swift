@@ -112,7 +112,7 @@ struct RecordTransaction {
         for vm in record.vms where taken[vm.id] == nil {
             for startOrder in vm.startOrders
             where startOrder.host == row && startOrder.number == report.number {
-                taken[vm.id] = vm.memoryMiB
+                taken[vm.id] = vm.spec.memoryMiB
             }
         }
         return report.totalMiB - taken.values.reduce(0, +)
@@ -121,5 +121,5 @@ struct RecordTransaction {
 
 extension VMEntry {
     /// Its place when memory is scarce and in the order of the restart.
-    var rank: PlannerRank { PlannerRank(isBestEffort: priority != .restart, order: order) }
+    var rank: PlannerRank { PlannerRank(isBestEffort: spec.priority != .restart, order: spec.order) }
 }

@@ -30,19 +30,10 @@ extension PoolRecord {
 
     private mutating func register(_ request: Registration) {
         var entry = VMEntry(request)
-        (entry.policy, entry.firmwareSerials, entry.doubt) = (
-            request.policy, request.firmwareSerials, request.doubt
-        )
+        (entry.firmwareSerials, entry.doubt) = (request.firmwareSerials, request.doubt)
         // Only a VM with a UUID can have been started by somebody else.
         if entry.uuid != nil { (entry.search, entry.checkedFrom) = (.everyHost, version) }
-        (entry.priority, entry.order, entry.startDelaySeconds) = (
-            request.priority, request.order, request.startDelaySeconds
-        )
         (entry.homeHost, entry.isWantedOn, entry.wantedSince) = (request.host, request.isStarted, version)
-        (entry.onGuestShutdown, entry.antiAffinityGroup, entry.migrationBlocker) = (
-            request.onGuestShutdown, request.antiAffinityGroup, request.migrationBlocker
-        )
-        entry.affinity = request.affinity
         add(entry, definition: request.definition)
     }
 
@@ -58,30 +49,11 @@ extension PoolRecord {
         }
         defer { if let newName = settings.newName { rename(settings.name, to: newName) } }
         update(settings.name) { entry in
-            if let change = settings.policy {
-                var policy = entry.policy ?? VMPolicy()
-                policy.apply(change)
-                entry.policy = policy
-            }
             if settings.cancelsMove == true { entry.cancelMove("the operator cancelled it") }
-            if let priority = settings.priority { entry.priority = priority }
-            if let order = settings.order { entry.order = order }
-            if let delay = settings.startDelaySeconds { entry.startDelaySeconds = delay }
-            if let memory = settings.memoryMiB { entry.memoryMiB = memory }
-            if let rule = settings.onGuestShutdown {
-                entry.onGuestShutdown = rule == .restart ? nil : rule
-            }
-            if let group = settings.antiAffinityGroup {
-                entry.antiAffinityGroup = group.isEmpty ? nil : group
-            }
-            if let host = settings.affinity {
-                entry.affinity = host < 0 ? nil : host
-                // The new affinity also replaces the host chosen for the next start.
-                if host >= 0 { entry.homeHost = nil }
-            }
-            if let isAgile = settings.isAgile {
-                entry.migrationBlocker = isAgile ? nil : "the operator says that it is bound to its host"
-            }
+            // `RequestRules` has refused a change that cannot be applied.
+            entry.spec = (try? entry.spec.applying(settings.settings)) ?? entry.spec
+            // A new affinity also replaces the host chosen for the next start.
+            if settings.settings[VMSpec.affinityKey]?.isEmpty == false { entry.homeHost = nil }
         }
     }
 
@@ -89,7 +61,7 @@ extension PoolRecord {
         let version = self.version
         update(name) { entry in
             // A named host applies to one start; the next start follows the VM's affinity.
-            if host != nil || entry.affinity != nil { entry.homeHost = host }
+            if host != nil || entry.spec.affinity != nil { entry.homeHost = host }
             if !entry.isWantedOn { entry.release = nil }
             if entry.startOrders.isEmpty {
                 entry.overrides = overrides
@@ -100,7 +72,7 @@ extension PoolRecord {
                 if entry.release?.cause == .moved { entry.release?.cause = .requested }
             }
             // An operator's start overrides the hold that reserves memory for failover.
-            if entry.priority == .bestEffort { entry.release?.cause = .requested }
+            if entry.spec.priority == .bestEffort { entry.release?.cause = .requested }
             (entry.isWantedOn, entry.wantedSince, entry.isStopForced, entry.failures) = (
                 true, version, false, 0
             )
@@ -165,7 +137,8 @@ extension ManagerRequest {
     /// The request in words, for the ledger.
     var words: String {
         switch kind {
-        case .register(let request): "register it (\(request.memoryMiB) MiB, \(request.priority.label))"
+        case .register(let request):
+            "register it (\(request.spec.memoryMiB) MiB, \(request.spec.priority.label))"
         case .set(let change) where change.definition != nil: "replace its definition"
         case .set(let change) where change.cancelsMove == true: "cancel its migration"
         case .set(let change): change.newName.map { "rename it to \($0)" } ?? "change its settings"
@@ -184,13 +157,13 @@ extension ManagerRequest {
 }
 
 extension VMEntry {
-    /// An entry with the identity and the needs of `request`, and default settings.
+    /// An entry with the identity, the settings and the needs of `request`.
     init(_ request: Registration) {
         self.init(
             name: request.name,
-            memoryMiB: request.memoryMiB,
+            memoryMiB: request.spec.memoryMiB,
             definitionHash: ContentHash.of(request.definition)
         )
-        needs = request.needs
+        (spec, needs) = (request.spec, request.needs)
     }
 }

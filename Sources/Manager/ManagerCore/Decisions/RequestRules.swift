@@ -25,14 +25,9 @@ package enum RequestRules {
             refusal = refusalOf(requested, on: record, liveset: liveset, budgetBytes: budgetBytes)
             accepted = registeredText(requested, transaction)
         case .set(let settings):
-            refusal = valueRefusal(
-                order: settings.order,
-                delay: settings.startDelaySeconds,
-                memory: settings.memoryMiB
-            )
-            refusal =
-                refusal
-                ?? record.vm(settings.name).flatMap { DefinitionRules.refusal(settings, of: $0, transaction) }
+            refusal = record.vm(settings.name).flatMap {
+                DefinitionRules.refusal(settings, of: $0, transaction)
+            }
             accepted = DefinitionRules.acceptance(settings)
         case .start(let name, let host, _):
             refusal = wrongHost(host, liveset)
@@ -149,12 +144,7 @@ package enum RequestRules {
             guard !others.contains(where: { $0.name == request.name }) else {
                 return "another VM is called '\(request.name)'; rename it; nothing was imported"
             }
-            let values = valueRefusal(
-                order: request.order,
-                delay: request.startDelaySeconds,
-                memory: request.memoryMiB
-            )
-            if let reason = identityRefusal(request, others) ?? wrongHost(request.host, liveset) ?? values {
+            if let reason = identityRefusal(request, others) ?? wrongHost(request.host, liveset) {
                 return "\(request.name): \(reason); nothing was imported"
             }
         }
@@ -186,13 +176,6 @@ package enum RequestRules {
         if let reason = identityRefusal(request, record.vms) ?? wrongHost(request.host, liveset) {
             return reason
         }
-        if let reason = valueRefusal(
-            order: request.order,
-            delay: request.startDelaySeconds,
-            memory: request.memoryMiB
-        ) {
-            return reason
-        }
         let texts = Set(record.definitions.values)
         let used = DefinitionRules.usedBytes(record.vms.count, texts)
         let needed = DefinitionRules.usedBytes(record.vms.count + 1, texts.union([request.definition]))
@@ -205,21 +188,10 @@ package enum RequestRules {
     }
 
     private static func identityRefusal(_ request: Registration, _ others: [VMEntry]) -> String? {
-        if let reason = DefinitionRules.nameRefusal(request.name, request.needs) ?? request.policy?.refusal {
-            return reason
-        }
-        return DefinitionRules.lengthRefusal(request.definition) ?? DefinitionRules.memoryRefusal(
-            request.memoryMiB,
-            request.needs
-        ) ?? DefinitionRules.clash(request.needs, with: others)
-    }
-
-    private static func valueRefusal(order: Int?, delay: Int?, memory: Int?) -> String? {
-        if let order, !(-1...1_000_000).contains(order) { return "order = \(order) is not in -1 ... 1000000" }
-        if let delay, !(0...3600).contains(delay) { return "start-delay = \(delay) s is not in 0 ... 3600 s" }
-        if let memory, !(1...(64 << 20)).contains(memory) {
-            return "memory = \(memory) MiB is not in 1 MiB ... 64 TiB"
-        }
-        return nil
+        DefinitionRules.nameRefusal(request.name, request.needs) ?? request.spec.refusal
+            ?? DefinitionRules.driverRefusal(request.spec, of: request.name, request.needs)
+            ?? DefinitionRules.lengthRefusal(request.definition)
+            ?? DefinitionRules.memoryRefusal(request.spec.memoryMiB, request.needs)
+            ?? DefinitionRules.clash(request.needs, with: others)
     }
 }

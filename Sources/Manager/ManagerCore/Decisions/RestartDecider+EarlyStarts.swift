@@ -73,11 +73,11 @@ extension RestartDecider {
             vm.isWantedOn && !vm.needsEarlyStart
                 && vm.startOrders.first.map { members[$0.host] == nil } == true
         }
-        var later = held.filter { $0.priority == .restart && $0.doubt == nil }
+        var later = held.filter { $0.spec.priority == .restart && $0.doubt == nil }
         let first = later.min { $0.rank < $1.rank }
         for vm in record.vms where vm.needsEarlyStart {
             if let first, first.rank < vm.rank {
-                ordering.reasons[vm.name] = "\(first.name) (order \(first.order)) has to start before it"
+                ordering.reasons[vm.name] = "\(first.name) (order \(first.spec.order)) has to start before it"
                 later.append(vm)
             } else {
                 now.append(vm)

@@ -21,7 +21,7 @@ extension RestartDecider {
     /// A pool configured for two failures must still tolerate the second after the first. No VM is held back
     /// if the plan is broken even without these VMs.
     mutating func keepRoom(_ ready: [VMEntry], _ transaction: RecordTransaction) -> [String: String] {
-        let optional = ready.filter { $0.priority == .bestEffort && $0.release?.cause == .hostLost }
+        let optional = ready.filter { $0.spec.priority == .bestEffort && $0.release?.cause == .hostLost }
         guard let failures = failuresToCome(transaction), failures > 0, !optional.isEmpty,
             transaction.record.settings.allowsOvercommit != true
         else { return [:] }
@@ -56,15 +56,15 @@ extension RestartDecider {
         guard holds(record) else { return [:] }
         var held: [String: String] = [:]
         var least = Int.max
-        for vm in optional.sorted(by: { $0.memoryMiB < $1.memoryMiB }) {
+        for vm in optional.sorted(by: { $0.spec.memoryMiB < $1.spec.memoryMiB }) {
             var next = record
             next.update(vm.name) { $0.isWantedOn = true }
             // A VM at least as large as a held one also waits, without another search.
-            if vm.memoryMiB < least, holds(next) {
+            if vm.spec.memoryMiB < least, holds(next) {
                 record = next
                 continue
             }
-            least = min(least, vm.memoryMiB)
+            least = min(least, vm.spec.memoryMiB)
             held[vm.name] =
                 "it is best-effort, and its memory is kept for the next host failure that the pool must tolerate"
         }

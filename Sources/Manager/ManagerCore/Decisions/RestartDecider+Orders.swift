@@ -32,7 +32,7 @@ extension RestartDecider {
         for vm in held {
             ordering.reasons[vm.name] =
                 "it ended quickly \(vm.failures) times in a row; the next try waits"
-            if vm.priority == .restart { ordering.expected.append(need(of: vm, transaction)) }
+            if vm.spec.priority == .restart { ordering.expected.append(need(of: vm, transaction)) }
         }
         var ready = waiting.filter { !pacing.mustWait($0.name, now: now) }
         let kept = keepRoom(ready, transaction)
@@ -73,7 +73,7 @@ extension RestartDecider {
                     starting += 1
                     continue
                 }
-                if vm.priority == .restart { ordering.next.append(vm.name) }
+                if vm.spec.priority == .restart { ordering.next.append(vm.name) }
             }
             guard blocker == nil else { continue }
             blocker = self.blocker(of: rank, transaction, now)
@@ -87,7 +87,7 @@ extension RestartDecider {
         _ now: MonotonicInstant
     ) -> String? {
         for vm in transaction.record.vms where vm.rank == rank && vm.isWantedOn {
-            let place = rank.isBestEffort ? "\(vm.name)" : "\(vm.name) (order \(vm.order))"
+            let place = rank.isBestEffort ? "\(vm.name)" : "\(vm.name) (order \(vm.spec.order))"
             for startOrder in vm.startOrders
             where !startOrder.isRunning && startOrder.arrival == nil
                 && pacing.holdsBack(startOrder.orderID, now: now)
@@ -98,7 +98,7 @@ extension RestartDecider {
                 return "waits until \(place) is ready"
             }
             if pacing.isInStartDelay(vm.name, now: now) {
-                return "waits for the start-delay of \(place), \(vm.startDelaySeconds) s"
+                return "waits for the start-delay of \(place), \(vm.spec.startDelaySeconds) s"
             }
         }
         return nil
@@ -128,7 +128,8 @@ extension RestartDecider {
         switch vm.release?.cause {
         case nil: preferred = vm.homeHost
         // Whoever ended it by hand may start it there again. One hypervisor never runs a UUID twice.
-        case .crashed, .found: preferred = vm.affinity == nil || vm.search != nil ? vm.release?.host : nil
+        case .crashed, .found:
+            preferred = vm.spec.affinity == nil || vm.search != nil ? vm.release?.host : nil
         case .requested: preferred = vm.homeHost
         case .moved: preferred = vm.release?.host
         case .hostLost, .failedStart, .orderVoid: preferred = nil

@@ -47,7 +47,7 @@ extension RestartDecider {
                 let times = recovery(of: vm, by: startOrder, transaction.input)
                 transaction.record.ledger.countStart(startOrder.cause, recovery: times)
             }
-            let delay = TimeSpan.milliseconds(vm.startDelaySeconds * 1000)
+            let delay = TimeSpan.milliseconds(vm.spec.startDelaySeconds * 1000)
             pacing.running(vm.name, delay: delay, now: transaction.input.now)
         case .done(let result): done(vm, startOrder, result, &transaction)
         case .lapsed: lapsed(vm, startOrder, &transaction)
@@ -74,7 +74,7 @@ extension RestartDecider {
         transaction.add(.release(vm: vm.name, startOrder.orderID, release, .hostLost, failures: 0))
         transaction.noteUnwatched(vm, lost: startOrder)
         if startOrder.isShutOut == true { completeEarlyStart(vm.name, proof, &transaction) }
-        guard vm.priority == .unprotected || transaction.input.mutation.protectedLeftOff,
+        guard vm.spec.priority == .unprotected || transaction.input.mutation.protectedLeftOff,
             startOrder.isRunning || startOrder.arrival != nil
         else { return }
         let text =
@@ -164,10 +164,10 @@ extension RestartDecider {
                 $0.heartbeatRestarts = $0.heartbeatRestarts(before: wallSeconds) + [wallSeconds]
             }
         }
-        if vm.priority == .unprotected {
+        if vm.spec.priority == .unprotected {
             let stays = "it ended by itself and is not protected: it stays off until it is started"
             leaveOff(vm, stays, &transaction)
-        } else if isShutDown, vm.onGuestShutdown == .stayOff {
+        } else if isShutDown, vm.spec.onGuestShutdown == .stayOff {
             let stays = "its guest shut itself down, and on-guest-shutdown is stay-off: it stays off"
             leaveOff(vm, stays, &transaction)
         }

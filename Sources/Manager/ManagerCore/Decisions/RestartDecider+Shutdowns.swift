@@ -52,7 +52,7 @@ extension RecordTransaction {
 }
 
 extension VMEntry {
-    var migratesAtShutdown: Bool { (policy?.onHostShutdown ?? .migrate) == .migrate }
+    var migratesAtShutdown: Bool { (spec.policy?.onHostShutdown ?? .migrate) == .migrate }
 
     mutating func cancelMove(_ reason: String) {
         moveTo = nil

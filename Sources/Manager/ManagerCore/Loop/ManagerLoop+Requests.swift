@@ -71,7 +71,8 @@ extension ManagerLoop {
             }
             request.kind = .restore(backup)
         case .set(var change):
-            try checkLength(change.antiAffinityGroup, change.newName, change.policy?.ready)
+            try checkLength(change.newName)
+            try check(change.settings, for: VMSpec(), of: change.name)
             if let new = change.definition { change.definition = try check(new, of: change.name) }
             request.kind = .set(change)
         case .pool(let requested): try checkLength(requested.guestStateDirectory, requested.drill)
@@ -85,22 +86,18 @@ extension ManagerLoop {
 
     private func check(_ request: Registration) throws(HypervisorError) -> Registration {
         var request = request
-        try checkLength(
-            request.name,
-            request.antiAffinityGroup,
-            request.migrationBlocker,
-            request.policy?.ready
-        )
+        let spec = request.spec
+        try checkLength(request.name, spec.antiAffinityGroup, spec.migrationBlocker, spec.policy?.ready)
         request.definition = try accept(request.definition, request.name, replacing: nil)
         request.needs = driver.needs(of: request.definition)
-        guard request.memoryMiB == 0 else { return request }
+        guard request.spec.memoryMiB == 0 else { return request }
         guard let memory = request.needs?.memoryMiB else {
             throw .badDefinition(
                 name: request.name,
                 reason: "it does not state the VM's memory; give --memory"
             )
         }
-        request.memoryMiB = memory
+        request.spec.memoryMiB = memory
         return request
     }
 
@@ -133,6 +130,16 @@ extension ManagerLoop {
     private func consult(about definition: String, of name: String) throws(HypervisorError) {
         guard let reason = tracker?.objection(to: definition) else { return }
         throw .badDefinition(name: name, reason: reason)
+    }
+
+    /// Only known keys with short values may enter the record area.
+    private func check(_ texts: [String: String], for values: some SettingsTable, of name: String)
+        throws(HypervisorError)
+    {
+        for text in texts.values { try checkLength(text) }
+        do throws(SettingError) { _ = try values.applying(texts) } catch {
+            throw .failed(name: name, reason: error.description)
+        }
     }
 
     private func checkLength(_ texts: String?...) throws(HypervisorError) {

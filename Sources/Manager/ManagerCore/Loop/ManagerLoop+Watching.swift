@@ -106,7 +106,9 @@ extension ManagerLoop {
         var seen = GuestSupervisor.Observation(vm: vm, order: order, guest: guest)
         (seen.wallSeconds, seen.isHypervisorDown) = (host.wallSeconds, hypervisor.isDown)
         seen.hasStatefile = view.liveset.map { $0.canReport($0.own) } ?? false
-        if supervisor.awaitsReadiness(vm, order), let check = vm.policy?.ready.flatMap(ReadinessCheck.init) {
+        if supervisor.awaitsReadiness(vm, order),
+            let check = vm.spec.policy?.ready.flatMap(ReadinessCheck.init)
+        {
             // While its links are down, the old copy could answer in its place.
             seen.isReady =
                 guest.state == .running
@@ -114,7 +116,7 @@ extension ManagerLoop {
                     ? tracker?.askAgent(vm.id) != nil
                     : !guest.hasLinksDown && host.isReady(check, vm: vm.name, orderID: order.orderID))
         }
-        if (vm.policy?.heartbeatSeconds ?? 0) > 0 { seen.agentAnsweredAt = tracker?.askAgent(vm.id) }
+        if (vm.spec.policy?.heartbeatSeconds ?? 0) > 0 { seen.agentAnsweredAt = tracker?.askAgent(vm.id) }
         // A path that has only vanished may still be open and working.
         let lost = guest.pause == .diskError ? missing.all : missing.failing
         // Boot files are read only at the start.

@@ -12,22 +12,10 @@ extension PoolBackup {
         settings.storageLossSeconds = record.settings.storageLossSeconds
         settings.migrationLimitSeconds = record.settings.migrationLimitSeconds
         vms = record.vms.map { entry in
-            var request = Registration(
-                name: entry.name,
-                memoryMiB: entry.memoryMiB,
-                definition: record.definition(of: entry) ?? ""
-            )
-            (request.priority, request.order, request.startDelaySeconds) = (
-                entry.priority, entry.order, entry.startDelaySeconds
-            )
-            (request.host, request.isStarted) = (entry.homeHost, entry.isWantedOn)
-            (request.onGuestShutdown, request.antiAffinityGroup, request.migrationBlocker) = (
-                entry.onGuestShutdown, entry.antiAffinityGroup, entry.migrationBlocker
-            )
-            (request.affinity, request.needs) = (entry.affinity, entry.needs)
-            (request.policy, request.firmwareSerials, request.doubt) = (
-                entry.policy, entry.firmwareSerials, entry.doubt
-            )
+            let definition = record.definition(of: entry) ?? ""
+            var request = Registration(name: entry.name, spec: entry.spec, definition: definition)
+            (request.host, request.isStarted, request.needs) = (entry.homeHost, entry.isWantedOn, entry.needs)
+            (request.firmwareSerials, request.doubt) = (entry.firmwareSerials, entry.doubt)
             return request
         }
     }

@@ -111,9 +111,10 @@ package struct PoolRecord: Codable, Hashable, Sendable {
         let hash = ContentHash.of(new.text)
         definitions[hash] = new.text
         update(name) { vm in
-            if let memory = new.needs?.memoryMiB, memory > vm.memoryMiB || vm.memoryMiB == vm.needs?.memoryMiB
+            if let memory = new.needs?.memoryMiB,
+                memory > vm.spec.memoryMiB || vm.spec.memoryMiB == vm.needs?.memoryMiB
             {
-                vm.memoryMiB = memory
+                vm.spec.memoryMiB = memory
             }
             (vm.definitionHash, vm.needs) = (hash, new.needs)
         }

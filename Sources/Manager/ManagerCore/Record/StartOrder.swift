@@ -106,13 +106,13 @@ extension GuestSpec {
     init(_ vm: VMEntry, _ order: StartOrder, definition: String) {
         self.init(
             name: vm.name,
-            memoryMiB: vm.memoryMiB,
+            memoryMiB: vm.spec.memoryMiB,
             definition: definition,
             orderID: "\(order.orderID)",
             incarnation: IncarnationNumber(order.number)
         )
         (uuid, isProtected, overrides) = (
-            vm.uuid, vm.priority != .unprotected, vm.overrides ?? StartOverrides()
+            vm.uuid, vm.spec.priority != .unprotected, vm.overrides ?? StartOverrides()
         )
         (startsEarly, hasLinksDown) = (vm.startsEarly, order.isEarly == true && vm.startOrders.count > 1)
     }

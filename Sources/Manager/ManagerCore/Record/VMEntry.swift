@@ -1,19 +1,15 @@
 package import ManagerAPI
 
 /// One VM of the pool, as the record holds it.
-package struct VMEntry: Codable, Hashable, Sendable {
+///
+/// A new field must also be added in VMEntry+Coding.swift.
+package struct VMEntry: Hashable, Sendable {
     /// Unique in the pool.
     package var name: String
-    /// The memory it takes, in MiB.
-    package var memoryMiB: Int
+    /// What the operator has set.
+    package var spec = VMSpec()
     /// The content hash of its definition.
     package var definitionHash: String
-    /// What happens when its host is lost.
-    package var priority = RestartPriority.unprotected
-    /// The restart group: 0 first; a negative order last.
-    package var order = 0
-    /// How long the next restart group waits after this VM runs, in seconds.
-    package var startDelaySeconds = 0
     /// Whether it should run.
     package var isWantedOn = false
     /// The record version that set `isWantedOn`; a host that has seen it acts on nothing older.
@@ -31,21 +27,12 @@ package struct VMEntry: Codable, Hashable, Sendable {
     /// Why it is where it is, or why it does not run: a sentence of the master.
     package var note = ""
     // What later versions added is optional, so that a record without it can be read.
-    /// What happens when its guest shuts itself down; nil: it is started again.
-    package var onGuestShutdown: GuestShutdownRule?
-    /// VMs of one group are kept on different hosts where that is possible.
-    package var antiAffinityGroup: String?
-    /// The row of the preferred host; nil for none.
-    package var affinity: Int?
-    /// The operator's reason why it cannot run on another host.
-    package var migrationBlocker: String?
     /// What it needs of a host besides memory; nil: not known.
     package var needs: GuestNeeds?
     /// A pending migration request.
     package var moveTo: MoveRequest?
     /// The host in maintenance that it was moved away from.
     package var movedFrom: Int?
-    package var policy: VMPolicy?
     /// Why its disks may not be those of its definition.
     ///
     /// It is not started until the operator decides.
@@ -73,12 +60,12 @@ package struct VMEntry: Codable, Hashable, Sendable {
     /// A VM that is off and was never started.
     package init(name: String, memoryMiB: Int, definitionHash: String) {
         self.name = name
-        self.memoryMiB = memoryMiB
+        spec.memoryMiB = memoryMiB
         self.definitionHash = definitionHash
     }
 
     /// Why it cannot run on another host, according to the operator or its definition; nil if it can.
-    package var agileObstacle: String? { migrationBlocker ?? needs?.migrationBlocker }
+    package var agileObstacle: String? { spec.migrationBlocker ?? needs?.migrationBlocker }
 
     /// It should run and may be started: no host may be running it.
     package var needsStart: Bool { isWantedOn && startOrders.isEmpty }
@@ -88,7 +75,7 @@ extension VMEntry {
     /// Its identity, which never changes; nil if its driver knows only names.
     package var uuid: String? { needs?.uuid }
     package var id: String { uuid ?? name }
-    var startsEarly: Bool { policy?.earlyStart == .linksDown }
+    var startsEarly: Bool { spec.policy?.earlyStart == .linksDown }
     /// It should run, and every copy that may still run is shut out of its disks.
     var needsEarlyStart: Bool {
         isWantedOn && startsEarly && !startOrders.isEmpty && startOrders.allSatisfy { $0.isShutOut == true }

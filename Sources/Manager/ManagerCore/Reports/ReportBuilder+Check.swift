@@ -68,7 +68,8 @@ extension ReportBuilder {
     func atShutdown(_ vm: VMEntry, from row: Int, target: Int?, _ transaction: RecordTransaction) -> String {
         if vm.migratesAtShutdown, let target { return "migrates to \(name(target))" }
         let plan = Placement(transaction).plan([transaction.need(of: vm, barred: [row: "shuts down"])])
-        guard vm.policy?.onHostShutdown != .wait, vm.agileObstacle == nil, let host = plan.placements[vm.name]
+        guard vm.spec.policy?.onHostShutdown != .wait, vm.agileObstacle == nil,
+            let host = plan.placements[vm.name]
         else {
             return "is shut down, and starts again when \(name(row)) is back"
         }

@@ -40,7 +40,7 @@ extension ReportBuilder {
                 continue
             }
             seconds += Self.startSeconds
-            delayEnds.formUnion(started.map { seconds + $0.vm.startDelaySeconds })
+            delayEnds.formUnion(started.map { seconds + $0.vm.spec.startDelaySeconds })
             let own = started.filter { open.remove($0.vm.name) != nil }
             if !own.isEmpty { wave += 1 }
             report.restarts += own.map { vm, host in
@@ -49,17 +49,17 @@ extension ReportBuilder {
                     target: name(host),
                     wave: wave,
                     afterSeconds: seconds,
-                    hasReadinessCheck: vm.policy?.ready?.isEmpty == false
+                    hasReadinessCheck: vm.spec.policy?.ready?.isEmpty == false
                 )
             }
         }
         report.losses = lost.filter { open.contains($0.name) }.map { vm in
             let reason =
-                vm.priority == .unprotected
+                vm.spec.priority == .unprotected
                 ? "it is not protected" : "it is migrating, so the outcome depends on the moment"
             return HostLossReport.Loss(
                 vm: vm.name,
-                isProtected: vm.priority == .restart,
+                isProtected: vm.spec.priority == .restart,
                 reason: reasons[vm.name] ?? reason
             )
         }
@@ -74,7 +74,7 @@ extension ReportBuilder {
         let end = transaction.input.now + .milliseconds(Self.startSeconds * 1000)
         for case .order(let name, let startOrder) in transaction.changes {
             guard let vm = transaction.record.vm(name) else { continue }
-            decider.pacing.running(name, delay: .milliseconds(vm.startDelaySeconds * 1000), now: end)
+            decider.pacing.running(name, delay: .milliseconds(vm.spec.startDelaySeconds * 1000), now: end)
             started.append((vm, startOrder.host))
         }
         Self.completeStarts(&transaction.record)

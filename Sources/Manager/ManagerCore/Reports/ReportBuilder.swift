@@ -27,11 +27,13 @@ package struct ReportBuilder {
 
     func vm(_ entry: VMEntry) -> VMReport {
         var report = VMReport()
-        (report.name, report.memoryMiB, report.note) = (entry.name, entry.memoryMiB, entry.note)
-        (report.haRestartPriority, report.order) = (entry.priority.rawValue, entry.order)
-        (report.startDelaySeconds, report.failures) = (entry.startDelaySeconds, entry.failures)
-        (report.isWantedOn, report.affinity) = (entry.isWantedOn, entry.affinity.map(name))
-        (report.uuid, report.policy, report.doubt) = (entry.uuid, entry.policy, entry.doubt)
+        (report.name, report.memoryMiB, report.note) = (entry.name, entry.spec.memoryMiB, entry.note)
+        (report.haRestartPriority, report.order) = (entry.spec.priority.rawValue, entry.spec.order)
+        (report.startDelaySeconds, report.failures) = (entry.spec.startDelaySeconds, entry.failures)
+        (report.isWantedOn, report.affinity) = (entry.isWantedOn, entry.spec.affinity.map(name))
+        (report.uuid, report.policy, report.doubt) = (entry.uuid, entry.spec.policy, entry.doubt)
+        report.settings = entry.spec.changedTexts
+        report.settings?[VMSpec.affinityKey] = report.affinity
         guard let startOrder = entry.startOrders.first else {
             report.state = entry.isWantedOn ? "waiting" : "off"
             return report
@@ -99,7 +101,7 @@ package struct ReportBuilder {
                     ?? "if its host fails, it starts early, with its network links down"
             )
         }
-        switch entry.priority {
+        switch entry.spec.priority {
         case .restart: break
         case .bestEffort: sentences.append("it is restarted if protected VMs leave room (best-effort)")
         case .unprotected: sentences.append("it is not protected: when its host is lost it stays off")
@@ -120,9 +122,9 @@ package struct ReportBuilder {
             return objection
         }
         let free = transaction.plannerHosts().first { $0.index.row == row }?.freeMiB ?? 0
-        return free >= entry.memoryMiB
+        return free >= entry.spec.memoryMiB
             ? "could take it: \(free) MiB free"
-            : "cannot take it: it needs \(entry.memoryMiB) MiB, \(max(free, 0)) are free"
+            : "cannot take it: it needs \(entry.spec.memoryMiB) MiB, \(max(free, 0)) are free"
     }
 
     func transaction(_ record: PoolRecord) -> RecordTransaction {

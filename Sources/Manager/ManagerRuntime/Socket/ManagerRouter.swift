@@ -67,8 +67,8 @@ package enum ManagerRouter {
         }
         router.on(VMSetCommand.self) { command, peer throws(AdminFailure) in
             var settings = command.change
-            if let host = command.affinity {
-                settings.affinity = host.isEmpty ? -1 : try row(host, shared.view)
+            if let host = settings.settings[VMSpec.affinityKey], !host.isEmpty {
+                settings.settings[VMSpec.affinityKey] = "\(try row(host, shared.view))"
             }
             return try ask(.set(settings), command.by, peer, shared)
         }
@@ -154,34 +154,11 @@ package enum ManagerRouter {
         case (nil, nil), (_?, _?):
             throw AdminFailure(.malformedRequest, "vm-register needs either 'program' or 'definition'")
         }
-        var request = Registration(name: command.vm, memoryMiB: command.memoryMiB, definition: definition)
-        if let priority = try priority(command.haRestartPriority) { request.priority = priority }
-        request.order = command.order ?? 0
-        request.startDelaySeconds = command.startDelaySeconds ?? 0
+        var request = Registration(name: command.vm, spec: command.spec, definition: definition)
         request.isStarted = command.start ?? true
-        request.onGuestShutdown = try shutdownRule(command.onGuestShutdown)
-        request.antiAffinityGroup = command.antiAffinityGroup
-        if let name = command.affinity { request.affinity = try row(name, view) }
+        if let name = command.affinity { request.spec.affinity = try row(name, view) }
         if let name = command.host { request.host = try row(name, view) }
         return request
-    }
-
-    private static func priority(_ word: String?) throws(AdminFailure) -> RestartPriority? {
-        guard let word else { return nil }
-        if let priority = RestartPriority(rawValue: word) { return priority }
-        throw AdminFailure(
-            .malformedRequest,
-            "ha-restart-priority = \"\(word)\" is none of \"restart\", \"best-effort\" and \"\" (none)"
-        )
-    }
-
-    private static func shutdownRule(_ word: String?) throws(AdminFailure) -> GuestShutdownRule? {
-        guard let word else { return nil }
-        if let rule = GuestShutdownRule(rawValue: word) { return rule }
-        throw AdminFailure(
-            .malformedRequest,
-            "on-guest-shutdown = \"\(word)\" is none of \"restart\" and \"stay-off\""
-        )
     }
 
     static func row(_ name: String, _ view: ManagerView) throws(AdminFailure) -> Int {

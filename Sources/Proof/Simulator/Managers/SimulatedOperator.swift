@@ -67,10 +67,10 @@ final class SimulatedOperator: OperatorPort {
         if record.vms.count == world.vmNames.count { world.requests.isRegistered = true }
         for name in world.vmNames where !world.requests.isRegistered && record.vm(name) == nil {
             var vm = Registration(name: name, memoryMiB: SimulatedOperator.memoryMiB, definition: "")
-            vm.priority = .restart
+            vm.spec.priority = .restart
             if world.startsEarly(name) {
-                vm.policy = VMPolicy()
-                vm.policy?.earlyStart = .linksDown
+                vm.spec.policy = VMPolicy()
+                vm.spec.policy?.earlyStart = .linksDown
             }
             kinds.append(.register(vm))
         }

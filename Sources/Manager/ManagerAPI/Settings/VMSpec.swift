@@ -1,0 +1,181 @@
+/// Everything that an operator sets for a VM.
+///
+/// The command line makes it, and requests, backups and the pool record carry it unchanged. A new setting
+/// needs a field and a row in `table`. The field must be optional, so that earlier records can be read.
+package struct VMSpec: Codable, Hashable, Sendable {
+    /// The memory it takes, in MiB; in a registration, 0 takes it from the definition.
+    package var memoryMiB = 0
+    /// What happens when its host is lost.
+    package var priority = RestartPriority.unprotected
+    /// The restart group: 0 first; a negative order last.
+    package var order = 0
+    /// How long the next restart group waits after this VM runs, in seconds.
+    package var startDelaySeconds = 0
+    /// What happens when its guest shuts itself down; nil: it is started again.
+    package var onGuestShutdown: GuestShutdownRule?
+    /// VMs of one group are kept on different hosts where that is possible.
+    package var antiAffinityGroup: String?
+    /// The row of the preferred host; nil for none.
+    package var affinity: Int?
+    /// The operator's reason why it cannot run on another host.
+    package var migrationBlocker: String?
+    package var policy: VMPolicy?
+
+    package init() {}
+
+    private var isAgile: Bool {
+        get { migrationBlocker == nil }
+        set { migrationBlocker = newValue ? nil : "the operator says that it is bound to its host" }
+    }
+
+    private var watching: VMPolicy {
+        get { policy ?? VMPolicy() }
+        set { policy = newValue == VMPolicy() ? nil : newValue }
+    }
+}
+
+extension VMSpec: SettingsTable {
+    /// The key whose value is a host's name, until the manager that takes the command replaces it by the row.
+    package static let affinityKey = "affinity"
+
+    package static let table: [Setting<VMSpec>] = [
+        Setting(
+            "ha-restart-priority",
+            \.priority,
+            .word.or("none", for: .unprotected),
+            "What happens when its host is lost."
+        ),
+        Setting("order", \.order, .count(-1...1_000_000), "Its restart group: 0 first, -1 last."),
+        Setting(
+            "start-delay",
+            \.startDelaySeconds,
+            .seconds(0...3600),
+            "How long the next group waits after this VM runs."
+        ),
+        Setting("memory", \.memoryMiB, .mebibytes, "The memory it takes, from its next start on."),
+        Setting(
+            "on-guest-shutdown",
+            \.onGuestShutdown,
+            SettingKind.word.optional(default: .restart),
+            "What happens when the guest shuts itself down."
+        ),
+        Setting(
+            "anti-affinity-group",
+            \.antiAffinityGroup,
+            SettingKind.text("a name").optional(),
+            "VMs of one group are kept on different hosts where that is possible."
+        ),
+        Setting(
+            affinityKey,
+            \.affinity,
+            SettingKind(syntax: "a host", parse: { Int($0) }, text: { "\($0)" }).optional(),
+            "The preferred host, used when that does not reduce protection."
+        ),
+        Setting("agile", \.isAgile, .truth, "False binds the VM to its host."),
+        Setting(
+            "ready",
+            \.watching.ready,
+            SettingKind.text("agent, tcp:ADDRESS:PORT or program:/PATH") { ReadinessCheck($0) != nil }
+                .optional(),
+            "Later restart groups wait until this check passes."
+        ),
+        Setting(
+            "ready-timeout",
+            \.watching.readyTimeoutSeconds,
+            SettingKind.seconds(1...3600).optional(default: VMPolicy.defaultReadyTimeoutSeconds),
+            "How long they wait at most."
+        ),
+        Setting(
+            "guest-heartbeat",
+            \.watching.heartbeatSeconds,
+            SettingKind.seconds(10...3600).or("off", for: 0).optional(default: 0),
+            "The VM is restarted when its guest agent is silent this long."
+        ),
+        Setting(
+            "restart-budget",
+            \.watching.restartBudget,
+            SettingKind.count(0...100).optional(default: VMPolicy.defaultRestartBudget),
+            "How many such restarts are made within an hour."
+        ),
+        Setting(
+            "on-host-shutdown",
+            \.watching.onHostShutdown,
+            SettingKind.word.optional(default: .migrate),
+            "What happens when its host shuts down."
+        ),
+        Setting(
+            "on-guest-storage-loss",
+            \.watching.storageLossSeconds,
+            SettingKind.storageLoss.optional(),
+            "Overrides the pool's setting of this name."
+        ),
+        Setting(
+            "early-start",
+            \.watching.earlyStart,
+            SettingKind.word.optional(default: .off),
+            "Experimental, for disks on NFS. The VM boots elsewhere before its failed host is certified dead. For some"
+                + " seconds two copies run: one without its disks, one without its network. See docs/RECOVERY.md."
+        ),
+    ]
+}
+
+/// What happens to a VM whose host was lost: the operator's `ha-restart-priority`.
+package enum RestartPriority: String, Codable, Sendable, CaseIterable {
+    /// Protected: it is restarted before all others and retried until it runs.
+    case restart
+    /// Restarted if the protected VMs leave enough memory.
+    case bestEffort = "best-effort"
+    /// Not restarted.
+    case unprotected = ""
+
+    /// The text shown to operators.
+    package var label: String { self == .unprotected ? "not protected" : rawValue }
+}
+
+/// What happens when a protected VM's guest shuts itself down.
+package enum GuestShutdownRule: String, Codable, Sendable, CaseIterable {
+    /// It is started again.
+    case restart
+    /// It stays off until an operator starts it.
+    case stayOff = "stay-off"
+}
+
+/// How the pool watches a VM; nil stands for the default.
+package struct VMPolicy: Codable, Hashable, Sendable {
+    /// What happens to a VM when its host shuts down.
+    package enum HostShutdown: String, Codable, Sendable, CaseIterable {
+        /// It migrates away. If it cannot, it is treated as under `restart`.
+        case migrate
+        /// It is shut down and started elsewhere. If no host can take it, it waits.
+        case restart
+        /// It is shut down, and started when its host is back.
+        case wait
+    }
+
+    /// Whether a VM boots elsewhere before its failed host is certified dead ([ACT-4]).
+    package enum EarlyStart: String, Codable, Sendable, CaseIterable {
+        case off
+        /// It boots once the old copy is shut out of its disks, and gets its links with the certificate.
+        case linksDown = "links-down"
+    }
+
+    /// The text of a `ReadinessCheck`; empty for none.
+    package var ready: String?
+    /// How long later restart groups wait for readiness at most.
+    package var readyTimeoutSeconds: Int?
+    /// How long the guest agent may be silent before the VM is restarted; 0, the default, turns this off.
+    package var heartbeatSeconds: Int?
+    /// How many such restarts are made within an hour.
+    package var restartBudget: Int?
+    /// The default is `migrate`.
+    package var onHostShutdown: HostShutdown?
+    /// Overrides the pool's `on-guest-storage-loss`; 0 means wait.
+    package var storageLossSeconds: Int?
+    /// The default is `off`.
+    package var earlyStart: EarlyStart?
+
+    package static let defaultReadyTimeoutSeconds = 300
+    package static let defaultRestartBudget = 3
+
+    package init() {}
+}

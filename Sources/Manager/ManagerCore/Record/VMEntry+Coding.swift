@@ -1,0 +1,63 @@
+import ManagerAPI
+
+// In the pool record, the keys of the spec stand beside the others (docs/FORMATS.md).
+extension VMEntry: Codable {
+    enum CodingKeys: String, CodingKey, CaseIterable {
+        case name, definitionHash, isWantedOn, wantedSince, isStopForced, homeHost
+        case startOrders, release, failures, note, needs, moveTo
+        case movedFrom, doubt, overrides, search, checkedFrom, firmwareSerials
+        case heartbeatRestarts, diskHistory, diskHomes
+    }
+
+    package init(from decoder: any Decoder) throws {
+        spec = try VMSpec(from: decoder)
+        let fields = try decoder.container(keyedBy: CodingKeys.self)
+        name = try fields.decode(String.self, forKey: .name)
+        definitionHash = try fields.decode(String.self, forKey: .definitionHash)
+        isWantedOn = try fields.decode(Bool.self, forKey: .isWantedOn)
+        wantedSince = try fields.decode(RecordVersion.self, forKey: .wantedSince)
+        isStopForced = try fields.decode(Bool.self, forKey: .isStopForced)
+        homeHost = try fields.decodeIfPresent(Int.self, forKey: .homeHost)
+        startOrders = try fields.decode([StartOrder].self, forKey: .startOrders)
+        release = try fields.decodeIfPresent(OrderRelease.self, forKey: .release)
+        failures = try fields.decode(Int.self, forKey: .failures)
+        note = try fields.decode(String.self, forKey: .note)
+        needs = try fields.decodeIfPresent(GuestNeeds.self, forKey: .needs)
+        moveTo = try fields.decodeIfPresent(MoveRequest.self, forKey: .moveTo)
+        movedFrom = try fields.decodeIfPresent(Int.self, forKey: .movedFrom)
+        doubt = try fields.decodeIfPresent(String.self, forKey: .doubt)
+        overrides = try fields.decodeIfPresent(StartOverrides.self, forKey: .overrides)
+        search = try fields.decodeIfPresent(Search.self, forKey: .search)
+        checkedFrom = try fields.decodeIfPresent(RecordVersion.self, forKey: .checkedFrom)
+        firmwareSerials = try fields.decodeIfPresent([String: Int].self, forKey: .firmwareSerials)
+        heartbeatRestarts = try fields.decodeIfPresent([Int64].self, forKey: .heartbeatRestarts)
+        diskHistory = try fields.decodeIfPresent(DiskHistory.self, forKey: .diskHistory)
+        diskHomes = try fields.decodeIfPresent(DiskHomes.self, forKey: .diskHomes)
+    }
+
+    package func encode(to encoder: any Encoder) throws {
+        try spec.encode(to: encoder)
+        var fields = encoder.container(keyedBy: CodingKeys.self)
+        try fields.encode(name, forKey: .name)
+        try fields.encode(definitionHash, forKey: .definitionHash)
+        try fields.encode(isWantedOn, forKey: .isWantedOn)
+        try fields.encode(wantedSince, forKey: .wantedSince)
+        try fields.encode(isStopForced, forKey: .isStopForced)
+        try fields.encodeIfPresent(homeHost, forKey: .homeHost)
+        try fields.encode(startOrders, forKey: .startOrders)
+        try fields.encodeIfPresent(release, forKey: .release)
+        try fields.encode(failures, forKey: .failures)
+        try fields.encode(note, forKey: .note)
+        try fields.encodeIfPresent(needs, forKey: .needs)
+        try fields.encodeIfPresent(moveTo, forKey: .moveTo)
+        try fields.encodeIfPresent(movedFrom, forKey: .movedFrom)
+        try fields.encodeIfPresent(doubt, forKey: .doubt)
+        try fields.encodeIfPresent(overrides, forKey: .overrides)
+        try fields.encodeIfPresent(search, forKey: .search)
+        try fields.encodeIfPresent(checkedFrom, forKey: .checkedFrom)
+        try fields.encodeIfPresent(firmwareSerials, forKey: .firmwareSerials)
+        try fields.encodeIfPresent(heartbeatRestarts, forKey: .heartbeatRestarts)
+        try fields.encodeIfPresent(diskHistory, forKey: .diskHistory)
+        try fields.encodeIfPresent(diskHomes, forKey: .diskHomes)
+    }
+}
