@@ -53,7 +53,7 @@ extension Engine {
 
     private mutating func markRemoval(_ host: HostIndex, _ reason: RemovalReason) {
         switch reason {
-        case .silent where peers[host.row].notice != nil: mark(.fault10Silent)
+        case .silent where peers[host.row].gaveNotice: mark(.fault10Silent)
         case .silent: mark(partition.isHolding ? .fault3HoldGoesOn : .fault1Silent)
         case .partitioned: mark(.fault2OwnSide)
         case .storageLost: mark(.fault4Limit)

@@ -48,7 +48,7 @@ extension Engine {
         coder.code(&configuration)
         coder.code(&change, blank: .blank)
         coder.code(&health)
-        coder.code(&notice)
+        coder.code(&hasNoLinks)
         coder.code(&watchdog)
         coder.code(&nextArmingAt)
         coder.code(&lastFence)

@@ -49,7 +49,7 @@ extension Engine {
         peers[row].saysStorageLost = heartbeat.isStorageLost
         peers[row].netOK = heartbeat.netOK
         peers[row].copy.hear(heartbeat)
-        reviewNotice(of: heartbeat.sender, saying: heartbeat.phase, now: now)
+        if heartbeat.phase.isTombstone { peers[heartbeat.sender.row].gaveNotice = false }
         peers[row].largestD = max(peers[row].largestD, heartbeat.certainlyDead)
         if heartbeat.phase == .unguarded { peers[row].unguarded = heartbeat.incarnation.number }
         // Answer a grant request at once instead of at the next interval. Only a host with fresh rounds does
@@ -76,10 +76,7 @@ extension Engine {
             return
         }
         guard var issue = sends.issueTime(of: echo.sequence) else { return }
-        // The echo shows how old the heartbeat is at most.
-        if heartbeat.isGoing, now - issue <= timing.noticeTimeout || mutation.staleNoticeCounts {
-            takeNotice(.going, of: heartbeat.sender, now: now)
-        }
+        if heartbeat.isGoing { takeNotice(of: heartbeat.sender) }
         if mutation.grantDatedAtReceipt { issue = now }
         peers[row].newestEcho = max(peers[row].newestEcho, issue)
         guard life == .member else { return }
@@ -142,7 +139,7 @@ extension Engine {
             && lease.couldUseGrant(at: now, members: members, policy: storageLossPolicy(at: now), timing)
         heartbeat.netOK = health.isPublishedOK
         heartbeat.hold = partition.isHolding
-        heartbeat.isGoing = isGoing(at: now)
+        heartbeat.isGoing = isGoing
         let isOfThisNumber = round.acknowledgedNumber == incarnation.number
         heartbeat.acknowledgedSlot = isOfThisNumber ? round.acknowledgedSlot : 0
         heartbeat.certainlyDead = watchdog.isOpen ? timing.certainlyDead : settings.largestD

@@ -80,9 +80,7 @@ extension Engine {
         case .fenceForToolstack: return stop(.toolstackFailed, now: now, into: &orders)
         // Older versions could not read a slot with a new reason.
         case .shutDown: return stop(.operatorRequest, isShutdown: true, now: now, into: &orders)
-        case .powerButton: notice.buttonUntil = now + Timing.powerButtonNotice
-        case .panicHeard(let host): if others.contains(host) { takeNotice(.panic, of: host, now: now) }
-        case .linksLost(let areLost): notice.hasNoLinks = areLost
+        case .linksLost(let areLost): hasNoLinks = areLost
         }
         return .accepted
     }

@@ -14,7 +14,7 @@ extension Engine {
             if host == own {
                 picture.hosts[own] = PartitionHost(netOK: health.isPublishedOK, weight: settings.weight)
                 picture.live.insert(own)
-                if notice.hasNoLinks { picture.withoutLinks.insert(own) }
+                if hasNoLinks { picture.withoutLinks.insert(own) }
                 for other in members where other != own && hearsMember(other, at: now) {
                     picture.hears[own].insert(other)
                 }

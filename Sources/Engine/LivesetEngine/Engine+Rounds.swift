@@ -75,8 +75,8 @@ extension Engine {
         slot.hold = partition.isHolding
         slot.quarantineOver = round.isQuarantineOver
         slot.hasGuests = hasGuests
-        slot.isGoing = isGoing(at: now)
-        if notice.hasNoLinks { slot.hears[own] = incarnation.number }
+        slot.isGoing = isGoing
+        if hasNoLinks { slot.hears[own] = incarnation.number }
         slot.isOnlyLife = watch.isAlone && (isPlaceProved || mutation.unguardedReplaced)
         slot.origin = settings.origin
         slot.weight = settings.weight
@@ -174,9 +174,9 @@ extension Engine {
             let slot = peers[host.row].slot
             if isNewer {
                 if peers[host.row].tombstone != hadTombstone { round.isWanted = true }
-                reviewNotice(of: host, saying: slot.phase, now: now)
+                if slot.phase.isTombstone { peers[host.row].gaveNotice = false }
                 // After a gap in this host's rounds, the slot may be of any age.
-                if slot.isGoing, isStorageLive(at: now) { takeNotice(.going, of: host, now: now) }
+                if slot.isGoing, isStorageLive(at: now) { takeNotice(of: host) }
             }
             if slot.ballotInstance > known.epoch || slot.epoch > known.epoch {
                 mark(slot.epoch > known.epoch ? .view1EpochSeen : .view1FlagSeen)

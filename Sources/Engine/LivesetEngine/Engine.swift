@@ -49,7 +49,8 @@ public struct Engine: ~Copyable {
     /// The configuration that this host wants in the next view ([CONF-1]).
     var change: ConfigurationChange?
     var health: NetworkHealth
-    var notice = OwnNotice()
+    /// No port below any heartbeat network has a carrier ([FAULT-11]).
+    var hasNoLinks = false
     var watchdog = WatchdogState.closed
     var nextArmingAt = MonotonicInstant.distantPast
     var lastFence: SelfFenceReason?

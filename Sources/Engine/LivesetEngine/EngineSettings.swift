@@ -170,10 +170,6 @@ public enum OperatorRequest: BitwiseCopyable, Sendable, Equatable {
     case configured(UInt32)
     /// [LEAVE-3]: the system is ending all processes; stop the guests and issue the tombstone.
     case shutDown
-    /// [FAULT-10]: the power button was pressed, and may be held.
-    case powerButton
-    /// [FAULT-10]: the kernel below this host's newest run has reported a panic.
-    case panicHeard(HostIndex)
     /// [FAULT-11]: whether every heartbeat port of this host has lost its carrier.
     case linksLost(Bool)
 }

@@ -36,8 +36,8 @@ public struct PeerStatus: BitwiseCopyable, Sendable {
     public var hasGuests = false
     /// Whether its newest life ever said *unguarded*, in its slot or in a heartbeat.
     public var wasUnguarded = false
-    /// Its notice, while no later sign of life has cancelled it ([FAULT-10]).
-    public var notice: NoticeKind?
+    /// Its newest run said that it fences itself ([FAULT-10]).
+    public var gaveNotice = false
     /// Its slot says that none of its heartbeat ports has a carrier ([FAULT-11]).
     public var hasNoLinks = false
     /// The hosts that it reports hearing.

@@ -93,8 +93,6 @@ extension OperatorRequest: StateCodable {
         case 13: self = .releaseMaster
         case 14: self = .fenceForToolstack
         case 15: self = .shutDown
-        case 16: self = .powerButton
-        case 17: self = .panicHeard(host)
         case 18, 19: self = .linksLost(code == 19)
         case _ where code & 0xFF == 32: self = .confirmRemovedOff(host, removedIn: Epoch(code >> 8))
         case _ where code & 0xFF == 33: self = .viewShown(Epoch(code >> 8))
@@ -124,8 +122,6 @@ extension OperatorRequest: StateCodable {
         case .viewShown(let epoch): (33 | epoch.rawValue << 8, HostIndex(0))
         case .fenceForToolstack: (14, HostIndex(0))
         case .shutDown: (15, HostIndex(0))
-        case .powerButton: (16, HostIndex(0))
-        case .panicHeard(let host): (17, host)
         case .linksLost(let areLost): (areLost ? 19 : 18, HostIndex(0))
         case .configure: (30, HostIndex(0))
         case .configured: (31, HostIndex(0))

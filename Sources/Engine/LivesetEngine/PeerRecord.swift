@@ -58,10 +58,8 @@ struct PeerRecord: BitwiseCopyable {
     var wasReportedUnheard = true
 
     // Notice
-    /// The notice of its newest run, until a later sign of life cancels it ([FAULT-10]).
-    var notice: NoticeKind?
-    /// When that notice was seen last.
-    var noticeAt = MonotonicInstant.distantPast
+    /// Its newest run said that it fences itself, and has shown no tombstone ([FAULT-10]).
+    var gaveNotice = false
 
     // Proofs received from it (issue times on this host's clock)
     /// The issue time of this host's newest heartbeat that the peer echoed.
@@ -148,12 +146,12 @@ struct PeerRecord: BitwiseCopyable {
             largestD = .zero
             heardAt = .distantPast
             (heartbeatEpoch, heartbeatPhase) = (.zero, .empty)
-            (newest, notice) = (life, nil)
+            (newest, gaveNotice) = (life, false)
             (lastSequence, grantedSequence) = (0, 0)
         } else if life.nonce != newest.nonce {
             newest.nonce = life.nonce
             newest.boot = life.boot
-            notice = nil
+            gaveNotice = false
             lastSequence = 0
             heartbeatEpoch = .zero
             grantedSequence = 0
@@ -236,8 +234,7 @@ extension PeerRecord: StateCodable {
         coder.code(&saysStorageLost)
         coder.code(&netOK)
         coder.code(&wasReportedUnheard)
-        coder.code(&notice)
-        coder.code(&noticeAt)
+        coder.code(&gaveNotice)
         coder.code(&newestEcho)
         coder.code(&newestGrant)
         coder.code(&newestAllLost)

@@ -23,7 +23,6 @@ public struct EngineLoop<
     var engine: Engine
     var orders: Orders
     var gate: HeartbeatGate
-    var panics: PanicGate
     var authenticator: Authenticator
     let clock: Clock
     private var transport: Transport
@@ -95,7 +94,6 @@ public struct EngineLoop<
     ) {
         let own = engine.settings.own
         orders = Orders(own: own)
-        panics = PanicGate(own: own)
         heartbeat = Heartbeat(sender: own, incarnation: .none)
         // One byte more than the largest heartbeat, so that a longer datagram is seen to be longer.
         receiveBuffer = AlignedBuffer(minimumByteCount: gate.codec.largestBytes + 1)
@@ -246,7 +244,6 @@ public struct EngineLoop<
     private mutating func admit(_ received: ReceivedDatagram) {
         // A truncated datagram is longer than the largest heartbeat, so the gate counts it as too long.
         let byteCount = min(received.byteCount, receiveBuffer.byteCount)
-        if takeConsoleLine(received, byteCount: byteCount) { return }
         let verdict = receiveBuffer.withBytes(in: 0..<byteCount) { bytes in
             gate.admit(bytes, from: received.addressOwner, into: &heartbeat, authenticator: &authenticator)
         }

@@ -24,10 +24,6 @@ public struct ReceivedDatagram: BitwiseCopyable, Sendable {
     public var network: Int
     /// The host whose configured address sent it; nil if no host has that address.
     public var addressOwner: HostIndex?
-    /// The host whose IP address sent it, from whatever port; nil if no host has that address.
-    public var machine: HostIndex?
-    /// The sender's port.
-    public var port: UInt16 = 0
 
     /// Describes a received datagram.
     public init(byteCount: Int, network: Int, addressOwner: HostIndex?) {

@@ -226,10 +226,6 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case poolEndsCount
         /// [FAULT-10] A notice counts as a proof of death.
         case noticeIsProof
-        /// [FAULT-10] Later signs of life do not cancel a notice.
-        case noticeNeverEnds
-        /// [FAULT-10] The notice in a heartbeat counts however late it arrives.
-        case staleNoticeCounts
         /// [FAULT-11] A lost carrier ends the wait although the other hosts' links have just failed too.
         case lostLinksAlone
 

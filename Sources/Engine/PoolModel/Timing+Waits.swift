@@ -38,10 +38,6 @@ extension Timing {
     ///
     /// One lost heartbeat is not enough.
     public var noticeTimeout: TimeSpan { heartbeatInterval * 5 / 2 }
-    /// A sign of life that is seen this much later than a notice cancels it ([FAULT-10]).
-    public var noticeLife: TimeSpan { roundInterval * 2 }
-    /// How long a host gives notice after its power button was pressed; a held button cuts the power at 4 s.
-    public static var powerButtonNotice: TimeSpan { .seconds(6) }
     /// The age at which the status reports an I/O as hanging.
     public var hangingIOAge: TimeSpan { ioDeadline * 2 }
     /// How long after the start a silent ping target causes a warning.

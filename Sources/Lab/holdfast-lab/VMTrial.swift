@@ -32,7 +32,7 @@ enum VMTrials {
             isSoftdog ? panicWithTimeout(drill) : panic(drill),
         ]
         trials += [storageOfOne(drill), storageOfAll(drill), memory(drill), hungFileSystem(drill)]
-        return trials + notices(drill) + [reportedAfterwards(drill), watchdogTest(drill)]
+        return trials + forcedReboots(drill) + [reportedAfterwards(drill), watchdogTest(drill)]
     }
 
     /// The host that the trials target.

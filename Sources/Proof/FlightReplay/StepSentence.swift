@@ -109,8 +109,6 @@ struct StepSentence {
         case .viewShown(let epoch): "note that XAPI has acted on view \(epoch)"
         case .fenceForToolstack: "fence this host: XAPI has failed"
         case .shutDown: "stop the guests: the system is shut down by force [LEAVE-3]"
-        case .powerButton: "give notice: the power button was pressed [FAULT-10]"
-        case .panicHeard(let host): "note that the kernel of \(name(host)) has reported a panic [FAULT-10]"
         case .linksLost(let areLost):
             "note that \(areLost ? "no" : "a") heartbeat port has a carrier [FAULT-11]"
         case .configure(let change): "put the pool configuration \(change.id) in force"

@@ -10,8 +10,6 @@ final class DatagramPool {
         var addressOwner: HostIndex?
         /// The datagram comes from its stated sender and is neither altered nor replayed.
         var isGenuine = false
-        /// The source port, if it is not the daemon's.
-        var port: UInt16?
     }
 
     /// The maximum size of a datagram, in bytes.
@@ -50,9 +48,6 @@ final class DatagramPool {
         return facts.count - 1
     }
 
-    /// Lets a datagram come from another port of its sender's address.
-    func setPort(of place: Int, to port: UInt16) { facts[place].port = port }
-
     func isGenuine(_ place: Int) -> Bool { facts[place].isGenuine }
 
     /// Lends the bytes of a datagram.
@@ -81,13 +76,11 @@ final class DatagramPool {
         let start = place * room
         arena.copy(start..<start + min(facts.byteCount, bytes.count), into: &bytes)
         free.append(place)
-        var received = ReceivedDatagram(
+        return ReceivedDatagram(
             byteCount: facts.byteCount,
             network: facts.network,
-            addressOwner: facts.port == nil ? facts.addressOwner : nil
+            addressOwner: facts.addressOwner
         )
-        (received.machine, received.port) = (facts.addressOwner, facts.port ?? 0)
-        return received
     }
 
     /// Discards a datagram and frees its entry.

@@ -125,7 +125,6 @@ int hf_rename(const char *from, const char *to) { return rename(from, to) < 0 ? 
 int hf_unlink(const char *path) { return unlink(path) < 0 ? -errno : 0; }
 int hf_make_directory(const char *path, unsigned mode) { return mkdir(path, (mode_t)mode) < 0 ? -errno : 0; }
 int hf_remove_directory(const char *path) { return rmdir(path) < 0 ? -errno : 0; }
-int hf_change_mode(const char *path, unsigned mode) { return chmod(path, (mode_t)mode) < 0 ? -errno : 0; }
 
 static int store_status(int result, const struct stat *found, struct hf_file_status *status) {
     if (result < 0) return -errno;

@@ -254,10 +254,7 @@ package struct UDPTransport: HeartbeatTransport, ~Copyable {
                 counters[network].received.add(1, ordering: .relaxed)
                 lastSender = from
                 let sender = owner(of: from, on: network)
-                var received = ReceivedDatagram(byteCount: result, network: network, addressOwner: sender)
-                received.machine = sender ?? owner(of: from, on: network, atAnyPort: true)
-                received.port = from.port
-                return received
+                return ReceivedDatagram(byteCount: result, network: network, addressOwner: sender)
             }
             if !hf_is_again(result) { counters[network].receiveErrors.add(1, ordering: .relaxed) }
         }
@@ -265,10 +262,8 @@ package struct UDPTransport: HeartbeatTransport, ~Copyable {
     }
 
     /// The host that is configured with this address and port on the network.
-    private func owner(of from: hf_address, on network: Int, atAnyPort: Bool = false) -> HostIndex? {
-        var from = from
+    private func owner(of from: hf_address, on network: Int) -> HostIndex? {
         for row in 0..<HostIndex.limit {
-            if atAnyPort { from.port = networks[network].peers[row].port }
             if Self.isSame(networks[network].peers[row], from) { return HostIndex(row) }
         }
         return nil

@@ -157,7 +157,6 @@ struct Assembly {
         if shared.settings.xapi == nil {
             try MoveWatch(shared: shared, log: log, keys: keys).start(parts, switchesOn: found.switchesOn)
         }
-        try NoticeService.start(shared, log: log, keys: keys)
         reportGrants(threads)
         reportSendRoom(parts.counters)
         reportStatefile(found)

@@ -135,7 +135,7 @@ struct Bridge {
     }
 
     private mutating func mayRestartGracefully(now: MonotonicInstant) -> Bool {
-        guard gracefulRestart != nil, !shared.endSigns.forbidsRestart(now: now, context.timing) else {
+        guard gracefulRestart != nil else {
             return false
         }
         let before = gracefulRestart?.obstacle

@@ -186,9 +186,6 @@ package final class VMHost {
         if hasStorageCable { monitor?.setLink(.stor, isUp: false) } else { try setPath(.stalled) }
     }
 
-    /// Presses the host's ACPI power button.
-    package func pressPowerButton() { monitor?.send("system_powerdown") }
-
     /// Resets the host from outside and repairs its path to the shared disk.
     package func powerCycle() {
         dropRequests()

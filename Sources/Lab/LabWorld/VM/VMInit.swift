@@ -23,7 +23,6 @@ enum VMInit {
             # shellcheck disable=SC2086
             insmod $module || echo "LAB: cannot load $module"
         done </lab/modules.list
-        mount -t configfs config /sys/kernel/config
         hostname "$lab_host"
         echo "$lab_host" >/lab/name
         cat /proc/sys/kernel/random/boot_id >/lab/boot_id

@@ -11,7 +11,7 @@ struct VMInitrd {
     private var modules: [String] {
         [
             "virtio_pci", "virtio_net", "virtio_blk", "virtio_console", "crc32c_generic", "ext4",
-            "netconsole", "evdev", "button", plan.watchdogModule,
+            plan.watchdogModule,
         ]
     }
 
@@ -49,7 +49,7 @@ struct VMInitrd {
         }
         // The watchdog module comes last.
         var lines = files.map {
-            "/lab/modules/\($0)" + ($0.hasSuffix("/netconsole.ko") ? " oops_only=1" : "")
+            "/lab/modules/\($0)"
         }
         lines[lines.count - 1] += plan.watchdogParameters
         try archive.add(text: lines.map { $0 + "\n" }.joined(), as: "lab/modules.list")

@@ -53,7 +53,7 @@
             case .missingFileIsFirstStart, .formerLifeUnwatched: "INC-2"
             case .sequenceContinued: "INC-3"
             case .poolEndsCount: "FAULT-8"
-            case .noticeIsProof, .noticeNeverEnds, .staleNoticeCounts: "FAULT-10"
+            case .noticeIsProof: "FAULT-10"
             case .lostLinksAlone: "FAULT-11"
             case .majorityIgnored, .stopsUndated, .anyCertificateStops, .agesEndAfterD, .onlyLastView,
                 .onlyViewOfSlot, .unknownViewsSkipped, .joiningSlotStops, .onlySlotsStop:

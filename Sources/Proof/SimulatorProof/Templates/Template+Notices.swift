@@ -9,18 +9,10 @@ extension Template {
             stage in
             guard let (world, victim) = stage.poolWithVictim() else { return }
             let timing = world.settings.timing
-            switch stage.chance.below(3) {
-            case 0: world.panic(victim)
-            case 1:
-                world.request(.powerButton, of: victim)
-                world.run(for: .seconds(4))
-                world.powerOff(victim)
-            default:
-                world.setGuestStopProof(victim, false)
-                world.request(.shutDown, of: victim)
-                world.run(for: .milliseconds(100))
-                world.powerOff(victim)
-            }
+            world.setGuestStopProof(victim, false)
+world.request(.shutDown, of: victim)
+world.run(for: .milliseconds(100))
+world.powerOff(victim)
             world.run(for: timing.networkTimeout - timing.heartbeatInterval)
             stage.expect(world.isOut(victim), "it is removed", in: world)
             world.run(for: timing.certainlyDead)
@@ -41,42 +33,16 @@ extension Template {
             world.reboot(victim)
             stage.mend(world)
         },
-        Template("false-alarm", "a host lives on after its notice, and later stalls for a moment") { stage in
-            guard let (world, victim) = stage.poolWithVictim() else { return }
-            if stage.chance.oneIn(2) { world.oops(victim) } else { world.request(.powerButton, of: victim) }
-            world.run(for: Timing.powerButtonNotice + world.settings.timing.networkTimeout)
-            stage.stall(victim, in: world)
-        },
-        Template("stale-notice", "a heartbeat with a notice arrives long after it was sent") { stage in
-            guard let world = stage.pool(hosts: 2, .standard) else { return }
-            let timing = world.settings.timing
-            // The link holds the notice back and loses all later heartbeats.
-            world.clogLink(from: 1, to: 0)
-            world.request(.powerButton, of: 1)
-            world.run(for: .milliseconds(50))
-            world.cutLink(from: 1, to: 0)
-            world.run(for: Timing.powerButtonNotice + timing.noticeLife * 2)
-            world.unclogLink(from: 1, to: 0)
-            world.run(for: .milliseconds(50))
-            world.healLink(from: 1, to: 0)
-            stage.stall(1, in: world)
-        },
-        Template("forged-panic", "console lines are forged, replayed, or those of a former run") { stage in
-            guard let (world, victim) = stage.poolWithVictim(), var run = world.nonce(of: victim) else {
-                return
-            }
-            switch stage.chance.below(3) {
-            case 0: run = RunNonce(stage.chance.next())
-            case 1: world.oops(victim)
-            default: world.restartDaemon(victim)
-            }
-            world.run(for: world.settings.timing.networkTimeout)
-            for peer in world.all.without(HostIndex(victim)) {
-                world.sendConsoleLine(of: victim, run: run, to: peer.row)
-            }
-            stage.stall(victim, in: world)
-        },
-        Template("links-lost", "a host without any carrier is removed without the wait to settle") { stage in
+        Template("slow-end", "a host gives notice, and its guests run until its watchdog fires") { stage in
+guard let (world, victim) = stage.poolWithVictim() else { return }
+world.setGuestStopProof(victim, false)
+world.breakSysrq(victim)
+world.request(.shutDown, of: victim)
+world.run(for: world.settings.timing.certainlyDead * 2)
+stage.expect(world.certificates.first?.clause != .tombstone && world.fenceCount(of: victim) == 1, "it is reset, without a tombstone", in: world)
+stage.mend(world)
+},
+Template("links-lost", "a host without any carrier is removed without the wait to settle") { stage in
             guard let (world, victim) = stage.poolWithVictim() else { return }
             let timing = world.settings.timing
             // A link that is back in time costs nothing.
@@ -107,20 +73,17 @@ extension Template {
             world.run(for: timing.certainlyDead)
             stage.expect(world.isWhole, "nobody is removed", in: world)
         },
-        Template("notice-storm", "true and false notices meet other faults") { stage in
+        Template("notice-storm", "notices meet other faults") { stage in
             guard let (world, _) = stage.poolWithVictim() else { return }
             for _ in 0..<24 {
                 let host = stage.chance.below(world.all.count)
-                switch stage.chance.below(12) {
-                case 0: world.panic(host)
-                case 1, 2: world.oops(host)
-                case 3, 4: world.request(.powerButton, of: host)
-                case 5: world.request(.shutDown, of: host)
-                case 6: world.setGuestStopProof(host, stage.chance.oneIn(2))
-                case 7: world.cutStorage(of: host)
-                case 8: world.cutNetwork(of: host)
-                case 9: world.crashDaemon(host)
-                case 10: world.freeze(host, for: stage.chance.span(.zero, .seconds(6)))
+                switch stage.chance.below(8) {
+case 0, 1: world.request(.shutDown, of: host)
+case 2: world.setGuestStopProof(host, stage.chance.oneIn(2))
+case 3: world.cutStorage(of: host)
+case 4: world.cutNetwork(of: host)
+case 5: world.crashDaemon(host)
+case 6: world.freeze(host, for: stage.chance.span(.zero, .seconds(6)))
                 default: world.healEverything()
                 }
                 world.run(for: stage.chance.span(.zero, .seconds(6)))
@@ -140,13 +103,6 @@ extension Stage {
         world.setGuests(victim, running: true)
         world.run(for: chance.span(.zero, .seconds(1)))
         return (world, victim)
-    }
-
-    /// Silences a host for longer than a notice allows, but shorter than Tn; it has to stay a member.
-    fileprivate func stall(_ host: Int, in world: World) {
-        world.freeze(host, for: world.settings.timing.heartbeatInterval * 3.5, [.engine, .storage])
-        world.run(for: world.settings.timing.certainlyDead)
-        expect(world.isWhole && world.fenceCount(of: host) == 0, "it stays a member", in: world)
     }
 }
 

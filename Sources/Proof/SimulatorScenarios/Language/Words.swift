@@ -52,7 +52,7 @@ enum Words {
         ("disable in an emergency", .emergencyDisable), ("clear its hold-out", .clearHoldOut),
         ("form by force", .forceForm), ("give up", .giveUp), ("claim the lock", .claimMaster),
         ("release the lock", .releaseMaster), ("fence for its toolstack", .fenceForToolstack),
-        ("shut down by force", .shutDown), ("expect a power cut", .powerButton),
+        ("shut down by force", .shutDown),
     ])
 
     static let storageLoss = Vocabulary<StorageLossPolicy>([("stay", .stay), ("fence", .fence)])

@@ -6,10 +6,6 @@ package enum HostFault: String, CaseIterable, Sendable {
     case powerOff = "power off"
     case powerOn = "power on"
     case reboot
-    /// The kernel reports a panic to the peers, and stops.
-    case panic = "crash kernel of"
-    /// The kernel reports a failure to the peers, and runs on.
-    case oops = "report oops of"
     case crashDaemon = "crash daemon of"
     case restartDaemon = "restart daemon of"
     case cutStorage = "cut storage of"
@@ -61,8 +57,6 @@ package enum HostFault: String, CaseIterable, Sendable {
         case .powerOff: world.powerOff(host)
         case .powerOn: world.powerOn(host)
         case .reboot: world.reboot(host)
-        case .panic: world.panic(host)
-        case .oops: world.oops(host)
         case .crashDaemon: world.crashDaemon(host)
         case .restartDaemon: world.restartDaemon(host)
         case .cutStorage: world.cutStorage(of: host)
@@ -113,7 +107,7 @@ package enum HostFault: String, CaseIterable, Sendable {
         case .powerOff, .reboot, .crashDaemon, .cutStorage, .failStorage, .loseSession, .tearWrite,
             .failWrite, .failRead, .spoilOldBallot, .cutNetwork, .silenceNetwork, .clogNetwork, .breakSysrq,
             .failWatchdog, .failFeeds, .lockWatchdog, .failFile, .spoilFile, .fillDisk, .doubtGuestStops,
-            .loseFile, .startClone, .startOfflineClone, .startNamesake, .panic, .oops:
+            .loseFile, .startClone, .startOfflineClone, .startNamesake:
             false
         }
     }

@@ -5,12 +5,10 @@ extension EventRecord {
     /// What an unheard host has made known about its end.
     private static func notice(of host: HostIndex, _ context: AnnouncementContext) -> String {
         guard let peer = context.status?.peers[host] else { return "" }
-        let wait = "so the pool waits only \(context.timing.noticeTimeout) [FAULT-10]"
-        return switch peer.notice {
-        case .going: "; it gave notice of a self-fence or a pressed power button, \(wait)"
-        case .panic: "; its kernel reported a panic, \(wait)"
-        case nil: peer.hasNoLinks ? "; its slot says that all its links are down [FAULT-11]" : ""
-        }
+        if peer.gaveNotice {
+return "; it gave notice of a self-fence, so the pool waits only \(context.timing.noticeTimeout) [FAULT-10]"
+}
+return peer.hasNoLinks ? "; its slot says that all its links are down [FAULT-11]" : ""
     }
 
     /// Announcements about who is heard and seen.

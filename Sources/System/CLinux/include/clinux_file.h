@@ -63,7 +63,6 @@ int hf_rename(const char *from, const char *to);
 int hf_unlink(const char *path);
 int hf_make_directory(const char *path, unsigned mode);
 int hf_remove_directory(const char *path);
-int hf_change_mode(const char *path, unsigned mode);
 int hf_status_of_fd(int fd, struct hf_file_status *status);
 int hf_status_of_path(const char *path, struct hf_file_status *status);
 /* readlink. Returns the length; the text is not NUL-terminated. */

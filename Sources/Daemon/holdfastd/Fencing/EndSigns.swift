@@ -2,10 +2,9 @@ import LinuxPlatform
 import PoolModel
 import Synchronization
 
-/// What the daemon's threads have seen of this host's coming end (docs/NOTICE.md).
+/// What the daemon's threads have seen of a forced shutdown ([LEAVE-3]).
 final class EndSigns: Sendable {
     private struct State {
-        var buttonPressedAt = MonotonicInstant.distantPast
         var cgroupPopulatedAt = MonotonicInstant.distantPast
         var shutdownAt: MonotonicInstant?
     }
@@ -17,8 +16,6 @@ final class EndSigns: Sendable {
         // The kernel cuts the name systemd-shutdown.
         SmallFile.firstLine(of: "/proc/1/comm") == "systemd-shutdow"
     }
-
-    func noteButton(now: MonotonicInstant) { state.withLock { $0.buttonPressedAt = now } }
 
     func notePopulatedCgroup(now: MonotonicInstant) { state.withLock { $0.cgroupPopulatedAt = now } }
 
@@ -34,11 +31,5 @@ final class EndSigns: Sendable {
         state.withLock { state in
             state.shutdownAt.map { $0 - state.cgroupPopulatedAt < .seconds(2) } ?? false
         }
-    }
-
-    /// Whether peers may still hold a notice, and would take the silence of a restart for a power cut.
-    func forbidsRestart(now: MonotonicInstant, _ timing: Timing) -> Bool {
-        let length = Timing.powerButtonNotice + timing.noticeLife + timing.noticeTimeout
-        return state.withLock { now - $0.buttonPressedAt < length }
     }
 }

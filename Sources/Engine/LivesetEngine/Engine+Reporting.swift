@@ -218,7 +218,7 @@ extension Engine {
             if other != host, record.slot.hears[other] != .none { row.hears.insert(other) }
             if record.slot.vouches[other] != .none { row.vouches.insert(other) }
         }
-        (row.notice, row.hasNoLinks) = (record.notice, record.slot.hears[host] != .none)
+        (row.gaveNotice, row.hasNoLinks) = (record.gaveNotice, record.slot.hears[host] != .none)
         row.slotVerdict = record.verdict
         row.certificate = record.certificate
         if !row.isHeard && !row.isStorageLive { row.majorityWaitEnd = endOfMajorityWait(for: host, now: now) }

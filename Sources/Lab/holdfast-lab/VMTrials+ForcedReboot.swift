@@ -3,37 +3,9 @@ import LabPlatform
 import LabWorld
 import PoolModel
 
-// Trials in which a host makes its end known (docs/NOTICE.md). Each measures the time until a peer adopts the
-// view without it.
 extension VMTrials {
-    static func notices(_ drill: VMDrill) -> [VMTrial] {
-        let hasSystemd = FileTree.exists(VMPlan.systemdShutdown)
-        return [panicNotice(drill), heldButton(drill)] + (hasSystemd ? [forcedReboot(drill)] : [])
-    }
-
-    private static func panicNotice(_ drill: VMDrill) -> VMTrial {
-        VMTrial(name: "panic-notice", expected: "netconsole reports it: \(soonerThanSilence(drill))") {
-            drill throws(LabError) in
-            let (host, since) = (drill.host(victim), LabClock.now)
-            try drill.launch(host, "echo c >/proc/sysrq-trigger")
-            defer { host.powerCycle() }
-            return try removal(drill, since: since, because: "its kernel reported a panic") {
-                drill.beginning(of: host, since: since)
-            }
-        }
-    }
-
-    /// QEMU has no button that can be held, so the lab resets the host after the same four seconds.
-    private static func heldButton(_ drill: VMDrill) -> VMTrial {
-        VMTrial(name: "power-button", expected: "pressed, power cut 4 s later: \(soonerThanSilence(drill))") {
-            drill throws(LabError) in
-            let host = drill.host(victim)
-            host.pressPowerButton()
-            _ = try drill.watch(seconds: 4, since: LabClock.now)
-            let since = LabClock.now
-            host.powerCycle()
-            return try removal(drill, since: since, because: "a pressed power button") { since }
-        }
+    static func forcedReboots(_ drill: VMDrill) -> [VMTrial] {
+        FileTree.exists(VMPlan.systemdShutdown) ? [forcedReboot(drill)] : []
     }
 
     /// `systemctl reboot --force` makes PID 1 run this program at once.
@@ -58,7 +30,7 @@ extension VMTrials {
         }
     }
 
-    /// Without a notice no view comes before this.
+    /// Without a tombstone no view comes before this.
     private static func leastSilence(_ drill: VMDrill) -> Double {
         (drill.timing.networkTimeout - drill.timing.heartbeatInterval).inSeconds
     }
