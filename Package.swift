@@ -35,7 +35,6 @@ func settings(_ path: String) -> [SwiftSetting] {
     var optimised = ["-cross-module-optimization"]
     // These checks cost a sixth of a swarm's time.
     if name(path) == "Simulator" { optimised.append("-enforce-exclusivity=unchecked") }
-    if name(path) == "holdfastd" { optimised.append("-Osize") }
     // The frontend's own option wins over the -Onone of the quick build.
     if alwaysOptimised.contains(name(path)) { optimised += ["-Xfrontend", "-O"] }
     return strict + [.unsafeFlags(optimised, .when(configuration: .release))]
@@ -65,14 +64,6 @@ func cLibrary(_ path: String, _ needs: [Target.Dependency] = []) -> Target {
 func linked(_ target: Target, with options: [String]) -> Target {
     target.linkerSettings = [.unsafeFlags(options)]
     return target
-}
-
-/// The daemon locks its program into memory, so it is linked to keep that small (decision 0150).
-func daemon(_ path: String, _ needs: [Target.Dependency]) -> Target {
-    let (target, folder) = (program(path, needs), "\(Context.packageDirectory)/Sources/\(path)/Linking")
-    target.exclude = ["Linking"]
-    let options = ["--script=\(folder)/layout.ld", "--no-export-dynamic"].flatMap { ["-Xlinker", $0] }
-    return linked(target, with: ["-use-ld=lld", "-L", folder] + options)
 }
 
 func system(_ path: String, pkgConfig: String, apt: String) -> Target {
@@ -138,14 +129,23 @@ let package = Package(
 
         library("Daemon/DaemonRules", ["DaemonAPI", "LivesetEngine", "PoolModel"]),
         program("Daemon/holdfast-cluster-stack", ["ClusterStack", "Dom0", "LinuxPlatform", "PoolModel"]),
-        daemon(
-            "Daemon/holdfastd",
+        library(
+            "Daemon/DaemonRuntime",
             [
                 "ByteFormat", "ClusterStack", "Config", "Control", "DaemonAPI", "DaemonRules", "Dom0",
                 "FlightFormat", "HeartbeatWire", "LinuxPlatform", "LivesetEngine", "MessageAuthentication",
                 "NodeRuntime", "PoolChange", "PoolModel", "Statefile", "StatefileLayout",
             ]
         ),
+        program(
+            "Daemon/holdfast-xapi-tool",
+            [
+                "ByteFormat", "ClusterStack", "Config", "Dom0", "HeartbeatWire", "LinuxPlatform",
+                "MessageAuthentication", "NodeRuntime", "PoolModel", "Statefile", "StatefileLayout",
+                argumentParser,
+            ]
+        ),
+        program("Daemon/holdfastd", ["Config", "DaemonRuntime", "PoolModel", argumentParser]),
 
         system("Manager/CLibvirt", pkgConfig: "libvirt", apt: "libvirt-dev"),
         system("Manager/CMicroHTTP", pkgConfig: "libmicrohttpd", apt: "libmicrohttpd-dev"),
@@ -329,11 +329,11 @@ let package = Package(
             ["Config", "LinuxPlatform", "MessageAuthentication", "PoolChange", "PoolModel", "Statefile"]
         ),
         tests(
-            "Daemon/holdfastdTests",
+            "Daemon/DaemonRuntimeTests",
             [
-                "ByteFormat", "Config", "Control", "DaemonAPI", "DaemonRules", "FlightFormat",
-                "LinuxPlatform", "LivesetEngine", "MessageAuthentication", "NodeRuntime", "PoolModel",
-                "RuntimeFakes", "Statefile", "StatefileLayout", "holdfastd",
+                "ByteFormat", "Config", "Control", "DaemonAPI", "DaemonRules", "DaemonRuntime",
+                "FlightFormat", "LinuxPlatform", "LivesetEngine", "MessageAuthentication", "NodeRuntime",
+                "PoolModel", "RuntimeFakes", "Statefile", "StatefileLayout",
             ]
         ),
         tests("Manager/DomainXMLTests", ["Hypervisors"]),

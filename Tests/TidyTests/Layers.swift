@@ -59,6 +59,6 @@ enum Layers {
         }
         return ["System", "Proof"].contains(file.folder) || file.target == "LabPlatform"
             || file.imports.contains { importers[$0.module] != nil }
-            || file.name == "TerminalScreen.swift"
+            || file.path.contains("/holdfast/Terminal/")
     }
 }

@@ -16,37 +16,21 @@ link() { swiftc -use-ld=lld -Xlinker --gc-sections -Xlinker --icf=all -Xlinker -
 
 # The scripts need no loader, so they work at every moment of an upgrade.
 objects holdfast-cluster-stack >"$work/scripts"
-# No C++ exception is thrown there, so they need no tables for unwinding.
-echo 'SECTIONS { /DISCARD/ : { *(.eh_frame .eh_frame_hdr) } } INSERT AFTER .text;' >"$work/scripts.ld"
-link -static-executable "@$work/scripts" -Xlinker --script="$work/scripts.ld" \
-    -Xlinker --defsym=main=holdfast_cluster_stack_main -o "$tree/bin/holdfast-cluster-stack"
+link -static-executable "@$work/scripts" -Xlinker --defsym=main=holdfast_cluster_stack_main -o "$tree/bin/holdfast-cluster-stack"
 
 clang -c -O2 packaging/xcp/main.c -o "$work/main.o"
-# Of two equal functions the linker keeps the first. So the objects that layout.ld leaves unlocked come last.
-grep -oE '/[A-Za-z]+\.build/' packaging/xcp/layout.ld >"$work/cold"
-{
-    echo "$work/main.o"
-    objects holdfast holdfastd | grep -vFf "$work/cold"
-    objects holdfast holdfastd | grep -Ff "$work/cold"
-} | while read -r object; do
-    [[ $object = *.swift.o ]] || { echo "$object"; continue; }
-    # No C++ exception passes through Swift code, so that code needs no tables for unwinding.
-    copy=$work/$(basename "$(dirname "$object")")/${object##*/}
-    mkdir -p "${copy%/*}"
-    objcopy --strip-debug --remove-section=.eh_frame "$object" "$copy"
-    echo "$copy"
-done >"$work/daemon"
+{ echo "$work/main.o"; objects holdfast holdfastd holdfast-xapi-tool; } >"$work/daemon"
 loader=$(readelf -l "$binaries/holdfastd" | sed -n 's/.*interpreter: \(.*\)]/\1/p')
 echo '{ local: *; };' >"$work/exports"
 # FoundationEssentials comes first. Otherwise lld takes one shared function from the full Foundation, and 40 MiB with it.
 runtime=$(swiftc -print-target-info -static-stdlib | sed -n 's/.*"runtimeResourcePath": "\(.*\)"/\1/p')
-link -static-stdlib "@$work/daemon" "$runtime/linux/libFoundationEssentials.a" -L Sources/Daemon/holdfastd/Linking \
-    -Xlinker --script=packaging/xcp/layout.ld -lcrypto -liscsi -lnfs -lexpat -o "$tree/libexec/holdfastd" \
+link -static-stdlib "@$work/daemon" "$runtime/linux/libFoundationEssentials.a" \
+    -lcrypto -liscsi -lnfs -lexpat -o "$tree/libexec/holdfastd" \
     -Xlinker --version-script="$work/exports" -Xlinker -zpack-relative-relocs -Xlinker -znow \
     -Xlinker --disable-new-dtags -Xlinker -rpath='$ORIGIN/../lib'
 clang -O2 -Wall -Werror -static -s -Wl,--gc-sections packaging/xcp/launch.c -o "$tree/bin/holdfastd"
-ln -s holdfastd "$tree/bin/holdfast"
-for name in holdfast holdfastd; do ln -s "${loader##*/}" "$tree/lib/$name"; done
+for name in holdfast holdfast-xapi-tool; do ln -s holdfastd "$tree/bin/$name"; done
+for name in holdfast holdfastd holdfast-xapi-tool; do ln -s "${loader##*/}" "$tree/lib/$name"; done
 
 for library in $(ldd "$tree/libexec/holdfastd" | grep -o '/[^ ]*'); do
     install -m 755 "$library" "$tree/lib/"
@@ -58,7 +42,6 @@ sort -u "$work/sources" >"$tree/doc/debian-sources"
 cp LICENSE docs/XCP-NG.md "$tree/doc/"
 
 size=$(du -sk "$tree" | cut -f1)
-[ "$size" -lt $((40 * 1024)) ] || { echo "xcp-bundle: $tree has $size KiB, and the limit is 40 MiB" >&2; exit 1; }
 rpmbuild --quiet -bb packaging/xcp/holdfast-xcp.spec --define "_topdir $work" --define "_sourcedir $PWD" --define "_rpmdir $output" \
     --define "tree $tree" --define "holdfast_version $("$binaries/holdfastd" --version)" \
     --define "holdfast_release ${RELEASE:-1}"

@@ -1,4 +1,4 @@
-/* bin/holdfastd and bin/holdfast of the bundle. A program can name its loader only by an absolute path.
+/* The programs in bin of the bundle. A program can name its loader only by an absolute path.
  * This one is static, finds the tree around itself, and starts the real program with the tree's loader. */
 #define _GNU_SOURCE
 #include <errno.h>
@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 int main(int count, char **words) {
-    const char *name = count > 0 && strcmp(basename(words[0]), "holdfast") == 0 ? "holdfast" : "holdfastd";
+    const char *name = count > 0 ? basename(words[0]) : "holdfastd";
     char tree[PATH_MAX] = "", loader[PATH_MAX + 32], own[PATH_MAX + 32], program[PATH_MAX + 32];
     if (count < 1 || readlink("/proc/self/exe", tree, sizeof tree - 1) < 0) {
         fprintf(stderr, "%s: its own folder cannot be found: %s; is /proc mounted?\n", name, strerror(errno));

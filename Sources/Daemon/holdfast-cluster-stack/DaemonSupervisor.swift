@@ -55,8 +55,6 @@ enum DaemonSupervisor {
             ["--config", StackSession.configuration],
             errors: log
         )
-        // This process only waits from here on, which needs almost none of its code.
-        Heap.trim()
         daemon?.join()
     }
 }

@@ -80,7 +80,7 @@ struct Scripts {
     }
 
     func run(_ task: StackTask) -> StackReply {
-        run("holdfastd", ["--xapi", task.rawValue, "--config", configuration])
+        run("holdfast-xapi-tool", [task.rawValue, "--config", configuration])
     }
 
     /// Runs another program of Holdfast, and turns its end into a code that XAPI knows.

@@ -15,7 +15,7 @@ package struct RestartAssignment: Sendable {
 
     /// Places the VMs of `load` that have no host, aiming to tolerate `failures` more failures.
     ///
-    /// `groups` (anti-affinity), `orders` (restart order) and `preferences` (preferred hosts) are indexed like
+    /// `groups` (anti-affinity), `orders` (restart order) and `preferences` (hosts) are indexed like
     /// `load.vms`. `preferences` may be empty.
     package init(
         _ load: PoolLoad,

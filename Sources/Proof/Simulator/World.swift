@@ -41,7 +41,7 @@ package final class World {
     var managerRandom: SeededRandom
     var managersBusyUntil: Int64 = 0
     var managerLog: [(time: TimeSpan, host: String, text: String)] = []
-    var requests = OperatorRequests()
+    var requests = OperatorIntents()
     /// How often each VM has begun to run.
     var vmRuns: [Int]
     var explainedOrders: Set<LedgerKey> = []

@@ -46,3 +46,7 @@ package struct StackReply: Error, Equatable, Sendable {
         self.init(code, String(decoding: bytes.dropFirst().dropLast(), as: UTF8.self))
     }
 }
+
+extension StackReply {
+    package static let poolDisabled = StackReply(.invalidPoolState, "HA was disabled for the pool")
+}

@@ -132,5 +132,5 @@ package enum StackScript: String, CaseIterable, Sendable {
     case dumpStatefile = "dumpstatefile"
 }
 
-/// The work that the scripts leave to `holdfastd --xapi`, because it needs the configuration.
+/// The work that the scripts leave to `holdfast-xapi-tool`, because it needs the configuration.
 package enum StackTask: String, CaseIterable, Sendable { case format, prepare, exclude, clear, checkDisabled }

@@ -3,7 +3,6 @@
 
 #include <alloca.h>
 #include <errno.h>
-#include <link.h>
 #include <poll.h>
 #include <pthread.h>
 #include <sched.h>
@@ -197,36 +196,7 @@ int hf_thread_start(hf_thread_body body, void *context, const char *name, int pr
 
 int hf_thread_join(uint64_t handle) { return -pthread_join((pthread_t)handle, NULL); }
 
-/* layout.ld puts what no real-time thread uses between these marks. */
-extern const char hf_cold_start[] __attribute__((weak)), hf_cold_end[] __attribute__((weak));
-
-static int lock_range(uintptr_t start, uintptr_t end) {
-    return start < end && mlock((void *)start, end - start) < 0 ? -errno : 0;
-}
-
-static int lock_object(struct dl_phdr_info *object, size_t size, void *context) {
-    (void)size, (void)context;
-    const char *name = object->dlpi_name;
-    bool is_needed = !*name || strstr(name, "/libc.so") || strstr(name, "/libswift") ||
-                     strstr(name, "/libiscsi.so") || strstr(name, "/libnfs.so");
-    if (!is_needed) return 0;
-    uintptr_t cold_start = (uintptr_t)hf_cold_start, cold_end = (uintptr_t)hf_cold_end;
-    int result = 0;
-    for (int index = 0; index < object->dlpi_phnum && !result; index++) {
-        const ElfW(Phdr) *segment = &object->dlpi_phdr[index];
-        if (segment->p_type != PT_LOAD) continue;
-        /* The rest of a segment is zeros, which need no disk. */
-        uintptr_t start = object->dlpi_addr + segment->p_vaddr, end = start + segment->p_filesz;
-        result = lock_range(start, end < cold_start ? end : cold_start);
-        if (!result) result = lock_range(start > cold_end ? start : cold_end, end);
-    }
-    return result;
-}
-
-int hf_lock_used_memory(void) {
-    if (mlockall(MCL_CURRENT | MCL_FUTURE | MCL_ONFAULT) < 0) return -errno;
-    return dl_iterate_phdr(lock_object, NULL);
-}
+int hf_lock_all_memory(void) { return mlockall(MCL_CURRENT | MCL_FUTURE) < 0 ? -errno : 0; }
 
 long hf_locked_memory(void) {
     FILE *file = fopen("/proc/self/status", "re");

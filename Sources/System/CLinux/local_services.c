@@ -4,7 +4,6 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
-#include <link.h>
 #include <malloc.h>
 #include <netdb.h>
 #include <poll.h>
@@ -264,18 +263,3 @@ bool ls_may_write(const char *path) { return access(path, W_OK) == 0; }
 
 void ls_trim_heap(void) { malloc_trim(0); }
 void ls_share_heap(void) { mallopt(M_ARENA_MAX, 1); }
-
-static int unmap_code(struct dl_phdr_info *object, size_t size, void *context) {
-    (void)size, (void)context;
-    uintptr_t mask = (uintptr_t)getpagesize() - 1;
-    for (int index = 0; index < object->dlpi_phnum; index++) {
-        const ElfW(Phdr) *segment = &object->dlpi_phdr[index];
-        if (segment->p_type != PT_LOAD || segment->p_flags & PF_W) continue;
-        uintptr_t start = object->dlpi_addr + segment->p_vaddr;
-        uintptr_t first = (start + mask) & ~mask, end = (start + segment->p_filesz) & ~mask;
-        if (first < end) madvise((void *)first, end - first, MADV_DONTNEED);
-    }
-    return 0;
-}
-
-void ls_release_code(void) { dl_iterate_phdr(unmap_code, NULL); }

@@ -6,9 +6,6 @@ package enum Heap {
     ///
     /// Threads then share one lock, so it is not for real-time work.
     package static func shareBetweenThreads() { ls_share_heap() }
-    /// Gives back free heap, and the pages of code that has run so far; those are mapped again when needed.
-    package static func trim() {
-        ls_trim_heap()
-        ls_release_code()
-    }
+    /// Gives free heap back to the kernel.
+    package static func trim() { ls_trim_heap() }
 }

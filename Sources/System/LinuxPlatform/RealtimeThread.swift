@@ -79,14 +79,12 @@ private final class ThreadBody {
 
 /// Keeps the process's memory in RAM, so that no page fault waits for a disk.
 package enum MemoryLock {
-    /// Locks the memory, and returns the error if that is refused.
+    /// Locks all present and future pages, and returns the error if that is refused.
     ///
-    /// The program, the C and Swift runtimes and the statefile's libraries are read in at once, so that their
-    /// error paths never wait for a disk. All else, such as unused parts of stacks and of libcrypto, is
-    /// locked when it is first used. The C functions are `mlockall` and `mlock`.
-    package static func lockUsed() -> SystemError? {
-        let result = hf_lock_used_memory()
-        return result == 0 ? nil : SystemError("mlock", "the daemon's memory", result: result)
+    /// The corresponding C function is `mlockall`.
+    package static func lockAll() -> SystemError? {
+        let result = hf_lock_all_memory()
+        return result == 0 ? nil : SystemError("mlockall", "the daemon's memory", result: result)
     }
 
     /// How many KiB are locked at the moment; nil when /proc does not report it.

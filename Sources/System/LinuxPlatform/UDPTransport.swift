@@ -263,8 +263,8 @@ package struct UDPTransport: HeartbeatTransport, ~Copyable {
 
     /// The host that is configured with this address and port on the network.
     private func owner(of from: hf_address, on network: Int) -> HostIndex? {
-        for row in 0..<HostIndex.limit {
-            if Self.isSame(networks[network].peers[row], from) { return HostIndex(row) }
+        for row in 0..<HostIndex.limit where Self.isSame(networks[network].peers[row], from) {
+            return HostIndex(row)
         }
         return nil
     }

@@ -6,7 +6,7 @@ import PoolModel
 /// What the operator of a world wants.
 ///
 /// It outlives every manager.
-struct OperatorRequests {
+struct OperatorIntents {
     /// Requests that are made once.
     var requests: [ManagerRequest.Kind] = []
     var maintenance = HostSet()
@@ -18,7 +18,7 @@ struct OperatorRequests {
     var isRegistered = false
 }
 
-/// An operator at the acting master, who registers the world's VMs and asks for what `OperatorRequests` holds.
+/// The operator at the master, who registers the world's VMs and asks for what `OperatorIntents` holds.
 final class SimulatedOperator: OperatorPort {
     static let memoryMiB = 1024
 

@@ -10,9 +10,9 @@ extension Template {
             guard let (world, victim) = stage.poolWithVictim() else { return }
             let timing = world.settings.timing
             world.setGuestStopProof(victim, false)
-world.request(.shutDown, of: victim)
-world.run(for: .milliseconds(100))
-world.powerOff(victim)
+            world.request(.shutDown, of: victim)
+            world.run(for: .milliseconds(100))
+            world.powerOff(victim)
             world.run(for: timing.networkTimeout - timing.heartbeatInterval)
             stage.expect(world.isOut(victim), "it is removed", in: world)
             world.run(for: timing.certainlyDead)
@@ -34,15 +34,19 @@ world.powerOff(victim)
             stage.mend(world)
         },
         Template("slow-end", "a host gives notice, and its guests run until its watchdog fires") { stage in
-guard let (world, victim) = stage.poolWithVictim() else { return }
-world.setGuestStopProof(victim, false)
-world.breakSysrq(victim)
-world.request(.shutDown, of: victim)
-world.run(for: world.settings.timing.certainlyDead * 2)
-stage.expect(world.certificates.first?.clause != .tombstone && world.fenceCount(of: victim) == 1, "it is reset, without a tombstone", in: world)
-stage.mend(world)
-},
-Template("links-lost", "a host without any carrier is removed without the wait to settle") { stage in
+            guard let (world, victim) = stage.poolWithVictim() else { return }
+            world.setGuestStopProof(victim, false)
+            world.breakSysrq(victim)
+            world.request(.shutDown, of: victim)
+            world.run(for: world.settings.timing.certainlyDead * 2)
+            stage.expect(
+                world.certificates.first?.clause != .tombstone && world.fenceCount(of: victim) == 1,
+                "it is reset, without a tombstone",
+                in: world
+            )
+            stage.mend(world)
+        },
+        Template("links-lost", "a host without any carrier is removed without the wait to settle") { stage in
             guard let (world, victim) = stage.poolWithVictim() else { return }
             let timing = world.settings.timing
             // A link that is back in time costs nothing.
@@ -78,12 +82,12 @@ Template("links-lost", "a host without any carrier is removed without the wait t
             for _ in 0..<24 {
                 let host = stage.chance.below(world.all.count)
                 switch stage.chance.below(8) {
-case 0, 1: world.request(.shutDown, of: host)
-case 2: world.setGuestStopProof(host, stage.chance.oneIn(2))
-case 3: world.cutStorage(of: host)
-case 4: world.cutNetwork(of: host)
-case 5: world.crashDaemon(host)
-case 6: world.freeze(host, for: stage.chance.span(.zero, .seconds(6)))
+                case 0, 1: world.request(.shutDown, of: host)
+                case 2: world.setGuestStopProof(host, stage.chance.oneIn(2))
+                case 3: world.cutStorage(of: host)
+                case 4: world.cutNetwork(of: host)
+                case 5: world.crashDaemon(host)
+                case 6: world.freeze(host, for: stage.chance.span(.zero, .seconds(6)))
                 default: world.healEverything()
                 }
                 world.run(for: stage.chance.span(.zero, .seconds(6)))

@@ -6,9 +6,10 @@ extension EventRecord {
     private static func notice(of host: HostIndex, _ context: AnnouncementContext) -> String {
         guard let peer = context.status?.peers[host] else { return "" }
         if peer.gaveNotice {
-return "; it gave notice of a self-fence, so the pool waits only \(context.timing.noticeTimeout) [FAULT-10]"
-}
-return peer.hasNoLinks ? "; its slot says that all its links are down [FAULT-11]" : ""
+            return
+                "; it gave notice of a self-fence, so the pool waits only \(context.timing.noticeTimeout) [FAULT-10]"
+        }
+        return peer.hasNoLinks ? "; its slot says that all its links are down [FAULT-11]" : ""
     }
 
     /// Announcements about who is heard and seen.

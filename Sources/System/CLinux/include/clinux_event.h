@@ -57,7 +57,7 @@ int hf_thread_join(uint64_t handle);
 int hf_thread_set_realtime(int priority);
 void hf_thread_set_name(const char *name);
 
-/* Locks the program, the Swift runtime, libc, libiscsi and libnfs now, and other pages at first use. */
-int hf_lock_used_memory(void);
+/* Locks all present and future pages. */
+int hf_lock_all_memory(void);
 /* Locked memory of this process in KiB, from /proc/self/status (VmLck); -errno. */
 long hf_locked_memory(void);

@@ -66,6 +66,3 @@ bool ls_may_write(const char *path);
 void ls_trim_heap(void);
 /* Makes all threads share one heap, which can then be trimmed as a whole. */
 void ls_share_heap(void);
-
-/* Takes read-only program pages out of the resident set. They stay in the page cache. */
-void ls_release_code(void);

@@ -62,7 +62,7 @@ def install():
     if (programs / "bundle").exists():
         shutil.copytree(programs / "bundle", root / "opt/holdfast", symlinks=True)
     else:
-        for name in "holdfast", "holdfastd", "holdfast-cluster-stack":
+        for name in "holdfast", "holdfastd", "holdfast-cluster-stack", "holdfast-xapi-tool":
             shutil.copy(programs / name, place("/opt/holdfast/bin"))
 
 

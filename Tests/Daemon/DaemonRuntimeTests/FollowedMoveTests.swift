@@ -9,7 +9,7 @@ import StatefileLayout
 import Testing
 
 @testable import Control
-@testable import holdfastd
+@testable import DaemonRuntime
 
 /// A host's own record that its pool moved, and the statefile that the configuration names.
 @Suite("A record of a move is held against the configured statefile")

@@ -8,7 +8,7 @@ import PoolModel
 import Statefile
 import StatefileLayout
 
-/// Does the scripts' work on the statefile while no daemon runs: `holdfastd --xapi TASK`.
+/// Does the scripts' work on the statefile while no daemon runs.
 struct StackTool {
     let settings: DaemonSettings
     let xapi: XAPISettings
@@ -64,7 +64,8 @@ struct StackTool {
                 "\(file) has no element <xhad-config>; name XAPI's xhad.conf"
             )
         }
-        try OwnDirectories.make(settings.paths)
+        try Folder.make(settings.paths.stateDirectory)
+        try Folder.make(settings.paths.runDirectory)
         if xapi.derivesKey {
             try StackTool.deriveKey(for: xapi.generation, in: settings.paths.stateDirectory)
         }
@@ -146,7 +147,7 @@ struct StackTool {
         let (header, look) = try read()
         guard look.newest.state != .disabled else {
             try ProtectionMark.clear()
-            throw StackService.poolDisabled
+            throw StackReply.poolDisabled
         }
         // Joining frees the lock of this host's former life. Only a starting XAPI asks for the lock again.
         if let master = look.newest.master, master == header.host(named: settings.host.name),
@@ -188,13 +189,5 @@ struct StackTool {
         }
         // While HA is being enabled, XAPI can start a VM here at any time. At boot it waits for this script.
         try StackSession.open(withGuests: look.newest.state != .active || Dom0.signOfGuests() != nil)
-    }
-}
-
-extension DaemonSettings {
-    /// Whether a run of the daemon in this boot holds an incarnation number.
-    var holdsNumber: Bool {
-        let former = try? IncarnationFile(directory: paths.stateDirectory).read()
-        return former?.mark == .held && former?.boot == BootID(readingFrom: host.bootIDFile)
     }
 }

@@ -9,7 +9,7 @@ import StatefileLayout
 import Synchronization
 import Testing
 
-@testable import holdfastd
+@testable import DaemonRuntime
 
 @Suite("A rehearsal's records in the slots of the pool")
 struct RehearsalStatefileTests {

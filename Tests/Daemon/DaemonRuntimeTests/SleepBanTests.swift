@@ -3,7 +3,7 @@ import NodeRuntime
 import PoolModel
 import Testing
 
-@testable import holdfastd
+@testable import DaemonRuntime
 
 @Suite("An armed host does not sleep")
 struct SleepBanTests {

@@ -3,7 +3,7 @@ import DaemonAPI
 import LinuxPlatform
 import Testing
 
-@testable import holdfastd
+@testable import DaemonRuntime
 
 /// Mistakes in the heartbeat networks, as the running daemon and the ear on the new address show them.
 @Suite struct HearingRuleTests {

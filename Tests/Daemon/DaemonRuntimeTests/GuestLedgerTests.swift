@@ -3,7 +3,7 @@ import LinuxPlatform
 import PoolModel
 import Testing
 
-@testable import holdfastd
+@testable import DaemonRuntime
 
 private func instant(_ seconds: Double) -> MonotonicInstant {
     MonotonicInstant(nanoseconds: TimeSpan.seconds(seconds).nanoseconds)

@@ -4,7 +4,7 @@ import LivesetEngine
 import PoolModel
 import Testing
 
-@testable import holdfastd
+@testable import DaemonRuntime
 
 @Suite("The own file counts for the host, pool and machine that wrote it [INC-2]")
 struct FormerLifeProofTests {

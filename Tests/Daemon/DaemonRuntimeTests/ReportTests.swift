@@ -6,7 +6,7 @@ import Statefile
 import StatefileLayout
 import Testing
 
-@testable import holdfastd
+@testable import DaemonRuntime
 
 private func settings() throws -> DaemonSettings {
     let toml = """

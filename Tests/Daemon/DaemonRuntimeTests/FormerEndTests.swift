@@ -5,7 +5,7 @@ import LivesetEngine
 import PoolModel
 import Testing
 
-@testable import holdfastd
+@testable import DaemonRuntime
 
 @Suite struct FormerEndTests {
     private let old = BootID(1)

@@ -9,7 +9,7 @@ import Synchronization
 import Testing
 
 @testable import Control
-@testable import holdfastd
+@testable import DaemonRuntime
 
 /// The keeper with a folder of its own and the ring of a host that lives.
 private final class FlightStoreBench: Sendable {

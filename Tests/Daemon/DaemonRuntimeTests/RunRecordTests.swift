@@ -1,6 +1,6 @@
 import Testing
 
-@testable import holdfastd
+@testable import DaemonRuntime
 
 @Suite("Crashes of the daemon in a row")
 struct RunRecordTests {

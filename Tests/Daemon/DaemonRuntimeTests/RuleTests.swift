@@ -4,7 +4,7 @@ import LivesetEngine
 import PoolModel
 import Testing
 
-@testable import holdfastd
+@testable import DaemonRuntime
 
 @Suite struct RuleTests {
     private func refusal(

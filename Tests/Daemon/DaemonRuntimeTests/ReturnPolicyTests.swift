@@ -2,7 +2,7 @@ import LivesetEngine
 import PoolModel
 import Testing
 
-@testable import holdfastd
+@testable import DaemonRuntime
 
 private let policy = ReturnPolicy(removalLimit: 3, selfFenceLimit: 3)
 

@@ -30,7 +30,6 @@ final class StackService: Sendable {
     let health = Mutex(ToolstackHealth())
     private let state: Mutex<State>
 
-    static let poolDisabled = StackReply(.invalidPoolState, "HA was disabled for the pool")
     static let stopped = StackReply(.cannotJoin, "the daemon was stopped; run ha_start_daemon again")
 
     init(_ xapi: XAPISettings, shared: DaemonSharedState, log: DaemonLog) {
@@ -64,7 +63,7 @@ final class StackService: Sendable {
     func finish(_ failure: StartFailure?) {
         let (memory, outcome) = (rule().memory, state.withLock { $0.outcome })
         guard memory.isDisarmed || memory.epoch == .zero && !shared.settings.holdsNumber else { return }
-        if outcome == StackService.poolDisabled { try? ProtectionMark.clear() }
+        if outcome == StackReply.poolDisabled { try? ProtectionMark.clear() }
         if memory.isDisarmed { EventReporter.forget(shared.settings) }
         StackSession.close(
             failure.map { StackReply(.systemError, $0.description) } ?? outcome ?? StackService.stopped
@@ -163,7 +162,7 @@ final class StackService: Sendable {
             let isOverdue = rule.now - disabledAt > shared.settings.timing.derived.certainlyDead
             guard rule.memory.isDisarmed, !rule.isPeerBehind || isOverdue else { return }
             let hasFailedToEnable = !wasOnline && rule.status?.view.state == .disabled
-            end(hasFailedToEnable ? joinFailure(rule.status) : StackService.poolDisabled)
+            end(hasFailedToEnable ? joinFailure(rule.status) : StackReply.poolDisabled)
         } else if state.withLock({ $0.isStopWanted }) {
             if !rule.isStaying { end(StackService.stopped) }
         } else if rule.status?.phase == .member {

@@ -2,7 +2,7 @@ import DaemonAPI
 import Testing
 
 @testable import Control
-@testable import holdfastd
+@testable import DaemonRuntime
 
 private func event(_ name: String) -> EventReport {
     EventReport(

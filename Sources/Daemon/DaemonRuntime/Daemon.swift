@@ -173,9 +173,7 @@ struct Daemon {
             "holdfastd \(HoldfastVersion.text) starts on \(settings.host.name), \(settings.timing.words), D ="
                 + " \(settings.timing.derived.certainlyDead), configuration \(settings.file)"
         )
-        // Pages that only the loader and the parsers used need not be locked.
-        Heap.trim()
-        if let error = MemoryLock.lockUsed() {
+        if let error = MemoryLock.lockAll() {
             shared.warn(SafetyWarnings.notLocked(error))
         }
         for warning in shared.warnings { log.weakened(warning) }
