@@ -12,7 +12,7 @@ enum Layers {
         "Lab": ["Engine", "System", "Shared", "Manager"],
     ]
 
-    /// The core: values, deciders and loops. It imports only itself and `Synchronization`.
+    /// The values, deciders and loops, which import only each other and `Synchronization`.
     static let core: Set<String> = [
         "PoolModel", "ByteFormat", "HeartbeatWire", "StatefileLayout", "FlightFormat", "LivesetEngine",
         "NodeRuntime", "DaemonAPI", "PoolChange", "ClusterStack", "DaemonRules", "ManagerAPI",

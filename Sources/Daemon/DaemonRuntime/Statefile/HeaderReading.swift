@@ -80,6 +80,3 @@ final class HeaderReading: Sendable {
         waker.wake()
     }
 }
-
-/// The pool's keys, which a rotation replaces while the daemon runs.
-typealias LiveKeys = LiveValue<KeySet>
