@@ -1,4 +1,4 @@
-package import ArgumentParser
+import ArgumentParser
 import ClusterStack
 import Dom0
 import LinuxPlatform
