@@ -145,6 +145,13 @@ let package = Package(
                 argumentParser,
             ]
         ),
+        program(
+            "Daemon/holdfast-rehearse",
+            [
+                "Config", "Control", "DaemonAPI", "DaemonRules", "DaemonRuntime", "LinuxPlatform",
+                "LivesetEngine", "NodeRuntime", "PoolModel", "StatefileLayout", argumentParser,
+            ]
+        ),
         program("Daemon/holdfastd", ["Config", "DaemonRuntime", "PoolModel", argumentParser]),
 
         system("Manager/CLibvirt", pkgConfig: "libvirt", apt: "libvirt-dev"),
@@ -333,7 +340,7 @@ let package = Package(
             [
                 "ByteFormat", "Config", "Control", "DaemonAPI", "DaemonRules", "DaemonRuntime",
                 "FlightFormat", "LinuxPlatform", "LivesetEngine", "MessageAuthentication", "NodeRuntime",
-                "PoolModel", "RuntimeFakes", "Statefile", "StatefileLayout",
+                "PoolModel", "RuntimeFakes", "Statefile", "StatefileLayout", "holdfast-rehearse",
             ]
         ),
         tests("Manager/DomainXMLTests", ["Hypervisors"]),

@@ -1,9 +1,9 @@
 import ClusterStack
-import Config
+package import Config
 import Control
 import DaemonAPI
 import DaemonRules
-import LinuxPlatform
+package import LinuxPlatform
 import LivesetEngine
 import MessageAuthentication
 import NodeRuntime
@@ -15,20 +15,21 @@ import StatefileLayout
 /// Signals are set up before threads, and the log before anything that can fail. The control socket opens
 /// before the statefile, so that a host can report a missing statefile. The engine starts once the header is
 /// read. Then the bridge runs on this thread.
-struct Daemon {
-    let settings: DaemonSettings
+package struct Daemon {
+    package let settings: DaemonSettings
     let keys: LiveKeys
-    let signals: StopSignals
-    let log: DaemonLog
+    /// Nil in `holdfastd`.
+    let rehearsal: Rehearsal?
+    package let signals: StopSignals
+    package let log: DaemonLog
     private let logWaker: Waker
     /// Wakes once the last line was written.
     private let logEnd: Waker
-    let notice: @Sendable (String, Int32?) -> Void
+    package let notice: @Sendable (String, Int32?) -> Void
 
     /// Prepares what everything else needs: signals, log.
-    init(settings: DaemonSettings, keys: LiveKeys) throws(StartFailure) {
-        self.settings = settings
-        self.keys = keys
+    init(settings: DaemonSettings, keys: LiveKeys, rehearsal: Rehearsal?) throws(StartFailure) {
+        (self.settings, self.keys, self.rehearsal) = (settings, keys, rehearsal)
         do {
             signals = try StopSignals()
             let waker = try Waker()
@@ -133,17 +134,29 @@ struct Daemon {
     ) throws(StartFailure) -> Bool {
         let resumes = former.resumes(in: boot)
         prepareRehearsal(shared, runs)
+        guard rehearsal == nil || shared.rehearsal.isRehearsing else { return false }
         if !resumes, try !hasPorts(shared) { return false }
         notice("READY=1\nSTATUS=reading the statefile's header", nil)
         let disarmed = DisarmedWatchdog(settings: settings, log: log)
-        let stored = stored(DisarmedWatchdog.storedName)
+        let stored = Daemon.stored(DisarmedWatchdog.storedName)
         try disarmed.takeOver(stored: stored, isResuming: resumes || former.found == nil)
         var restartsGracefully = false
         defer { if !restartsGracefully { disarmed.leaveFeeder(ifHeldBy: shared.parts?.fence) } }
         let bridgeWaker = try waker()
         guard let found = try waitForHeader(shared, bridgeWaker, disarmed) else { return false }
-        if shared.rehearsal.isRehearsing {
-            try rehearse(found, shared, boot, bridgeWaker, disarmed)
+        if let rehearsal {
+            guard let record = rehearsalRecord(fitting: found, shared) else { return false }
+            shared.use(found.statefile)
+            try rehearsal(self)(
+                RehearsalStart(
+                    record: record,
+                    found: found,
+                    shared: shared,
+                    boot: boot,
+                    waker: bridgeWaker,
+                    disarmed: disarmed
+                )
+            )
             return false
         }
         let recordings = FlightFolder(
@@ -226,7 +239,7 @@ struct Daemon {
         return try ports.wait(signals, try poller(try waker()))
     }
 
-    func poller(_ waker: Waker) throws(StartFailure) -> Poller {
+    package func poller(_ waker: Waker) throws(StartFailure) -> Poller {
         do throws(SystemError) {
             let poller = try Poller(waker: waker)
             try poller.watch(signals.descriptor)

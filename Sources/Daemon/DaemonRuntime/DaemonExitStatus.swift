@@ -19,10 +19,10 @@ enum DaemonExitStatus: Int32 {
 }
 
 /// Why the daemon cannot run, and its exit status.
-struct StartFailure: Error, CustomStringConvertible {
+package struct StartFailure: Error, CustomStringConvertible {
     var status: DaemonExitStatus
     /// The sentence for the operator.
-    var description: String
+    package var description: String
 
     init(_ status: DaemonExitStatus, _ description: String) {
         self.status = status

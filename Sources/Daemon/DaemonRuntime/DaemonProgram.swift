@@ -2,15 +2,16 @@ import Config
 import LinuxPlatform
 import MessageAuthentication
 
-/// What `holdfastd` can be asked to do.
+/// What `holdfastd` and `holdfast-rehearse` can be asked to do.
 ///
 /// Each task reports a failure on standard error, and returns the exit status.
 package enum DaemonProgram {
-    /// Guards this host until the daemon may exit.
-    package static func run(config: String) -> Int32 {
+    /// Guards this host until the daemon may exit; with `rehearsal`, it runs that instead and never arms.
+    package static func run(config: String, rehearsal: Rehearsal? = nil) -> Int32 {
         status { () throws(StartFailure) in
             let (settings, keys) = try read(config, mayLackPool: true)
-            return try Daemon(settings: settings, keys: keys).run()
+            if rehearsal == nil { Daemon.handOverToRehearsal(settings) }
+            return try Daemon(settings: settings, keys: keys, rehearsal: rehearsal).run()
         }
     }
 

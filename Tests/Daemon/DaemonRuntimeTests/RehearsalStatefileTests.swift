@@ -10,6 +10,7 @@ import Synchronization
 import Testing
 
 @testable import DaemonRuntime
+@testable import holdfast_rehearse
 
 @Suite("A rehearsal's records in the slots of the pool")
 struct RehearsalStatefileTests {

@@ -2,13 +2,13 @@ import Config
 import Control
 import LinuxPlatform
 import NodeRuntime
-import PoolModel
+package import PoolModel
 
 /// A watchdog that was disarmed by permit but keeps counting, because its driver has *nowayout*.
 ///
 /// It must be fed as long as this host runs (docs/decisions/0061). The main thread calls `feed` until the
 /// fence loop takes over. A `WatchdogFeeder` feeds it while no daemon runs. Main thread only.
-final class DisarmedWatchdog {
+package final class DisarmedWatchdog {
     private let settings: DaemonSettings
     private let log: DaemonLog
     private var device: WatchdogDevice?
@@ -75,7 +75,7 @@ final class DisarmedWatchdog {
     }
 
     /// Feeds the device, if there is one, and returns when to feed it next.
-    func feed(now: MonotonicInstant) -> MonotonicInstant {
+    package func feed(now: MonotonicInstant) -> MonotonicInstant {
         guard let timeout = device?.timeout else { return .distantFuture }
         _ = device?.feed()
         return now + timeout / 4

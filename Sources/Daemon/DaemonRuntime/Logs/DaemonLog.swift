@@ -1,4 +1,4 @@
-import Control
+package import Control
 import DaemonAPI
 import LinuxPlatform
 import PoolModel
@@ -6,7 +6,7 @@ import PoolModel
 /// Where the daemon's events go: the log's queue and the history.
 ///
 /// Ordinary threads only; never waits for the journal.
-struct DaemonLog: Sendable {
+package struct DaemonLog: Sendable {
     /// Lines that wait for the writer.
     let queue: LogQueue
     /// What `events` shows.
@@ -33,7 +33,12 @@ struct DaemonLog: Sendable {
         )
     }
 
-    func note(_ kind: EventKind, _ level: EventLevel, _ sentence: String, _ fields: [String: String] = [:]) {
+    package func note(
+        _ kind: EventKind,
+        _ level: EventLevel,
+        _ sentence: String,
+        _ fields: [String: String] = [:]
+    ) {
         record(EventRecord(kind, level, sentence, fields: fields))
     }
 

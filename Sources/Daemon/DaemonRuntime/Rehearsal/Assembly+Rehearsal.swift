@@ -1,21 +1,48 @@
 import Config
 import HeartbeatWire
-import LinuxPlatform
-import LivesetEngine
+package import LinuxPlatform
+package import LivesetEngine
 import MessageAuthentication
-import NodeRuntime
+package import NodeRuntime
 import PoolChange
-import PoolModel
+package import PoolModel
 import Statefile
 import StatefileLayout
+import Synchronization
 
-/// What a rehearsal puts in the place of the statefile, the watchdog and the host's own file.
-struct RehearsalStage: Sendable {
+/// What a rehearsal puts in the place of the statefile and the host's own file.
+package struct RehearsalStage: Sendable {
     let terms: RehearsalTerms
     let sharedState: RehearsalSharedState
-    let watchdog: RehearsalWatchdog<BootClock>.Counter
     let start: EngineStart
     let file: IncarnationFile
+    let fence: FenceBody
+
+    /// Runs the fence loop on its thread, over a watchdog that only keeps times.
+    package typealias FenceBody = @Sendable (FenceLink, Timing, consuming Poller) -> Void
+
+    package init(
+        terms: RehearsalTerms,
+        sharedState: RehearsalSharedState,
+        start: EngineStart,
+        file: IncarnationFile,
+        fence: @escaping FenceBody
+    ) {
+        (self.terms, self.sharedState, self.start) = (terms, sharedState, start)
+        (self.file, self.fence) = (file, fence)
+    }
+}
+
+extension Daemon {
+    /// Starts the threads of a rehearsal's engine.
+    package func startLoops(_ start: RehearsalStart, on stage: RehearsalStage) throws(StartFailure)
+        -> RunningParts
+    {
+        let assembly = Assembly(shared: start.shared, log: log, keys: keys, bridgeWaker: start.waker)
+        let parts = try assembly.rehearse(start.found, on: stage)
+        start.shared.rehearsal.state.withLock { $0.parts = parts }
+        return parts
+    }
 }
 
 // The three real loops around the real engine. Nothing here opens the watchdog or sysrq, or stops a guest.
@@ -48,7 +75,10 @@ extension Assembly {
         let transport = try LiveTransport(LiveValue(shared.settings.endpoints(header.hostNames)), keys: keys)
         {}
         let parts = try makeParts(header, wakers, transport.counters, device.paths, wasInherited: false, nil)
-        try startFence(parts.fence, wakers.fence, settings.timing, stage)
+        let (poller, link, timing) = (Handover(try Poller(waker: wakers.fence)), parts.fence, settings.timing)
+        _ = try PlatformThread.start(name: "hf-fence", priority: LoopPriority.fence) {
+            stage.fence(link, timing, poller.take())
+        }
         var threads = LoopThreads()
         try threads.startStorage(
             exchange: exchange,
@@ -97,23 +127,5 @@ extension Assembly {
         reportGrants(threads)
         reportStatefile(found)
         return parts
-    }
-
-    private func startFence(_ link: FenceLink, _ waker: Waker, _ timing: Timing, _ stage: RehearsalStage)
-        throws(SystemError)
-    {
-        let (poller, main) = (Handover(try Poller(waker: waker)), bridgeWaker)
-        _ = try PlatformThread.start(name: "hf-fence", priority: LoopPriority.fence) {
-            let device = RehearsalWatchdog(counter: stage.watchdog, clock: BootClock(), waker: main)
-            var loop = FenceLoop(
-                link: link,
-                clock: BootClock(),
-                watchdog: device,
-                trigger: device,
-                timing: timing
-            )
-            var poller = poller.take()
-            while true { poller.wait(until: loop.turn()) }
-        }
     }
 }

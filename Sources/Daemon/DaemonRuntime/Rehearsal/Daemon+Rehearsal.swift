@@ -1,29 +1,73 @@
 import Config
 import Control
 import DaemonAPI
-import LinuxPlatform
+package import LinuxPlatform
 import LivesetEngine
 import NodeRuntime
 import PoolChange
-import PoolModel
+package import PoolModel
 import StatefileLayout
 import Synchronization
 
-// A run of the daemon has the real engine or that of a rehearsal, never both ([REH-2]).
+/// What `holdfast-rehearse` gets from the daemon's start-up.
+package struct RehearsalStart {
+    package let record: RehearsalRecord
+    package let found: HeaderFound
+    package let shared: DaemonSharedState
+    package let boot: BootID
+    package let waker: Waker
+    package let disarmed: DisarmedWatchdog
+}
+
+/// Rehearses until the daemon exits.
+package typealias Rehearsal = (Daemon) -> (RehearsalStart) throws(StartFailure) -> Void
+
+// `holdfastd` has only the real engine, and `holdfast-rehearse` only that of a rehearsal ([REH-2]).
 extension Daemon {
-    /// How long a stopping daemon waits until the rehearsal's pool has let it leave.
-    private static let leavingLimit = TimeSpan.seconds(5)
+    private static let rehearsalProgram = "holdfast-rehearse"
+
+    /// Replaces this process by `holdfast-rehearse` if a rehearsal is on; call it before any thread starts.
+    ///
+    /// The process keeps its id and its arguments, so systemd sees one service.
+    static func handOverToRehearsal(_ settings: DaemonSettings) {
+        guard RehearsalRequests(stateDirectory: settings.paths.stateDirectory).record?.isOn == true,
+            rehearsalObstacle(settings) == nil
+        else { return }
+        let error = OwnProgram.replace(by: OwnProgram.sibling(rehearsalProgram))
+        StandardError.write("holdfastd: \(error)\n")
+    }
+
+    private static func rehearsalObstacle(_ settings: DaemonSettings) -> String? {
+        stored("watchdog") == nil && settings.xapi == nil
+            ? nil : "this host was found armed, so its state directory was out of date"
+    }
 
     /// Decides at the start whether this run rehearses.
     func prepareRehearsal(_ shared: DaemonSharedState, _ runs: RunStore) {
         guard shared.rehearsal.record?.isOn == true else { return }
-        guard stored("watchdog") == nil, settings.xapi == nil else {
-            return endRehearsal(shared, "this host was found armed, so its state directory was out of date")
+        if let obstacle = Daemon.rehearsalObstacle(settings) { return endRehearsal(shared, obstacle) }
+        guard rehearsal != nil else {
+            return endRehearsal(
+                shared,
+                "\(Daemon.rehearsalProgram) cannot be started; install the package again"
+            )
         }
         shared.rehearsal.state.withLock { $0.isRehearsing = true }
         shared.warn(RehearsalRequests.warning)
         // Otherwise crashes of this run would fence the host once the pool goes live.
         runs.note(isMember: false)
+    }
+
+    /// The rehearsal that is on; nil if it has ended, or does not fit the statefile and ends now.
+    func rehearsalRecord(fitting found: HeaderFound, _ shared: DaemonSharedState) -> RehearsalRecord? {
+        guard let record = shared.rehearsal.record, record.isOn else { return nil }
+        guard record.generation == found.header.generation.uuid,
+            record.liveset.hosts == settings.pool?.names ?? found.header.hostNames
+        else {
+            endRehearsal(shared, "the statefile was formatted again, or its hosts have changed")
+            return nil
+        }
+        return record
     }
 
     /// Lets the next run rehearse if that was planned.
@@ -41,57 +85,6 @@ extension Daemon {
         do { try shared.rehearsal.save() } catch {
             log.note(.rehearsal, .error, "the end of the rehearsal cannot be saved: \(error)")
         }
-    }
-
-    /// Rehearses until the daemon exits.
-    ///
-    /// The unit, or the lab, starts the next run at once.
-    func rehearse(
-        _ found: HeaderFound,
-        _ shared: DaemonSharedState,
-        _ boot: BootID,
-        _ waker: Waker,
-        _ disarmed: DisarmedWatchdog
-    ) throws(StartFailure) {
-        let header = found.header
-        guard let record = shared.rehearsal.record, record.isOn else { return }
-        guard record.generation == header.generation.uuid,
-            record.liveset.hosts == settings.pool?.names ?? header.hostNames
-        else {
-            return endRehearsal(shared, "the statefile was formatted again, or its hosts have changed")
-        }
-        shared.use(found.statefile)
-        var run = RehearsalRun(record, hosts: header.hostNames, boot: boot, shared: shared, log: log)
-        let assembly = Assembly(shared: shared, log: log, keys: keys, bridgeWaker: waker)
-        let parts = try assembly.rehearse(found, on: run.stage(pool: header.generation))
-        shared.rehearsal.state.withLock { $0.parts = parts }
-        log.note(.rehearsal, .notice, RehearsalRequests.warning.message)
-        notice("STATUS=\(RehearsalRequests.warning.message)", nil)
-        var carriers = CarrierDisplay(settings, now: BootClock().now())
-        var poller = try poller(waker)
-        var stopAt = MonotonicInstant.distantFuture
-        while true {
-            let now = BootClock().now()
-            if let reason = run.turn(parts, now: now) {
-                return log.note(
-                    .rehearsal,
-                    .notice,
-                    "\(reason); the daemon restarts, and the VMs keep running"
-                )
-            }
-            if now >= stopAt || stopAt != .distantFuture && parts.fence.phase.isDisarmed { break }
-            carriers.show(on: shared, log, now: now)
-            if let signal = signals.next() {
-                if signal == StopSignals.handOver { break }
-                // An armed host leaves before its daemon stops, and that is no failure.
-                _ = parts.engineClient.request(.leave)
-                stopAt = min(stopAt, now + Daemon.leavingLimit)
-            }
-            poller.wait(until: min(now + settings.pace.status, disarmed.feed(now: now)))
-        }
-        _ = run.turn(parts, now: BootClock().now())
-        run.save(atOnce: true)
-        log.note(.daemonStopping, .info, "the daemon stops; its next run goes on with the rehearsal")
     }
 }
 

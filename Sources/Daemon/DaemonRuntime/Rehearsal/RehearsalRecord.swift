@@ -1,30 +1,30 @@
 import Control
-import DaemonAPI
+package import DaemonAPI
 import LinuxPlatform
-import PoolModel
+package import PoolModel
 
 /// What a host remembers of its present or last rehearsal, in `rehearsal/record.json` of its state directory.
 ///
 /// Only a run that exits disarmed writes one that is on. So no watchdog is armed while it is ([REH-2]).
-struct RehearsalRecord: Codable, Equatable, Sendable {
-    var terms: RehearsalTerms
+package struct RehearsalRecord: Codable, Equatable, Sendable {
+    package var terms: RehearsalTerms
     /// The generation of the pool's statefile.
     var generation: String
     /// What the real engine told the manager last.
     ///
     /// The manager hears the same throughout the rehearsal.
-    var liveset: LivesetReport
+    package var liveset: LivesetReport
     var beganWallSeconds: Int64
     /// Why it ended; nil while it is on.
-    var endReason: String?
+    package var endReason: String?
     /// The hosts whose slots have carried it, as the bits of a `HostSet`.
-    var participants: UInt64 = 0
+    package var participants: UInt64 = 0
     /// How often this host would have been reset.
     ///
     /// Each time begins another simulated boot.
-    var resets: UInt64 = 0
-    var tallies: [String: RehearsalTally] = [:]
-    private(set) var decisions: [RehearsalDecision] = []
+    package var resets: UInt64 = 0
+    package var tallies: [String: RehearsalTally] = [:]
+    package private(set) var decisions: [RehearsalDecision] = []
     /// For each kind of decision and host, the incarnation that it was last about.
     private var reported: [String: UInt32] = [:]
 
@@ -39,7 +39,8 @@ struct RehearsalRecord: Codable, Equatable, Sendable {
     var isOn: Bool { endReason == nil }
 
     /// Adds and counts a decision of `own`; false if it was made for this incarnation before.
-    mutating func add(_ decision: RehearsalDecision, about number: IncarnationNumber?, by own: String) -> Bool
+    package mutating func add(_ decision: RehearsalDecision, about number: IncarnationNumber?, by own: String)
+        -> Bool
     {
         if let number {
             let topic = "\(decision.kind.rawValue) \(decision.host)"

@@ -1,17 +1,17 @@
 import Config
-import DaemonAPI
+package import DaemonAPI
 import DaemonRules
 import LinuxPlatform
 import LivesetEngine
 import NodeRuntime
 import PoolModel
 import StatefileLayout
-import Synchronization
+package import Synchronization
 
 /// What the daemon's ordinary threads share about rehearsals.
-final class RehearsalRequests: Sendable {
-    struct State: Sendable {
-        var record: RehearsalRecord?
+package final class RehearsalRequests: Sendable {
+    package struct State: Sendable {
+        package var record: RehearsalRecord?
         /// Who has asked this host to begin one, and until when the request holds.
         var request: (by: String, until: MonotonicInstant)?
         var obstacle: String?
@@ -28,8 +28,8 @@ final class RehearsalRequests: Sendable {
     }
 
     /// Holds the record, and the own file of the rehearsal's engine.
-    let folder: String
-    let state: Mutex<State>
+    package let folder: String
+    package let state: Mutex<State>
     private let saving = Mutex(())
 
     init(stateDirectory: String) {
@@ -37,16 +37,16 @@ final class RehearsalRequests: Sendable {
         state = Mutex(State(record: RehearsalRecord.read(in: folder)))
     }
 
-    var record: RehearsalRecord? { state.withLock { $0.record } }
+    package var record: RehearsalRecord? { state.withLock { $0.record } }
     var parts: RunningParts? { state.withLock { $0.parts } }
     var isRehearsing: Bool { state.withLock { $0.isRehearsing } }
 
     /// Writes the record to its file.
-    func save() throws { try saving.withLock { _ in try record?.write(in: folder) } }
+    package func save() throws { try saving.withLock { _ in try record?.write(in: folder) } }
 
     /// Ends this host's rehearsal, or its request for one; false if none was on.
     @discardableResult
-    func end(_ reason: String) -> Bool {
+    package func end(_ reason: String) -> Bool {
         state.withLock { state in
             (state.request, state.next) = (nil, nil)
             guard state.record?.isOn == true else { return false }
@@ -68,7 +68,7 @@ final class RehearsalRequests: Sendable {
 
 // While a host rehearses, its reports say what is true of the pool: it is disabled and nobody is dead.
 extension RehearsalRequests {
-    static let warning = WarningReport(
+    package static let warning = WarningReport(
         code: RehearsalReport.warningCode,
         message: "the pool rehearses: no host is armed and no VM is restarted; see 'holdfast pool rehearsal'"
     )

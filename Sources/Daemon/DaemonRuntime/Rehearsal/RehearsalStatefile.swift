@@ -1,25 +1,27 @@
 import ByteFormat
 import NodeRuntime
-import PoolModel
+package import PoolModel
 import StatefileLayout
-import Synchronization
+package import Synchronization
 
 /// What the storage thread of a rehearsal shares with the main thread.
-final class RehearsalSharedState: Sendable {
-    struct Content: Sendable {
+package final class RehearsalSharedState: Sendable {
+    package struct Content: Sendable {
         /// The hosts whose slots have carried this rehearsal.
-        var participants = HostSet()
+        package var participants = HostSet()
         /// Why the rehearsal is over; nothing is written from then on.
-        var end: String?
+        package var end: String?
         /// This host ends the rehearsal, and its next write tells the others.
-        var isEnding = false
+        package var isEnding = false
         /// Each row's tally as JSON.
         ///
         /// The main thread sets this host's.
-        var tallies: [Int: [UInt8]] = [:]
+        package var tallies: [Int: [UInt8]] = [:]
     }
 
-    let content = Mutex(Content())
+    package let content = Mutex(Content())
+
+    package init() {}
 }
 
 /// A statefile for the rehearsal's engine that lies in the appendices of the pool's slots ([REH-1]).

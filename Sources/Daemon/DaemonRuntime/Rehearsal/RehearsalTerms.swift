@@ -1,12 +1,12 @@
-import PoolModel
+package import PoolModel
 import StatefileLayout
 
 /// Names one rehearsal, and decides when it may begin and when it is over ([REH-2], [REH-3]).
 ///
 /// The rules are pure.
-struct RehearsalTerms: Codable, Equatable, Sendable {
+package struct RehearsalTerms: Codable, Equatable, Sendable {
     /// A later rehearsal of the same statefile has a higher id.
-    var id: UInt64
+    package var id: UInt64
     /// The pool's newest view when it began, which is disabled or view 0.
     var epoch: UInt64
 
@@ -18,7 +18,7 @@ struct RehearsalTerms: Codable, Equatable, Sendable {
     }
 
     /// The generation of the rehearsal's records and heartbeats, which no host of the pool accepts ([REH-1]).
-    func generation(beside real: PoolGeneration) -> PoolGeneration {
+    package func generation(beside real: PoolGeneration) -> PoolGeneration {
         PoolGeneration(real.rawValue ^ (UInt128(0x7265_6865_6172_7365) << 64 | UInt128(id)))
     }
 

@@ -55,14 +55,14 @@ extension Daemon {
     }
 
     /// The descriptor that systemd kept under this name across a restart.
-    func stored(_ name: String) -> Int32? {
+    static func stored(_ name: String) -> Int32? {
         let environment = OwnProcess.environment
         return InheritedDescriptors.number(named: name, in: environment, ownProcess: OwnProcess.number)
     }
 
     /// The watchdog that systemd kept across a restart; it is fed only with a lease ([LEASE-2]).
     private func inheritedWatchdog() -> (number: Int32, timeout: TimeSpan)? {
-        guard let number = stored("watchdog") else { return nil }
+        guard let number = Daemon.stored("watchdog") else { return nil }
         let kept = Descriptor(owning: number)
         do {
             let device = try WatchdogDevice.adopt(

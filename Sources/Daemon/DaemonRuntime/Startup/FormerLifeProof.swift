@@ -1,18 +1,18 @@
 import Config
 import Control
-import LinuxPlatform
+package import LinuxPlatform
 import LivesetEngine
-import PoolModel
+package import PoolModel
 
 /// What the host's own file says of its former life, as it was read.
-struct FormerLife {
+package struct FormerLife {
     /// Nil if there is no file; it is then unknown whether a member armed the watchdog in this boot
     /// ([INC-2]).
-    let found: (record: PersistedIncarnation, binding: IncarnationBinding?)?
+    package let found: (record: PersistedIncarnation, binding: IncarnationBinding?)?
     let isReadable: Bool
 
     /// Reads the file in the state directory, and logs any error.
-    init(reading directory: String, _ log: DaemonLog) {
+    package init(reading directory: String, _ log: DaemonLog) {
         var found: (record: PersistedIncarnation, binding: IncarnationBinding?)?
         var isReadable = true
         do throws(OwnFileError) {
@@ -34,13 +34,13 @@ struct FormerLife {
 ///
 /// A state directory can be lost, restored from a backup, or copied with a disk. Another host's record proves
 /// nothing.
-struct FormerLifeProof: Equatable, Sendable {
+package struct FormerLifeProof: Equatable, Sendable {
     /// The record, if it belongs to this host.
-    var record: PersistedIncarnation?
+    package var record: PersistedIncarnation?
     /// False if the record is unreadable or belongs to another host; nothing is known then.
     var isReadable = true
     /// The record was written on this very machine for this pool.
-    var isOfThisMachine = false
+    package var isOfThisMachine = false
     /// This boot held a number under another host name.
     var wasHeldElsewhere = false
 
@@ -48,7 +48,7 @@ struct FormerLifeProof: Equatable, Sendable {
     static let unreadable = FormerLifeProof(record: nil, isReadable: false)
 
     /// Compares `found`, the content of the own file, with `present`.
-    static func of(
+    package static func of(
         _ found: (record: PersistedIncarnation, binding: IncarnationBinding?)?,
         present: IncarnationBinding,
         boot: BootID
@@ -70,9 +70,9 @@ struct FormerLifeProof: Equatable, Sendable {
 }
 
 /// Distinguishes this machine from others.
-enum MachineIdentity {
+package enum MachineIdentity {
     /// The hardware UUID; nil if there is none or many boards share it.
-    static func hardware(_ file: String) -> String? {
+    package static func hardware(_ file: String) -> String? {
         guard let line = SmallFile.firstLine(of: file) else { return nil }
         let digits = line.lowercased().filter(\.isHexDigit)
         guard digits.count >= 16, Set(digits).count > 4 else { return nil }

@@ -1,12 +1,12 @@
-import Config
+package import Config
 import DaemonAPI
 import LinuxPlatform
-import PoolModel
+package import PoolModel
 
 /// Reports port carriers and links of unknown state, for the status and the log only.
 ///
 /// It has its own netlink socket, separate from the engine's.
-struct CarrierDisplay: ~Copyable {
+package struct CarrierDisplay: ~Copyable {
     private let networks: [HeartbeatNetwork]
     private let file: String
     private var watch: CarrierWatch?
@@ -14,7 +14,7 @@ struct CarrierDisplay: ~Copyable {
     private let pingTargetsDue: MonotonicInstant
 
     /// Watches the ports of the configured networks, if netlink is available.
-    init(_ settings: DaemonSettings, now: MonotonicInstant) {
+    package init(_ settings: DaemonSettings, now: MonotonicInstant) {
         networks = settings.heartbeat.networks
         file = settings.file
         watch = try? CarrierWatch(networks: networks.map(\.interfaces))
@@ -22,7 +22,7 @@ struct CarrierDisplay: ~Copyable {
     }
 
     /// Updates the shared state and logs each new link warning.
-    mutating func show(on shared: DaemonSharedState, _ log: DaemonLog, now: MonotonicInstant) {
+    package mutating func show(on shared: DaemonSharedState, _ log: DaemonLog, now: MonotonicInstant) {
         _ = watch?.observe()
         let states = watch?.states
         let answers = shared.pingTargetAnswers

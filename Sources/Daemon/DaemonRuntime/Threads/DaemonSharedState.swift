@@ -1,10 +1,10 @@
-import Config
+package import Config
 import Control
 import DaemonAPI
-import DaemonRules
+package import DaemonRules
 import LinuxPlatform
 import LivesetEngine
-import NodeRuntime
+package import NodeRuntime
 import PoolChange
 import PoolModel
 import Statefile
@@ -12,12 +12,12 @@ import StatefileLayout
 import Synchronization
 
 /// The parts of the daemon that exist once the statefile's header was read.
-struct RunningParts: Sendable {
+package struct RunningParts: Sendable {
     /// The statefile's header, with the present hosts.
     var header: StatefileHeader
-    let engine: EngineLink
-    let fence: FenceLink
-    let engineClient: EngineClient
+    package let engine: EngineLink
+    package let fence: FenceLink
+    package let engineClient: EngineClient
     let storage: Snapshot<StatefileStatistics>
     let statefile: StatefileProgress
     let watchdog: WatchdogReport
@@ -45,7 +45,7 @@ enum PassingWarnings: CaseIterable {
 /// The state that the daemon's ordinary threads share, behind one briefly held lock.
 ///
 /// The engine, fence and storage threads never touch it; they publish through their own links.
-final class DaemonSharedState: Sendable {
+package final class DaemonSharedState: Sendable {
     private struct State {
         var settings: DaemonSettings
         var parts: RunningParts?
@@ -60,10 +60,10 @@ final class DaemonSharedState: Sendable {
     }
 
     /// What the configuration says, with the statefile that the pool uses now.
-    var settings: DaemonSettings { state.withLock { $0.settings } }
+    package var settings: DaemonSettings { state.withLock { $0.settings } }
     /// When the daemon started.
     let startedAt: MonotonicInstant
-    let rehearsal: RehearsalRequests
+    package let rehearsal: RehearsalRequests
     private let state: Mutex<State>
     let endSigns = EndSigns()
     private let hasRecordedFence = Atomic<Bool>(false)
@@ -160,7 +160,7 @@ final class DaemonSharedState: Sendable {
 
     var warnings: [WarningReport] { state.withLock { $0.allWarnings } }
 
-    var guests: GuestLedger { state.withLock { $0.guests } }
+    package var guests: GuestLedger { state.withLock { $0.guests } }
 
     /// Changes what is known of guests.
     func withGuests<Result>(_ body: (inout GuestLedger) -> sending Result) -> sending Result {

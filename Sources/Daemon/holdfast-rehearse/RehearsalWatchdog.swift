@@ -1,3 +1,4 @@
+import DaemonRuntime
 import LinuxPlatform
 import LivesetEngine
 import NodeRuntime

@@ -2,6 +2,7 @@ import Config
 import Control
 import DaemonAPI
 import DaemonRules
+import DaemonRuntime
 import LinuxPlatform
 import LivesetEngine
 import NodeRuntime
@@ -55,7 +56,7 @@ struct RehearsalRun {
     }
 
     /// What the loops of this run are built on.
-    func stage(pool: PoolGeneration) -> RehearsalStage {
+    func stage(pool: PoolGeneration, waking main: Waker) -> RehearsalStage {
         let binding = IncarnationBinding(
             host: own,
             pool: record.terms.generation(beside: pool).uuid,
@@ -73,13 +74,19 @@ struct RehearsalRun {
         start.isPersistedHere = proof.isOfThisMachine
         start.inheritedWatchdog = isResuming ? watchdog.timeout : nil
         let file = IncarnationFile(directory: shared.rehearsal.folder, binding: binding)
-        return RehearsalStage(
-            terms: record.terms,
-            sharedState: sharedState,
-            watchdog: watchdog,
-            start: start,
-            file: file
-        )
+        return RehearsalStage(terms: record.terms, sharedState: sharedState, start: start, file: file) {
+            [watchdog] link, timing, poller in
+            let device = RehearsalWatchdog(counter: watchdog, clock: BootClock(), waker: main)
+            var loop = FenceLoop(
+                link: link,
+                clock: BootClock(),
+                watchdog: device,
+                trigger: device,
+                timing: timing
+            )
+            var poller = poller
+            while true { poller.wait(until: loop.turn()) }
+        }
     }
 
     /// One turn; returns why the daemon exits now, or nil.

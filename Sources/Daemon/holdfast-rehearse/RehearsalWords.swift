@@ -1,5 +1,6 @@
 import Control
 import DaemonAPI
+import DaemonRuntime
 import LivesetEngine
 import PoolModel
 

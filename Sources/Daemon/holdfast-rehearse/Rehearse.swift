@@ -1,0 +1,27 @@
+import ArgumentParser
+import Config
+import DaemonRuntime
+import PoolModel
+
+/// `holdfast-rehearse`, which takes the place of `holdfastd` while the pool rehearses (docs/decisions/0130).
+@main
+struct Rehearse: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "holdfast-rehearse",
+        abstract: "Find out what an armed pool would do on this host, and arm nothing.",
+        discussion: "holdfastd starts this program after 'holdfast pool rehearse'. Do not run it by hand.",
+        version: HoldfastVersion.text
+    )
+
+    @Option(help: ArgumentHelp("The configuration file.", valueName: "file"))
+    var config = DaemonSettings.defaultFile
+
+    /// Only a daemon that ends asks for this (docs/decisions/0061).
+    @Flag(help: .private)
+    var feedWatchdog = false
+
+    func run() throws {
+        if feedWatchdog { throw ExitCode(DaemonProgram.feedWatchdog()) }
+        throw ExitCode(DaemonProgram.run(config: config, rehearsal: Daemon.rehearse))
+    }
+}
