@@ -15,7 +15,8 @@ pytestmark = pytest.mark.pool(hosts=2)
 WRONG_PORT = '\n[heartbeat.interfaces]\nnet1 = ["mgmd"]\n'
 # A pattern in the file, its replacement, and what the report must say.
 MISTAKES = {
-    "key-of-another-host": (r"lab1/host\.key", "lab2/host.key", "key"),
+    "key-of-another-host": (r"lab1/host\.key", "lab2/host.key", "is not the key with which lab1 joined"),
+    "key-path": (r"lab1/host\.key", "lab1/host.ky", "key is missing"),
     "statefile-path": ('shared/statefile"', 'shared/statefil"', "statefil:"),
     "copy-of-the-statefile": ('lab1/shared/statefile"', 'copy"', "is not the statefile"),
     "watchdog-path": ('dev/watchdog"', 'dev/watchdog1"', "fencing.watchdog"),

@@ -33,8 +33,8 @@ def built(pytestconfig):
         pytest.skip(f"packages need programs with a static Swift runtime, as 'make build' makes them; {programs} has others")
     folder = Path(tempfile.mkdtemp(prefix="holdfast-packages-", dir="/var/tmp"))
     try:
-        run("nice", TREE / "packaging/build.sh", "deb", programs, folder / "deb", timeout=1200,
-            env={**os.environ, "DPKG_DEB_COMPRESSOR_LEVEL": "0"})
+        run(TREE / "packaging/build.sh", "deb", programs, folder / "deb", timeout=1200,
+            env={**os.environ, "DPKG_DEB_COMPRESSOR_TYPE": "gzip", "DPKG_DEB_COMPRESSOR_LEVEL": "1"})
         run(TREE / "packaging/apt-repo.sh", folder / "deb", folder / "apt")
         yield folder
     finally:

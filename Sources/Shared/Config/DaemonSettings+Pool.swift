@@ -16,8 +16,10 @@ extension DaemonSettings {
         guard let shared else { return }
         statefile.source.hostRow = shared.host(named: host.name)?.row
         guard statefile.source.hostRow == nil || heartbeat.networks.isEmpty else { return }
-        let names = shared.hosts.map(\.name).joined(separator: ", ")
-        mistakes.add("host.name", .text(host.name), "is not a host of the pool, which has: \(names)")
+        let names = shared.hosts.map(\.name)
+        var problem = "is not a host of the pool, which has: \(names.joined(separator: ", "))"
+        if let near = NearestWord.of(host.name, among: names) { problem += "; did you mean '\(near)'?" }
+        mistakes.add("host.name", .text(host.name), problem)
     }
 
     /// The settings that this host has with another pool configuration.

@@ -5,6 +5,7 @@ import DaemonRules
 import LinuxPlatform
 import LivesetEngine
 import MessageAuthentication
+import PoolChange
 import PoolModel
 import Statefile
 import StatefileLayout
@@ -39,6 +40,7 @@ struct HostCheck {
         lookAtPorts()
         mistakes += OwnDirectories.mistakes(settings.paths)
         lookAtFormerLife()
+        lookAtHostKey()
         lookAtWatchdog()
         lookAtPool()
     }
@@ -92,6 +94,22 @@ struct HostCheck {
         mistakes.append(
             ConfigMistake(key: "paths.state-directory", value: "\"\(directory)\"", problem: problem)
         )
+    }
+
+    /// A daemon does not start without this host's key, and cannot follow changes of the pool with another key.
+    private mutating func lookAtHostKey() {
+        guard let own = settings.pool?.host(named: settings.host.name) else { return }
+        func mistake(_ problem: String) -> ConfigMistake {
+            let path = settings.hostKeyFile ?? ""
+            return ConfigMistake(key: "pool.host-key-file", value: "\"\(path)\"", problem: problem)
+        }
+        do throws(ConfigError) {
+            guard HexDigits.text(try settings.hostKey().publicKey) != own.publicKey else { return }
+            let problem = "is not the key with which \(own.name) joined the pool; restore that key"
+            mistakes.append(mistake(problem + ", or run 'holdfast pool join --replace'"))
+        } catch {
+            refusals += error.mistakes.map { mistake($0.problem) }
+        }
     }
 
     private mutating func lookAtWatchdog() {
