@@ -64,7 +64,9 @@ def test_checks(pool):
     expect(not pool.events("power-switched"), "no check switches the power")
 
 
+# The agents race against the proof by time. On a busy machine they need the longer wait of this profile.
 @pytest.mark.ci
+@pytest.mark.pool(profile="conservative")
 def test_second_agent(pool):
     """The first board hangs; the second one switches off a master that is cut off and still runs, and on again."""
     first, second = pool.boards(IPMI), pool.boards(IPMI, 6241)

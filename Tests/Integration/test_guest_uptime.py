@@ -9,7 +9,8 @@ import time
 
 import pytest
 
-from lab import TREE, expect, happens, run, within
+from lab import TREE, Failed, expect, happens, run, within
+from lab.bare import BarePool
 from lab.guest import Guest
 from lab.libvirt import LibvirtPool
 from lab.linux import linux_kernel, make_initrd
@@ -178,22 +179,36 @@ def test_large_requests(pool):
     expect(backup.stat().st_mode & 0o777 == 0o600, "only root reads the export")
 
 
-def test_new_format(pool):
-    """The statefile is formatted while VMs run. The new pool forms, and takes them over."""
+def test_new_pool(pool):
+    """A pool is made again, as docs/POOL.md says, and takes over the VMs. That is refused while they run."""
     guests = [Guest(pool, host).start(host) for host in ("lab1", "lab3")]
     emulators = [guest.emulators() for guest in guests]
+    operator = BarePool(pool.programs, pool.name, profile=pool.profile)
+    for host in pool.hosts:
+        shutil.copy(pool.configuration(host), pool.root / host / "holdfast.toml.sample")
     pool.holdfast("pool", "export", pool.work / "backup.json")
+    with pytest.raises(Failed, match="is armed or runs VMs"):
+        operator.create("--force")
+    expect([guest.emulators() for guest in guests] == emulators, "the guests were not touched")
+    for guest in guests:
+        guest.counts_on()
+        guest.stop()
     pool.holdfast("pool", "ha-disable", "--yes")
     for host in pool.hosts:
         within(20, "it is disarmed", lambda: "not armed" in pool.holdfast("status", on=host, check=False).stdout)
-    pool.holdfast("statefile", "format", pool.root / "disks/statefile", *(f"--host={host}" for host in pool.hosts), "--profile",
-                 pool.profile, "--key-file", pool.root / "lab1/pool.key", "--force", "--yes")
+        # Without this file, the host's services do not start again.
+        pool.configuration(host).unlink()
+    for program in "daemon", "manager":
+        pool.fault(f"kill-{program}", "all")
+    token = operator.create("--force", "--hosts", 4)
+    for host in pool.hosts[1:]:
+        operator.join(host, token)
     pool.wait_until_whole()
     expect(not pool.vms(), "the old record is gone")
     pool.holdfast("pool", "import", pool.work / "backup.json")
     for guest in guests:
         guest.wait_until_running()
-    expect([guest.emulators() for guest in guests] == emulators, "the guests were not touched")
+        guest.counts_on()
     guests[1].fail_over()
 
 
