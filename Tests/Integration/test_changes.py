@@ -24,6 +24,7 @@ def firewall(pool, host, rule=None):
     run(*pool.on_network(host), "nft", "-f", "-", input=rules + "\n")
 
 
+@pytest.mark.ci
 @pytest.mark.pool(hosts=5)
 def test_wrong_joins_are_refused_and_a_fourth_host_joins(pool):
     """Every wrong join is refused before anything is written; the fourth host joins and nothing restarts."""
@@ -55,6 +56,7 @@ def test_wrong_joins_are_refused_and_a_fourth_host_joins(pool):
     within(60, "the VM of the new host runs elsewhere", lambda: len(pool.guests()) == len(before))
 
 
+@pytest.mark.ci
 @pytest.mark.pool(vms=6)
 def test_a_running_pool_changes(pool):
     """Addresses, networks, policies, times and the key change, and hosts go, while the VMs keep running."""

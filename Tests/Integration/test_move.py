@@ -57,7 +57,7 @@ class MovingPool(Pool):
 pytestmark = pytest.mark.pool(kind=MovingPool)
 
 
-@pytest.mark.parametrize("statefile", ["file", "iscsi", "nfs"])
+@pytest.mark.parametrize("statefile", ["file", *(pytest.param(kind, marks=pytest.mark.ci) for kind in ("iscsi", "nfs"))])
 def test_there_and_back(new_pool, statefile):
     pool = new_pool(statefile=statefile)
     before = pool.guests()

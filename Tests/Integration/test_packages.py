@@ -52,6 +52,7 @@ def template(built):
     (root / "etc/apt/sources.list.d/holdfast.list").write_text(source)
     settings = re.findall(r"^Acquire::(?:Check-(?:Date|Valid-Until)|https?::Proxy) .*\n", run("apt-config", "dump").stdout, re.M)
     (root / "etc/apt/apt.conf.d/90machine").write_text("".join(settings))
+    (root / "etc/dpkg/dpkg.cfg.d/90lab").write_text("force-unsafe-io\n")
     run("cp", "/etc/resolv.conf", "/etc/hosts", root / "etc")
     run("chroot", root, "sh", "-c", "apt-get update --error-on=any && apt-get install -y --download-only holdfast holdfast-lab")
     run("dpkg-deb", "--extract", *built.glob("apt/holdfast-lab_*.deb"), built / "lab")
@@ -138,7 +139,7 @@ def start_storage(site):
 
 
 def protect_a_vm_through_a_power_loss(site, disk):
-    """With few commands, in under five minutes. The further hosts get the line that the first one printed."""
+    """Returns how long that took. The further hosts get the line that the first one printed."""
     def type_in(host, *words):
         typed[host] += 1
         return host.run(*words).stdout
@@ -160,12 +161,13 @@ def protect_a_vm_through_a_power_loss(site, disk):
     assert disk.host() is not lost
     disk.expect_untouched()
     assert typed[first] <= 4 and all(typed[host] <= 2 for host in others)
-    expect(time.monotonic() - begun < 300, f"it takes under 5 minutes, not {time.monotonic() - begun:.0f} s")
+    seconds = time.monotonic() - begun
     lost.power_on()
     site.wait_until_whole(120)
     for host in site.hosts:
         (host.folder / "log/hardware.log").write_text("")
     disk.expect_untouched()
+    return seconds
 
 
 def audit(site):
@@ -213,6 +215,7 @@ def upgrade_with_a_broken_configuration(site, disk):
 
 
 def removal_with_a_vm_is_refused(site, disk):
+    """Returns how long the refusal took."""
     host, begun = disk.host(), time.monotonic()
     # A failed autoremove makes apt forget which packages it had installed by itself.
     marks = host.root / "var/lib/apt/extended_states"
@@ -220,11 +223,13 @@ def removal_with_a_vm_is_refused(site, disk):
     result = apt(host, "autoremove", "--purge", "holdfast", check=False)
     assert result.returncode and f"VMs run on {host}" in result.stdout, result.stdout
     marks.write_text(text)
-    expect(time.monotonic() - begun < 10, "the refusal takes less than 10 s")
+    seconds = time.monotonic() - begun
+    print(result.stdout)
     assert host.run("dpkg-query", "-W", "-f", "${db:Status-Status}", "holdfast").stdout == "installed"
     apt(host, "check")
     site.wait_until_whole(30)
     disk.expect_untouched()
+    return seconds
 
 
 def purge_host_after_host(site, disk):
@@ -250,6 +255,7 @@ def test_lintian_and_rpmlint_find_nothing(built, pytestconfig):
     run(TREE / "packaging/lint.sh", built / "deb", built / "rpm", timeout=1200)
 
 
+@pytest.mark.ci
 def test_without_a_pool_nothing_runs_and_a_purge_leaves_no_file(boot):
     host, = boot(1).hosts
     assert "nothing runs yet" in apt(host, "install", "holdfast", "holdfast-lab").stdout
@@ -273,11 +279,12 @@ def test_a_pool_from_installation_to_purge(boot):
     start_storage(site)
     disk = Disk(site)
     try:
-        protect_a_vm_through_a_power_loss(site, disk)
+        setup = protect_a_vm_through_a_power_loss(site, disk)
         audit(site)
         upgrade_host_after_host(site, disk)
         upgrade_with_a_broken_configuration(site, disk)
-        removal_with_a_vm_is_refused(site, disk)
+        refusal = removal_with_a_vm_is_refused(site, disk)
         purge_host_after_host(site, disk)
     finally:
         disk.runs()
+    expect(setup < 300 and refusal < 10, f"the setup takes under 300 s, and the refusal under 10 s: {setup:.0f} s, {refusal:.0f} s")
