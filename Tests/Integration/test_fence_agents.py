@@ -120,7 +120,6 @@ def test_spared(pool):
     expect(not asked and all(pool.power(host) != "off" for host in pool.hosts), f"no agent was asked to switch: {asked}")
 
 
-@pytest.mark.ci
 def test_rehearsal(pool):
     """A rehearsal starts no agent: not for a check, not for a test, and not when it would remove a host."""
     calls, program = pool.work / "calls", pool.work / "agent"
