@@ -28,9 +28,9 @@ afterwards() { steps_stage=$((steps_stage + 1)) steps_lane=0; }
 # skip NAME REASON: records that a step does not run, and why.
 skip() { echo "skipped  $1: $2" >>"$steps_logs/summary"; }
 
-# cases MINUTES NAME OPTION...: adds a step with cases of the integration suite.
+# cases MINUTES NAME PATH OPTION...: adds a step with cases of the integration suite.
 cases() {
-    step "$1" "$2" /usr/bin/python3 -B -m pytest Tests/Integration --verbose --repeat-late --durations=10 "${@:3}"
+    step "$1" "$2" /usr/bin/python3 -B -m pytest --verbose --repeat-late --durations=10 "${@:3}"
 }
 
 steps_say() { printf '[%2d:%02d] %s\n' $((SECONDS / 60)) $((SECONDS % 60)) "$1"; }
@@ -66,7 +66,9 @@ steps_run() {
     # `timeout` has a process group of its own, which Ctrl-C does not reach.
     trap 'kill "$pid"; wait "$pid"; exit 130' INT TERM
     steps_wait "$pid" "$name" "$log" || status=$?
-    if [ "$status" -eq 0 ]; then
+    if [ "$status" -eq 0 ] && tail -n 1 "$log" | grep -qaE '^=+ [0-9]+ skipped'; then
+        echo "skipped  $name: no case can run on this machine"
+    elif [ "$status" -eq 0 ]; then
         echo "passed   $name ($((SECONDS - began)) s)"
     elif [ "$left" -lt "$limit" ] && [ $((SECONDS - began)) -ge "$left" ] && ! grep -qaE '✘|FAILED|ERROR' "$log"; then
         echo "skipped  $name: this run's time ended after $left s of it; run it by hand"

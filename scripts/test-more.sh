@@ -10,7 +10,7 @@ cd "$(dirname "$0")/.."
 scratch=${SCRATCH:-.build}
 programs=$(realpath -ms "$scratch/release")
 swarm=("$programs/holdfast-sim" swarm --hosts 1..5 --found "$scratch")
-suite=(--programs="$programs" --bundle="$scratch/xcp")
+suite=(Tests/Integration --programs="$programs" --bundle="$scratch/xcp")
 
 step 35 "release build" make build HOLDFAST_SKIP_DEPS=1
 meanwhile
