@@ -190,7 +190,10 @@ let package = Package(
 
         cLibrary("Proof/CAllocationCount"),
         library("Proof/Explorer", ["LivesetEngine", "NodeRuntime", "PoolModel"]),
-        library("Proof/FlightReplay", ["Control", "FlightFormat", "LivesetEngine", "PoolModel"]),
+        library(
+            "Proof/FlightReplay",
+            ["Control", "DaemonAPI", "FlightFormat", "LivesetEngine", "PoolModel"]
+        ),
         library(
             "Proof/RuntimeFakes",
             ["ByteFormat", "HeartbeatWire", "LivesetEngine", "NodeRuntime", "PoolModel", "StatefileLayout"]
@@ -198,17 +201,11 @@ let package = Package(
         library(
             "Proof/Simulator",
             [
-                "ByteFormat", "DaemonAPI", "DaemonRules", "HeartbeatWire", "LivesetEngine", "ManagerAPI",
-                "ManagerCore", "NodeRuntime", "PoolModel", "RuntimeFakes", "StatefileLayout",
+                "ByteFormat", "DaemonAPI", "DaemonRules", "FailoverPlanner", "HeartbeatWire", "LivesetEngine",
+                "ManagerAPI", "ManagerCore", "NodeRuntime", "PoolModel", "RuntimeFakes", "StatefileLayout",
             ]
         ),
-        library(
-            "Proof/SimulatorProof",
-            [
-                "DaemonAPI", "DaemonRules", "LivesetEngine", "ManagerCore", "PoolModel", "Simulator",
-                "SimulatorScenarios",
-            ]
-        ),
+        library("Proof/SimulatorProof", ["LivesetEngine", "PoolModel", "Simulator", "SimulatorScenarios"]),
         library(
             "Proof/SimulatorScenarios",
             ["ClusterStack", "LivesetEngine", "PoolChange", "PoolModel", "Simulator"]
@@ -326,7 +323,7 @@ let package = Package(
             "Shared/DaemonConfigTests",
             ["Config", "Control", "Dom0", "LinuxPlatform", "LivesetEngine", "PoolModel", "Statefile"]
         ),
-        tests("Shared/JournalLogTests", ["Control", "LivesetEngine", "PoolModel", logging]),
+        tests("Shared/JournalLogTests", ["Control", "DaemonAPI", "LivesetEngine", "PoolModel", logging]),
         tests(
             "Shared/PoolChangeTests",
             ["LivesetEngine", "PoolChange", "PoolModel", "Simulator", "SimulatorScenarios"]

@@ -8,17 +8,13 @@ package import PoolModel
 package struct LinuxHost: HostPort {
     private let clock = BootClock()
     private let storages: StorageProbe?
-    private let statefiles: StatefileProbe?
     private let readiness = ReadinessProbe()
     private let watchdog = ServiceWatchdog()
 
-    package init(storages: StorageProbe? = nil, statefiles: StatefileProbe? = nil) {
-        (self.storages, self.statefiles) = (storages, statefiles)
-    }
+    package init(storages: StorageProbe? = nil) { self.storages = storages }
 
     package func now() -> MonotonicInstant { clock.now() }
     package var wallSeconds: Int64 { WallClock.secondsSince1970 }
-    package func answer(to trial: StatefileTrial) -> StatefileTrialAnswer? { statefiles?.answer(to: trial) }
 
     package func missingStorages(of wanted: Set<String>) -> MissingStorages {
         storages?.missing(of: wanted, now: now()) ?? MissingStorages()

@@ -1,28 +1,30 @@
-package import DaemonAPI
 package import FailoverPlanner
 package import LinuxPlatform
 package import ManagerAPI
 package import ManagerCore
-package import PoolModel
+import PoolModel
 import Synchronization
 
-/// The state shared by the loop and the control socket's thread: the latest view and the request queue.
-package final class ManagerSharedState: OperatorPort, Sendable {
+/// The state that the two loops and the control socket's thread share: their latest views and their queues.
+package final class ManagerSharedState: OperatorPort, ServiceSharedPort, Sendable {
     private struct Content {
         var view: ManagerView
-        var inbox: [(request: ManagerRequest, at: MonotonicInstant)] = []
-        var waiting: [String] = []
-        var answers: [ManagerAnswer] = []
+        var services = ServiceView()
+        var inbox: [HostRequest] = []
+        /// The requests that have no answer yet, including those in `inbox`.
+        var waiting: [HostRequest] = []
+        var answers: [HostAnswer] = []
         var count: UInt64 = 0
         var sleepers: [Waker] = []
         var outlook: PoolOutlook?
-        var facts: HostFacts?
-        var trial: (question: StatefileTrial, until: MonotonicInstant)?
-        var drill: (order: DrillOrder, until: MonotonicInstant)?
-        var drillRefusal: DrillRefusal?
+        /// The ids of `view.tasks`.
+        var taskIDs: [String] = []
+        /// The commands that `services` does not show yet, and how many of them the service loop has taken.
+        var commands: [ServiceCommand] = []
+        var takenCount = 0
 
-        mutating func settle(_ answer: ManagerAnswer) {
-            waiting.removeAll { $0 == answer.id }
+        mutating func settle(_ answer: HostAnswer) {
+            waiting.removeAll { $0.id == answer.id }
             answers.append(answer)
             if answers.count > ManagerSharedState.answerLimit { answers.removeFirst() }
         }
@@ -36,16 +38,21 @@ package final class ManagerSharedState: OperatorPort, Sendable {
     private static let answerLimit = 256
     /// The maximum number of requests that wait for the loop to take them.
     static let inboxLimit = 256
+    /// Callers share an audit that is younger and still runs, so that the read-only group cannot pile them up.
+    private static let sharing = TimeSpan.seconds(10)
 
-    /// Creates the state for `host`; `waker` wakes the loop.
+    /// Creates the state for `host`; `waker` wakes the manager's loop.
     package init(host: String, waker: Waker) {
         content = Mutex(Content(view: ManagerView(host: host)))
         self.waker = waker
         run = String(KernelRandom.bits64(), radix: 36)
     }
 
-    /// What the loop last published.
+    /// What the manager's loop last published.
     package var view: ManagerView { content.withLock { $0.view } }
+
+    /// What the service loop last published.
+    package var services: ServiceView { content.withLock { $0.services } }
 
     /// What the planner said of the pool last; nil before its first answer.
     package var outlook: PoolOutlook? { content.withLock { $0.outlook } }
@@ -53,56 +60,50 @@ package final class ManagerSharedState: OperatorPort, Sendable {
     /// Keeps what the planner says.
     package func note(_ outlook: PoolOutlook) { content.withLock { $0.outlook = outlook } }
 
-    /// This host's facts; nil before the first survey.
-    package var facts: HostFacts? {
-        content.withLock { content in
-            var facts = content.facts
-            facts?.drill = content.drill.flatMap { BootClock().now() < $0.until ? $0.order : nil }
-            facts?.drillRefusal = content.drillRefusal
-            return facts
+    /// The fence agents; a check counts as running from the moment that it is asked for.
+    package var agents: FenceListReport {
+        let (decider, commands) = content.withLock { ($0.services.agents, $0.commands) }
+        var report = decider.report(now: BootClock().now())
+        for case .testAgents(let host, _) in commands {
+            for index in report.levels.indices where report.levels[index].host == host {
+                report.levels[index].isBeingChecked = true
+            }
         }
+        return report
     }
 
-    /// Shows the order for a drill to the other hosts until the given time; nil withdraws it.
-    package func send(_ order: DrillOrder?, until: MonotonicInstant) {
-        content.withLock { $0.drill = order.map { ($0, until) } }
-        waker.wake()
-    }
-
-    /// Shows the other hosts why this one has refused a drill.
-    package func note(_ refusal: DrillRefusal) {
-        content.withLock { $0.drillRefusal = refusal }
-        waker.wake()
-    }
-
-    /// Stores this host's facts for its next report.
-    package func note(_ facts: HostFacts) { content.withLock { $0.facts = facts } }
-
-    /// Asks every host to test another statefile, until the given time.
-    package func ask(_ trial: StatefileTrial, until: MonotonicInstant) {
-        content.withLock { $0.trial = (trial, until) }
-        waker.wake()
-    }
-
-    /// The trial that is requested at `now`.
-    package func trial(now: MonotonicInstant) -> StatefileTrial? {
-        content.withLock { content in content.trial.flatMap { now < $0.until ? $0.question : nil } }
+    /// Queues a command for the service loop.
+    package func send(_ command: ServiceCommand) {
+        let sleepers = content.withLock { content in
+            content.commands.append(command)
+            return content.sleepers
+        }
+        for sleeper in sleepers { sleeper.wake() }
     }
 
     /// Queues a request and returns its id.
-    package func ask(_ kind: ManagerRequest.Kind, by: String) -> String {
+    package func ask(_ kind: HostRequest.Kind, by: String) -> String {
         let now = BootClock().now()
         let id = content.withLock { content in
+            if kind == .task(.audit), let last = content.waiting.last(where: { $0.kind == kind }),
+                now - last.askedAt < ManagerSharedState.sharing
+            {
+                return last.id
+            }
             content.count += 1
             let id = "\(content.view.host)-\(run)-\(content.count)"
-            guard content.inbox.count < ManagerSharedState.inboxLimit else {
-                let text =
-                    "\(ManagerSharedState.inboxLimit) requests wait on this host already; try again when they are done"
-                content.settle(ManagerAnswer(id: id, isAccepted: false, text: text))
+            let request = HostRequest(id: id, by: by, kind: kind, askedAt: now)
+            let (count, limit) =
+                request.addressee == .master
+                ? (content.inbox.count, ManagerSharedState.inboxLimit)
+                : (content.waiting.count { $0.addressee != .master }, ManagerState.requestLimit)
+            guard count < limit else {
+                let text = "\(limit) requests wait on this host already; try again when they are done"
+                content.settle(HostAnswer(id: id, isAccepted: false, text: text))
                 return id
             }
-            content.inbox.append((ManagerRequest(id: id, by: by, kind: kind), now))
-            content.waiting.append(id)
+            content.inbox.append(request)
+            content.waiting.append(request)
             return id
         }
         waker.wake()
@@ -111,10 +112,9 @@ package final class ManagerSharedState: OperatorPort, Sendable {
 
     /// The outcome of a request.
     package enum Progress: Sendable {
-        /// The master's answer.
-        case answered(ManagerAnswer)
-        /// It waits.
-        case waiting
+        case answered(HostAnswer)
+        /// It waits for this addressee.
+        case waiting(HostRequest.Addressee)
         /// The request was not made here, or its answer has been dropped.
         case unknown
     }
@@ -123,35 +123,53 @@ package final class ManagerSharedState: OperatorPort, Sendable {
     package func progress(of id: String) -> Progress {
         content.withLock { content in
             if let answer = content.answers.first(where: { $0.id == id }) { return .answered(answer) }
-            return content.waiting.contains(id) ? .waiting : .unknown
+            return content.waiting.first { $0.id == id }.map { .waiting($0.addressee) } ?? .unknown
         }
     }
 
-    /// A waker that is called whenever the loop stops being idle.
+    /// A waker that is called when the manager's loop stops being idle, and for each new task or command.
     package func makeActivityWaker() throws(SystemError) -> Waker {
         let waker = try Waker()
         content.withLock { $0.sleepers.append(waker) }
         return waker
     }
 
-    // MARK: For the loop
+    // MARK: For the manager's loop
 
     package func publish(_ view: ManagerView) {
-        let wakers = content.withLock { content in
-            defer { content.view = view }
-            return content.view.isIdle && !view.isIdle ? content.sleepers : []
+        let taskIDs = view.tasks.map(\.id)
+        let sleepers = content.withLock { content in
+            defer { (content.view, content.taskIDs) = (view, taskIDs) }
+            return content.view.isIdle && !view.isIdle || content.taskIDs != taskIDs ? content.sleepers : []
         }
-        for waker in wakers { waker.wake() }
+        for sleeper in sleepers { sleeper.wake() }
     }
 
-    /// Removes up to `count` of the oldest requests, each with its arrival time.
-    package func takeInbox(most count: Int) -> [(request: ManagerRequest, at: MonotonicInstant)] {
+    package func takeInbox(most count: Int) -> [HostRequest] {
         content.withLock { content in
-            let taken = content.inbox.prefix(max(count, 0))
-            content.inbox.removeFirst(taken.count)
-            return Array(taken)
+            let changes = content.inbox.filter { $0.addressee == .master }
+            let tasks = content.inbox.filter { $0.addressee != .master }
+            content.inbox = Array(changes.dropFirst(max(count, 0)))
+            return changes.prefix(max(count, 0)) + tasks
         }
     }
 
-    package func settle(_ answer: ManagerAnswer) { content.withLock { $0.settle(answer) } }
+    package func settle(_ answer: HostAnswer) { content.withLock { $0.settle(answer) } }
+
+    // MARK: For the service loop
+
+    package func takeCommands() -> [ServiceCommand] {
+        content.withLock { content in
+            defer { content.takenCount = content.commands.count }
+            return Array(content.commands.dropFirst(content.takenCount))
+        }
+    }
+
+    package func publish(_ view: ServiceView) {
+        let former = content.withLock { content in
+            content.commands.removeFirst(exchange(&content.takenCount, with: 0))
+            return exchange(&content.services, with: view)
+        }
+        if former.facts != view.facts || former.answers != view.answers { waker.wake() }
+    }
 }

@@ -15,13 +15,13 @@ import Synchronization
 
 /// Assembles and runs the manager.
 ///
-/// The loop runs on the main thread. Storage, the control socket and the log each have their own thread.
+/// The manager's loop runs on the main thread. docs/ARCHITECTURE.md lists the other threads.
 final class ManagerService {
-    private let settings: DaemonSettings
+    let settings: DaemonSettings
     private let watch: ConfigurationWatch
     private var keys: RecordKeys { watch.keys }
     private let signals: StopSignals
-    private let log: ManagerLog
+    let log: ManagerLog
     private let boot: String
     private var unstartedStore: RecordStore?
     private var guestLock: StaleWriteGuard
@@ -127,11 +127,12 @@ final class ManagerService {
             let store = try RecordStore(loopWaker: waker)
             unstartedStore = store
             let shared = ManagerSharedState(host: settings.host.name, waker: waker)
-            let probe = try StatefileProbe(source: settings.statefile.source, keys: keys)
-            let loop = makeLoop(store, probe, shared, try makeDriver(waker), waker)
+            let jobs = BlockingJobs(settings, shared: shared, keys: keys)
+            let loop = makeLoop(store, LinuxWork(jobs, waker: waker), shared, try makeDriver(waker))
             try loop.begin()
-            let monitor = try startMonitor(shared)
-            try serve(shared, monitor.0, monitor.1, failure, waker)
+            var router = ManagerRouter.make(shared)
+            try startServices(shared, jobs, &router)
+            try serve(router, failure, waker)
             return loop
         } catch let error as HypervisorError {
             throw ManagerFailure(.cannotCreate, error.description)
@@ -190,10 +191,9 @@ final class ManagerService {
 
     private func makeLoop(
         _ store: RecordStore,
-        _ probe: StatefileProbe,
+        _ work: LinuxWork,
         _ shared: ManagerSharedState,
-        _ driver: any HypervisorDriver,
-        _ waker: Waker
+        _ driver: any HypervisorDriver
     ) -> ManagerLoop {
         let interval = settings.timing.derived.recordReadInterval
         return ManagerLoop(
@@ -201,9 +201,9 @@ final class ManagerService {
             daemon: DaemonClient(path: settings.paths.daemonSocket),
             driver: driver,
             store: store,
-            host: LinuxHost(storages: StorageProbe(), statefiles: probe),
+            host: LinuxHost(storages: StorageProbe()),
             operators: shared,
-            shutOuts: ShutOutQueue(daemonSocket: settings.paths.daemonSocket, waker: waker),
+            shutOuts: work,
             log: LoopLog(log.logger)
         )
     }
@@ -219,53 +219,8 @@ final class ManagerService {
         )
     }
 
-    /// Hooks are beside the configuration file: /etc/holdfast/hooks.d.
-    private var hookDirectory: String {
-        let parts = settings.file.split(separator: "/", omittingEmptySubsequences: false).dropLast()
-        return (parts + ["hooks.d"]).joined(separator: "/")
-    }
-
-    private func startMonitor(_ shared: ManagerSharedState) throws(SystemError) -> (PoolMonitor, Rearming) {
-        let hooks = try HookRunner(directory: hookDirectory, log: log.logger)
-        try hooks.start()
-        let rearming = Rearming(directory: settings.paths.stateDirectory)
-        let monitor = try PoolMonitor(
-            settings: settings,
-            shared: shared,
-            log: log,
-            hooks: hooks,
-            rearming: rearming
-        )
-        try monitor.start()
-        return (monitor, rearming)
-    }
-
-    private func serve(
-        _ shared: ManagerSharedState,
-        _ monitor: PoolMonitor,
-        _ rearming: Rearming,
-        _ failure: SocketErrorState,
-        _ waker: Waker
-    ) throws(SystemError) {
-        var router = ManagerRouter.make(shared)
-        monitor.agents.addCommands(to: &router)
-        monitor.monitoring.addCommands(to: &router)
-        router.on(EventsCommand.self) { command, _ throws(AdminFailure) in
-            monitor.history.report(since: command.since, limit: command.limit)
-        }
-        router.on(PoolAuditCommand.self) { _, _ in monitor.auditor.request(now: BootClock().now()) }
-        router.on(RearmCommand.self) { command, peer throws(AdminFailure) in
-            guard let seconds = command.afterSeconds else {
-                rearming.clear()
-                return Accepted(message: "the pool stays as it is until somebody changes it")
-            }
-            do throws(OwnFileError) {
-                try rearming.set(after: seconds, by: command.by ?? "user \(peer.userID)")
-            } catch {
-                throw AdminFailure(.failed, "the plan cannot be saved: \(error)")
-            }
-            return Accepted(message: "this host switches high availability on again in \(seconds) s")
-        }
+    private func serve(_ router: AdminRouter, _ failure: SocketErrorState, _ waker: Waker) throws(SystemError)
+    {
         let server = AdminServer(
             path: settings.paths.managerSocket,
             router: router,

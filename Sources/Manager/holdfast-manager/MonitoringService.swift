@@ -7,27 +7,21 @@ import ManagerAPI
 import ManagerCore
 import ManagerRuntime
 import PoolModel
-import Synchronization
 
 /// Serves metrics and the state of alerts, on the control socket and over HTTP.
 ///
-/// It reads what the loop and the monitor have published, so a scrape delays neither.
+/// It reads what the two loops have published, so a scrape delays neither.
 final class MonitoringService: Sendable {
     let sender: AlertSender
     private let settings: DaemonSettings
     private let shared: ManagerSharedState
-    private let agents: FenceAgentRunner
     private let log: Logger
-    /// The pool's problems; nil while this host cannot judge it.
-    private let problems = Mutex<[Problem]?>(nil)
 
-    init(settings: DaemonSettings, shared: ManagerSharedState, agents: FenceAgentRunner, log: Logger) {
-        (self.settings, self.shared, self.agents, self.log) = (settings, shared, agents, log)
+    init(settings: DaemonSettings, shared: ManagerSharedState, log: Logger) {
+        (self.settings, self.shared, self.log) = (settings, shared, log)
         sender = AlertSender(host: settings.host.name, directory: settings.paths.runDirectory, log: log)
         sender.use(settings.alerts)
     }
-
-    func note(_ present: [Problem]?) { problems.withLock { $0 = present } }
 
     func addCommands(to router: inout AdminRouter) {
         router.on(MetricsCommand.self) { command, _ throws(AdminFailure) in
@@ -68,8 +62,9 @@ final class MonitoringService: Sendable {
     private var alerts: AlertsReport {
         var report = AlertsReport()
         (report.isSender, report.receivers) = (sender.isSender, sender.receivers)
+        let services = shared.services
         (report.incident, report.problems) = (
-            shared.facts?.incident?.id, problems.withLock { $0 ?? [] }.map(\.sentence)
+            services.facts?.incident?.id, (services.problems ?? []).map(\.sentence)
         )
         return report
     }
@@ -77,9 +72,9 @@ final class MonitoringService: Sendable {
     private func addOwnMetrics(to text: inout MetricsText) {
         let (view, now) = (shared.view, BootClock().now())
         text.addManager(ReportBuilder(view).status(now: now))
-        text.addFenceAgents(agents.report)
+        text.addFenceAgents(shared.agents)
         text.addReceivers(sender.receivers)
-        if let problems = problems.withLock({ $0 }) {
+        if let problems = shared.services.problems {
             text.addProblems(problems.map { ($0.kind, $0.subject) })
         }
         guard let pool = PoolFigures(view, shared.outlook, now: now) else { return }

@@ -32,6 +32,8 @@ enum SimulatedEventKind: UInt8, BitwiseCopyable, Sendable {
     case linksSeen
     /// A manager starts, or takes its next turn.
     case managerTurn
+    /// A manager's service loop takes its next turn.
+    case serviceTurn
     case recordIOCompletes
     /// A write of a record area lands after its writer gave it up.
     case recordWriteLands

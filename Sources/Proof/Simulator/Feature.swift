@@ -8,6 +8,8 @@ package enum Feature: String, CaseIterable, Sendable {
     case migration
     case disabled
     case array
+    case fenceAgent
+    case lockRelease
 }
 
 /// Two features that were at work at the same instant; a feature that was at work at all meets itself.
@@ -50,6 +52,9 @@ extension World {
         case .migration:
             hosts.contains { $0.hypervisor?.domains.contains { $0.guest.state == .leaving } == true }
         case .disabled: hosts.contains { $0.phase == .disabled }
+        case .fenceAgent: !recovery.switchedOff.isEmpty && isAtWork(.failover)
+        // Each take-over is marked.
+        case .lockRelease: false
         case .array: hosts.allSatisfy { $0.path != .healthy }
         }
     }

@@ -1,4 +1,5 @@
 import LivesetEngine
+import ManagerCore
 import PoolModel
 
 /// What a storage path does to the I/O of its host.
@@ -101,6 +102,8 @@ final class SimulatedHost {
     var guests: UInt64 = 0
     var hypervisor: SimulatedHypervisor?
     var manager: ManagerRun?
+    /// What its managers' services have saved, by name.
+    var serviceFiles: [String: ServiceFile] = [:]
     /// Counts the runs of the manager, so that the events of an earlier run are dropped.
     var managerRun: UInt32 = 0
     var lateRecordWrites: [(at: Int64, write: SimulatedRecordStore.Write)] = []

@@ -24,6 +24,7 @@ extension World {
         if settings.hosts.areCountersAged, random.oneIn(2) { host.clock.offset += World.longUptime }
         host.clock.partsPerMillion = settings.hosts.clocksDiffer ? Int64(random.below(1001)) - 500 : 0
         note(.booted, on: host)
+        dropStaleLocks(of: host.index.row)
         daemonStarts(host)
         if hasManagers { host.hypervisor = SimulatedHypervisor(of: host, in: self) }
         startManager(host)
@@ -34,6 +35,7 @@ extension World {
         daemonEnds(host)
         host.runNumber &+= 1
         host.isUp = false
+        leaveLocks(of: host)
         killGuests(host)
         endManager(host)
         (host.hypervisor, host.asleepUntil) = (nil, 0)
@@ -43,6 +45,7 @@ extension World {
     }
 
     func losePower(_ host: SimulatedHost) {
+        if host.place < hosts.count { recovery.switchedOff[host.index.row] = nil }
         guard host.hasPower else { return }
         note(.poweredOff, on: host)
         host.hasPower = false

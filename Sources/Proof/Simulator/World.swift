@@ -42,6 +42,7 @@ package final class World {
     var managersBusyUntil: Int64 = 0
     var managerLog: [(time: TimeSpan, host: String, text: String)] = []
     var requests = OperatorIntents()
+    var recovery = RecoveryDevices()
     /// How often each VM has begun to run.
     var vmRuns: [Int]
     var explainedOrders: Set<LedgerKey> = []
@@ -180,6 +181,7 @@ package final class World {
         case .tearMends: mendTear(Int(event.item))
         case .deliver: deliver(Int(event.item), to: host)
         case .managerTurn, .recordIOCompletes: managerEvent(event, on: host)
+        case .serviceTurn: serviceTurn(event, on: host)
         case .recordWriteLands: landLateRecordWrites(of: host)
         case .hypervisorAdvances: host.hypervisor?.advance()
         case .watchdogExpires: watchdogExpires(host, epoch: event.run)
@@ -205,7 +207,7 @@ package final class World {
         case .guestsStopped: guestsAreStopped(host)
         case .linksSeen: seeLinks(host)
         case .script, .ioReachesDisk, .ioCompletes, .tearMends, .deliver, .watchdogExpires, .managerTurn,
-            .recordIOCompletes, .recordWriteLands, .hypervisorAdvances:
+            .recordIOCompletes, .recordWriteLands, .serviceTurn, .hypervisorAdvances:
             preconditionFailure("events of the world are carried out by the world")
         }
     }

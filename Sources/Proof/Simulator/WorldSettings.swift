@@ -77,6 +77,12 @@ package struct HostManners: Sendable {
     package var guests = 0
     /// Two of every three guests have `early-start = links-down`, on storage that can shut a host out.
     package var guestsStartEarly = false
+    /// Every host has two levels of fence agents, which the managers run.
+    package var hasFenceAgents = false
+    /// The agents switch a dead host on again.
+    package var agentsPowerOn = false
+    /// A host that dies leaves locks on its guests' disks, which the master frees.
+    package var hasNFSLocks = false
     /// Every counter starts high, as if the pool had run for years.
     package var areCountersAged = false
     /// Self-fences in a row after which a host stays out ([FAULT-8]); 0 turns the limit off.

@@ -56,8 +56,6 @@ package struct DrillOrder: AdminCommand, Hashable {
     package typealias Reply = Accepted
     /// The command name on the wire.
     package static let name = "drill"
-    /// Random; not called `id`, which names the request on the wire.
-    package var token = ""
     package var host = ""
     /// A `DrillFault`, as text so that an older manager can read a report with a newer fault.
     package var fault = ""
@@ -70,23 +68,4 @@ package struct DrillOrder: AdminCommand, Hashable {
     package var by: String?
 
     package init() {}
-}
-
-/// `drill-send`: has the manager carry an order to its host through the pool record; nil withdraws it.
-package struct DrillSendCommand: AdminCommand {
-    /// The acknowledgement.
-    package typealias Reply = Accepted
-    /// The command name on the wire.
-    package static let name = "drill-send"
-    package var order: DrillOrder?
-
-    package init(_ order: DrillOrder?) { self.order = order }
-}
-
-/// Why a host has refused the order for a drill.
-package struct DrillRefusal: Codable, Hashable, Sendable {
-    package var token: String
-    package var reason: String
-
-    package init(token: String, reason: String) { (self.token, self.reason) = (token, reason) }
 }

@@ -6,8 +6,6 @@ import Testing
 
 @Suite("What the audit of a pool finds")
 struct PoolAuditTests {
-    private let request = AuditRequest(id: "now")
-
     /// A host with two networks on ports of their own, and two portals.
     private var sound: HostAudit {
         var audit = HostAudit()
@@ -31,16 +29,21 @@ struct PoolAuditTests {
         var results = [sound, sound, sound]
         change(&results)
         var list = HostListReport()
-        list.hosts = zip(["lab1", "lab2", "lab3"], results).map { name, result in
-            var (host, note) = (HostSummary(), AuditNote())
-            (host.name, host.state, note.answered, note.result) = (name, "member", [request], result)
+        let names = ["lab1", "lab2", "lab3"]
+        list.hosts = names.map { name in
+            var host = HostSummary()
+            (host.name, host.state) = (name, "member")
             host.facts = HostFacts(SampleReports.healthy(), watchdogObstacles: [])
-            host.facts?.audit = note
             return host
         }
         changeHosts(&list.hosts)
         var report = AuditReport(
-            findings: PoolAudit(list, request: request, state: state, vms: ["web"]).findings
+            findings: PoolAudit(
+                list,
+                results: Dictionary(uniqueKeysWithValues: zip(names, results)),
+                state: state,
+                vms: ["web"]
+            ).findings
         )
         report.arrange(ignoring: [])
         return report
@@ -56,10 +59,10 @@ struct PoolAuditTests {
         #expect(report.findings.isEmpty && !report.isOff)
     }
 
-    @Test("the result of an earlier audit is no answer")
-    func staleAnswer() {
-        let report = audit(hosts: { $0[1].facts?.audit?.answered = [AuditRequest(id: "earlier")] })
-        #expect(found(report) == ["no-answer lab2"])
+    @Test("a member without a result is a finding")
+    func noAnswer() {
+        let report = audit(results: { $0.removeLast() })
+        #expect(found(report) == ["no-answer lab3"])
         #expect(report.isOff)
     }
 

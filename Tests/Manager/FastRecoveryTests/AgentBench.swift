@@ -39,7 +39,7 @@ struct AgentBench {
     var proofs: [ConfirmRemovedOffCommand] {
         orders.compactMap { if case .confirm(let proof) = $0 { proof } else { nil } }
     }
-    var notices: [RecoveryNotice.Kind] {
+    var notices: [EventKind] {
         orders.compactMap { if case .log(let notice) = $0 { notice.kind } else { nil } }
     }
     /// The open calls, as `off ipmi`.

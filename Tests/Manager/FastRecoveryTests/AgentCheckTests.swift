@@ -31,7 +31,7 @@ struct AgentCheckTests {
         bench.step(.testAsked(host: "lab2", trustsAgain: false))
         bench.pass()
         bench.passCheck()
-        #expect(bench.notices == (master == "lab3" ? [] : [.agentFailed, .agentBack]))
+        #expect(bench.notices == (master == "lab3" ? [] : [.fenceAgentFailed, .fenceAgentBack]))
     }
 
     @Test("off about a member is a lie only if the member lives on", arguments: [true, false])
@@ -41,7 +41,7 @@ struct AgentCheckTests {
         if !livesOn { bench.living.remove(1) }
         bench.passCheck(isOn: false)
         bench.pass(5)
-        #expect(bench.notices == (livesOn ? [.agentLied] : []))
+        #expect(bench.notices == (livesOn ? [.fenceAgentLied] : []))
         #expect((bench.states == [.distrusted]) == livesOn)
     }
 

@@ -10,7 +10,7 @@ struct LockReleaseTests {
     private var bench = AgentBench([])
     private var reports: [Int: AgentReport] = [:]
     private var decider = LockReleaseDecider()
-    private var notices: [RecoveryNotice] = []
+    private var notices: [PoolAlert] = []
 
     private static func mounts(_ host: String, _ options: String = "vers=4.2,proto=tcp,sec=sys") -> [NFSMount]
     {
@@ -47,6 +47,8 @@ struct LockReleaseTests {
                 "Linux NFSv4.2 lab2 at 10.0.0.9:2049"
             ]
         )
+        let meanwhile = due()
+        #expect(meanwhile.isEmpty)
         let notice = decider.ended(try #require(targets.first), error: nil, now: bench.now)
         let later = due(after: 10)
         #expect(notice?.kind == .locksReleased && later.isEmpty && !decider.hasRetries)
@@ -111,7 +113,7 @@ struct LockReleaseTests {
 
     @Test("a refusal is tried five times, then alerted")
     mutating func retries() {
-        var reported: [RecoveryNotice.Kind?] = []
+        var reported: [EventKind?] = []
         for _ in 0..<40 {
             for target in due() { reported.append(decider.ended(target, error: "no", now: bench.now)?.kind) }
         }

@@ -70,7 +70,7 @@ struct PowerOffTests {
             bench.answer(.failed("no route"))
         }
         #expect(asked == ["off ipmi", "off pdu", "off ipmi", "off pdu", "off ipmi", "off pdu"])
-        #expect(bench.notices == [.agentFailed, .agentFailed] && bench.proofs.isEmpty)
+        #expect(bench.notices == [.fenceAgentFailed, .fenceAgentFailed] && bench.proofs.isEmpty)
     }
 
     @Test("a new life, a new master, a certificate or a reused row cancels a call", arguments: 0..<4)
@@ -134,7 +134,7 @@ struct PowerOffTests {
         bench.pass()
         bench.confirmOff()
         bench.pass(10)
-        #expect(bench.proofs.isEmpty && bench.notices.last == .agentLied)
+        #expect(bench.proofs.isEmpty && bench.notices.last == .fenceAgentLied)
         #expect(bench.states == [.distrusted, .untested] && bench.open == ["off pdu"])
     }
 
@@ -148,6 +148,6 @@ struct PowerOffTests {
         bench.pass(4)
         #expect(bench.proofs.isEmpty)
         bench.pass(2)
-        #expect(!bench.proofs.isEmpty && !bench.notices.contains(.agentLied))
+        #expect(!bench.proofs.isEmpty && !bench.notices.contains(.fenceAgentLied))
     }
 }

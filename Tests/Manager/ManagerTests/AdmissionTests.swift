@@ -19,7 +19,7 @@ struct AdmissionTests {
         return (pool, decider)
     }
 
-    private func promise(_ failures: Int) -> ManagerRequest.Kind {
+    private func promise(_ failures: Int) -> HostRequest.Kind {
         var request = PoolSettingsChange()
         request.failuresToTolerate = failures
         return .pool(request)
@@ -79,7 +79,7 @@ struct AdmissionTests {
         return PoolOutlook(saved, failuresToTolerate: pool.record.failuresToTolerateNow)?.isOvercommitted
     }
 
-    private func maintenance(_ host: Int) -> ManagerRequest.Kind {
+    private func maintenance(_ host: Int) -> HostRequest.Kind {
         .maintenance(MaintenanceRequest(host: host, isOn: true))
     }
 

@@ -17,7 +17,7 @@ struct AffinityTests {
         return (pool, decider)
     }
 
-    private func affinity(_ vm: String, _ host: Int) -> ManagerRequest.Kind {
+    private func affinity(_ vm: String, _ host: Int) -> HostRequest.Kind {
         .set(VMSettingsChange(name: vm, settings: ["affinity": host < 0 ? "" : "\(host)"]))
     }
 

@@ -150,6 +150,38 @@ struct ManagerLoopTests {
         return false
     }
 
+    @Test("a request to every host stands until each has answered, also in a pool that is not active")
+    func task() throws {
+        let directory = FileManager.default.temporaryDirectory.path + "/holdfast-loop-\(UUID().uuidString)"
+        try FileManager.default.createDirectory(atPath: directory, withIntermediateDirectories: true)
+        defer { try? FileManager.default.removeItem(atPath: directory) }
+        try ManagerLoopTests.format(directory + "/statefile")
+        let pool = AgreedPool()
+        pool.view.withLock { $0.isActive = false }
+        let hosts = try (0..<3).map {
+            try TestHost(pool, $0, statefile: directory + "/statefile", directory: directory)
+        }
+        let id = hosts[1].shared.ask(.task(.audit), by: "test")
+        #expect(hosts[1].shared.ask(.task(.audit), by: "another") == id)
+        for (row, host) in hosts.enumerated() {
+            #expect(
+                eventually(hosts) {
+                    hosts[1].shared.view.answers(to: id).count == row
+                        && host.shared.view.tasks.map(\.id) == [id]
+                }
+            )
+            var services = ServiceView()
+            services.answers = [HostAnswer(id: id, isAccepted: row != 2, text: "")]
+            host.shared.publish(services)
+        }
+        #expect(eventually(hosts) { hosts.allSatisfy(\.shared.view.tasks.isEmpty) })
+        guard case .answered(let answer) = hosts[1].shared.progress(of: id) else {
+            Issue.record("the request has no answer")
+            return
+        }
+        #expect(answer.byHost?.mapValues(\.isAccepted) == ["lab1": true, "lab2": true, "lab3": false])
+    }
+
     @Test(
         "a registered VM runs once, is restarted elsewhere under a certificate, and is stopped on request"
     )

@@ -58,7 +58,7 @@ struct ManagerStateTests {
     func acknowledged() {
         var core = core()
         core.learn(PoolFixture().liveset)
-        let request = ManagerRequest(
+        let request = HostRequest(
             id: "a",
             by: "me",
             kind: .register(Registration(name: "db", memoryMiB: 1, definition: "x"))
@@ -91,7 +91,7 @@ struct ManagerStateTests {
         _ = core.nextWrite()
         core.writeEnded(succeeded: true)
         let request = Registration(name: "db", memoryMiB: 1, definition: "x")
-        _ = core.ask(ManagerRequest(id: "a", by: "me", kind: .register(request)))
+        _ = core.ask(HostRequest(id: "a", by: "me", kind: .register(request)))
         turn(&core)
         let lost = try #require(core.nextWrite()?.payload.master)
         core.writeEnded(succeeded: false)

@@ -201,7 +201,7 @@ struct MoveTests {
     func stuckReasons() {
         var (pool, decider) = running()
         for host in [0, 2] { pool.run("filler\(host)", on: host, by: nil, memoryMiB: 950) }
-        let on = ManagerRequest.Kind.maintenance(MaintenanceRequest(host: 1, isOn: true))
+        let on = HostRequest.Kind.maintenance(MaintenanceRequest(host: 1, isOn: true))
         #expect(
             pool.ask(on, with: &decider)?.text.contains("db (needs 100 MiB; lab1 has 50 MiB free") == true
         )

@@ -16,7 +16,7 @@ struct PoolAlertsTests {
         var outlook: PoolOutlook?
         private var alerts = PoolAlerts()
         private var seconds: Int64 = 100
-        var standing: [PoolAlert.Kind]? { alerts.standing?.map(\.kind) }
+        var standing: [EventKind]? { alerts.standing?.map(\.kind) }
 
         init() {
             fixture.register("db", host: 1, with: &decider)

@@ -63,9 +63,9 @@ struct PoolFixture {
 
     /// Lets an operator ask something through lab1, and the decider answer.
     @discardableResult
-    mutating func ask(_ kind: ManagerRequest.Kind, with decider: inout RestartDecider) -> ManagerAnswer? {
+    mutating func ask(_ kind: HostRequest.Kind, with decider: inout RestartDecider) -> HostAnswer? {
         let id = "r\(record.version.sequence)-\(record.ledger.count)"
-        reports[0]?.requests = [ManagerRequest(id: id, by: "test", kind: kind)]
+        reports[0]?.requests = [HostRequest(id: id, by: "test", kind: kind)]
         decide(&decider)
         let answer = record.answers.first { $0.id == id }
         reports[0]?.requests = []

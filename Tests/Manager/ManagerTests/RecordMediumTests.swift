@@ -161,8 +161,8 @@ struct RecordMediumTests {
     func shedding() throws {
         var full = payload(0, beat: 1, vms: 5)
         let noise = (0..<2000).map { ContentHash.of(ContentHash.of("\($0)")) }.joined()
-        let small = ManagerRequest(id: "small", by: "", kind: .remove(name: "m1"))
-        full.report.requests = [ManagerRequest(id: "large", by: noise, kind: small.kind), small]
+        let small = HostRequest(id: "small", by: "", kind: .remove(name: "m1"))
+        full.report.requests = [HostRequest(id: "large", by: noise, kind: small.kind), small]
         full.report.hypervisor = HypervisorReport()
         full.report.hypervisor?.drifts = [
             .init(

@@ -44,7 +44,7 @@ struct RequestTests {
         var pool = PoolFixture()
         var decider = RestartDecider()
         let request = Registration(name: "db", memoryMiB: 10, definition: "x")
-        pool.reports[1]?.requests = [ManagerRequest(id: "a", by: "me", kind: .register(request))]
+        pool.reports[1]?.requests = [HostRequest(id: "a", by: "me", kind: .register(request))]
         pool.decide(&decider)
         pool.decide(&decider)
         #expect(pool.record.answers.count == 1)
@@ -59,7 +59,7 @@ struct RequestTests {
     func room() {
         var pool = PoolFixture()
         var decider = RestartDecider()
-        pool.record.answers = (0..<64).map { ManagerAnswer(id: "old\($0)", isAccepted: true, text: "") }
+        pool.record.answers = (0..<64).map { HostAnswer(id: "old\($0)", isAccepted: true, text: "") }
         let request = Registration(name: "db", memoryMiB: 10, definition: "x")
         #expect(pool.ask(.register(request), with: &decider)?.isAccepted == true)
         #expect(pool.record.answers.count == 1)
@@ -72,7 +72,7 @@ struct RequestTests {
         pool.register("db", host: 1, with: &decider)
         pool.obey()
         pool.decide(&decider)
-        func text(_ kind: ManagerRequest.Kind) -> String? { pool.ask(kind, with: &decider)?.text }
+        func text(_ kind: HostRequest.Kind) -> String? { pool.ask(kind, with: &decider)?.text }
         #expect(text(.start(name: "db", host: 1)) == "it runs on lab2 already")
         #expect(
             text(.start(name: "db", host: 2))
@@ -83,7 +83,7 @@ struct RequestTests {
         #expect(text(.pool(settings)) == "stop-grace = 0 s is not in 1 s ... 20 min")
         settings.stopGraceSeconds = 600
         #expect(text(.pool(settings)) == "changed")
-        let stop = ManagerRequest.Kind.stop(name: "db", isForced: false)
+        let stop = HostRequest.Kind.stop(name: "db", isForced: false)
         #expect(text(stop) == "it is asked to stop, is stopped after 600 s, and stays off")
         #expect(text(.start(name: "db", host: nil))?.hasPrefix("it is still being stopped on lab2") == true)
         #expect(text(stop) != "it is off already")
@@ -97,7 +97,7 @@ struct RequestTests {
         var pool = PoolFixture()
         var decider = RestartDecider()
         pool.register("db", with: &decider)
-        func text(_ kind: ManagerRequest.Kind) -> String {
+        func text(_ kind: HostRequest.Kind) -> String {
             guard let answer = pool.ask(kind, with: &decider), !answer.isAccepted else { return "accepted" }
             return answer.text
         }

@@ -61,7 +61,7 @@ struct VMSpecTests {
         for (row, settings) in [["ready-timeout": "20s"], ["restart-budget": "5", "order": "2"]].enumerated()
         {
             let change = VMSettingsChange(name: "db", settings: settings)
-            pool.reports[row]?.requests = [ManagerRequest(id: "r\(row)", by: "me", kind: .set(change))]
+            pool.reports[row]?.requests = [HostRequest(id: "r\(row)", by: "me", kind: .set(change))]
         }
         pool.decide(&decider)
         let texts = pool.record.vm("db")?.spec.changedTexts ?? [:]

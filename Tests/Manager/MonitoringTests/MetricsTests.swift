@@ -151,7 +151,6 @@ struct MetricsTests {
         let (rules, runbook) = (
             try file("integrations/monitoring/holdfast.rules.yml"), try file("docs/OPERATING.md")
         )
-        for kind in PoolAlert.Kind.allCases { #expect(kind.isProblem == (kind.problemWords != nil)) }
         let alerts = rules.split(separator: "- alert: ").dropFirst().map {
             (name: String($0.prefix { $0.isLetter }), rule: $0)
         }
@@ -161,8 +160,7 @@ struct MetricsTests {
                 "\(name)"
             )
         }
-        for kind in PoolAlert.Kind.allCases {
-            guard let name = kind.problemWords?.alertName else { continue }
+        for (kind, (name, _)) in Problem.words {
             #expect(
                 alerts.contains { $0.name == name && $0.rule.contains("kind=\"\(kind.rawValue)\"") },
                 "\(name)"

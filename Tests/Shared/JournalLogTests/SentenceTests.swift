@@ -1,3 +1,4 @@
+import DaemonAPI
 import LivesetEngine
 import PoolModel
 import Testing

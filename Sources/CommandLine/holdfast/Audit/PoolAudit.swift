@@ -15,13 +15,9 @@ struct PoolAudit {
     }
 
     /// `vms` are the names of the pool's VMs.
-    init(_ list: HostListReport, request: AuditRequest, state: PoolStateWord, vms: Set<String>) {
+    init(_ list: HostListReport, results: [String: HostAudit], state: PoolStateWord, vms: Set<String>) {
         // A free row of the host table has no name.
         hosts = list.hosts.filter { !$0.name.isEmpty }
-        var results: [String: HostAudit] = [:]
-        for host in hosts where host.facts?.audit?.answered.contains(request) == true {
-            results[host.name] = host.facts?.audit?.result
-        }
         self.results = results
         judgePool(state)
         for host in hosts {

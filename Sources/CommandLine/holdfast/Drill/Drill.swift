@@ -137,8 +137,7 @@ struct Drill: VMRequest {
 
     private func order(_ row: HostReport, _ status: StatusReport) throws(CommandFailure) -> DrillOrder {
         var order = DrillOrder()
-        (order.token, order.by) = (String(KernelRandom.bits64(), radix: 16), asker.name)
-        (order.host, order.fault) = (host, fault.rawValue)
+        (order.host, order.fault, order.by) = (host, fault.rawValue, asker.name)
         (order.nonce, order.epoch) = (row.incarnation.nonce, status.epoch)
         order.untilWallSeconds = WallClock.secondsSince1970 + (try clockAhead()) + Int64(Self.deliverySeconds)
         return order
@@ -151,8 +150,7 @@ struct Drill: VMRequest {
         let clock = BootClock()
         let (daemon, manager) = (connection.client(of: .daemon), connection.client(of: .manager))
         watch.take(try daemon.ask(.daemon, StatusCommand()))
-        _ = try manager.ask(.manager, DrillSendCommand(order))
-        defer { _ = try? manager.call(DrillSendCommand(nil)) }
+        let request = VMRequestCommand(id: try manager.ask(.manager, DrillSendCommand(order)).id)
         let longest = TimeSpan.milliseconds(outlook.steps.map(\.latestMilliseconds).max() ?? 0)
         let end = clock.now() + .seconds(Double(Self.deliverySeconds + 15)) + longest
         while !watch.isComplete, clock.now() < end + (watch.awaitsVMs ? .seconds(within) : .zero) {
@@ -161,19 +159,21 @@ struct Drill: VMRequest {
             if watch.awaitsVMs, let list = try? manager.call(VMListCommand()) {
                 watch.take(list, now: Int(clock.now().nanoseconds / 1_000_000))
             }
-            guard !watch.hasBegun, let hosts = try? manager.call(HostListCommand()).hosts,
-                let refusal = hosts.first(where: { $0.name == host })?.facts?.drillRefusal,
-                refusal.token == order.token
+            guard !watch.hasBegun, let answer = try? manager.call(request).answers?[host], !answer.isAccepted
             else { continue }
             try note("note that \(host) has refused the drill")
-            throw CommandFailure(.refused, "\(host) refuses: \(refusal.reason)")
+            throw CommandFailure(.refused, "\(host) refuses: \(answer.text)")
+        }
+        // The request keeps other drills off until its host has answered or is removed.
+        let limit = clock.now() + .seconds(10)
+        while (try? manager.call(request))?.state == .pending, clock.now() < limit {
+            clock.sleep(until: clock.now() + .milliseconds(100))
         }
     }
 
     /// Writes a line to the ledger.
     private func note(_ text: String) throws(CommandFailure) {
-        var command = PoolSetCommand(PoolSettingsChange())
-        (command.request.drill, command.by) = (text, asker.name)
+        let command = DrillNoteCommand(text, by: asker.name)
         guard try handIn(command, wait: waiting.wait).state == .pending, waiting.wait > 0 else { return }
         throw CommandFailure(
             .timedOut,

@@ -66,22 +66,24 @@ struct PoolCheck: ParsableCommand {
     }
 
     /// Waits for every host whose manager works.
-    private func auditHosts(_ request: AuditRequest) throws(CommandFailure) -> PoolAudit {
+    private func auditHosts(_ request: RequestStatus) throws(CommandFailure) -> PoolAudit {
+        var request = request
         let deadline = BootClock().now() + PoolCheck.timeout
         var list = try connection.ask(.manager, HostListCommand())
         func isAwaited(_ host: HostSummary) -> Bool {
             // A manager that has just started reports no facts for a moment.
             guard let facts = host.facts else { return host.state == "member" }
             return !facts.phase.isEmpty && !["removed", "lost"].contains(host.state)
-                && facts.audit?.answered.contains(request) == false
+                && request.answers?[host.name] == nil
         }
-        while list.hosts.contains(where: isAwaited), BootClock().now() < deadline {
+        while request.state == .pending, list.hosts.contains(where: isAwaited), BootClock().now() < deadline {
             usleep(200_000)
+            request = try connection.ask(.manager, VMRequestCommand(id: request.id))
             list = try connection.ask(.manager, HostListCommand())
         }
         return PoolAudit(
             list,
-            request: request,
+            results: request.answers?.compactMapValues(\.audit) ?? [:],
             state: try connection.ask(.daemon, StatusCommand()).poolState,
             vms: Set(try connection.ask(.manager, VMListCommand()).vms.map(\.name))
         )

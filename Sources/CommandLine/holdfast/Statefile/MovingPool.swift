@@ -58,25 +58,20 @@ struct MovingPool {
     /// Asks every host to test the new location, and throws with the reasons of all that cannot use it.
     func mustAllReach(_ trial: StatefileTrial) throws(CommandFailure) {
         teller.report("every host tries \(trial.address)")
-        _ = try connection.ask(.manager, StatefileTrialCommand(trial))
+        var request = try connection.ask(.manager, StatefileTrialCommand(trial))
         let deadline = clock.now() + MovingPool.timeout
-        while true {
-            let hosts = try connection.ask(.manager, HostListCommand()).hosts
-            let answers = hosts.map { host in host.facts?.trial.flatMap { $0.id == trial.id ? $0 : nil } }
-            let errors = zip(hosts, answers).compactMap { host, answer in
-                answer?.error.map { "\(host.name): \($0)" }
-            }
-            let silent = zip(hosts, answers).filter { $0.1 == nil }.map(\.0.name)
-            guard !silent.isEmpty, clock.now() < deadline else {
-                let unanswered = silent.map {
-                    "\($0): no answer; does holdfast-manager run there, in this version?"
-                }
-                let all = errors + unanswered
-                if all.isEmpty { return }
-                throw CommandFailure(.refused, "nothing was changed:\n  \(all.joined(separator: "\n  "))")
-            }
+        while request.state == .pending, clock.now() < deadline {
             clock.sleep(until: clock.now() + MovingPool.pause)
+            request = try connection.ask(.manager, VMRequestCommand(id: request.id))
         }
+        let errors = try connection.ask(.manager, HostListCommand()).hosts.compactMap { host in
+            guard let answer = request.answers?[host.name] else {
+                return "\(host.name): no answer; does holdfast-manager run there, in this version?"
+            }
+            return answer.isAccepted ? nil : "\(host.name): \(answer.text)"
+        }
+        if errors.isEmpty { return }
+        throw CommandFailure(.refused, "nothing was changed:\n  \(errors.joined(separator: "\n  "))")
     }
 
     /// Turns high availability off, with a timer that turns it on again if this command does not finish.

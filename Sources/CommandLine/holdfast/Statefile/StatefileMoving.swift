@@ -64,9 +64,8 @@ struct StatefileMoving: ~Copyable {
             throw CommandFailure(.usage, "the address is longer than \(MoveNote.addressLimit) bytes")
         }
         let state = try carriedState()
-        let trial = String(id.rawValue, radix: 16)
         guard let confirmation else {
-            return try pool.mustAllReach(StatefileTrial(id: trial, address: "\(target)", generation: nil))
+            return try pool.mustAllReach(StatefileTrial(address: "\(target)", generation: nil))
         }
         let formatting = FormatTarget(path: place, isForced: false, confirmation: confirmation)
         var plan = StatefilePlan(hostNames: present.hostNames, timing: present.timing)
@@ -96,7 +95,7 @@ struct StatefileMoving: ~Copyable {
                     )
                 }
                 let generation = made.generation.uuid
-                try pool.mustAllReach(StatefileTrial(id: trial, address: "\(target)", generation: generation))
+                try pool.mustAllReach(StatefileTrial(address: "\(target)", generation: generation))
             } catch {
                 device.takeBackWhatWasMade(until: ToolTimeouts.deadline)
                 throw error

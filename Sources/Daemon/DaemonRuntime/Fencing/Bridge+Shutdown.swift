@@ -1,5 +1,6 @@
 import Config
 import Control
+import DaemonAPI
 import DaemonRules
 import LinuxPlatform
 import LivesetEngine

@@ -1,5 +1,6 @@
 import Config
 import Control
+import DaemonAPI
 import LinuxPlatform
 import NodeRuntime
 package import PoolModel

@@ -1,5 +1,5 @@
-package import Control
-import DaemonAPI
+import Control
+package import DaemonAPI
 import LinuxPlatform
 import PoolModel
 

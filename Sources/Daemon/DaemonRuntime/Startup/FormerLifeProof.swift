@@ -1,5 +1,6 @@
 import Config
 import Control
+import DaemonAPI
 package import LinuxPlatform
 import LivesetEngine
 package import PoolModel

@@ -1,4 +1,5 @@
 import Control
+import DaemonAPI
 import LinuxPlatform
 import LivesetEngine
 import PoolModel

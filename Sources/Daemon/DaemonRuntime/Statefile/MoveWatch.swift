@@ -1,5 +1,6 @@
 import Config
 import Control
+import DaemonAPI
 import Glibc
 import LinuxPlatform
 import LivesetEngine

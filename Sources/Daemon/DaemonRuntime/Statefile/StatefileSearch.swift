@@ -1,6 +1,7 @@
 import ByteFormat
 import Config
 import Control
+import DaemonAPI
 import LinuxPlatform
 import MessageAuthentication
 import PoolChange

@@ -2,29 +2,10 @@ import DaemonAPI
 
 /// `pool-audit`: asks every host to examine itself and its way to the others.
 ///
-/// The results arrive in the hosts' facts, which `host-list` shows.
+/// Each host's answer holds its `HostAudit`.
 package struct PoolAuditCommand: AdminQuestion {
-    package typealias Reply = AuditRequest
+    package typealias Reply = RequestStatus
     package static let name = "pool-audit"
-    package init() {}
-}
-
-package struct AuditRequest: Codable, Hashable, Sendable {
-    package var id: String
-    package init(id: String) { self.id = id }
-}
-
-/// What a host tells the others about audits, through its record area.
-package struct AuditNote: Codable, Hashable, Sendable {
-    /// The audits that were requested on this host.
-    package var requests: [AuditRequest] = []
-    /// The requests that `result` answers: it was measured after they were seen.
-    package var answered: [AuditRequest] = []
-    /// Nil while no audit is requested.
-    package var result: HostAudit?
-    /// Where other hosts reach its libvirtd; nil with another driver.
-    package var migrationURI: String?
-
     package init() {}
 }
 

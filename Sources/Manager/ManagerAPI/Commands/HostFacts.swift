@@ -18,24 +18,18 @@ package struct HostFacts: Codable, Hashable, Sendable {
     package var watchdogError: String?
     /// What weakens protection there: the codes of its daemon's warnings.
     package var warnings: [String] = []
-    /// Its part in `pool check`; nil from a manager of an earlier version.
-    package var audit: AuditNote?
+    /// Where other hosts reach its libvirtd; nil with another driver.
+    package var migrationURI: String?
     /// How many processors it has for VMs; nil: not known.
     package var cpuCount: Int?
     /// What VMs of the pool need and it does not have; nil: not known.
     package var gaps: HostGaps?
-    /// The result of its test of another statefile; nil if none was requested or the test still runs.
-    package var trial: StatefileTrialAnswer?
     /// The pool's open incident; nil if there is none, or no receiver of alerts.
     package var incident: IncidentMark?
     /// What it knows about fence agents that lied; nil if none ever did.
     package var agentTrust: AgentTrust?
     /// Its NFS mounts; nil if it has none.
     package var nfsMounts: [NFSMount]?
-    /// The drill that an operator has ordered through this host, for another one.
-    package var drill: DrillOrder?
-    /// Why this host has refused the newest drill that was ordered for it.
-    package var drillRefusal: DrillRefusal?
 
     /// The facts of a host whose daemon does not answer, for this reason.
     package init(daemonError: String) { obstacles = ["its daemon does not answer: \(daemonError)"] }

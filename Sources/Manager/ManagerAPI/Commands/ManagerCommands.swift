@@ -6,9 +6,9 @@ package import DaemonAPI
 package struct RequestStatus: Codable, Sendable, Equatable {
     /// The current state.
     package enum State: String, Codable, Sendable {
-        /// The master has accepted it and stored that in the pool record.
+        /// The master has accepted it and stored that in the pool record, or no host is awaited any more.
         case accepted
-        /// It waits for the master; ask again with `vm-request`.
+        /// It waits for an answer; ask again with `vm-request`.
         case pending
     }
     /// The request's name, for `vm-request`.
@@ -17,6 +17,8 @@ package struct RequestStatus: Codable, Sendable, Equatable {
     package var state: State
     /// What happens now, or what it waits for.
     package var message: String
+    /// For a request to hosts: what each has answered so far, by name.
+    package var answers: [String: HostAnswer]?
 
     package init(id: String, state: State, message: String) {
         self.id = id

@@ -41,10 +41,10 @@ package struct RearmCommand: AdminCommand {
     package init(afterSeconds: Int?, by: String?) { (self.afterSeconds, self.by) = (afterSeconds, by) }
 }
 
-/// `statefile-try`: every host tests another statefile; `host-list` shows the results.
+/// `statefile-try`: every host tests another statefile.
 package struct StatefileTrialCommand: AdminCommand {
-    /// The acknowledgement.
-    package typealias Reply = Accepted
+    /// A host that cannot use it refuses, and says why.
+    package typealias Reply = RequestStatus
     /// The command name on the wire.
     package static let name = "statefile-try"
     /// The statefile to test.
@@ -212,10 +212,6 @@ package struct PoolSettingsChange: Codable, Hashable, Sendable {
     package var storageLossSeconds: Int?
     /// How long a migration may take before it is cancelled, in seconds.
     package var migrationLimitSeconds: Int?
-    /// A line about a drill for the ledger.
-    ///
-    /// It changes no setting, so an older master accepts it too.
-    package var drill: String?
 
     /// No change.
     package init() {}

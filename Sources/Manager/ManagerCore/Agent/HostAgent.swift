@@ -281,7 +281,7 @@ package struct HostAgent: Sendable {
     }
 
     /// What this host reports about itself, with everything that runs at this moment.
-    package func report(_ running: [ListedGuest], totalMiB: Int, requests: [ManagerRequest], beat: UInt64)
+    package func report(_ running: [ListedGuest], totalMiB: Int, requests: [HostRequest], beat: UInt64)
         -> AgentReport
     {
         var report = AgentReport(host: host, boot: boot)

@@ -51,13 +51,13 @@ package struct ManagerState: Sendable {
     /// Areas that could not be used at the last reading, with the reason.
     package private(set) var damaged: [Int: String] = [:]
     /// What operators asked through this host and has no answer yet.
-    package private(set) var requests: [ManagerRequest] = []
+    package private(set) var requests: [HostRequest] = []
     /// The decisions made since they were last taken, for the log.
     package private(set) var journal: [RecordChange] = []
     /// The host facts for the next report.
     package var facts: HostFacts?
-    /// The statefile that this host asks all hosts to test.
-    package var trial: StatefileTrial?
+    /// This host's answers to tasks, for the next report.
+    var answers: [HostAnswer] = []
     package var hypervisor: HypervisorReport?
     /// Grows whenever a reading shows more than signs of life.
     private(set) var newsCount = 0
@@ -89,7 +89,7 @@ package struct ManagerState: Sendable {
     package static let beatInterval = TimeSpan.seconds(5)
     /// A manager counts as silent when its area has not changed for this long.
     package static let silence = TimeSpan.seconds(20)
-    /// The maximum number of requests that wait at once.
+    /// The maximum number of requests that wait for the master, and of those that wait for hosts.
     package static let requestLimit = 16
 
     /// The core of `host`, whose own area held `content` when this run of the manager took the area over.
@@ -188,26 +188,22 @@ package struct ManagerState: Sendable {
     }
 
     /// Queues an operator's request; false if the queue is full.
-    package mutating func ask(_ request: ManagerRequest) -> Bool {
-        guard requests.count < ManagerState.requestLimit else { return false }
+    package mutating func ask(_ request: HostRequest) -> Bool {
+        guard request.addressee != .master || changes.count < ManagerState.requestLimit else { return false }
         requests.append(request)
         return true
     }
 
     /// The master's answer to a request; nil while it has not answered.
-    package func answer(to id: String) -> ManagerAnswer? { newestRecord?.answers.first { $0.id == id } }
+    package func answer(to id: String) -> HostAnswer? { newestRecord?.answers.first { $0.id == id } }
 
     /// Withdraws a request, because it was answered or nobody waits any more.
     ///
     /// One that the master has read already may still be carried out.
     package mutating func forget(_ id: String) { requests.removeAll { $0.id == id } }
 
-    /// The requested statefile trial; if there are several, the lowest row wins.
-    package var wantedTrial: StatefileTrial? {
-        var trials = payloads.compactMapValues(\.report.trial)
-        trials[agent.host] = trial
-        return trials.min { $0.key < $1.key }?.value
-    }
+    var changes: [HostRequest] { requests.filter { $0.addressee == .master } }
+    var tasks: [HostRequest] { requests.filter { $0.addressee != .master } }
 
     /// Switches to the record areas of a moved statefile (docs/decisions/0055).
     ///
@@ -265,9 +261,9 @@ package struct ManagerState: Sendable {
     ) {
         keepBeating(now: now, wallSeconds: wallSeconds)
         hasDecided = role == .none
-        report = agent.report(running, totalMiB: totalMiB, requests: requests, beat: beat)
-        (report.beatWallSeconds, report.facts, report.trial) = (beatWallSeconds, facts, trial)
-        report.hypervisor = hypervisor
+        report = agent.report(running, totalMiB: totalMiB, requests: changes, beat: beat)
+        (report.beatWallSeconds, report.facts, report.hypervisor) = (beatWallSeconds, facts, hypervisor)
+        (report.tasks, report.answers) = (tasks.isEmpty ? nil : tasks, answers.isEmpty ? nil : answers)
         guard case .acting(let epoch) = role, let liveset, liveset.epoch == epoch, let part else { return }
         // Decide only after the previous change is acknowledged.
         guard inFlight == nil, acknowledged?.master == part else { return }

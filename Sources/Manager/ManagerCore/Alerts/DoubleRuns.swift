@@ -1,3 +1,4 @@
+import DaemonAPI
 import PoolModel
 
 /// Finds VMs that run on two hosts, each once when it begins.

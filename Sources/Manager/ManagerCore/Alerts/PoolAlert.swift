@@ -1,42 +1,9 @@
+package import DaemonAPI
 import PoolModel
 
 /// An event that operators must learn of even if nobody reads the logs.
 package struct PoolAlert: Hashable, Sendable {
-    package enum Kind: String, CaseIterable, Sendable {
-        /// A host was certified dead, either unexpectedly or while it had VMs.
-        case hostLost = "host-lost"
-        /// A host stopped itself.
-        case hostFenced = "host-fenced"
-        /// A member lost access to the statefile; the vouches of its peers keep it alive.
-        case hostStorageLost = "host-storage-lost"
-        /// The member reaches the statefile again.
-        case hostStorageBack = "host-storage-back"
-        /// No host reaches the statefile.
-        case statefileLost = "statefile-lost"
-        /// The statefile is reachable again.
-        case statefileBack = "statefile-back"
-        /// Another host is master.
-        case masterChanged = "master-changed"
-        /// A protected VM does not run and cannot be started.
-        case vmDown = "machine-down"
-        /// The VM is no longer down.
-        case vmBack = "machine-back"
-        /// A VM runs on two hosts.
-        case vmTwice = "machine-twice"
-        /// A protected VM runs, but would not be restarted if its host failed.
-        case vmAtRisk = "machine-at-risk"
-        /// A member's manager shows no sign of life.
-        case managerSilent = "manager-silent"
-        /// That manager works again.
-        case managerBack = "manager-back"
-        /// The pool can no longer tolerate the configured failures.
-        case overcommitted = "over-committed"
-        /// The pool can tolerate the configured failures again.
-        case planHolds = "plan-holds"
-        /// The pool tolerates fewer failures than before, but still the configured number.
-        case planDropped = "plan-dropped"
-    }
-    package var kind: Kind
+    package var kind: EventKind
     /// What it is about: a host or a VM; empty for the pool.
     package var subject: String
     /// What happened and what follows.
@@ -44,9 +11,18 @@ package struct PoolAlert: Hashable, Sendable {
     /// The identity of the VM that it is about.
     package var uuid: String?
 
-    init(_ kind: Kind, _ subject: String, _ sentence: String) {
+    init(_ kind: EventKind, _ subject: String, _ sentence: String) {
         (self.kind, self.subject, self.sentence) = (kind, subject, sentence)
     }
+
+    package var level: EventLevel { PoolAlert.levels[kind] ?? .notice }
+
+    private static let levels: [EventKind: EventLevel] = [
+        .statefileLost: .critical, .vmTwice: .critical, .fenceAgentLied: .critical,
+        .hostLost: .error, .hostFenced: .error, .hostStorageLost: .error, .vmDown: .error,
+        .managerSilent: .error,
+        .vmAtRisk: .warning, .overcommitted: .warning, .fenceAgentFailed: .warning, .locksKept: .warning,
+    ]
 }
 
 /// A value that takes effect only after it has been stable for a while.

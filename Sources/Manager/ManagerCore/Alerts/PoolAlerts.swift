@@ -86,9 +86,8 @@ package struct PoolAlerts: Sendable {
         case .overcommitted: promise.value.isBroken
         case .hostStorageLost: hosts.storageLosses.contains(alert)
         case .statefileLost: hosts.isStatefileLost
-        case .hostLost, .hostFenced, .hostStorageBack, .statefileBack, .masterChanged, .vmBack, .managerBack,
-            .planHolds, .planDropped:
-            false
+        // `StandingAlerts` judges lost hosts, and no other kind lasts.
+        default: false
         }
     }
 

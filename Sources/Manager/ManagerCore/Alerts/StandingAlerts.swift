@@ -49,18 +49,9 @@ struct StandingAlerts: Sendable {
     }
 }
 
-extension PoolAlert.Kind {
+extension EventKind {
     /// It reports a condition that lasts, not its end or a single event.
-    package var isProblem: Bool {
-        switch self {
-        case .hostLost, .hostFenced, .hostStorageLost, .statefileLost, .vmDown, .vmTwice, .vmAtRisk,
-            .managerSilent, .overcommitted:
-            true
-        case .hostStorageBack, .statefileBack, .masterChanged, .vmBack, .managerBack, .planHolds,
-            .planDropped:
-            false
-        }
-    }
+    var isProblem: Bool { Problem.words[self] != nil }
 
     fileprivate var isAboutLoss: Bool { self == .hostLost || self == .hostFenced }
 }

@@ -11,7 +11,7 @@ enum Admission {
     ///
     /// A request is not refused when the pool was already over-committed. After a host failure, operators can
     /// therefore still start and change VMs.
-    static func refusal(of request: ManagerRequest, _ transaction: RecordTransaction) -> String? {
+    static func refusal(of request: HostRequest, _ transaction: RecordTransaction) -> String? {
         let before = transaction.record
         guard isHeavier(request, before) else { return nil }
         var after = before
@@ -49,7 +49,7 @@ enum Admission {
 
     /// Refuses maintenance if the hosts already away use up the failures to tolerate.
     private static func awayAlready(
-        _ request: ManagerRequest,
+        _ request: HostRequest,
         _ after: PoolRecord,
         _ transaction: RecordTransaction
     ) -> String? {
@@ -66,12 +66,12 @@ enum Admission {
             + " \(names.joined(separator: ", "))"
     }
 
-    private static func isPromise(_ request: ManagerRequest) -> Bool {
+    private static func isPromise(_ request: HostRequest) -> Bool {
         if case .pool = request.kind { true } else { false }
     }
 
     /// Whether the request increases the demand on the pool.
-    private static func isHeavier(_ request: ManagerRequest, _ record: PoolRecord) -> Bool {
+    private static func isHeavier(_ request: HostRequest, _ record: PoolRecord) -> Bool {
         switch request.kind {
         case .register(let requested): return requested.isStarted
         case .start(let name, _, _): return record.vm(name)?.isWantedOn == false
@@ -85,7 +85,7 @@ enum Admission {
         case .maintenance(let requested):
             return requested.isOn && requested.endingBoot == nil && requested.confirmsOff != true
                 && !record.isInMaintenance(requested.host)
-        case .stop, .remove, .move, .restore: return false
+        case .stop, .remove, .move, .restore, .note, .task: return false
         }
     }
 }

@@ -29,7 +29,7 @@ package enum RecordChange: Hashable, Sendable {
     /// Why it is where it is, or why it does not run.
     case note(vm: String, String)
     /// An operator's request was carried out or refused.
-    case answer(ManagerRequest, ManagerAnswer)
+    case answer(HostRequest, HostAnswer)
     /// Answers that nobody waits for any more.
     case forgetAnswers([String])
     /// The definition follows what runs.

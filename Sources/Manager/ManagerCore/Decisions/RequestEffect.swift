@@ -2,7 +2,7 @@ import ManagerAPI
 
 extension PoolRecord {
     /// Carries out a request that was accepted.
-    mutating func carryOut(_ request: ManagerRequest, _ wallSeconds: Int64) {
+    mutating func carryOut(_ request: HostRequest, _ wallSeconds: Int64) {
         switch request.kind {
         case .register(let requested): register(requested)
         case .set(let settings): set(settings)
@@ -18,6 +18,7 @@ extension PoolRecord {
         case .pool(let requested): set(requested)
         case .maintenance(let requested): setMaintenance(requested, by: request.by, wallSeconds)
         case .restore(let backup): restore(backup)
+        case .note, .task: break
         }
         ledger.add(
             .request,
@@ -133,7 +134,7 @@ extension PoolRecord {
     }
 }
 
-extension ManagerRequest {
+extension HostRequest {
     /// The request in words, for the ledger.
     var words: String {
         switch kind {
@@ -148,7 +149,9 @@ extension ManagerRequest {
         case .stop(_, let isForced): isForced ? "stop it by force" : "stop it"
         case .remove: "remove it"
         case .move: "move it to another host"
-        case .pool(let request): request.drill ?? "change the pool's settings"
+        case .pool: "change the pool's settings"
+        case .note(let text): text
+        case .task: "a task for hosts"
         case .maintenance(let request):
             request.isOn ? "take a host into maintenance" : "end a host's maintenance"
         case .restore(let backup): "import \(backup.vms.count) VMs from a backup"

@@ -9,12 +9,12 @@ package enum RequestRules {
         + " 'holdfast pool ha-enable' switches it on"
 
     /// The answer to `request`; an accepted one is then carried out by `PoolRecord.apply`.
-    static func answer(_ request: ManagerRequest, _ transaction: RecordTransaction) -> ManagerAnswer {
+    static func answer(_ request: HostRequest, _ transaction: RecordTransaction) -> HostAnswer {
         let (record, liveset, budgetBytes) = (
             transaction.record, transaction.input.liveset, transaction.input.budgetBytes
         )
         if let name = request.presupposed, record.vm(name) == nil {
-            var answer = ManagerAnswer(id: request.id, isAccepted: false, text: unknown(name))
+            var answer = HostAnswer(id: request.id, isAccepted: false, text: unknown(name))
             answer.isUnknownVM = true
             return answer
         }
@@ -46,6 +46,8 @@ package enum RequestRules {
         case .maintenance(let requested):
             refusal = MoveRules.refusal(requested, transaction)
             accepted = MoveRules.acceptance(requested, transaction)
+        case .note: accepted = "noted"
+        case .task: (refusal, accepted) = ("hosts answer this request themselves", "")
         case .restore(let backup):
             refusal = refusalOf(backup, on: record, liveset: liveset, budgetBytes: budgetBytes)
             accepted =
@@ -54,8 +56,8 @@ package enum RequestRules {
                 : "imported; the VMs start once every host has reported what it runs; existing VMs were kept"
         }
         if refusal == nil { refusal = Admission.refusal(of: request, transaction) }
-        if let refusal { return ManagerAnswer(id: request.id, isAccepted: false, text: refusal) }
-        return ManagerAnswer(id: request.id, isAccepted: true, text: accepted)
+        if let refusal { return HostAnswer(id: request.id, isAccepted: false, text: refusal) }
+        return HostAnswer(id: request.id, isAccepted: true, text: accepted)
     }
 
     private static func registeredText(_ request: Registration, _ transaction: RecordTransaction) -> String {

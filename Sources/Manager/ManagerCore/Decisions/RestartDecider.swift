@@ -110,7 +110,7 @@ package struct RestartDecider: Sendable {
                 switch request.kind {
                 case .start, .move: pacing.forgive(request.vm)
                 case .set(let change) where change.definition != nil: pacing.forgive(request.vm)
-                case .register, .set, .stop, .remove, .pool, .maintenance, .restore: break
+                case .register, .set, .stop, .remove, .pool, .maintenance, .restore, .note, .task: break
                 }
             }
         }
@@ -202,7 +202,7 @@ package struct RestartDecider: Sendable {
     }
 }
 
-extension ManagerRequest {
+extension HostRequest {
     /// A host that left for maintenance may ask to return although it is not a member.
     func endsMaintenance(of host: Int) -> Bool {
         guard case .maintenance(let request) = kind else { return false }

@@ -14,8 +14,6 @@ package protocol HostPort {
     func isReady(_ check: ReadinessCheck, vm: String, orderID: StartOrderID) -> Bool
     /// Tells the service manager that the loop is not hung.
     func showLife()
-    /// Whether this host can use another statefile; nil while the test runs.
-    func answer(to trial: StatefileTrial) -> StatefileTrialAnswer?
 }
 
 package struct MissingStorages: Hashable, Sendable {

@@ -9,7 +9,7 @@ extension ManagerLoop {
         let late = core.lateHosts
         var addresses: [Int: String] = [:]
         for row in liveset.wards(among: digest.busyHosts, late: late) {
-            addresses[row] = core.payloads[row]?.report.facts?.audit?.migrationURI
+            addresses[row] = core.payloads[row]?.report.facts?.migrationURI
         }
         let owing = addresses.filter { late.contains($0.key) || !liveset.canReport($0.key) }
         tracker.watchPeers(Set(addresses.values), polling: Set(owing.values))

@@ -2,54 +2,66 @@ import DaemonAPI
 import ManagerAPI
 import PoolModel
 
-/// Operators' requests, from their arrival on this host to the master's answer.
+/// Operators' requests, from their arrival on this host to their addressees' answers.
 extension ManagerLoop {
     func takeRequests(_ now: MonotonicInstant) {
-        guard let waiting = core?.requests.count else { return }
-        for (request, at) in operators.takeInbox(most: ManagerState.requestLimit - waiting) {
-            let checked: ManagerRequest
+        guard let waiting = core?.changes.count else { return }
+        for request in operators.takeInbox(most: ManagerState.requestLimit - waiting) {
+            let checked: HostRequest
             do throws(HypervisorError) { checked = try check(request) } catch {
                 operators.settle(
-                    ManagerAnswer(id: request.id, isAccepted: false, text: "\(error); nothing was changed")
+                    HostAnswer(id: request.id, isAccepted: false, text: "\(error); nothing was changed")
                 )
                 continue
             }
             let isTaken = core?.ask(checked) ?? false
             precondition(isTaken, "no more requests are taken than there is room for")
-            askedAt[request.id] = at
         }
         for request in core?.requests ?? [] {
-            if let answer = core?.answer(to: request.id) {
-                finish(request, answer)
-            } else if let reason = hopelessness(of: request, now) {
-                finish(request, ManagerAnswer(id: request.id, isAccepted: false, text: reason))
-            }
+            let answer =
+                request.addressee == .master
+                ? mastersAnswer(to: request, now) : hostsAnswers(to: request, now)
+            if let answer { finish(request, answer) }
         }
     }
 
-    private func finish(_ request: ManagerRequest, _ answer: ManagerAnswer) {
+    private func finish(_ request: HostRequest, _ answer: HostAnswer) {
         // The operator's next question must see what the request has changed.
         publish()
         operators.settle(answer)
         core?.forget(request.id)
-        askedAt[request.id] = nil
     }
 
-    /// Why the request should be abandoned; nil while an answer may still come.
-    private func hopelessness(of request: ManagerRequest, _ now: MonotonicInstant) -> String? {
-        let age = now - (askedAt[request.id] ?? now)
+    /// Nil while an answer may still come.
+    private func mastersAnswer(to request: HostRequest, _ now: MonotonicInstant) -> HostAnswer? {
+        if let answer = core?.answer(to: request.id) { return answer }
+        var reason = "no master answered within \(request.deadline - request.askedAt)"
         // A recent request may have been answered just before the pool was disabled.
-        if view.liveset?.poolState == .disabled, age > ManagerLoop.disabledTimeout {
-            return "\(RequestRules.whileDisabled); the request was cancelled"
+        if view.liveset?.poolState == .disabled, now - request.askedAt > ManagerLoop.disabledTimeout {
+            reason = RequestRules.whileDisabled
+        } else if now <= request.deadline {
+            return nil
         }
-        guard age > ManagerLoop.requestTimeout else { return nil }
-        return "no master answered within \(ManagerLoop.requestTimeout); the request was cancelled"
+        return HostAnswer(id: request.id, isAccepted: false, text: "\(reason); the request was cancelled")
+    }
+
+    /// The answers that have come; nil while another one may still come.
+    private func hostsAnswers(to request: HostRequest, _ now: MonotonicInstant) -> HostAnswer? {
+        guard view.awaited(by: request).isEmpty || now > request.deadline else { return nil }
+        let answers = view.answers(to: request.id)
+        var summary = HostAnswer(
+            id: request.id,
+            isAccepted: true,
+            text: "\(answers.count) hosts have answered"
+        )
+        summary.byHost = answers
+        return summary
     }
 
     /// Checks sizes and definitions before a request enters the record area.
     ///
     /// Only the driver can read them.
-    private func check(_ request: ManagerRequest) throws(HypervisorError) -> ManagerRequest {
+    private func check(_ request: HostRequest) throws(HypervisorError) -> HostRequest {
         var request = request
         request.by = String(request.by.unicodeScalars.prefix(100))
         try checkLength(request.vm)
@@ -75,11 +87,12 @@ extension ManagerLoop {
             try check(change.settings, for: VMSpec(), of: change.name)
             if let new = change.definition { change.definition = try check(new, of: change.name) }
             request.kind = .set(change)
-        case .pool(let requested): try checkLength(requested.guestStateDirectory, requested.drill)
+        case .pool(let requested): try checkLength(requested.guestStateDirectory)
+        case .note(let text): try checkLength(text)
         case .maintenance(var requested) where requested.endingBoot != nil:
             requested.endingBoot = settings.boot
             request.kind = .maintenance(requested)
-        case .start, .stop, .remove, .move, .maintenance: break
+        case .start, .stop, .remove, .move, .maintenance, .task: break
         }
         return request
     }

@@ -51,7 +51,6 @@ package final class ManagerLoop {
     private var rest = RestWatch()
     var view: ManagerView
     var earlyEnds: [GuestEnd] = []
-    var askedAt: [String: MonotonicInstant] = [:]
     private var polledAt = MonotonicInstant.distantPast
     private var readingAt = MonotonicInstant.distantPast
     private var isReading = false
@@ -67,9 +66,7 @@ package final class ManagerLoop {
     package static let idleInterval = TimeSpan.seconds(1)
     /// How often an unchanged guest report is repeated to the daemon.
     private static let retellInterval = TimeSpan.seconds(2)
-    /// How long a request waits for a master before it is withdrawn.
-    package static let requestTimeout = TimeSpan.seconds(600)
-    /// The same while high availability is off, when no host acts as master.
+    /// How long a request waits for a master while high availability is off, when no host acts as one.
     static let disabledTimeout = TimeSpan.seconds(5)
 
     package init(
@@ -118,26 +115,26 @@ package final class ManagerLoop {
         let missing = digest.needs.missing(places: tracker?.volumes ?? [:], probe: host.missingStorages)
         supervise(missing, now)
         watchMaster(now)
-        let trial = operators.trial(now: now)
+        let services = operators.services
         let inputs = RestWatch.Inputs(
             liveset: view.liveset,
             guests: listed(),
             newsCount: core?.newsCount,
             silent: core?.silentHosts,
-            facts: facts(missing),
+            facts: facts(services.facts, missing),
+            answers: services.answers,
             hypervisor: hypervisor,
             errors: errors
         )
         let isSettled =
             digest.isSettled && core?.hasDecided == true && core?.requests.isEmpty == true
-            && trial == core?.trial
         view.isIdle = rest.isIdle(inputs, isSettled: isSettled, now: now)
         if view.isIdle {
             core?.keepBeating(now: now, wallSeconds: host.wallSeconds)
         } else {
             view.busyTurns += 1
             dealWithGuests()
-            decide(inputs.facts, trial, now)
+            decide(inputs, now)
         }
         reportGuests(now)
         exchange(now)
@@ -204,12 +201,13 @@ package final class ManagerLoop {
         settle("record-opening", nil)
         // A move copies the areas. A blank one means a new format, in which no old epoch or order counts.
         if generation != opened.generation, opened.areas[opened.own] == .blank {
-            (core, digest, hypervisor, checking) = (nil, RecordDigest(), HypervisorReport(), nil)
             let text =
                 "the statefile was formatted again, so this request and the pool record are gone;"
                 + " run 'holdfast pool import', then repeat the command"
-            for id in askedAt.keys { operators.settle(ManagerAnswer(id: id, isAccepted: false, text: text)) }
-            askedAt = [:]
+            for request in core?.requests ?? [] {
+                operators.settle(HostAnswer(id: request.id, isAccepted: false, text: text))
+            }
+            (core, digest, hypervisor, checking) = (nil, RecordDigest(), HypervisorReport(), nil)
         }
         (generation, view.hosts) = (opened.generation, opened.hostNames)
         (isReading, isMoving, readingAt) = (false, false, .distantPast)
@@ -320,11 +318,11 @@ package final class ManagerLoop {
 
     // MARK: Deciding
 
-    private func decide(_ facts: HostFacts?, _ trial: StatefileTrial?, _ now: MonotonicInstant) {
-        core?.trial = trial
+    private func decide(_ inputs: RestWatch.Inputs, _ now: MonotonicInstant) {
+        core?.answers = inputs.answers
         core?.hypervisor = hypervisor
         let running = listed()
-        core?.facts = facts
+        core?.facts = inputs.facts
         for (shutOut, answer) in shutOuts?.takeAnswers() ?? [] { core?.take(answer, to: shutOut, now: now) }
         core?.turn(running, totalMiB: driver.totalMiB, now: now, wallSeconds: host.wallSeconds)
         for shutOut in core?.takeShutOuts() ?? [] { shutOuts?.begin(shutOut) }
@@ -333,9 +331,8 @@ package final class ManagerLoop {
     }
 
     /// This host's facts, including what it lacks for the pool's VMs.
-    private func facts(_ missing: MissingStorages) -> HostFacts? {
-        guard var facts = operators.facts else { return nil }
-        facts.trial = core?.wantedTrial.flatMap { host.answer(to: $0) }
+    private func facts(_ surveyed: HostFacts?, _ missing: MissingStorages) -> HostFacts? {
+        guard var facts = surveyed else { return nil }
         guard digest.version != nil else { return facts }
         let capabilities = driver.capabilities
         facts.cpuCount = capabilities.cpuCount

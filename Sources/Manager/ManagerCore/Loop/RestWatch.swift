@@ -11,6 +11,7 @@ struct RestWatch {
         var newsCount: Int?
         var silent: Set<Int>?
         var facts: HostFacts?
+        var answers: [HostAnswer]
         var hypervisor: HypervisorReport
         var errors: [String: String]
     }

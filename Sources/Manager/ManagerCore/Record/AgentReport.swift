@@ -71,15 +71,17 @@ package struct AgentReport: Codable, Hashable, Sendable {
     /// The memory for guests on this host, in MiB; 0 while it takes none.
     package var totalMiB = 0
     /// What operators asked through this host and the master has not answered yet.
-    package var requests: [ManagerRequest] = []
+    package var requests: [HostRequest] = []
+    /// The same for requests to hosts; they have their own key, which an older manager skips.
+    package var tasks: [HostRequest]?
+    /// This host's answers to the `tasks` of all hosts.
+    package var answers: [HostAnswer]?
     /// A counter that grows while the manager runs, as a sign of life.
     package var beat: UInt64 = 0
     /// This host's clock at that beat, in seconds since 1970.
     package var beatWallSeconds: Int64?
     /// Facts about the host; nil if its manager does not report them.
     package var facts: HostFacts?
-    /// Another statefile that every host should test; nil unless requested through this host.
-    package var trial: StatefileTrial?
     /// Nil from a manager of an earlier version.
     package var hypervisor: HypervisorReport?
 

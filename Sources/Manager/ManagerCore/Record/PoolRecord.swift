@@ -20,7 +20,7 @@ package struct PoolRecord: Codable, Hashable, Sendable {
     /// The number of the next order.
     package var nextOrderID: UInt64 = 1
     /// The answers to operators' requests, newest last; a host drops its request when it sees the answer.
-    package var answers: [ManagerAnswer] = []
+    package var answers: [HostAnswer] = []
     /// Hosts in maintenance.
     package var maintenance: [Maintenance]?
     /// The first record version with VMs imported from a backup.

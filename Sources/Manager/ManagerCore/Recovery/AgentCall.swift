@@ -1,3 +1,4 @@
+import DaemonAPI
 package import PoolModel
 
 /// One run of a fence agent's program.

@@ -9,29 +9,7 @@ package enum AgentOrder: Equatable, Sendable {
     case cancel(Int)
     /// Give the proof to the daemon; the order is repeated until the host is certified dead.
     case confirm(ConfirmRemovedOffCommand)
-    case log(RecoveryNotice)
-}
-
-/// An event for the journal and the hooks.
-package struct RecoveryNotice: Equatable, Sendable {
-    package enum Kind: Sendable {
-        /// Agents switched a host off or on.
-        case powerSwitched
-        case agentFailed
-        case agentBack
-        case agentLied
-        /// An NFS server dropped a dead host's locks.
-        case locksReleased
-        case locksKept
-    }
-
-    package let kind: Kind
-    package let host: String
-    package let sentence: String
-
-    init(_ kind: Kind, _ host: String, _ sentence: String) {
-        (self.kind, self.host, self.sentence) = (kind, host, sentence)
-    }
+    case log(PoolAlert)
 }
 
 /// The calls that are running, and the answers that nobody has taken yet.
@@ -69,8 +47,8 @@ struct CallBook: Sendable {
         }
     }
 
-    mutating func log(_ kind: RecoveryNotice.Kind, _ host: String, _ sentence: String) {
-        orders.append(.log(RecoveryNotice(kind, host, sentence)))
+    mutating func log(_ kind: EventKind, _ host: String, _ sentence: String) {
+        orders.append(.log(PoolAlert(kind, host, sentence)))
     }
 }
 

@@ -105,14 +105,14 @@ extension FenceAgentDecider {
         if let error = found.error, found.failures > 1, !found.isAlerted {
             health[level.id]?.isAlerted = true
             book.log(
-                .agentFailed,
+                .fenceAgentFailed,
                 level.host,
                 "\(level.words) does not work: \(error). If \(level.host) fails, its VMs may restart later."
                     + " Repair it, then run 'holdfast fence test \(level.host)'"
             )
         } else if found.error == nil, found.isAlerted, !found.awaitsVerdict, trust.trusts(level.id) {
             health[level.id]?.isAlerted = false
-            book.log(.agentBack, level.host, "\(level.words) works again")
+            book.log(.fenceAgentBack, level.host, "\(level.words) works again")
         }
     }
 }

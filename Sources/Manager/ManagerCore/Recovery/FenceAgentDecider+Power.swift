@@ -132,7 +132,7 @@ extension FenceAgentDecider {
         job.stage = .waiting(until: job.tries.isMultiple(of: count) ? now + PowerOff.pause : now)
         guard job.tries <= count else { return }
         book.log(
-            .agentFailed,
+            .fenceAgentFailed,
             level.host,
             "\(level.words) did not switch \(level.host) off: \(error). Unless another try succeeds, its VMs"
                 + " restart when it is certified dead by time"
@@ -180,7 +180,7 @@ extension FenceAgentDecider {
         case .running: job.stage = .switchingOn(sequence)
         case .done: book.log(.powerSwitched, name, "\(name) was switched on again")
         case .failed(let why):
-            book.log(.agentFailed, name, "\(name) may still be off: \(why). Switch it on by hand")
+            book.log(.fenceAgentFailed, name, "\(name) may still be off: \(why). Switch it on by hand")
         }
     }
 }

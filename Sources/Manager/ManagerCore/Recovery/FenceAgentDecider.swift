@@ -90,7 +90,7 @@ package struct FenceAgentDecider: Sendable {
                 ? "The pool believed it, so the VMs of \(level.host) may have run twice: check their disks. "
                 : ""
             book.log(
-                .agentLied,
+                .fenceAgentLied,
                 level.host,
                 "\(level.words) said that \(level.host) is off, but its heartbeats or its slot went on. \(harm)"
                     + "No host uses these agents any more. Correct their settings, or repair the device and run"

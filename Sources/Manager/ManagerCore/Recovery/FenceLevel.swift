@@ -1,3 +1,4 @@
+import DaemonAPI
 package import PoolModel
 
 /// The fence agents of one host that run together and must all confirm *off*, such as two power supplies.

@@ -18,9 +18,18 @@ package struct LockReleaseDecider: Sendable {
         package let source: String?
         /// Another host that reports the same client name; the take-over is then refused.
         let twin: String?
+
+        /// Whether the take-over is still allowed; a worker asks this just before its last step.
+        package func isDue(_ lives: IncarnationsReport, _ reports: [Int: AgentReport], now: MonotonicInstant)
+            -> Bool
+        {
+            LockReleaseDecider.targets(lives, reports, now: now).contains(self)
+        }
     }
 
     private var tries: [Target: (count: Int, next: MonotonicInstant)] = [:]
+    /// The take-overs that have not ended yet.
+    private var running: Set<Target> = []
 
     /// Later than this after a host's last sign, its leases have run out, and it may run outside the pool.
     private static let window = TimeSpan.seconds(300)
@@ -69,12 +78,12 @@ package struct LockReleaseDecider: Sendable {
         return targets
     }
 
-    /// The take-overs to carry out now; the caller reports each with `ended` before it asks again.
+    /// The take-overs to begin now; the caller reports each with `ended`.
     package mutating func due(
         _ lives: IncarnationsReport,
         _ reports: [Int: AgentReport],
         now: MonotonicInstant,
-        into notices: inout [RecoveryNotice]
+        into notices: inout [PoolAlert]
     ) -> [Target] {
         let targets = LockReleaseDecider.targets(lives, reports, now: now)
         // A finished take-over is remembered while its host stays out, so that it is not repeated.
@@ -83,7 +92,7 @@ package struct LockReleaseDecider: Sendable {
             return state.next < .distantFuture ? targets.contains(target) : isOut
         }
         var due: [Target] = []
-        for target in targets where now >= tries[target]?.next ?? now {
+        for target in targets where !running.contains(target) && now >= tries[target]?.next ?? now {
             if let twin = target.twin {
                 notices.append(
                     giveUp(target, "\(twin) has the same client name or address, and would lose its disks")
@@ -92,16 +101,18 @@ package struct LockReleaseDecider: Sendable {
                 due.append(target)
             }
         }
+        running.formUnion(due)
         return due.sorted { ($0.host, $0.server, $0.client) < ($1.host, $1.server, $1.client) }
     }
 
     /// Records the result of a take-over; `error` is nil after a success.
-    package mutating func ended(_ target: Target, error: String?, now: MonotonicInstant) -> RecoveryNotice? {
+    package mutating func ended(_ target: Target, error: String?, now: MonotonicInstant) -> PoolAlert? {
+        running.remove(target)
         let count = (tries[target]?.count ?? 0) + 1
         tries[target] = (count, error == nil ? .distantFuture : now + LockReleaseDecider.pause)
         if let error { return count < LockReleaseDecider.attempts ? nil : giveUp(target, error) }
         let deed = target.source == nil ? "has dropped" : "was told to drop"
-        return RecoveryNotice(
+        return PoolAlert(
             .locksReleased,
             target.host,
             "the NFS server \(target.server) \(deed) any locks of '\(target.client)', the client name of"
@@ -109,11 +120,11 @@ package struct LockReleaseDecider: Sendable {
         )
     }
 
-    private mutating func giveUp(_ target: Target, _ why: String) -> RecoveryNotice {
+    private mutating func giveUp(_ target: Target, _ why: String) -> PoolAlert {
         tries[target] = (LockReleaseDecider.attempts, .distantFuture)
         let end =
             target.source == nil ? "the lease runs out, which can take 105 s" : "\(target.host) has booted"
-        return RecoveryNotice(
+        return PoolAlert(
             .locksKept,
             target.host,
             "the NFS server \(target.server) keeps the locks of \(target.host): \(why). VMs with disks there start"

@@ -52,7 +52,7 @@ extension ReportBuilder {
         guard liveset.poolState != .disabled else { return RequestRules.whileDisabled }
         let request = MaintenanceRequest(host: row, isOn: true)
         let answer = RequestRules.answer(
-            ManagerRequest(id: "", by: "", kind: .maintenance(request)),
+            HostRequest(id: "", by: "", kind: .maintenance(request)),
             transaction(record)
         )
         return answer.isAccepted ? nil : answer.text

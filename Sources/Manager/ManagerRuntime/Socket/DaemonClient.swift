@@ -1,19 +1,21 @@
 import Control
-import DaemonAPI
+package import DaemonAPI
 package import ManagerAPI
 package import ManagerCore
 package import PoolModel
 
 /// The daemon behind its control socket.
-package final class DaemonClient: DaemonPort {
+package final class DaemonClient: DaemonPort, ServiceDaemonPort {
     private let client: AdminClient
 
     /// The timeout of one call, during which the loop is blocked.
     package static let timeout = TimeSpan.seconds(1)
+    /// The same for the service loop and its workers, for which no guest waits.
+    package static let serviceTimeout = TimeSpan.seconds(2)
 
     /// The daemon that listens at `path`.
-    package init(path: String) {
-        client = AdminClient(path: path, timeout: DaemonClient.timeout)
+    package init(path: String, timeout: TimeSpan = DaemonClient.timeout) {
+        client = AdminClient(path: path, timeout: timeout)
     }
 
     /// `liveset`.
@@ -43,6 +45,15 @@ package final class DaemonClient: DaemonPort {
     package func fence(host: String, why: String) throws(DaemonFailure) {
         _ = try call(FenceCommand(host: host, by: "holdfast-manager (\(why))"))
     }
+
+    package func status() throws(DaemonFailure) -> StatusReport { try call(StatusCommand()) }
+    package func lives() throws(DaemonFailure) -> IncarnationsReport { try call(LivesCommand()) }
+    package func events(since: UInt64) throws(DaemonFailure) -> EventsReport {
+        try call(EventsCommand(since: since))
+    }
+    package func confirm(_ proof: ConfirmRemovedOffCommand) throws(DaemonFailure) { _ = try call(proof) }
+    package func enable(by: String) throws(DaemonFailure) { _ = try call(EnableCommand(by: by)) }
+    package func hold(_ drill: DrillOrder) throws(DaemonFailure) { _ = try call(drill) }
 
     private func call<Command: AdminCommand>(_ command: Command) throws(DaemonFailure) -> Command.Reply {
         do throws(AdminClientError) { return try client.call(command) } catch {

@@ -8,8 +8,8 @@ import PoolModel
 
 /// Answers the commands of `manager.sock` from the shared state.
 ///
-/// The loop writes a request into this host's record area. The master reads it there, carries it out and
-/// answers in the pool record. No handler waits for that, because one thread serves all callers. The request
+/// The loop writes a request into this host's record area. Its addressees read it there, carry it out and
+/// answer. No handler waits for that, because one thread serves all callers. The request
 /// is *pending*, and the caller polls with its id.
 package enum ManagerRouter {
 
@@ -97,14 +97,15 @@ package enum ManagerRouter {
     // MARK: Requests
 
     static func ask(
-        _ kind: ManagerRequest.Kind,
+        _ kind: HostRequest.Kind,
         _ by: String?,
         _ peer: AdminPeer,
         _ shared: ManagerSharedState
     ) throws(AdminFailure) -> RequestStatus {
         let view = shared.view
         guard view.core != nil else { throw notOpen(view) }
-        guard view.liveset?.poolState != .disabled else {
+        let isForMaster = if case .task = kind { false } else { true }
+        guard !isForMaster || view.liveset?.poolState != .disabled else {
             throw AdminFailure(.wrongPhase, RequestRules.whileDisabled)
         }
         return try status(of: shared.ask(kind, by: by ?? "user \(peer.userID)"), shared)
@@ -124,13 +125,19 @@ package enum ManagerRouter {
                 let code = answer.isUnknownVM == true ? AdminErrorCode.unknownVM : .refusedByMaster
                 throw AdminFailure(code, answer.text)
             }
-            return RequestStatus(id: id, state: .accepted, message: answer.text)
-        case .waiting:
+            var status = RequestStatus(id: id, state: .accepted, message: answer.text)
+            status.answers = answer.byHost
+            return status
+        case .waiting(.master):
             return RequestStatus(
                 id: id,
                 state: .pending,
                 message: ReportBuilder(shared.view).whatRequestsWaitFor()
             )
+        case .waiting(.everyHost), .waiting(.host):
+            var status = RequestStatus(id: id, state: .pending, message: "it waits for the answers of hosts")
+            status.answers = shared.view.answers(to: id)
+            return status
         case .unknown:
             throw AdminFailure(
                 .unknownRequest,

@@ -1,6 +1,5 @@
 import Control
 import DaemonAPI
-import LinuxPlatform
 import ManagerAPI
 import ManagerCore
 import PoolModel
@@ -21,19 +20,17 @@ extension ManagerRouter {
             }
             return PoolBackup(record, hosts: view.hosts)
         }
-        router.on(StatefileTrialCommand.self) { command, _ in
-            shared.ask(command.trial, until: BootClock().now() + .seconds(60))
-            return Accepted(message: "every host tries \(command.trial.address)")
+        router.on(PoolAuditCommand.self) { _, peer throws(AdminFailure) in
+            try ask(.task(.audit), nil, peer, shared)
         }
-        router.on(DrillSendCommand.self) { command, _ throws(AdminFailure) in
-            if command.order != nil, let other = shared.facts?.drill {
-                throw AdminFailure(
-                    .wrongPhase,
-                    "no drill is held: one on \(other.host) was just ordered; wait"
-                )
-            }
-            shared.send(command.order, until: BootClock().now() + .seconds(30))
-            return Accepted(message: command.order == nil ? "the order is withdrawn" : "the order is sent")
+        router.on(StatefileTrialCommand.self) { command, peer throws(AdminFailure) in
+            try ask(.task(.trial(command.trial)), nil, peer, shared)
+        }
+        router.on(DrillSendCommand.self) { command, peer throws(AdminFailure) in
+            try ask(.task(.drill(command.order)), command.order.by, peer, shared)
+        }
+        router.on(DrillNoteCommand.self) { command, peer throws(AdminFailure) in
+            try ask(.note(command.text), command.by, peer, shared)
         }
         router.on(HostEvacuationCommand.self) { command, _ throws(AdminFailure) in
             let view = shared.view

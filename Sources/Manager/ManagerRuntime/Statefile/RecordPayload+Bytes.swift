@@ -29,7 +29,7 @@ extension RecordPayload {
 
     /// Encodes the payload so that it fits into `limitBytes`.
     ///
-    /// Requests and live definitions that do not fit wait for a later write. VMs and orders are never left
+    /// Requests, audits and live definitions that do not fit wait for a later write. VMs and orders are never left
     /// out.
     package func encoded(limitBytes: Int) throws -> [UInt8] {
         var payload = self
@@ -42,6 +42,8 @@ extension RecordPayload {
                     sizes[largest] > RecordPayload.plainLimit || drifts.isEmpty
                 {
                     payload.report.requests.remove(at: largest)
+                } else if payload.report.answers?.contains(where: { $0.audit != nil }) == true {
+                    payload.report.answers?.removeAll { $0.audit != nil }
                 } else if !drifts.isEmpty {
                     for (index, _) in drifts.dropFirst(drifts.count / 2) {
                         payload.report.hypervisor?.drifts[index].shed()

@@ -1,55 +1,23 @@
 import ByteFormat
-package import LinuxPlatform
+import LinuxPlatform
 package import ManagerAPI
 import MessageAuthentication
 import PoolModel
 package import Statefile
 import StatefileLayout
-import Synchronization
 
 /// Tries another statefile as this host's daemon would use it, before a pool moves there.
-///
-/// It has its own thread, because the test may hang.
-package final class StatefileProbe: Sendable {
-    private struct SharedState {
-        var wanted: StatefileTrial?
-        var answer: StatefileTrialAnswer?
-    }
-    private let shared = Mutex(SharedState())
-    private let waker: Waker
+package struct StatefileProbe: Sendable {
     private let source: StatefileSource
     private let keys: RecordKeys
 
-    /// Starts its thread, which lives as long as the process; `source` supplies this host's credentials.
-    package init(source: StatefileSource, keys: RecordKeys) throws(SystemError) {
-        (self.source, self.keys) = (source, keys)
-        waker = try Waker()
-        _ = try PlatformThread.start(name: "hf-probe") { [self] in
-            while true {
-                if let trial = shared.withLock({ $0.wanted }), shared.withLock({ $0.answer?.id }) != trial.id
-                {
-                    let error = failure(with: trial)
-                    shared.withLock { $0.answer = StatefileTrialAnswer(id: trial.id, error: error) }
-                }
-                _ = waker.wait(until: BootClock().now() + .seconds(60))
-            }
-        }
-    }
+    /// `source` supplies this host's credentials.
+    package init(source: StatefileSource, keys: RecordKeys) { (self.source, self.keys) = (source, keys) }
 
-    /// What this host found; nil while it tries.
+    /// Why this host cannot use the statefile; nil if it can.
     ///
-    /// Does not block.
-    package func answer(to trial: StatefileTrial) -> StatefileTrialAnswer? {
-        let (isNew, answer) = shared.withLock { shared in
-            let isNew = shared.wanted != trial
-            shared.wanted = trial
-            return (isNew, shared.answer)
-        }
-        if isNew { waker.wake() }
-        return answer?.id == trial.id ? answer : nil
-    }
-
-    private func failure(with trial: StatefileTrial) -> String? {
+    /// It may hang.
+    package func failure(with trial: StatefileTrial) -> String? {
         var source = source
         do throws(StatefileAddressError) {
             source.address = try StatefileAddress(trial.address)

@@ -17,8 +17,14 @@ package enum ManagerFault: String, CaseIterable, Sendable {
     case endMaintenance = "end maintenance of"
     /// All copies in the area become unreadable. Skipped unless another area holds the record.
     case spoilRecord = "spoil record area of"
+    case hangAgent = "hang fence agent of"
+    case slowAgent = "slow fence agent of"
+    case breakAgent = "break fence agent of"
+    case repairAgent = "repair fence agent of"
 
-    package static let repairs: [ManagerFault] = [.continueManager, .startHypervisor, .endMaintenance]
+    package static let repairs: [ManagerFault] = [
+        .continueManager, .startHypervisor, .endMaintenance, .repairAgent,
+    ]
 }
 
 extension World {
@@ -42,6 +48,10 @@ extension World {
         case .migrateVMs: requests.requests += names.map { .move(name: $0, host: nil) }
         case .beginMaintenance: requests.maintenance.insert(host.index)
         case .endMaintenance: requests.maintenance = requests.maintenance.without(host.index)
+        case .hangAgent: setAgents(of: row, .hangs)
+        case .slowAgent: setAgents(of: row, .slow)
+        case .breakAgent: setAgents(of: row, .fails)
+        case .repairAgent: setAgents(of: row, .honest)
         case .spoilRecord:
             if hosts.indices.contains(where: { $0 != row && record(in: $0)?.vms.count == vmNames.count }) {
                 disk.areas[row] = .damaged("simulated damage")

@@ -10,13 +10,13 @@ import PoolModel
 ///
 /// It answers by the shipped `DaemonRules`.
 final class SimulatedDaemonSocket: DaemonPort {
-    private unowned let world: World
-    private unowned let host: SimulatedHost
+    unowned let world: World
+    unowned let host: SimulatedHost
     private var published: (run: UInt32, at: Int64, liveset: LivesetSnapshot)?
 
     init(of host: SimulatedHost, in world: World) { (self.host, self.world) = (host, world) }
 
-    private func answeringRun() throws(DaemonFailure) -> DaemonRun {
+    func answeringRun() throws(DaemonFailure) -> DaemonRun {
         guard let run = host.run, !run.isStoppedAtOrder, !host.isFrozen(.engine) else {
             throw DaemonFailure("the daemon does not answer")
         }

@@ -49,6 +49,7 @@ final class SimulatedDiskServer: ShutOutPort {
             }
             machine.hypervisor?.loseLocks()
         }
+        world.dropStaleLocks(of: life.row)
         return .confirmed(milliseconds: 1)
     }
 }
@@ -76,6 +77,7 @@ extension World {
     /// In every other case the lock is left out, so that it hides no bug.
     func isLocked(_ order: GuestSpec, for host: SimulatedHost) -> Bool {
         guard let vm = vmNames.firstIndex(of: order.name) else { return false }
+        if hasStaleLock(vm) { return true }
         return copies(of: vm, besides: host).contains { other, copy in
             let isReopened = order.hasLinksDown && other.hypervisor?.locksLostAt != nil
             return !copy.isShutOut

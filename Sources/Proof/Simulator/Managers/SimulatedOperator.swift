@@ -8,7 +8,7 @@ import PoolModel
 /// It outlives every manager.
 struct OperatorIntents {
     /// Requests that are made once.
-    var requests: [ManagerRequest.Kind] = []
+    var requests: [HostRequest.Kind] = []
     var maintenance = HostSet()
     /// VMs that the operator has ever stopped.
     ///
@@ -30,21 +30,25 @@ final class SimulatedOperator: OperatorPort {
     private var nextLook = MonotonicInstant.distantPast
     /// The record that this host's manager acts on.
     private var record: PoolRecord?
-    let facts: HostFacts? = nil
+    private let servicePorts: SimulatedServices?
 
-    init(of host: SimulatedHost, in world: World) { (self.host, self.world) = (host, world) }
+    init(of host: SimulatedHost, in world: World, services: SimulatedServices?) {
+        (self.host, self.world, servicePorts) = (host, world, services)
+    }
 
-    func trial(now: MonotonicInstant) -> StatefileTrial? { nil }
-    func settle(_ answer: ManagerAnswer) { unanswered -= 1 }
+    var services: ServiceView { servicePorts?.published ?? ServiceView() }
+
+    func settle(_ answer: HostAnswer) { unanswered -= 1 }
     func publish(_ view: ManagerView) {
         record = view.core?.agent.record
+        servicePorts?.managerView = view
         guard !world.requests.isRegistered, let core = view.core, let liveset = view.liveset else { return }
         haveAllReported =
             liveset.poolState == .active
             && liveset.members.keys.allSatisfy { core.payloads[$0]?.report.epoch == liveset.epoch }
     }
 
-    func takeInbox(most count: Int) -> [(request: ManagerRequest, at: MonotonicInstant)] {
+    func takeInbox(most count: Int) -> [HostRequest] {
         guard host.isActing, unanswered == 0, let record else { return [] }
         var kinds = world.requests.requests
         world.requests.requests = []
@@ -55,14 +59,17 @@ final class SimulatedOperator: OperatorPort {
         return kinds.prefix(count).map { kind in
             unanswered += 1
             world.requests.requestCount += 1
-            return (
-                ManagerRequest(id: "\(world.requests.requestCount)", by: "operator", kind: kind), host.now
+            return HostRequest(
+                id: "\(world.requests.requestCount)",
+                by: "operator",
+                kind: kind,
+                askedAt: host.now
             )
         }
     }
 
-    private func corrections(_ record: PoolRecord) -> [ManagerRequest.Kind] {
-        var kinds: [ManagerRequest.Kind] = []
+    private func corrections(_ record: PoolRecord) -> [HostRequest.Kind] {
+        var kinds: [HostRequest.Kind] = []
         // A record that loses VMs later is a bug, which a second registration would hide.
         if record.vms.count == world.vmNames.count { world.requests.isRegistered = true }
         for name in world.vmNames where !world.requests.isRegistered && record.vm(name) == nil {

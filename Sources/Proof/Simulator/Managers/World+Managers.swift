@@ -4,10 +4,11 @@ import ManagerAPI
 import ManagerCore
 import PoolModel
 
-/// One run of a host's manager: the shipped loop over simulated ports.
+/// One run of a host's manager: the shipped loops over simulated ports.
 final class ManagerRun {
     let loop: ManagerLoop
     let store: SimulatedRecordStore
+    let services: (loop: ServiceLoop, ports: SimulatedServices)?
     /// When its next turn is due, in nanoseconds of the world.
     var dueAt = Int64.max
     /// Its loop hangs.
@@ -24,7 +25,6 @@ final class ManagerRun {
         func missingStorages(of wanted: Set<String>) -> MissingStorages { MissingStorages() }
         func isReady(_ check: ReadinessCheck, vm: String, orderID: StartOrderID) -> Bool { true }
         func showLife() {}
-        func answer(to trial: StatefileTrial) -> StatefileTrialAnswer? { nil }
     }
 
     init(of host: SimulatedHost, _ hypervisor: SimulatedHypervisor, in world: World) {
@@ -36,19 +36,38 @@ final class ManagerRun {
         )
         settings.mutation = host.settings.mutation
         store = SimulatedRecordStore(of: host, in: world)
+        let log = LoopLog { [unowned world, unowned host] _, text, _ in world.noteManager(of: host, text) }
+        services = world.hasServices ? ManagerRun.makeServices(of: host, in: world, log) : nil
         loop = ManagerLoop(
             settings: settings,
             daemon: SimulatedDaemonSocket(of: host, in: world),
             driver: hypervisor,
             store: store,
             host: Clocks(clock: host.bootClock, time: world.course),
-            operators: SimulatedOperator(of: host, in: world),
+            operators: SimulatedOperator(of: host, in: world, services: services?.ports),
             shutOuts: world.settings.hosts.guestsStartEarly ? SimulatedDiskServer(of: host, in: world) : nil,
-            log: LoopLog { [unowned world] _, text, _ in
-                if world.managerLog.count == 200 { world.managerLog.removeFirst(100) }
-                world.managerLog.append((world.now, name, text))
-            }
+            log: log
         )
+    }
+
+    private static func makeServices(of host: SimulatedHost, in world: World, _ log: LoopLog)
+        -> (ServiceLoop, SimulatedServices)
+    {
+        var settings = ServiceLoop.Settings(host: world.hostNames[host.index.row])
+        (settings.agents, settings.files) = (world.fenceAgents, Array(host.serviceFiles.values))
+        settings.mutation = host.settings.mutation
+        let (ports, daemon) = (
+            SimulatedServices(of: host, in: world), SimulatedDaemonSocket(of: host, in: world)
+        )
+        let loop = ServiceLoop(
+            settings: settings,
+            daemon: daemon,
+            work: ports,
+            alerts: ports,
+            shared: ports,
+            log: log
+        )
+        return (loop, ports)
     }
 }
 
@@ -65,6 +84,12 @@ extension World {
         guard let hypervisor = host.hypervisor, host.manager == nil else { return }
         host.manager = ManagerRun(of: host, hypervisor, in: self)
         scheduleManager(host, at: time)
+        if hasServices { queue.schedule(.serviceTurn, at: time, host: host.place, run: host.managerRun) }
+    }
+
+    func noteManager(of host: SimulatedHost, _ text: String) {
+        if managerLog.count == 200 { managerLog.removeFirst(100) }
+        managerLog.append((now, hostNames[host.index.row], text))
     }
 
     func endManager(_ host: SimulatedHost) {

@@ -25,6 +25,28 @@ extension FaultSource {
         disturb(anyHost(), within: .seconds(6))
     }
 
+    mutating func agentFault(_ host: HostSet) {
+        guard settings.hosts.hasFenceAgents else { return }
+        let faults: [ManagerFault] = [.hangAgent, .slowAgent, .breakAgent, .repairAgent]
+        act(.manager(faults[chance.below(faults.count)], host))
+        act(.manager(.repairAgent, host), after: timing.networkTimeout + length())
+        switch chance.below(4) {
+        case 0: strike(host, .powerOff, thenMend: .powerOn)
+        case 1: act(.freeze(host, .all, length()))
+        case 2:
+            strike(host, .cutStorage, thenMend: .plugStorage)
+            strike(host, .silenceNetwork, thenMend: .plugNetwork)
+        default: break
+        }
+    }
+
+    mutating func deathWithLocks(_ host: HostSet) {
+        guard settings.hosts.hasNFSLocks else { return }
+        fault(.powerOff, host)
+        // Often the host returns just while its locks are being freed.
+        fault(.powerOn, host, after: timing.certainlyDead / 2 + length())
+    }
+
     /// In most cases, a second fault strikes while the managers still work on the first one.
     private mutating func disturb(_ host: HostSet, within longest: TimeSpan) {
         let delay = span(.zero, longest)

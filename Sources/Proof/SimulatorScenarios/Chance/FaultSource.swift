@@ -132,6 +132,8 @@ struct FaultSource {
         case .migration: migration(host)
         case .maintenance: manager(host, .beginMaintenance, then: .endMaintenance)
         case .recordArea: act(.manager(.spoilRecord, host))
+        case .fenceAgent: agentFault(host)
+        case .nfsLocks: deathWithLocks(host)
         case .wholeArray: wholeArray()
         }
     }

@@ -80,6 +80,10 @@ package enum SwarmFault: String, CaseIterable, Sendable {
     case recordArea
     /// The array answers everybody with errors, changes its controller, or is gone for long.
     case wholeArray
+    /// A host's fence agents hang, are slow or fail, and often the host fails meanwhile.
+    case fenceAgent
+    /// A host stays off for long, so that only the master can free its NFS locks.
+    case nfsLocks
 
     package static let ofManagers: [SwarmFault] = [
         .manager, .hypervisor, .vm, .migration, .maintenance, .recordArea,
@@ -88,5 +92,5 @@ package enum SwarmFault: String, CaseIterable, Sendable {
     /// The kinds that make a world with managers a mixed one.
     ///
     /// A run that leaves them all out draws what it always drew, so the seeds that catch mutants stay valid.
-    package static let ofMixedWorlds: [SwarmFault] = [.wholeArray]
+    package static let ofMixedWorlds: [SwarmFault] = [.wholeArray, .fenceAgent, .nfsLocks]
 }

@@ -72,6 +72,11 @@ struct SwarmManners {
     /// What only a mixed world has.
     private mutating func mixed() {
         if !plan.startsEarly, chance.oneIn(4) { add("early-start {yesno}", .phrase("yes")) }
+        if !plan.without.contains(.fenceAgent), chance.oneIn(2) {
+            add("fence-agents {yesno}", .phrase("yes"))
+            if chance.oneIn(2) { add("fence-agents-power-on {yesno}", .phrase("yes")) }
+        }
+        if !plan.without.contains(.nfsLocks), chance.oneIn(2) { add("nfs-locks {yesno}", .phrase("yes")) }
     }
 
     /// Mostly a short Tm, so that runs reach its end.

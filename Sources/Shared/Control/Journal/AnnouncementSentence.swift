@@ -1,3 +1,4 @@
+import DaemonAPI
 package import LivesetEngine
 import PoolModel
 

@@ -1,3 +1,4 @@
+import DaemonAPI
 package import Logging
 
 /// A swift-log handler that writes to the log queue.

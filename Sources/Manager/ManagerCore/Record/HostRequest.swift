@@ -1,7 +1,14 @@
+package import DaemonAPI
 package import ManagerAPI
+package import PoolModel
 
-/// What an operator asks of the pool's record, through the manager of any host.
-package struct ManagerRequest: Codable, Hashable, Sendable {
+/// What an operator asks of other hosts, through the manager of any host.
+///
+/// The request stands in the asking host's report until its addressees have answered, or until its deadline.
+/// Each `HostAnswer` stands for as long as the request does. The master's answer is part of the pool record,
+/// and is written together with its effect, so a new master never applies a request again. Every other
+/// addressee answers in its own report.
+package struct HostRequest: Codable, Hashable, Sendable {
     /// What is asked.
     package enum Kind: Codable, Hashable, Sendable {
         /// Put a VM under the pool's management.
@@ -22,19 +29,47 @@ package struct ManagerRequest: Codable, Hashable, Sendable {
         case maintenance(MaintenanceRequest)
         /// Import VMs and settings from a backup.
         case restore(PoolBackup)
+        /// Write a line about a drill to the ledger.
+        case note(String)
+        /// Something that hosts do themselves, without the pool record.
+        case task(HostTask)
     }
+
+    /// Who answers.
+    package enum Addressee: Hashable, Sendable {
+        case master
+        case everyHost
+        case host(String)
+    }
+
+    // Only the asking host can read its own boot clock, so `askedAt` is not written.
+    private enum CodingKeys: String, CodingKey { case id, by, kind }
+
     /// Unique: host, run of its manager, count.
     package var id: String
     /// Who asks, for the ledger.
     package var by: String
     /// The requested operation.
     package var kind: Kind
+    /// When the operator asked; known only on the asking host.
+    package var askedAt = MonotonicInstant.distantPast
 
-    package init(id: String, by: String, kind: Kind) {
-        self.id = id
-        self.by = by
-        self.kind = kind
+    package init(id: String, by: String, kind: Kind, askedAt: MonotonicInstant = .distantPast) {
+        (self.id, self.by, self.kind, self.askedAt) = (id, by, kind, askedAt)
     }
+
+    package var addressee: Addressee {
+        guard case .task(let task) = kind else { return .master }
+        return switch task {
+        case .audit, .trial: .everyHost
+        case .drill(let order): .host(order.host)
+        }
+    }
+
+    /// When the asking host withdraws it; a pool can be without a master for minutes.
+    package var deadline: MonotonicInstant { askedAt + .seconds(addressee == .master ? 600 : 60) }
+
+    func isMeant(for host: String) -> Bool { addressee == .everyHost || addressee == .host(host) }
 
     /// The VM concerned, or "(pool)" if there is none.
     package var vm: String {
@@ -45,8 +80,8 @@ package struct ManagerRequest: Codable, Hashable, Sendable {
         case .stop(let name, _): name
         case .remove(let name): name
         case .move(let name, _): name
-        case .pool(let request) where request.drill != nil: "(drill)"
-        case .pool, .maintenance, .restore: "(pool)"
+        case .note: "(drill)"
+        case .pool, .maintenance, .restore, .task: "(pool)"
         }
     }
 
@@ -54,7 +89,7 @@ package struct ManagerRequest: Codable, Hashable, Sendable {
     var presupposed: String? {
         switch kind {
         case .set, .start, .stop, .remove, .move: vm
-        case .register, .pool, .maintenance, .restore: nil
+        case .register, .pool, .maintenance, .restore, .note, .task: nil
         }
     }
 }
@@ -79,19 +114,12 @@ package struct MaintenanceRequest: Codable, Hashable, Sendable {
     }
 }
 
-/// The master's answer to a request.
-package struct ManagerAnswer: Codable, Hashable, Sendable {
-    package var id: String
-    /// Whether it was carried out, or is being.
-    package var isAccepted: Bool
-    /// What happens now, or why not.
-    package var text: String
-    /// Refused because there is no VM of that name; nil for false, and from masters that do not report it.
-    package var isUnknownVM: Bool?
-
-    package init(id: String, isAccepted: Bool, text: String) {
-        self.id = id
-        self.isAccepted = isAccepted
-        self.text = text
-    }
+/// What a host is asked to do itself.
+package enum HostTask: Codable, Hashable, Sendable {
+    /// Measure itself and its way to the others, for `pool check`.
+    case audit
+    /// Test another statefile, for `statefile move`.
+    case trial(StatefileTrial)
+    /// Hand the order for a drill to its daemon.
+    case drill(DrillOrder)
 }

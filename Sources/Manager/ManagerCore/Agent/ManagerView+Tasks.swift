@@ -1,0 +1,33 @@
+package import ManagerAPI
+
+// The requests that hosts answer in their own reports, as this host has read them.
+extension ManagerView {
+    /// The requests to hosts that stand now.
+    ///
+    /// A dead host cannot withdraw its requests, so those of a silent manager do not count.
+    package var tasks: [HostRequest] {
+        guard let core else { return [] }
+        let silent = core.silentHosts
+        let others = core.payloads.filter { $0.key != core.agent.host && !silent.contains($0.key) }
+        return (core.tasks + others.values.flatMap { $0.report.tasks ?? [] }).sorted { $0.id < $1.id }
+    }
+
+    /// What hosts have answered to a request so far, by name.
+    package func answers(to id: String) -> [String: HostAnswer] {
+        var answers: [String: HostAnswer] = [:]
+        for (row, name) in hosts.enumerated() where !name.isEmpty {
+            answers[name] = core?.payloads[row]?.report.answers?.first { $0.id == id }
+        }
+        return answers
+    }
+
+    /// The addressees from which an answer can still come.
+    func awaited(by request: HostRequest) -> [String] {
+        let (answers, silent) = (answers(to: request.id), core?.silentHosts ?? [])
+        return hosts.enumerated().filter { row, name in
+            guard !name.isEmpty, request.isMeant(for: name), answers[name] == nil else { return false }
+            // Only a member is asked by name.
+            return !silent.contains(row) && (request.addressee == .everyHost || liveset?.members[row] != nil)
+        }.map(\.element)
+    }
+}

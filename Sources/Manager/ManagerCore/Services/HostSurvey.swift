@@ -1,0 +1,49 @@
+import DaemonAPI
+package import ManagerAPI
+import PoolModel
+
+/// What a worker has found out about this host.
+package struct HostFindings: Sendable {
+    package var nfsMounts: [NFSMount]?
+    /// What keeps the daemon from its watchdog; nil if that was not asked.
+    package var watchdogObstacles: [String]?
+
+    package init(nfsMounts: [NFSMount]?, watchdogObstacles: [String]?) {
+        (self.nfsMounts, self.watchdogObstacles) = (nfsMounts, watchdogObstacles)
+    }
+}
+
+/// Collects this host's facts from its daemon and its kernel.
+struct HostSurvey {
+    /// Nil until everything is known.
+    private(set) var facts: HostFacts?
+    private var found: HostFindings?
+    private var dueAt = MonotonicInstant.distantPast
+    private var isBusy = false
+
+    /// Each look at the watchdog scans every process.
+    private static let interval = TimeSpan.seconds(10)
+
+    mutating func step(_ seen: ServiceSnapshot, into orders: inout [ServiceOrder]) {
+        let isUnarmed = seen.status?.fencing.isArmed == false
+        let isKnown = isUnarmed ? found?.watchdogObstacles != nil : found != nil
+        if !isBusy, !isKnown || seen.now >= dueAt {
+            (isBusy, dueAt) = (true, seen.now + HostSurvey.interval)
+            orders.append(.begin(.survey(withWatchdog: isUnarmed)))
+        }
+        guard isKnown else { return }
+        facts =
+            seen.status.map { HostFacts($0, watchdogObstacles: found?.watchdogObstacles ?? []) }
+            ?? HostFacts(daemonError: seen.statusError)
+        // A host often dies just after its daemon. Its last report must still name its mounts.
+        facts?.nfsMounts = found?.nfsMounts
+    }
+
+    /// Takes the worker's result, and returns whether the facts have waited for it.
+    mutating func ended(_ findings: HostFindings?) -> Bool {
+        isBusy = false
+        guard let findings else { return false }
+        defer { found = findings }
+        return found == nil || found?.watchdogObstacles != findings.watchdogObstacles
+    }
+}

@@ -1,0 +1,63 @@
+package import DaemonAPI
+package import ManagerAPI
+
+/// Work that can block, and therefore runs on a worker thread.
+package enum ServiceJob: Sendable {
+    /// Runs a fence agent, for at most its timeout.
+    case agent(AgentCall)
+    /// Makes an NFS server drop a dead host's locks. The worker checks `isDue` just before its last step.
+    case takeOver(LockReleaseDecider.Target)
+    /// Reads the mount table and, if asked, looks for what keeps the daemon from its watchdog.
+    case survey(withWatchdog: Bool)
+    /// Measures this host for `pool check`; `migrationURIs` are those of the other hosts, by name.
+    case audit(StatusReport, migrationURIs: [String: String])
+    case trial(id: String, StatefileTrial)
+    case save(ServiceFile)
+
+    /// How a job has ended; an `error` is nil after a success.
+    package enum Result: Sendable {
+        case agent(id: Int, AgentAnswer)
+        case takeOver(LockReleaseDecider.Target, error: String?)
+        case survey(HostFindings?)
+        case audit(HostAudit?)
+        case trial(id: String, error: String?)
+        case save(ServiceFile, error: String?)
+    }
+
+    /// The result of a job that could not be run.
+    package func failure(_ why: String) -> Result {
+        switch self {
+        case .agent(let call): .agent(id: call.id, .failed(why))
+        case .takeOver(let target): .takeOver(target, error: why)
+        case .survey: .survey(nil)
+        case .audit: .audit(nil)
+        case .trial(let id, _): .trial(id: id, error: why)
+        case .save(let file): .save(file, error: why)
+        }
+    }
+}
+
+/// What the services keep for the manager's next run, each in a file of its own.
+package enum ServiceFile: Hashable, Sendable {
+    case trust(AgentTrust)
+    case incident(IncidentMark?)
+    case rearming(RearmingPlan?)
+
+    package var name: String {
+        switch self {
+        case .trust: "fence-agents"
+        case .incident: "incident"
+        case .rearming: "rearm"
+        }
+    }
+}
+
+/// What the deciders of the service loop ask it to do.
+enum ServiceOrder {
+    case begin(ServiceJob)
+    /// Hand the drill of this request to the daemon.
+    case hold(id: String, DrillOrder)
+    case enable(by: String)
+    /// An event that this host reports itself, also if it is not master.
+    case announce(PoolAlert)
+}

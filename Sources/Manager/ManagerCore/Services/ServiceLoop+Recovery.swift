@@ -1,0 +1,54 @@
+import DaemonAPI
+import ManagerAPI
+import PoolModel
+
+// What the service loop does about lost hosts: it switches them off, and frees their NFS locks.
+extension ServiceLoop {
+    /// Steps both deciders with one answer of the daemon, and returns whether to ask again soon.
+    func recover() -> Bool {
+        let reports = seen.view.reports
+        let mounted = reports.filter { $0.value.facts?.nfsMounts != nil }.keys
+        let isAnyOut = mounted.contains { seen.view.liveset?.members[$0] == nil }
+        let awaitsLocks = locks.hasRetries || !mounted.isEmpty && !seen.view.isIdle
+        guard !settings.agents.isEmpty || isAnyOut || locks.hasRetries else { return awaitsLocks }
+        for trust in reports.values.compactMap(\.facts?.agentTrust) { step(.trustSeen(trust)) }
+        let lives: IncarnationsReport
+        do throws(DaemonFailure) { lives = try daemon.lives() } catch {
+            livesError = error.description
+            return agents.isBusy || awaitsLocks
+        }
+        (seen.now, livesError) = (work.now(), nil)
+        step(.livesSeen(lives))
+        var alerts: [PoolAlert] = []
+        orders += locks.due(lives, reports, now: seen.now, into: &alerts).map { .begin(.takeOver($0)) }
+        orders += alerts.map { .announce($0) }
+        return agents.isBusy || awaitsLocks || !settings.agents.isEmpty && lives.isUnsettled(at: seen.now)
+    }
+
+    func step(_ event: FenceAgentDecider.Event) {
+        var due: [AgentOrder] = []
+        agents.step(event, now: work.now(), into: &due)
+        for order in due {
+            switch order {
+            case .call(let call):
+                if call.action == .off || call.action == .on {
+                    log.notice(
+                        "\(call.agent.name) is asked to switch \(call.agent.host) \(call.action.rawValue)"
+                    )
+                }
+                work.begin(.agent(call))
+            case .cancel(let id): work.cancel(call: id)
+            case .confirm(let proof):
+                do throws(DaemonFailure) { try daemon.confirm(proof) } catch {
+                    log.info("the daemon did not take the proof that \(proof.host) is off: \(error)")
+                }
+            case .log(let alert): orders.append(.announce(alert))
+            }
+        }
+    }
+}
+
+extension ManagerView {
+    /// The last report of each host, by row.
+    package var reports: [Int: AgentReport] { core?.payloads.mapValues(\.report) ?? [:] }
+}

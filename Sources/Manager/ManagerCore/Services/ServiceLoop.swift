@@ -1,0 +1,207 @@
+import DaemonAPI
+import ManagerAPI
+package import PoolModel
+
+/// Steps the manager's deciders that must not wait for a guest: fence agents, NFS locks, alerts and tasks.
+///
+/// `ManagerLoop` owns the driver, and waits up to 3 s for each VM that libvirt does not resume. So this loop
+/// has its own thread. It waits only for the daemon, and gives everything else that can block to workers.
+package final class ServiceLoop {
+    /// The loop's settings.
+    package struct Settings: Sendable {
+        /// This host's name in the host table.
+        package var host: String
+        package var agents: [FenceAgent] = []
+        package var agentCheckInterval = TimeSpan.seconds(3600)
+        /// Where other hosts reach this one's libvirtd; nil with another driver.
+        package var migrationURI: String?
+        /// What the manager's previous run has saved.
+        package var files: [ServiceFile] = []
+        package var mutation = Mutation()
+
+        package init(host: String) { self.host = host }
+
+        /// The decider of the fence agents, with the trust that was saved.
+        package func makeAgents() -> FenceAgentDecider {
+            var decider = FenceAgentDecider(
+                agents: agents,
+                checkInterval: agentCheckInterval,
+                mutation: mutation
+            )
+            for case .trust(let trust) in files {
+                decider.trust.merge(trust, about: decider.levels.map(\.id))
+            }
+            return decider
+        }
+    }
+
+    let settings: Settings
+    let daemon: any ServiceDaemonPort
+    let work: any WorkPort
+    let alertPort: any AlertPort
+    let log: LoopLog
+    private let shared: any ServiceSharedPort
+    var seen: ServiceSnapshot
+    var agents: FenceAgentDecider
+    var locks = LockReleaseDecider()
+    var livesError: String?
+    var alerts: AlertDecider
+    var owed = OwedEvents()
+    /// The number of the daemon's next event; nil before its first answer.
+    var nextEvent: UInt64?
+    var orders: [ServiceOrder] = []
+    private var survey = HostSurvey()
+    private var tasks = TaskDecider()
+    private var rearming = RearmingDecider(nil)
+    /// What each file holds, or is being given.
+    private var saved: [ServiceFile] = []
+    private var saving: Set<String> = []
+    private var lookedAt = MonotonicInstant.distantPast
+    private var busyAt: MonotonicInstant
+
+    /// How often the daemon is asked while a host is in doubt.
+    private static let urgentInterval = TimeSpan.milliseconds(100)
+    /// How often the loop turns otherwise, and looks at the daemon's status.
+    private static let interval = TimeSpan.seconds(1)
+    /// How often it looks while nothing happens; alerts wait as long for their condition to last.
+    private static let calmInterval = TimeSpan.seconds(5)
+
+    package init(
+        settings: Settings,
+        daemon: any ServiceDaemonPort,
+        work: any WorkPort,
+        alerts alertPort: any AlertPort,
+        shared: any ServiceSharedPort,
+        log: LoopLog
+    ) {
+        (self.settings, self.daemon, self.work) = (settings, daemon, work)
+        (self.alertPort, self.shared, self.log) = (alertPort, shared, log)
+        (seen, busyAt) = (ServiceSnapshot(ManagerView(host: settings.host)), work.now())
+        (agents, alerts) = (settings.makeAgents(), AlertDecider(host: settings.host, inherited: nil))
+        for case .incident(let mark) in settings.files {
+            alerts = AlertDecider(host: settings.host, inherited: mark)
+        }
+        for case .rearming(let plan) in settings.files { rearming.plan = plan }
+        saved = files
+    }
+
+    /// One turn; returns when the next is due unless the waker is called before.
+    package func turn() -> MonotonicInstant {
+        for result in work.takeResults() { take(result) }
+        for command in shared.takeCommands() {
+            switch command {
+            case .testAgents(let host, let trustsAgain):
+                step(.testAsked(host: host, trustsAgain: trustsAgain))
+            case .rearm(let plan): (rearming.plan, lookedAt) = (plan, .distantPast)
+            }
+        }
+        readView()
+        // A lost host comes first, before the daemon is asked anything else.
+        let isUrgent = recover()
+        carryOutOrders()
+        if seen.now >= nextLook { look() }
+        tasks.step(seen, into: &orders)
+        save()
+        carryOutOrders()
+        publish()
+        return min(nextLook, work.now() + (isUrgent ? ServiceLoop.urgentInterval : ServiceLoop.interval))
+    }
+
+    private var nextLook: MonotonicInstant {
+        let isCalm = seen.now - busyAt > ServiceLoop.calmInterval
+        return lookedAt + (isCalm ? ServiceLoop.calmInterval : ServiceLoop.interval)
+    }
+
+    private func readView() {
+        let known = seen.view.liveset
+        (seen.view, seen.now) = (shared.view, work.now())
+        // The view of a loop that hangs says nothing about the present.
+        if seen.now - (seen.view.turnedAt ?? .distantPast) > ManagerLoop.idleInterval * 2 {
+            seen.view.isIdle = false
+        }
+        if let known, lookedAt > seen.view.daemonAnsweredAt ?? .distantPast { seen.view.liveset = known }
+        if !seen.view.isIdle { busyAt = seen.now }
+        let tasks = seen.view.tasks
+        // A new task is begun with a new status.
+        if tasks != seen.tasks { (seen.tasks, lookedAt) = (tasks, .distantPast) }
+    }
+
+    private func look() {
+        do throws(DaemonFailure) {
+            seen.status = try daemon.status()
+            seen.view.liveset = try daemon.liveset()
+        } catch {
+            (seen.status, seen.statusError) = (nil, error.description)
+        }
+        (seen.now, seen.wallSeconds, seen.outlook) = (
+            work.now(), work.wallMilliseconds / 1000, shared.outlook
+        )
+        lookedAt = seen.now
+        let mark = alerts.book.mark
+        raiseAlerts()
+        if alerts.book.mark != mark { busyAt = seen.now }
+        survey.step(seen, into: &orders)
+        rearming.step(seen, into: &orders)
+        if seen.status != nil { followDaemonEvents() }
+    }
+
+    private func take(_ result: ServiceJob.Result) {
+        switch result {
+        case .agent(let id, let answer): step(.callEnded(id, answer))
+        case .takeOver(let target, let error):
+            if let alert = locks.ended(target, error: error, now: work.now()) {
+                orders.append(.announce(alert))
+            }
+        case .survey(let findings): if survey.ended(findings) { lookedAt = .distantPast }
+        case .audit(let audit): tasks.ended(audit)
+        case .trial(let id, let error): tasks.ended(id, error: error)
+        case .save(let file, let error):
+            saving.remove(file.name)
+            if let error { log.warning("\(error); the manager's next run will not know this") }
+        }
+    }
+
+    private func carryOutOrders() {
+        for order in exchange(&orders, with: []) {
+            switch order {
+            case .begin(let job): work.begin(job)
+            case .hold(let id, let drill):
+                do throws(DaemonFailure) { try daemon.hold(drill) } catch {
+                    tasks.ended(id, error: error.description)
+                }
+            case .enable(let by):
+                do throws(DaemonFailure) { try daemon.enable(by: by) } catch {
+                    log.info("high availability is not switched on yet: \(error)")
+                }
+            case .announce(let alert):
+                announce(alert)
+                // An agent that has lied is a problem of the pool.
+                if alert.kind == .fenceAgentLied { lookedAt = .distantPast }
+            }
+        }
+    }
+
+    private var files: [ServiceFile] {
+        [.trust(agents.trust), .incident(alerts.book.mark), .rearming(rearming.plan)]
+    }
+
+    /// Writes the files that have changed; each has at most one write in flight.
+    private func save() {
+        for (index, file) in files.enumerated() where file != saved[index] {
+            guard saving.insert(file.name).inserted else { continue }
+            saved[index] = file
+            orders.append(.begin(.save(file)))
+        }
+    }
+
+    private func publish() {
+        var view = ServiceView()
+        view.facts = survey.facts
+        view.facts?.migrationURI = settings.migrationURI
+        view.facts?.agentTrust = agents.trust.counters.isEmpty ? nil : agents.trust
+        view.facts?.incident = alerts.book.mark
+        (view.answers, view.problems) = (tasks.answers, alerts.problems)
+        (view.agents, view.livesError) = (agents, livesError)
+        shared.publish(view)
+    }
+}

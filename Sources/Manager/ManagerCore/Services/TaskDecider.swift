@@ -1,0 +1,77 @@
+import DaemonAPI
+import ManagerAPI
+
+/// Carries out the requests that ask this host for an audit, a trial or a drill, and keeps its answers.
+///
+/// Each request is begun once. Its answer stays for as long as the request does.
+struct TaskDecider {
+    private var results: [String: HostAnswer] = [:]
+    private var begun: Set<String> = []
+    /// The requests that the running audit answers, all seen before it began; nil if none runs.
+    private var audited: [String]?
+
+    var answers: [HostAnswer] { results.values.sorted { $0.id < $1.id } }
+
+    mutating func step(_ seen: ServiceSnapshot, into orders: inout [ServiceOrder]) {
+        let own = seen.tasks.filter { $0.isMeant(for: seen.view.host) }
+        begun.formIntersection(own.map(\.id))
+        results = results.filter { begun.contains($0.key) }
+        var audits: [String] = []
+        for request in own where results[request.id] == nil {
+            guard case .task(let task) = request.kind else { continue }
+            let id = request.id
+            switch task {
+            case .audit: if !begun.contains(id) { audits.append(id) }
+            case .trial(let trial):
+                if begun.insert(id).inserted { orders.append(.begin(.trial(id: id, trial))) }
+            case .drill(let order): drill(order, id: id, seen, into: &orders)
+            }
+        }
+        guard !audits.isEmpty, audited == nil else { return }
+        begun.formUnion(audits)
+        guard let status = seen.status else {
+            return audits.forEach { ended($0, error: "its daemon does not answer: \(seen.statusError)") }
+        }
+        var uris: [String: String] = [:]
+        for (row, name) in seen.view.hosts.enumerated() where !name.isEmpty && name != seen.view.host {
+            uris[name] = seen.view.core?.payloads[row]?.report.facts?.migrationURI
+        }
+        audited = audits
+        orders.append(.begin(.audit(status, migrationURIs: uris)))
+    }
+
+    /// A drill that is held gets its answer when it is over, so that its request keeps other drills off.
+    private mutating func drill(
+        _ order: DrillOrder,
+        id: String,
+        _ seen: ServiceSnapshot,
+        into orders: inout [ServiceOrder]
+    ) {
+        guard begun.insert(id).inserted else {
+            if let status = seen.status, status.phase == .member, status.incarnation.nonce != order.nonce {
+                ended(id, error: nil)
+            }
+            return
+        }
+        // Two faults at once could stop more than one host.
+        for other in seen.tasks where other.id != id {
+            guard case .task(.drill(let rival)) = other.kind else { continue }
+            return ended(id, error: "a drill on \(rival.host) was just ordered; wait")
+        }
+        orders.append(.hold(id: id, order))
+    }
+
+    /// Answers a request, unless it was withdrawn; `error` is nil after a success.
+    mutating func ended(_ id: String, error: String?) {
+        guard begun.contains(id) else { return }
+        results[id] = HostAnswer(id: id, isAccepted: error == nil, text: error ?? "done")
+    }
+
+    /// `audit` is nil if the host could not be measured.
+    mutating func ended(_ audit: HostAudit?) {
+        for id in audited.take() ?? [] {
+            ended(id, error: audit == nil ? "its manager cannot start a thread" : nil)
+            results[id]?.audit = audit
+        }
+    }
+}

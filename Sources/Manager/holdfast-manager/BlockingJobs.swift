@@ -1,0 +1,111 @@
+import Config
+import DaemonAPI
+import LinuxPlatform
+import ManagerAPI
+import ManagerCore
+import ManagerRuntime
+import PoolModel
+import StorageAccess
+import Synchronization
+
+/// What the workers do: they run fence agents, talk to storage servers, measure this host and write files.
+final class BlockingJobs: Sendable {
+    let files: ServiceFiles
+    private let settings: DaemonSettings
+    private let shared: ManagerSharedState
+    private let probes: HostProbes
+    private let statefiles: StatefileProbe
+    /// The calls of agents that run and were not cancelled.
+    private let wanted = Mutex<Set<Int>>([])
+
+    /// Nothing of the manager's own environment reaches an agent.
+    private static let environment = ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"]
+
+    init(_ settings: DaemonSettings, shared: ManagerSharedState, keys: RecordKeys) {
+        (self.settings, self.shared, probes) = (settings, shared, HostProbes(settings))
+        statefiles = StatefileProbe(source: settings.statefile.source, keys: keys)
+        files = ServiceFiles(
+            stateDirectory: settings.paths.stateDirectory,
+            runDirectory: settings.paths.runDirectory
+        )
+    }
+
+    /// An agent's program is killed when its call is no longer wanted.
+    func want(call id: Int, _ isWanted: Bool) {
+        wanted.withLock { _ = isWanted ? $0.update(with: id) : $0.remove(id) }
+    }
+
+    func run(_ job: ServiceJob) -> ServiceJob.Result {
+        switch job {
+        case .agent(let call): return .agent(id: call.id, answer(to: call))
+        case .takeOver(let target): return .takeOver(target, error: takeOver(target))
+        case .survey(let withWatchdog):
+            let obstacles = withWatchdog ? settings.watchdogObstacles(of: settings.fencing.watchdog) : nil
+            return .survey(HostFindings(nfsMounts: OwnMounts.read(), watchdogObstacles: obstacles))
+        case .audit(let status, let uris): return .audit(probes.measure(status, migrationURIs: uris))
+        case .trial(let id, let trial): return .trial(id: id, error: statefiles.failure(with: trial))
+        case .save(let file):
+            do throws(OwnFileError) { try files.write(file) } catch {
+                return job.failure("the file '\(file.name)' cannot be written: \(error)")
+            }
+            return .save(file, error: nil)
+        }
+    }
+
+    /// Makes storage end the writes of a failed life ([ACT-4]).
+    func run(_ shutOut: ShutOut) -> ShutOutAnswer {
+        let begun = BootClock().now()
+        do throws(FencingError) {
+            switch shutOut.fence {
+            case .nfs(let server, let port, let client, let minorVersion):
+                try NFSServer(server, port: port, minorVersion: minorVersion).shutOut(client) {
+                    objection { $0.mayShutOut(shutOut.life, at: BootClock().now()) }
+                }
+            }
+        } catch { return .failed(error.description) }
+        return .confirmed(milliseconds: (BootClock().now() - begun).inMilliseconds)
+    }
+
+    private func answer(to call: AgentCall) -> AgentAnswer {
+        defer { want(call: call.id, false) }
+        do {
+            let secrets = try call.agent.readSecrets()
+            let run = try ProgramRun(
+                call.agent.program,
+                input: call.input(secrets: secrets),
+                environment: BlockingJobs.environment,
+                deadline: BootClock().now() + call.agent.timeout
+            ) { self.wanted.withLock { $0.contains(call.id) } }
+            return switch run.ending {
+            case .exited(let status): call.answer(status: status, output: run.output, secrets: secrets)
+            case .signalled(let signal): .failed("it was ended by signal \(signal)")
+            case nil: .failed("no answer within \(call.agent.timeout)")
+            }
+        } catch {
+            return .failed("\(error)".split(whereSeparator: \.isWhitespace).joined(separator: " "))
+        }
+    }
+
+    /// Returns what went wrong; nil if the server has dropped the client.
+    private func takeOver(_ target: LockReleaseDecider.Target) -> String? {
+        func check() -> String? {
+            objection { target.isDue($0, shared.view.reports, now: BootClock().now()) }
+        }
+        let server = NFSServer(target.server, port: target.port, minorVersion: target.minorVersion)
+        do throws(FencingError) {
+            if let source = target.source {
+                try server.notifyRestart(of: target.client, source: source, objection: check)
+            } else {
+                try server.takeOver(target.client, objection: check)
+            }
+            return nil
+        } catch { return error.description }
+    }
+
+    /// Asks the daemon just before storage drops a host, and returns why it must not; nil if `isDue` agrees.
+    private func objection(unless isDue: (IncarnationsReport) -> Bool) -> String? {
+        let daemon = DaemonClient(path: settings.paths.daemonSocket, timeout: DaemonClient.serviceTimeout)
+        guard let lives = try? daemon.lives() else { return "the daemon does not answer" }
+        return isDue(lives) ? nil : "the host is back, or this host is no longer master"
+    }
+}

@@ -1,0 +1,36 @@
+import Config
+import DaemonAPI
+import LinuxPlatform
+import ManagerAPI
+import ManagerCore
+import ManagerRuntime
+import PoolModel
+
+/// The worker threads of one of the manager's loops.
+final class LinuxWork: WorkPort, ShutOutPort {
+    private let jobs: BlockingJobs
+    private let results: WorkerPool<ServiceJob.Result>
+    private let answers: WorkerPool<(shutOut: ShutOut, answer: ShutOutAnswer)>
+
+    /// `waker` is that loop's.
+    init(_ jobs: BlockingJobs, waker: Waker) {
+        (self.jobs, results, answers) = (jobs, WorkerPool(waker: waker), WorkerPool(waker: waker))
+    }
+
+    func now() -> MonotonicInstant { BootClock().now() }
+    var wallMilliseconds: Int64 { WallClock.nanosecondsSince1970 / 1_000_000 }
+
+    func begin(_ job: ServiceJob) {
+        if case .agent(let call) = job { jobs.want(call: call.id, true) }
+        results.run(failure: job.failure) { [jobs] in jobs.run(job) }
+    }
+
+    func cancel(call id: Int) { jobs.want(call: id, false) }
+    func takeResults() -> [ServiceJob.Result] { results.takeOutcomes() }
+
+    func begin(_ shutOut: ShutOut) {
+        answers.run(failure: { (shutOut, .failed($0)) }, { [jobs] in (shutOut, jobs.run(shutOut)) })
+    }
+
+    func takeAnswers() -> [(shutOut: ShutOut, answer: ShutOutAnswer)] { answers.takeOutcomes() }
+}

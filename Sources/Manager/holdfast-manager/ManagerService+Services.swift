@@ -1,0 +1,92 @@
+import Config
+import Control
+import DaemonAPI
+import FailoverPlanner
+import LinuxPlatform
+import Logging
+import ManagerAPI
+import ManagerCore
+import ManagerRuntime
+import PoolModel
+
+// The threads beside the manager's loop (docs/ARCHITECTURE.md); they live as long as the process.
+extension ManagerService {
+    /// Starts the service loop, the planner, the hooks and the metrics, and adds their commands.
+    func startServices(_ shared: ManagerSharedState, _ jobs: BlockingJobs, _ router: inout AdminRouter)
+        throws(SystemError)
+    {
+        let hooks = try HookRunner(directory: hookDirectory, log: log.logger)
+        try hooks.start()
+        let monitoring = MonitoringService(settings: settings, shared: shared, log: log.logger)
+        let outlets = AlertOutlets(sender: monitoring.sender, journal: log, hooks: hooks)
+        try startServiceLoop(shared, jobs, outlets)
+        try ManagerService.startPlanner(shared)
+        try monitoring.startEndpoint()
+        monitoring.addCommands(to: &router)
+        ManagerRouter.addServices(&router, shared, files: jobs.files)
+        router.on(EventsCommand.self) { command, _ throws(AdminFailure) in
+            outlets.history.report(since: command.since, limit: command.limit)
+        }
+    }
+
+    /// Hooks are beside the configuration file: /etc/holdfast/hooks.d.
+    private var hookDirectory: String {
+        let parts = settings.file.split(separator: "/", omittingEmptySubsequences: false).dropLast()
+        return (parts + ["hooks.d"]).joined(separator: "/")
+    }
+
+    private func startServiceLoop(_ shared: ManagerSharedState, _ jobs: BlockingJobs, _ outlets: AlertOutlets)
+        throws(SystemError)
+    {
+        var own = ServiceLoop.Settings(host: settings.host.name)
+        (own.agents, own.agentCheckInterval) = (settings.fencing.agents, settings.fencing.agentCheckInterval)
+        own.migrationURI = settings.manager.driver == .libvirt ? settings.migrationURI : nil
+        own.files = jobs.files.read { log.logger.warning("\($0)") }
+        // The control socket lists the agents before the loop's first turn.
+        var first = ServiceView()
+        first.agents = own.makeAgents()
+        shared.publish(first)
+        let (waker, socket, logger) = (
+            try shared.makeActivityWaker(), settings.paths.daemonSocket, log.logger
+        )
+        _ = try PlatformThread.start(name: "hf-services", stackByteCount: 8 << 20) { [own] in
+            let loop = ServiceLoop(
+                settings: own,
+                daemon: DaemonClient(path: socket, timeout: DaemonClient.serviceTimeout),
+                work: LinuxWork(jobs, waker: waker),
+                alerts: outlets,
+                shared: shared,
+                log: LoopLog(logger)
+            )
+            while true { _ = waker.wait(until: loop.turn()) }
+        }
+    }
+
+    /// The planner has its own thread, because it can be slow on a large pool just when a host is lost.
+    private static func startPlanner(_ shared: ManagerSharedState) throws(SystemError) {
+        let waker = try shared.makeActivityWaker()
+        _ = try PlatformThread.start(name: "hf-planner", stackByteCount: 8 << 20) {
+            while true {
+                let isIdle = shared.view.isIdle
+                plan(shared)
+                if isIdle { Heap.trim() }
+                _ = waker.wait(until: BootClock().now() + .seconds(isIdle ? 600 : 1))
+            }
+        }
+    }
+
+    /// Asks the planner again when the pool has changed.
+    private static func plan(_ shared: ManagerSharedState) {
+        let view = shared.view
+        guard let liveset = view.liveset, let record = view.core?.newestRecord else { return }
+        let pool = SavedPool(expecting: record, liveset: liveset, reports: view.reports)
+        let failures = record.failuresToTolerateNow
+        if let known = shared.outlook, known.pool == pool, known.failuresToTolerate == failures { return }
+        if let outlook = PoolOutlook(pool, failuresToTolerate: failures) { shared.note(outlook) }
+    }
+}
+
+extension DaemonSettings {
+    /// Where other hosts' libvirtd reach this one's.
+    var migrationURI: String { manager.migrationURI ?? "qemu+tls://\(host.name)/system" }
+}

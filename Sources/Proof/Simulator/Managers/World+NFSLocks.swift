@@ -1,0 +1,59 @@
+import DaemonAPI
+import DaemonRules
+import LivesetEngine
+import ManagerAPI
+import ManagerCore
+import NodeRuntime
+import PoolModel
+
+/// The locks that a dead host leaves on an NFSv4.1 server, and their release by the master.
+///
+/// Only a dead host's lock refuses a start. That of a living one could hide a VM that runs twice.
+extension World {
+    private static let nfsLease = TimeSpan.seconds(90)
+
+    func mounts(of host: SimulatedHost) -> [NFSMount]? {
+        guard settings.hosts.hasNFSLocks else { return nil }
+        var mount = NFSMount(folder: "/disks", server: "nas", version: "4.1")
+        mount.client = hostNames[host.index.row]
+        return [mount]
+    }
+
+    /// Called when a host dies with its guests.
+    func leaveLocks(of host: SimulatedHost) {
+        // A clone never boots again, so its locks could outlast the time that a repaired pool is given.
+        guard settings.hosts.hasNFSLocks, host.place < hosts.count else { return }
+        for domain in host.hypervisor?.domains ?? []
+        where !domain.isShutOut && domain.guest.state != .incoming {
+            recovery.staleLocks[domain.vm] = (host.index.row, time + World.nfsLease.nanoseconds)
+        }
+    }
+
+    /// The server drops them when a client of that name mounts again.
+    func dropStaleLocks(of row: Int) {
+        recovery.staleLocks = recovery.staleLocks.filter { $0.value.row != row }
+    }
+
+    func hasStaleLock(_ vm: Int) -> Bool { recovery.staleLocks[vm]?.until ?? 0 > time }
+
+    /// The last step of a take-over; returns what went wrong.
+    func takeOver(_ target: LockReleaseDecider.Target, by host: SimulatedHost, reports: [Int: AgentReport])
+        -> String?
+    {
+        guard !managerRandom.oneIn(5) else { return "the server is busy" }
+        guard let run = host.run, let row = hostNames.firstIndex(of: target.client),
+            target.isDue(
+                IncarnationsReport(run.engineLoop.status(), hosts: hostNames),
+                reports,
+                now: host.now
+            )
+        else { return "it is no longer due" }
+        mark(.lockRelease)
+        for machine in hosts + clones where machine.index.row == row && !oracle.claimedDead[row] {
+            guard machine.hypervisor?.domains.contains(where: { !$0.isShutOut }) == true else { continue }
+            broken("LOCKS", "\(host.index) takes the disks away from the guests that run on host \(row)")
+        }
+        dropStaleLocks(of: row)
+        return nil
+    }
+}

@@ -1,0 +1,136 @@
+import DaemonAPI
+import LinuxPlatform
+import ManagerAPI
+import ManagerRuntime
+import PoolModel
+import Testing
+
+@testable import ManagerCore
+
+@Suite("The manager's service loop")
+struct ServiceLoopTests {
+    private func request(_ id: String, _ task: HostTask) -> HostRequest {
+        HostRequest(id: id, by: "test", kind: .task(task))
+    }
+
+    private func drill(_ id: String, on host: String) -> HostRequest {
+        var order = DrillOrder()
+        (order.host, order.nonce) = (host, StatusReport().incarnation.nonce)
+        return request(id, .drill(order))
+    }
+
+    @Test("a fence agent and an alert wait neither for a manager's loop that hangs nor for other jobs")
+    func hungLoop() throws {
+        let bench = ServiceBench(agents: [FenceAgent(host: "lab2", program: "/switch")])
+        bench.pool.reports[2]?.tasks = [
+            request("t", .trial(StatefileTrial(address: "/hangs", generation: nil)))
+        ]
+        bench.read()
+        // The last view is an idle one, and the survey, the trial and the agent's check never end.
+        bench.view.isIdle = true
+        bench.pass(10)
+        bench.pool.remove(1)
+        bench.pass(1.1)
+        for (action, answer) in [(AgentCall.Action.off, AgentAnswer.done), (.status, .power(isOn: false))] {
+            let call = try #require(bench.calls.last)
+            #expect(call.action == action)
+            bench.results.append(.agent(id: call.id, answer))
+            bench.pass(0.2)
+        }
+        #expect(bench.deeds == ["power-switched", "lab2 is off"])
+        bench.pool.certify(1)
+        bench.pass(1.1)
+        #expect(bench.deeds.last == "host-lost")
+    }
+
+    @Test("a worker that hangs delays no other")
+    func hungWorker() throws {
+        let (waker, gate) = (try Waker(), try Waker())
+        let workers = WorkerPool<String>(waker: waker)
+        let deadline = BootClock().now() + .seconds(60)
+        workers.run(failure: { $0 }, { gate.wait(until: deadline) ? "slow" : "never let go" })
+        workers.run(failure: { $0 }, { "quick" })
+        _ = waker.wait(until: deadline)
+        #expect(workers.takeOutcomes() == ["quick"])
+        gate.wake()
+        _ = waker.wait(until: deadline)
+        #expect(workers.takeOutcomes() == ["slow"])
+    }
+
+    @Test("a host reports no facts before it has looked at its watchdog")
+    func unknownFacts() {
+        let bench = ServiceBench()
+        bench.daemonStatus.fencing.isArmed = false
+        bench.results = [.survey(HostFindings(nfsMounts: nil, watchdogObstacles: nil))]
+        bench.pass(1)
+        #expect(bench.published.facts == nil)
+        bench.results = [.survey(HostFindings(nfsMounts: nil, watchdogObstacles: ["it is busy"]))]
+        bench.pass(0.1)
+        #expect(bench.published.facts?.obstacles == ["it is busy"])
+    }
+
+    @Test("an audit answers only the requests from before it began, and an answer ends with its request")
+    func audits() {
+        let bench = ServiceBench()
+        for ids in [["a"], ["a", "b"]] {
+            bench.pool.reports[1]?.tasks = ids.map { request($0, .audit) }
+            bench.read()
+            bench.pass(1)
+        }
+        for answered in [["a"], ["a", "b"]] {
+            bench.results = [.audit(HostAudit())]
+            bench.pass(1)
+            #expect(bench.published.answers.filter { $0.audit != nil }.map(\.id) == answered)
+        }
+        #expect(bench.jobs.count { if case .audit = $0 { true } else { false } } == 2)
+        bench.pool.reports[1]?.tasks = nil
+        bench.read()
+        bench.pass(1)
+        #expect(bench.published.answers.isEmpty)
+    }
+
+    @Test("a drill is held once, is answered when it is over, and keeps a second one off until then")
+    func drills() {
+        let bench = ServiceBench()
+        bench.pool.reports[1]?.tasks = [drill("first", on: "lab1")]
+        bench.read()
+        bench.pass(2)
+        #expect(bench.deeds == ["drill"] && bench.published.answers.isEmpty)
+        bench.pool.reports[2]?.tasks = [drill("second", on: "lab1")]
+        bench.read()
+        bench.pass(1)
+        bench.daemonStatus.incarnation.nonce = "next run"
+        bench.pass(2)
+        #expect(bench.deeds == ["drill"] && bench.published.answers.map(\.isAccepted) == [true, false])
+    }
+
+    @Test("the requests of a dead host stop counting when its manager is silent")
+    func deadAsker() {
+        let bench = ServiceBench()
+        bench.pool.reports[1]?.tasks = [drill("old", on: "lab3")]
+        for _ in 0..<12 {
+            bench.read(dead: [1])
+            bench.pass(2)
+        }
+        #expect(bench.view.tasks.isEmpty && bench.deeds.allSatisfy { $0 != "drill" })
+        #expect(bench.view.awaited(by: request("new", .audit)) == ["lab1", "lab3"])
+    }
+
+    @Test("a timer is saved, asks the daemon when it is due, and ends when the pool is on")
+    func rearming() {
+        let bench = ServiceBench()
+        bench.daemonStatus.poolState = .disabled
+        bench.commands = [.rearm(RearmingPlan(wallSeconds: bench.wallMilliseconds / 1000 + 10, by: "me"))]
+        bench.pass(9)
+        #expect(bench.deeds.isEmpty)
+        #expect(
+            bench.jobs.contains {
+                if case .save(.rearming(let plan?)) = $0 { plan.hasBeenOff } else { false }
+            }
+        )
+        bench.pass(10)
+        bench.daemonStatus.poolState = .active
+        bench.pass(40)
+        #expect(bench.deeds == ["enable", "manager"])
+    }
+}
