@@ -321,7 +321,10 @@ let package = Package(
         ),
         tests(
             "Shared/DaemonConfigTests",
-            ["Config", "Control", "Dom0", "LinuxPlatform", "LivesetEngine", "PoolModel", "Statefile"]
+            [
+                "Config", "Control", "Dom0", "LinuxPlatform", "LivesetEngine", "PoolChange", "PoolModel",
+                "Statefile",
+            ]
         ),
         tests("Shared/JournalLogTests", ["Control", "DaemonAPI", "LivesetEngine", "PoolModel", logging]),
         tests(
@@ -337,7 +340,8 @@ let package = Package(
             [
                 "ByteFormat", "Config", "Control", "DaemonAPI", "DaemonRules", "DaemonRuntime",
                 "FlightFormat", "LinuxPlatform", "LivesetEngine", "MessageAuthentication", "NodeRuntime",
-                "PoolModel", "RuntimeFakes", "Statefile", "StatefileLayout", "holdfast-rehearse",
+                "PoolChange", "PoolModel", "RuntimeFakes", "Statefile", "StatefileLayout",
+                "holdfast-rehearse",
             ]
         ),
         tests("Manager/DomainXMLTests", ["Hypervisors"]),
@@ -366,7 +370,7 @@ let package = Package(
             "Manager/MonitoringTests",
             [
                 "Config", "DaemonAPI", "LinuxPlatform", "ManagerAPI", "ManagerCore", "ManagerRuntime",
-                "PoolModel",
+                "PoolChange", "PoolModel",
             ]
         ),
         tests(

@@ -190,9 +190,6 @@ package struct Daemon {
             shared.warn(SafetyWarnings.notLocked(error))
         }
         for warning in shared.warnings { log.weakened(warning) }
-        if let advice = PoolCatchUp.advice(settings) {
-            log.note(.configuration, .warning, advice, ["REASON": "fixed-hosts"])
-        }
     }
 
     // MARK: socket

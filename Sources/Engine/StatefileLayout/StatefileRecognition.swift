@@ -118,23 +118,24 @@ public enum StatefileHeaderError: Error, BitwiseCopyable, Hashable, CustomString
                 + "this host does not join"
         case .unfinishedFormat:
             "the statefile's format was interrupted before it was complete; no host can join; "
-                + "run 'holdfast statefile format' again"
+                + "run the command that formatted it again"
         case .deviceShrank(let device, let used):
             "the statefile's device has \(device) bytes, but it was formatted to use \(used); this "
-                + "host does not join; restore the device's size or format it again"
+                + "host does not join; restore the device's size, or make the pool again"
         }
     }
 
     private static func text(_ cause: RecordRejection) -> String {
         switch cause {
-        case .blank: "the device holds zeros; format it, or check that the path names the right device"
+        case .blank: "the device holds zeros; check that the path names the right device"
         case .wrongMagic: "the device holds something else; check that the path names the right device"
         case .wrongLength, .wrongChecksum, .wrongPadding:
             "it is torn or damaged (\(cause)); check the storage"
         case .newerFormat: "a newer Holdfast wrote it; update this host"
         case .otherGeneration, .wrongOwner, .wrongContent:
             "its content is invalid (\(cause)); check the storage"
-        case .wrongCode: "it does not match this host's pool key; copy the pool's key file to this host"
+        case .wrongCode:
+            "it does not match this host's pool key; check that the path names this pool's statefile"
         }
     }
 }

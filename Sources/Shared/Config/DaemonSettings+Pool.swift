@@ -66,10 +66,10 @@ extension DaemonSettings {
         }
     }
 
-    /// The pool's keys, from the pool configuration or else from the key file.
+    /// The pool's keys, from the pool configuration, or under XAPI from the key file.
     package func keys() throws(ConfigError) -> KeySet {
-        guard let pool else { return try KeySet(contentsOf: keyFile) }
-        guard let keys = KeySet(pool.keys) else {
+        guard xapi == nil else { return try KeySet(contentsOf: keyFile) }
+        guard let keys = pool.flatMap({ KeySet($0.keys) }) else {
             throw ConfigError(configurations.path, "holds no valid key")
         }
         return keys
@@ -77,7 +77,7 @@ extension DaemonSettings {
 
     /// This host's own key, which opens the pool configuration.
     package func hostKey() throws(ConfigError) -> SealingKey {
-        let path = hostKeyFile ?? ""
+        let path = keyFile
         guard SmallFile.exists(path) else {
             throw ConfigError(
                 path,
@@ -105,7 +105,7 @@ extension KeySet {
     package init(contentsOf path: String) throws(ConfigError) {
         let found = try PoolKeys(contentsOf: path)
         guard let keys = KeySet(current: found.current, previous: found.previous) else {
-            throw ConfigError(path, "a key is all zeros; make one with 'holdfast pool key new'")
+            throw ConfigError(path, "a key is all zeros; make one with 'openssl rand -hex 32'")
         }
         self = keys
     }

@@ -12,11 +12,9 @@ package struct DaemonSettings: Sendable, Equatable {
     package var file = ""
     /// `[host]`.
     package var host = HostSettings()
-    /// `[pool]`: where the pool's keys are.
+    /// `[pool]`: where this host's own key is; under XAPI, the pool's key.
     package var keyFile = ""
-    /// `[pool]`: where this host's own key is; nil if the file holds the whole configuration.
-    package var hostKeyFile: String?
-    /// The pool configuration that these settings include; nil without one, or before it was fetched.
+    /// The pool configuration that these settings include; nil under XAPI, or before it was fetched.
     package var pool: PoolConfiguration?
     /// The text of the file, to combine it with another pool configuration.
     var ownText = ""
@@ -91,6 +89,18 @@ package struct HeartbeatNetwork: Sendable, Equatable {
     package var pingTarget: NetworkAddress?
     /// Where the other hosts are, by their names in the host table.
     package var peers: [String: AddressAndPort] = [:]
+    /// This host's name, if the network is from a pool configuration.
+    var owner: String?
+
+    /// The keys that set the network's parts, for messages; `index` is its position.
+    package func keys(_ index: Int) -> (bind: String, interfaces: String, peers: String) {
+        guard let owner else {
+            let table = "heartbeat.network[\(index + 1)]"
+            return (table + ".bind", table + ".interfaces", table + ".peers")
+        }
+        let addresses = "heartbeat.network.\(name).addresses"
+        return ("\(addresses).\(owner)", "heartbeat.interfaces.\(name)", addresses)
+    }
 }
 
 /// The shared sectors.

@@ -24,12 +24,6 @@ package struct HeaderFacts: Sendable, Equatable {
 extension DaemonSettings {
     /// This host's row of the header's table.
     package func ownIndex(in header: HeaderFacts) throws(ConfigError) -> HostIndex {
-        guard header.hosts.contains(where: { !$0.isEmpty }) else {
-            let problem =
-                "statefile \(statefile.path) was made by 'holdfast pool create', and this file is not from that"
-                + " pool; move it away and run 'holdfast pool join'"
-            throw ConfigError(file, problem)
-        }
         guard let row = header.hosts.firstIndex(of: host.name) else {
             var problem = "is not in the host table of statefile \(statefile.path), which has: "
             problem += header.hosts.filter { !$0.isEmpty }.joined(separator: ", ")
@@ -52,7 +46,7 @@ extension DaemonSettings {
             let problem =
                 "gives D = \(largest), above the pool's largest D = \(header.largestD) in the header of"
                 + " statefile \(statefile.path) ([JOIN-1]): others would count this host dead while it still"
-                + " runs; choose faster times here, or reformat the statefile with the slower ones"
+                + " runs; give this host the times of the others"
             mistakes.append(ConfigMistake(key: "timing", value: timing.words, problem: problem))
         }
         guard mistakes.isEmpty else { throw ConfigError(file: file, mistakes: mistakes) }
@@ -81,7 +75,7 @@ extension DaemonSettings {
         var mistakes: [ConfigMistake] = []
         let others = header.hosts.filter { $0 != host.name && !$0.isEmpty }
         for (index, network) in heartbeat.networks.enumerated() {
-            let key = "heartbeat.network[\(index + 1)].peers"
+            let key = network.keys(index).peers
             for (name, endpoint) in network.peers.sorted(by: { $0.key < $1.key }) where !others.contains(name)
             {
                 var problem = "is not in the header's host table of statefile \(statefile.path)"

@@ -1,5 +1,42 @@
 import PoolModel
 
+// Networks with a fixed list of peers, which only XAPI's pools have.
+extension HeartbeatSettings {
+    /// The maximum number of networks in the protocol.
+    static let networkLimit = 4
+
+    /// Reads the networks that come after XAPI's own, `first`.
+    init(reading table: ConfigReader, own: String, first: HeartbeatNetwork) {
+        (networks, port) = ([first], first.bind.port)
+        let limit = HeartbeatSettings.networkLimit - networks.count
+        var names = Set(networks.map(\.name))
+        var binds = Set(networks.map(\.bind))
+        for inner in table.tables("network") {
+            guard let network = HeartbeatNetwork(reading: inner, port: port, own: own) else { continue }
+            if !names.insert(network.name).inserted {
+                inner.complain(
+                    "name",
+                    "another network has the same name; names must differ, for messages and status"
+                )
+            }
+            if !binds.insert(network.bind).inserted {
+                inner.complain(
+                    "bind",
+                    "another network binds the same address; one socket cannot serve two networks"
+                )
+            }
+            networks.append(network)
+        }
+        if case .list(let list)? = table.value("network"), list.count > limit {
+            table.complain(
+                "network",
+                "\(list.count) networks; at most \(limit) are supported"
+            )
+        }
+        table.close()
+    }
+}
+
 extension HeartbeatNetwork {
     init?(reading table: ConfigReader, port: UInt16, own: String) {
         name = table.requiredText("name", "a name for messages, such as \"storage-a\"")

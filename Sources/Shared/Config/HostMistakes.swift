@@ -12,7 +12,7 @@ extension DaemonSettings {
                 } else if ports.names.count <= 12 {
                     problem += ", only \(ports.names.joined(separator: ", "))"
                 }
-                let key = "heartbeat.network[\(index + 1)].interfaces"
+                let key = network.keys(index).interfaces
                 return (name, ConfigMistake(key: key, value: "\"\(name)\"", problem: problem))
             }
         }
@@ -26,7 +26,7 @@ extension DaemonSettings {
             let own = ports.list(ofByteCount: address.bytes.count)
             let list = own.isEmpty ? "has none of this kind" : "has " + own.prefix(8).joined(separator: ", ")
             return ConfigMistake(
-                key: "heartbeat.network[\(index + 1)].bind",
+                key: network.keys(index).bind,
                 value: "\"\(address)\"",
                 problem: "is not an address of this host, which \(list)"
             )

@@ -28,9 +28,7 @@ extension PoolKeys {
     package init(contentsOf path: String) throws(ConfigError) {
         func looking<Value>(_ look: () throws(SystemError) -> Value) throws(ConfigError) -> Value {
             do throws(SystemError) { return try look() } catch {
-                let recipe =
-                    "create it with 'holdfast pool key new \(path)' on one host and copy it to every other"
-                throw ConfigError(path, "the pool's key file cannot be read (\(error.words)); \(recipe)")
+                throw ConfigError(path, "the key file cannot be read (\(error.words)); restore it")
             }
         }
         let status = try looking { () throws(SystemError) in try FileStatus.of(path) }
@@ -40,7 +38,7 @@ extension PoolKeys {
             owner: Int(status.owner)
         )
         if let objection = access.objection(effectiveUser: Int(OwnProcess.user)) {
-            throw ConfigError(path, "the pool's key file \(objection)")
+            throw ConfigError(path, "the key file \(objection)")
         }
         guard status.byteCount <= 4096 else {
             throw ConfigError(path, "is \(status.byteCount) bytes long; not a key file")

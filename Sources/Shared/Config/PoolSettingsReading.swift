@@ -28,7 +28,7 @@ extension PoolSettings {
         // The other sections are checked as the smallest possible host would read them.
         let name = networks.first?.addresses.keys.min() ?? ""
         var host = ConfigTree()
-        for key in ["pool.host-key-file", "statefile.path"] { host.set(key, toText: "/") }
+        host.set("statefile.path", toText: "/")
         host.set("host.name", toText: name)
         let founder = PoolHost(row: 0, name: name, publicKey: "", machine: 0)
         let trial = PoolConfiguration(id: 1, settings: self, room: 1, founder: founder, key: "")
@@ -130,7 +130,8 @@ extension HeartbeatSettings {
                 bind: bind,
                 interfaces: named.value(network.name) == nil ? found : named.texts(network.name),
                 pingTarget: network.pingTarget.flatMap { NetworkAddress($0) },
-                peers: peers
+                peers: peers,
+                owner: own
             )
         }
     }

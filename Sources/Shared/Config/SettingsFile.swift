@@ -7,7 +7,7 @@ extension DaemonSettings {
 
     /// Reads the configuration file at `path`; one that is XML or is named `xhad.conf` is XAPI's.
     ///
-    /// It includes this host's copy of the pool configuration, if the pool has one. Only the daemon can fetch
+    /// It includes this host's copy of the pool configuration, except under XAPI. Only the daemon can fetch
     /// a missing copy, so only it passes `mayLackPool`. Blocks on the disk; ordinary threads only.
     package init(contentsOf path: String, mayLackPool: Bool = false) throws(ConfigError) {
         let text = try DaemonSettings.text(of: path)
@@ -16,7 +16,6 @@ extension DaemonSettings {
                 || text.hasPrefix("<xhad-config")
         else {
             try self.init(toml: text, file: path)
-            guard hostKeyFile != nil else { return }
             do throws(ConfigError) { self = try with(try configurations.current()) } catch {
                 if !mayLackPool { throw error }
             }
@@ -39,7 +38,7 @@ extension DaemonSettings {
         } catch {
             throw ConfigError(
                 path,
-                "the file cannot be read (\(error.words)); create it or name another: --config"
+                "the file cannot be read (\(error.words)); run 'holdfast pool create' or 'pool join', or name another: --config"
             )
         }
         guard let text else {

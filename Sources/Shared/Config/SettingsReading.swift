@@ -8,30 +8,24 @@ extension DaemonSettings {
     ///
     /// `file` is its name for messages. Throws every mistake that was found, not only the first.
     ///
-    /// A file that names a host key holds only what belongs to this host; `shared` gives the rest.
+    /// The file holds only what belongs to this host; `shared` gives the rest.
     package init(toml: String, file: String, shared: PoolConfiguration? = nil) throws(ConfigError) {
         self.init()
         self.file = file
         let mistakes = ConfigMistakes()
         var tree = try ConfigTree(toml: toml, file: file)
-        let isShared = tree["pool.host-key-file"] != nil
-        if isShared {
-            tree.refusePoolSettings(mistakes)
-            tree = try ConfigTree(toml: shared?.settings.toml ?? "", file: "the pool configuration").under(
-                tree
-            )
-        }
+        guard tree["pool.key-file"] == nil,
+            tree["heartbeat.network"] == nil || tree["pool.host-key-file"] != nil
+        else { throw ConfigError(file, DaemonSettings.handWritten) }
+        tree.refusePoolSettings(mistakes)
+        tree = try ConfigTree(toml: shared?.settings.toml ?? "", file: "the pool configuration").under(tree)
         let root = ConfigReader(tree.values, at: "", mistakes: mistakes)
         host = HostSettings(reading: root.table("host", isRequired: true))
         let pool = root.table("pool")
-        keyFile = pool.path("key-file", default: "/etc/holdfast/pool.key")
-        hostKeyFile = pool.optionalPath("host-key-file")
+        keyFile = pool.path("host-key-file", default: "/etc/holdfast/host.key")
         pool.close()
         timing = TimingSettings(reading: root.table("timing"))
-        heartbeat =
-            isShared
-            ? HeartbeatSettings(shared?.settings, own: host.name, reading: root.table("heartbeat"))
-            : HeartbeatSettings(reading: root.table("heartbeat", isRequired: true), own: host.name)
+        heartbeat = HeartbeatSettings(shared?.settings, own: host.name, reading: root.table("heartbeat"))
         statefile = StatefileSettings(reading: root.table("statefile", isRequired: true))
         statefile.source.hostName = host.name
         fencing = FencingSettings(
@@ -46,14 +40,20 @@ extension DaemonSettings {
         alerts = AlertSettings(reading: root.table("alerts"))
         metrics = MetricsSettings(reading: root.table("metrics"))
         root.close()
-        if isShared { take(shared, ownText: toml, mistakes) }
+        take(shared, ownText: toml, mistakes)
         guard mistakes.list.isEmpty else { throw ConfigError(file: file, mistakes: mistakes.list) }
     }
+
+    private static let handWritten =
+        "this file lists the pool's hosts or names its key file. Pools that were set up by hand are no longer"
+        + " supported, so Holdfast does not start with it. With the former version, run 'holdfast pool export FILE',"
+        + " stop the VMs, run 'holdfast pool ha-disable' and stop the services. Then run 'holdfast pool create"
+        + " --force' on one host, 'holdfast pool join --force' on the others, and 'holdfast pool import FILE'"
 }
 
 extension HostSettings {
     init(reading table: ConfigReader) {
-        name = table.requiredText("name", "this host's name in the statefile header's host table")
+        name = table.requiredText("name", "this host's name in the pool")
         weight = UInt16(
             table.integer(
                 "weight",
@@ -114,50 +114,6 @@ extension TimingSettings {
             if (try? Timing(.storageStallTolerance(span)).check()) != nil { return span }
         }
         return nil
-    }
-}
-
-extension HeartbeatSettings {
-    /// The maximum number of networks in the protocol.
-    static let networkLimit = 4
-
-    /// `first` is a network that comes before those of the file, and sets the port.
-    init(reading table: ConfigReader, own: String, first: HeartbeatNetwork? = nil) {
-        let why = "a UDP port that is free on every network"
-        networks = first.map { [$0] } ?? []
-        port = first?.bind.port ?? UInt16(table.integer("port", default: 7694, in: 1...65535, why))
-        let limit = HeartbeatSettings.networkLimit - networks.count
-        var names = Set(networks.map(\.name))
-        var binds = Set(networks.map(\.bind))
-        for inner in table.tables("network") {
-            guard let network = HeartbeatNetwork(reading: inner, port: port, own: own) else { continue }
-            if !names.insert(network.name).inserted {
-                inner.complain(
-                    "name",
-                    "another network has the same name; names must differ, for messages and status"
-                )
-            }
-            if !binds.insert(network.bind).inserted {
-                inner.complain(
-                    "bind",
-                    "another network binds the same address; one socket cannot serve two networks"
-                )
-            }
-            networks.append(network)
-        }
-        if case .list(let list)? = table.value("network"), list.count > limit {
-            table.complain(
-                "network",
-                "\(list.count) networks; at most \(limit) are supported"
-            )
-        }
-        if table.value("network") == nil, first == nil {
-            table.complain(
-                "network",
-                "at least one [[heartbeat.network]] is needed: without one nobody hears this host"
-            )
-        }
-        table.close()
     }
 }
 

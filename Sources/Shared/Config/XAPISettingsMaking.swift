@@ -46,11 +46,9 @@ extension DaemonSettings {
             default: false,
             among: [("hand-over", false), ("fence", true)]
         )
-        heartbeat = HeartbeatSettings(
-            reading: root.table("heartbeat"),
-            own: given.own,
-            first: given.management(table)
-        )
+        if let first = given.management(table) {
+            heartbeat = HeartbeatSettings(reading: root.table("heartbeat"), own: given.own, first: first)
+        }
         fencing = FencingSettings(reading: fence, watchdogTimeout: timing.derived.watchdog)
         if fence.value("watchdog") == nil, let xen = Dom0.xenWatchdog() { fencing.watchdog = xen }
         if !fencing.agents.isEmpty {

@@ -45,13 +45,6 @@ final class FollowedMoveTests {
         let toml = """
             [host]
             name = "lab1"
-            [timing]
-            profile = "fast"
-            [[heartbeat.network]]
-            name = "a"
-            bind = "127.0.0.1"
-            [heartbeat.network.peers]
-            lab2 = "127.0.0.2"
             [statefile]
             path = "\(former)"
             [paths]

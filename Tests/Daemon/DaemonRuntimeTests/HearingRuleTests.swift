@@ -10,19 +10,7 @@ import Testing
     private static func networks(_ bind: String, lab2: String, name: String = "a") throws
         -> [HeartbeatNetwork]
     {
-        let text = """
-            [host]
-            name = "lab1"
-            [[heartbeat.network]]
-            name = "\(name)"
-            bind = "\(bind)"
-            [heartbeat.network.peers]
-            lab2 = "\(lab2)"
-            lab3 = "10.0.0.3"
-            [statefile]
-            path = "/srv/statefile"
-            """
-        return try DaemonSettings(toml: text, file: "h.toml").heartbeat.networks
+        try DaemonSettings.sample([bind, lab2, "10.0.0.3"], network: name).heartbeat.networks
     }
 
     /// A daemon on 10.0.0.1 that heard lab2 half a second ago and lab3 long ago.
@@ -66,7 +54,11 @@ import Testing
         for deaf in [[], [0]] as [Set<Int>] {
             let said = Self.said(try Self.networks("10.0.0.11", lab2: "10.0.0.2"), lab2From: nil, deaf: deaf)
             #expect(said.count == 1)
-            #expect(said[0].hasPrefix("heartbeat.network[1].bind = \"10.0.0.11:7694\": no heartbeat of lab2"))
+            #expect(
+                said[0].hasPrefix(
+                    "heartbeat.network.a.addresses.lab1 = \"10.0.0.11:7694\": no heartbeat of lab2"
+                )
+            )
             #expect(said[0].contains("the running daemon hears lab2 on 10.0.0.1:7694"))
         }
     }
@@ -76,7 +68,9 @@ import Testing
         for running in [Self.running, nil] {
             let said = Self.said(networks, lab2From: "10.0.0.2", running)
             #expect(said.count == 1)
-            #expect(said[0].hasPrefix("heartbeat.network[1].peers.lab2 = \"10.0.0.22:7694\": its heartbeats"))
+            #expect(
+                said[0].hasPrefix("heartbeat.network.a.addresses.lab2 = \"10.0.0.22:7694\": its heartbeats")
+            )
             #expect(said[0].contains("10.0.0.2:7694"))
         }
     }

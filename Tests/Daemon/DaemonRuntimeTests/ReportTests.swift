@@ -9,21 +9,7 @@ import Testing
 @testable import DaemonRuntime
 
 private func settings() throws -> DaemonSettings {
-    let toml = """
-        [host]
-        name = "lab1"
-        [timing]
-        profile = "fast"
-        [[heartbeat.network]]
-        name = "a"
-        bind = "127.0.0.1"
-        [heartbeat.network.peers]
-        lab2 = "127.0.0.2"
-        lab3 = "127.0.0.3"
-        [statefile]
-        path = "/srv/statefile"
-        """
-    return try DaemonSettings(toml: toml, file: "h.toml")
+    try .sample(["127.0.0.1", "127.0.0.2", "127.0.0.3"])
 }
 
 private func header() throws -> StatefileHeader {

@@ -2,6 +2,7 @@ import DaemonAPI
 import FoundationEssentials
 import LinuxPlatform
 import ManagerCore
+import PoolChange
 import PoolModel
 import Testing
 
@@ -9,18 +10,15 @@ import Testing
 @testable import ManagerRuntime
 
 private func settings(_ toml: String) throws(ConfigError) -> DaemonSettings {
-    let base = """
-        [host]
-        name = "lab1"
-        [statefile]
-        path = "/dev/sdb"
-        [[heartbeat.network]]
-        name = "mgmt"
-        bind = "10.0.0.1"
-        peers = { lab2 = "10.0.0.2" }
-
-        """
-    return try DaemonSettings(toml: base + toml, file: "h.toml")
+    let network = "heartbeat.network = [{ name = 'mgmt', addresses = { lab1 = '10.0.0.1' } }]\n"
+    let shared = try PoolSettings(toml: network + toml, file: "h.toml")
+    let founder = PoolHost(row: 0, name: "lab1", publicKey: "", machine: 0)
+    let pool = PoolConfiguration(id: 7, settings: shared, room: 2, founder: founder, key: "")
+    return try DaemonSettings(
+        toml: "host.name = 'lab1'\nstatefile.path = '/dev/sdb'",
+        file: "h.toml",
+        shared: pool
+    )
 }
 
 private func receiver(_ lines: String) throws -> ReceiverSettings {

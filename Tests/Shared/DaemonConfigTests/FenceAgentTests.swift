@@ -8,7 +8,7 @@ import Testing
 struct FenceAgentTests {
     private func agents(_ lines: String) throws(ConfigError) -> [FenceAgent] {
         let entry = "\n[[fencing.agent]]\nhost = \"lab2\"\nprogram = \"fence_ipmilan\"\n"
-        return try DaemonSettings(toml: SampleText.correct + entry + lines, file: "h.toml").fencing.agents
+        return try SampleText.read(SampleText.correct + entry + lines).fencing.agents
     }
 
     @Test("options become the agent's words, and a bare program lies in /usr/sbin")

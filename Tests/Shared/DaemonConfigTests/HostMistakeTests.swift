@@ -6,9 +6,9 @@ import Testing
 /// The configuration held against the ports and addresses of the host that runs the tests.
 @Suite struct HostMistakeTests {
     private static func settings(bind: String, interfaces: String) throws -> DaemonSettings {
-        let text = SampleText.with("bind = \"\(bind)\"", insteadOf: #"bind = "10.77.0.1""#)
+        let text = SampleText.with("lab1 = \"\(bind)\"", insteadOf: #"lab1 = "10.77.0.1""#)
             .replacing(#"["eth0"]"#, with: interfaces)
-        return try DaemonSettings(toml: text, file: "h.toml")
+        return try SampleText.read(text)
     }
 
     @Test func whatThisHostHasIsRight() throws {
@@ -28,12 +28,12 @@ import Testing
         let address = try #require(settings.foreignAddresses(among: ports).first)
         #expect(
             address.description.hasPrefix(
-                "heartbeat.network[1].bind = \"192.0.2.1\": is not an address of this"
+                "heartbeat.network.storage-a.addresses.lab1 = \"192.0.2.1\": is not an address of this"
             )
         )
         #expect(address.description.contains("127.0.0.1 (lo)"))
         let missing = settings.missingPorts(among: ports)
         #expect(missing.map(\.port) == ["holdfast-none"])
-        #expect(missing.first?.mistake.key == "heartbeat.network[1].interfaces")
+        #expect(missing.first?.mistake.key == "heartbeat.interfaces.storage-a")
     }
 }

@@ -6,7 +6,7 @@ import Testing
 /// What is said of `toml`, all mistakes on lines of their own.
 private func complaint(_ toml: String) -> String {
     do throws(ConfigError) {
-        _ = try DaemonSettings(toml: toml, file: "h.toml")
+        _ = try SampleText.read(toml)
         return ""
     } catch {
         return error.description
@@ -42,9 +42,9 @@ struct Spoiled: Sendable, CustomTestStringConvertible {
         ),
         Spoiled("[policy]", "[polcy]", "polcy = a table: there is no such key", "did you mean 'policy'?"),
         Spoiled(
-            #"key-file = "/etc/holdfast/pool.key""#,
-            #"key-file = "pool.key""#,
-            "pool.key-file",
+            #"host-key-file = "/etc/holdfast/host.key""#,
+            #"host-key-file = "host.key""#,
+            "pool.host-key-file",
             "absolute path"
         ),
         Spoiled(
@@ -69,45 +69,18 @@ struct Spoiled: Sendable, CustomTestStringConvertible {
         Spoiled(#"profile = "fast""#, #"storage-stall-tolerance = "11min""#, "must be 0 s ... 600 s"),
         Spoiled("port = 7694", "port = 70000", "heartbeat.port = 70000: must be a whole number, 1 ... 65535"),
         Spoiled("port = 7694", "port = \"x\"", "heartbeat.port = \"x\""),
-        Spoiled(
-            #"bind = "10.77.0.1""#,
-            #"bind = "lab1.example""#,
-            "heartbeat.network[1].bind",
-            "numeric IPv4 or IPv6"
-        ),
-        Spoiled(#"bind = "10.77.0.1""#, #"bind = "0.0.0.0""#, "wildcard"),
-        Spoiled(#"bind = "10.77.0.1""#, #"bind = "fd00::1""#, "is not of the same kind (IPv4, IPv6)"),
-        // Addresses that no socket can be bound to, or send to.
-        Spoiled(
-            #"bind = "10.77.0.1""#,
-            #"bind = "fe80::1""#,
-            "heartbeat.network[1].bind = \"fe80::1\": is link-local, so it needs the name of a local interface",
-            "\"fe80::1%eth0\""
-        ),
-        Spoiled(#"bind = "10.77.0.1""#, #"bind = "fd00::1%eth0""#, "only link-local addresses (fe80::) have"),
-        Spoiled(#"bind = "10.77.0.1""#, #"bind = "224.0.0.7""#, "is a multicast or broadcast address"),
-        Spoiled(
-            #"bind = "10.77.0.1""#,
-            #"bind = "::ffff:10.77.0.1""#,
-            "is an IPv4 address: write \"10.77.0.1\""
-        ),
-        Spoiled(#"lab2 = "10.77.0.2""#, #"lab2 = "0.0.0.0""#, "peers.lab2", "is not a host address"),
-        Spoiled(#"lab2 = "10.77.0.2""#, #"lab2 = "10.77.0.1""#, "peers.lab2", "which is this host's own"),
-        Spoiled(#"interfaces = ["eth0"]"#, #"interfaces = "eth0""#, "must be a list of strings"),
-        Spoiled(#"interfaces = ["eth0"]"#, "interfaces = [3]", "must hold strings"),
+        Spoiled(#"lab2 = "10.77.0.2""#, #"lab2 = "lab2.example""#, "addresses.lab2", "numeric IPv4 or IPv6"),
+        Spoiled(#"lab2 = "10.77.0.2""#, #"lab2 = "fd00::2""#, "is not of the same kind (IPv4, IPv6)"),
+        Spoiled(#"lab2 = "10.77.0.2""#, #"lab2 = "0.0.0.0""#, "addresses.lab2", "is not a host address"),
+        Spoiled(#"lab2 = "10.77.0.2""#, #"lab2 = "10.77.0.1""#, "addresses.lab2", "is used twice"),
+        Spoiled(#"storage-a = ["eth0"]"#, #"storage-a = "eth0""#, "must be a list of strings"),
+        Spoiled(#"storage-a = ["eth0"]"#, "storage-a = [3]", "must hold strings"),
         Spoiled(
             #"ping-target = "10.77.0.254""#,
             #"ping-target = "gateway""#,
             "heartbeat.network[1].ping-target"
         ),
-        Spoiled(
-            #"lab2 = "10.77.0.2""#,
-            #"lab2 = "10.77.0.2:0""#,
-            "heartbeat.network[1].peers.lab2",
-            "must be a numeric address"
-        ),
-        Spoiled(#"lab2 = "10.77.0.2""#, #"lab1 = "10.77.0.2""#, "peers.lab1", "is this host itself"),
-        Spoiled(#"lab2 = "10.77.0.2""#, #"lab2 = "10.77.0.3:7700""#, "is the same address as that of lab2"),
+        Spoiled(#"name = "lab1""#, #"name = "lab9""#, "host.name = \"lab9\": is not a host of the pool"),
         Spoiled(#"path = "/srv/statefile""#, "", "statefile.path: is missing"),
         Spoiled(
             #"path = "/srv/statefile""#,
@@ -162,7 +135,7 @@ struct Spoiled: Sendable, CustomTestStringConvertible {
             #"driver = "kvm""#,
             "manager.driver = \"kvm\": must be one of \"process\""
         ),
-        Spoiled("[statefile]", "[statefile", "line 17", "this is not valid TOML"),
+        Spoiled("[statefile]", "[statefile", "line 7", "this is not valid TOML"),
     ]
 }
 
@@ -184,35 +157,36 @@ struct Spoiled: Sendable, CustomTestStringConvertible {
     }
 
     @Test func allMistakesAreReportedAtOnce() {
-        let text = SampleText.correct.replacing("7694", with: "0").replacing("lab1", with: "").replacing(
-            "4 GiB",
-            with: "x"
-        )
+        let text = SampleText.correct.replacing("/srv/", with: "").replacing("/etc/", with: "")
+            .replacing("4 GiB", with: "x")
         let said = complaint(text)
         #expect(said.split(separator: "\n").count == 3)
     }
 
     @Test func anEmptyFileNamesWhatIsMissing() {
-        let said = complaint("")
-        #expect(said.contains("the table [host] is missing"))
-        #expect(said.contains("the table [heartbeat] is missing"))
-        #expect(said.contains("the table [statefile] is missing"))
+        let said = #expect(throws: ConfigError.self) { try DaemonSettings(toml: "", file: "h.toml") }?
+            .description
+        #expect(said?.contains("the table [host] is missing") == true)
+        #expect(said?.contains("the table [statefile] is missing") == true)
+    }
+
+    @Test(arguments: [
+        "pool.key-file = '/etc/holdfast/pool.key'",
+        "heartbeat.network = [{ name = 'a', bind = '10.0.0.1', peers = { lab2 = '10.0.0.2' } }]",
+    ])
+    func aFileOfAPoolThatWasSetUpByHandIsRefusedWithTheRemedy(line: String) {
+        let text = "host.name = 'lab1'\nstatefile.path = '/s'\ntiming.profile = 'fast'\n" + line
+        let error = #expect(throws: ConfigError.self) { try DaemonSettings(toml: text, file: "h.toml") }
+        #expect(error?.mistakes.count == 1)
+        #expect(error?.description.contains("'holdfast pool create --force'") == true)
     }
 
     @Test func fiveNetworksAreTooMany() {
-        let network = """
-            [[heartbeat.network]]
-            name = "n"
-            bind = "10.0.0.1"
-            [heartbeat.network.peers]
-            lab2 = "10.0.0.2"
-
-            """
-        let said = complaint(SampleText.correct + "\n" + String(repeating: network, count: 4))
-        #expect(said.contains("heartbeat.network"))
-        #expect(said.contains("5 networks; at most 4"))
+        let network = "[[heartbeat.network]]\nname = 'n'\naddresses = { lab1 = '10.0.0.1' }\n"
+        let networks = String(repeating: network, count: 4) + "[policy]"
+        let said = complaint(SampleText.with(networks, insteadOf: "[policy]"))
+        #expect(said.contains("1 to 4 heartbeat networks, not 5"))
         #expect(said.contains("another network has the same name"))
-        #expect(said.contains("another network binds the same address"))
     }
 
     @Test func aRunDirectoryTooLongForASocketIsRefused() {
@@ -225,7 +199,7 @@ struct Spoiled: Sendable, CustomTestStringConvertible {
     }
 
     @Test func aHostThatIsNotInTheHeaderIsReportedTheTable() throws {
-        let settings = try DaemonSettings(toml: SampleText.correct, file: "h.toml")
+        let settings = try SampleText.read(SampleText.correct)
         let header = HeaderFacts(hosts: ["lab11", "lab2", "lab3"], largestD: .seconds(60))
         do throws(ConfigError) {
             _ = try settings.engineSettings(header: header)
@@ -237,15 +211,15 @@ struct Spoiled: Sendable, CustomTestStringConvertible {
     }
 
     @Test func peersAndRowsMustAgreeAndDMustFit() throws {
-        let settings = try DaemonSettings(toml: SampleText.correct, file: "h.toml")
+        let settings = try SampleText.read(SampleText.correct)
         let header = HeaderFacts(hosts: ["lab1", "lab2", "lab4"], largestD: .seconds(1))
         do throws(ConfigError) {
             _ = try settings.engineSettings(header: header)
             Issue.record("lab3 is in no row")
         } catch {
             let said = error.description
-            #expect(said.contains("peers.lab3 = \"10.77.0.3:7700\": is not in the header's host table"))
-            #expect(said.contains("peers.lab4: is missing"))
+            #expect(said.contains("addresses.lab3 = \"10.77.0.3:7694\": is not in the header's host table"))
+            #expect(said.contains("addresses.lab4: is missing"))
             #expect(said.contains("timing = profile \"fast\": gives D ="))
         }
     }

@@ -1,29 +1,43 @@
+import Config
+import PoolChange
+
 /// A small correct configuration, and ways to spoil it.
 enum SampleText {
+    /// The pool's settings, and after them those of the host.
     static let correct = """
-        [host]
-        name = "lab1"
-        [pool]
-        key-file = "/etc/holdfast/pool.key"
         [timing]
         profile = "fast"
         [heartbeat]
         port = 7694
         [[heartbeat.network]]
         name = "storage-a"
-        bind = "10.77.0.1"
-        interfaces = ["eth0"]
         ping-target = "10.77.0.254"
-        [heartbeat.network.peers]
+        [heartbeat.network.addresses]
+        lab1 = "10.77.0.1"
         lab2 = "10.77.0.2"
-        lab3 = "10.77.0.3:7700"
-        [statefile]
-        path = "/srv/statefile"
+        lab3 = "10.77.0.3"
         [policy]
         storage-loss-limit = "never"
+        [host]
+        name = "lab1"
+        [pool]
+        host-key-file = "/etc/holdfast/host.key"
+        [heartbeat.interfaces]
+        storage-a = ["eth0"]
+        [statefile]
+        path = "/srv/statefile"
         [manager]
         memory = "4 GiB"
         """
+
+    /// Reads the part before `[host]` as the pool's settings, and the rest as the host's file.
+    static func read(_ text: String) throws(ConfigError) -> DaemonSettings {
+        let middle = text.firstRange(of: "[host]")?.lowerBound ?? text.startIndex
+        let shared = try PoolSettings(toml: String(text[..<middle]), file: "h.toml")
+        let founder = PoolHost(row: 0, name: "lab1", publicKey: "", machine: 0)
+        let pool = PoolConfiguration(id: 7, settings: shared, room: 4, founder: founder, key: "")
+        return try DaemonSettings(toml: String(text[middle...]), file: "h.toml", shared: pool)
+    }
 
     /// The correct text with one line replaced.
     static func with(_ line: String, insteadOf old: String) -> String {

@@ -6,7 +6,7 @@ import Testing
 
 @testable import Config
 
-private func read(_ toml: String) throws -> DaemonSettings { try DaemonSettings(toml: toml, file: "h.toml") }
+private func read(_ toml: String) throws -> DaemonSettings { try SampleText.read(toml) }
 
 @Suite struct SettingsTests {
     @Test func aCorrectFileGivesItsValuesAndTheDefaults() throws {
@@ -20,7 +20,7 @@ private func read(_ toml: String) throws -> DaemonSettings { try DaemonSettings(
         let network = try #require(settings.heartbeat.networks.first)
         #expect(network.bind.description == "10.77.0.1:7694")
         #expect(network.peers["lab2"]?.description == "10.77.0.2:7694")
-        #expect(network.peers["lab3"]?.description == "10.77.0.3:7700")
+        #expect(network.peers["lab3"]?.description == "10.77.0.3:7694")
         #expect(network.pingTarget?.description == "10.77.0.254")
         #expect(settings.statefile.source.lateWriteWait == nil)
         #expect(settings.fencing.watchdog == "/dev/watchdog")
@@ -29,19 +29,6 @@ private func read(_ toml: String) throws -> DaemonSettings { try DaemonSettings(
         #expect(settings.policy.storageLossLimit == .forever)
         #expect(settings.paths.daemonSocket == "/run/holdfast/holdfastd.sock")
         #expect(settings.manager.memoryBytes == 4 << 30)
-    }
-
-    @Test func linkLocalAddressesOfANetworkAreBehindThePortOfItsBindAddress() throws {
-        let text = SampleText.with(#"bind = "fe80::1%eth0""#, insteadOf: #"bind = "10.77.0.1""#)
-            .replacing("10.77.0.254", with: "fe80::fe").replacing("10.77.0.2", with: "fe80::2%eth0")
-            .replacing("10.77.0.3:7700", with: "[fe80::3]:7700")
-        let network = try #require(try read(text).heartbeat.networks.first)
-        #expect(network.bind.description == "[fe80:0:0:0:0:0:0:1%eth0]:7694")
-        #expect(network.pingTarget?.zone == "eth0")
-        #expect(network.peers["lab2"]?.address.zone == "eth0")
-        #expect(network.peers["lab3"]?.description == "[fe80:0:0:0:0:0:0:3%eth0]:7700")
-        #expect(throws: ConfigError.self) { try read(text.replacing("fe80::2%eth0", with: "fe80::2%eth1")) }
-        #expect(throws: ConfigError.self) { try read(text.replacing("fe80::2%eth0", with: "fd00::2")) }
     }
 
     @Test func theFlightRecorderHasASizeOrIsOff() throws {
@@ -64,7 +51,8 @@ private func read(_ toml: String) throws -> DaemonSettings { try DaemonSettings(
         let root = URL(filePath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
             .deletingLastPathComponent()
             .deletingLastPathComponent()
-        let settings = try DaemonSettings(contentsOf: root.appending(path: "config/holdfast.toml").path)
+        let path = root.appending(path: "config/holdfast.toml").path
+        let settings = try DaemonSettings(contentsOf: path, mayLackPool: true)
         #expect(settings.host.name == "lab1")
     }
 
@@ -125,7 +113,7 @@ private func read(_ toml: String) throws -> DaemonSettings { try DaemonSettings(
             """,
             insteadOf: #"path = "/srv/statefile""#
         )
-        let statefile = try DaemonSettings(toml: text, file: "h.toml").statefile
+        let statefile = try SampleText.read(text).statefile
         #expect(statefile.path == "iscsi://pool@10.0.0.1:3260,10.0.0.2:3260/iqn.2026-01.com.example:sf/1")
         #expect(statefile.source.chapFile == "/etc/holdfast/chap")
         #expect(statefile.source.initiatorName == "iqn.2026-01.com.example:lab1")

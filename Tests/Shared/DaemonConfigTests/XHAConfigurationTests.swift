@@ -82,6 +82,38 @@ import Testing
         #expect(found.host.weight == 7 && found.xapi?.derivesKey == false && found.xapi?.wakes == false)
     }
 
+    private func network(_ bind: String, _ peer: String, _ more: String = "") -> String {
+        "[[heartbeat.network]]\nname = 'n'\nbind = '\(bind)'\npeers = { \(Self.peer) = '\(peer)' }\n\(more)\n"
+    }
+
+    @Test(arguments: [
+        ("lab1.example", "10.1.0.2", "numeric IPv4 or IPv6"), ("0.0.0.0", "10.1.0.2", "wildcard"),
+        ("fd00::1", "10.1.0.2", "is not of the same kind"), ("fe80::1", "fe80::2", "\"fe80::1%eth0\""),
+        ("fd00::1%eth0", "fd00::2", "only link-local addresses"), ("224.0.0.7", "10.1.0.2", "is a multicast"),
+        ("::ffff:10.1.0.1", "10.1.0.2", "write \"10.1.0.1\""),
+        ("10.1.0.1", "0.0.0.0", "is not a host address"),
+        ("10.1.0.1", "10.1.0.1", "this host's own"), ("10.1.0.1", "10.1.0.2:0", "must be a numeric address"),
+        ("fe80::1%eth0", "fe80::2%eth1", "the same interface"),
+        ("10.0.0.1", "10.1.0.2", "binds the same address"),
+    ])
+    func anAddressThatCannotWorkIsRefused(bind: String, peer: String, said: String) {
+        let error = #expect(throws: ConfigError.self) { try settings(text, network(bind, peer)) }
+        #expect(error?.description.contains(said) == true)
+    }
+
+    @Test func fourFurtherNetworksAreTooMany() {
+        let extras = String(repeating: network("10.1.0.1", "10.1.0.2"), count: 4)
+        let said = #expect(throws: ConfigError.self) { try settings(text, extras) }?.description ?? ""
+        #expect(said.contains("4 networks; at most 3") && said.contains("another network has the same name"))
+    }
+
+    @Test func linkLocalAddressesOfANetworkAreBehindThePortOfItsBindAddress() throws {
+        let extras = network("fe80::1%eth0", "[fe80::3]:7700", "ping-target = 'fe80::fe'")
+        let found = try settings(text, extras).heartbeat.networks[1]
+        #expect(found.bind.description == "[fe80:0:0:0:0:0:0:1%eth0]:694" && found.pingTarget?.zone == "eth0")
+        #expect(found.peers[Self.peer]?.description == "[fe80:0:0:0:0:0:0:3%eth0]:7700")
+    }
+
     @Test(arguments: [
         "host.name = 'a'", "timing.profile = 'fast'", "heartbeat.port = 1", "fencing.guest-cgroup = '/a'",
         "statefile.path = '/a'",

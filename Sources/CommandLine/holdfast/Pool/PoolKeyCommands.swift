@@ -4,7 +4,7 @@ import ArgumentParser
 struct PoolKeyCommands: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "key",
-        abstract: "Rotate or create the secret that authenticates heartbeats and the statefile's records.",
-        subcommands: [PoolKeyRotate.self, PoolKeyNew.self]
+        abstract: "Rotate the secret that authenticates heartbeats and the statefile's records.",
+        subcommands: [PoolKeyRotate.self]
     )
 }

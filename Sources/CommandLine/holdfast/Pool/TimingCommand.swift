@@ -24,7 +24,7 @@ struct TimingCommand: ParsableCommand {
     )
 
     @Option(help: "conservative, default or fast. (default: all three)")
-    var profile: FormatStatefile.Profile?
+    var profile: TimingProfile?
 
     @Option(
         help: ArgumentHelp(
@@ -100,7 +100,7 @@ struct TimingCommand: ParsableCommand {
                 )
             ]
         }
-        let profiles = profile.map { [$0] } ?? FormatStatefile.Profile.allCases
+        let profiles = profile.map { [$0] } ?? TimingProfile.allCases
         return profiles.map { ("profile = \"\($0.rawValue)\"", $0.choice) }
     }
 }

@@ -33,7 +33,7 @@ struct HostSetup {
                     + " shows that; pass --force to replace the file"
             )
         }
-        let left = hasFile ? nil : try? PoolKeys(contentsOf: settings.hostKeyFile ?? "").current
+        let left = hasFile ? nil : try? PoolKeys(contentsOf: settings.keyFile).current
         secret = left ?? HexDigits.randomKey()
         guard let key = SealingKey(secret) else {
             throw CommandFailure(.refused, "libcrypto cannot make an X25519 key")
@@ -144,7 +144,7 @@ struct HostSetup {
         } catch {
             throw CommandFailure(.notWritten, "\(error)")
         }
-        try TextFile.write(HexDigits.text(secret), to: settings.hostKeyFile ?? "")
+        try TextFile.write(HexDigits.text(secret), to: settings.keyFile)
     }
 
     private var fileName: String { String(options.config.dropFirst(options.folder.count + 1)) }

@@ -17,9 +17,8 @@ struct PoolCreate: ParsableCommand {
             set up, and asks once. Then it formats the statefile, writes this host's configuration and key, \
             starts the services and arms the watchdog. A statefile of 50 MiB has room for 64 hosts.
 
-            To convert a pool that was set up by hand: run 'holdfast pool export FILE', stop the VMs, run \
-            'holdfast pool ha-disable' and stop the services on all hosts. Then run this command and 'holdfast \
-            pool join' with --force, and 'holdfast pool import FILE'.
+            It formats an empty target without a further question. It replaces the statefile of a stopped pool \
+            only with --force, and other data only with --wipe. It never replaces a statefile that is in use.
 
             EXAMPLE: holdfast pool create --statefile iscsi://10.0.0.9/iqn.2026-01.org.example:ha/1
             EXAMPLE: holdfast pool create --statefile nfs://10.0.0.9/ha --network 10.0.0.0/24 --yes
@@ -40,7 +39,7 @@ struct PoolCreate: ParsableCommand {
     var network: [String] = []
 
     @Option(help: "The pool's timing.")
-    var profile = FormatStatefile.Profile.default
+    var profile = TimingProfile.default
 
     @Option(
         help: ArgumentHelp(
@@ -53,6 +52,10 @@ struct PoolCreate: ParsableCommand {
     @Flag(help: "Leave high availability off, for example to rehearse first. Hosts can join anyway.")
     var disarmed = false
 
+    @Flag(help: "Overwrite whatever the target holds, such as a file system or a partition table.")
+    var wipe = false
+
+    @OptionGroup var record: RecordSize
     @OptionGroup var host: HostOptions
     @OptionGroup var confirmation: Confirmation
     @OptionGroup var asker: Operator
@@ -126,9 +129,10 @@ struct PoolCreate: ParsableCommand {
             preconditionFailure("a random key is valid")
         }
         var authenticator = HMACAuthenticator(following: keys)
-        let target = FormatTarget(path: "\(source)", isForced: false, confirmation: confirmation)
+        let target = FormatTarget(path: "\(source)", wipes: wipe, confirmation: confirmation)
         var plan = StatefilePlan(hostNames: [""], timing: pool.settings.choice)
         plan.hasConfiguration = true
+        plan.poolCopyLimit = record.bytes ?? plan.poolCopyLimit
         plan.mayDestroyContent = try mayOverwrite(source, target, &authenticator)
         let size = try target.sizeOfNewFile(source, plan, wanted: nil).map { _ in PoolCreate.newFileBytes }
         var device = try source.device(for: StatefileUse(.exclusive, .tool, createByteCount: size))
@@ -155,7 +159,7 @@ struct PoolCreate: ParsableCommand {
         _ authenticator: inout HMACAuthenticator
     ) throws -> Bool {
         let isOccupied = try target.mayDestroyContent(source, authenticator: &authenticator)
-        guard !isOccupied || host.force else {
+        guard !isOccupied || host.force || wipe else {
             throw CommandFailure(
                 .notWritten,
                 "\(source) already holds a statefile; nothing was written. To add this host to that pool, run"

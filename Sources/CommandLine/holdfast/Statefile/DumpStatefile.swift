@@ -9,7 +9,7 @@ struct DumpStatefile: ParsableCommand {
         discussion: """
             This command only reads and is safe while the pool runs. Unusable records are marked.
 
-            EXAMPLE: holdfast statefile dump /srv/statefile --key-file /etc/holdfast/pool.key
+            EXAMPLE: holdfast statefile dump /srv/copy-of-statefile
             EXAMPLE: holdfast statefile dump --json | jq .view
             """
     )

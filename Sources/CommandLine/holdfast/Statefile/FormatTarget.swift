@@ -9,8 +9,8 @@ import StatefileLayout
 /// The location of a new statefile, which is inspected before anything is written.
 struct FormatTarget {
     let path: String
-    /// Whether unknown data may be overwritten.
-    let isForced: Bool
+    /// Whether unknown data may be overwritten; nil for a command without --wipe.
+    var wipes: Bool?
     let confirmation: Confirmation
 
     /// The size of the file to create; nil if the target exists or can only be a device.
@@ -72,8 +72,7 @@ struct FormatTarget {
             }
             let name =
                 "the statefile of pool \(header.generation.uuid) of \(header.hostList)"
-            let isBusy = isForced ? false : try isInUse(&device, header.geometry)
-            guard !isBusy else {
+            guard try !isInUse(&device, header.geometry) else {
                 throw CommandFailure(
                     .notWritten,
                     "\(path) is \(name), and a host writes to it now. A new format would fence every host of that "
@@ -96,11 +95,12 @@ struct FormatTarget {
     }
 
     private func refuse(_ content: String) throws(CommandFailure) {
-        guard isForced else {
+        guard wipes == true else {
             throw CommandFailure(
                 .notWritten,
                 "\(path) holds \(content); nothing was written. Inspect it with 'blkid \(path)' and 'wipefs"
-                    + " \(path)'; to overwrite it, pass --force"
+                    + " \(path)'; to overwrite it, "
+                    + (wipes == nil ? "fill it with zeros first" : "pass --wipe")
             )
         }
         try confirmation.ask("\(path) holds \(content). It will be destroyed.")

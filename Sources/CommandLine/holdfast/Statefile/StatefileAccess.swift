@@ -8,7 +8,7 @@ import Statefile
 struct KeyAccess: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "The pool's key file. (default: the one that the configuration names)",
+            "A file with a pool key in 64 hex digits. (default: the key of this host's pool)",
             valueName: "file"
         ),
         completion: .file()

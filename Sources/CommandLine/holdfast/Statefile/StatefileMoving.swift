@@ -67,7 +67,7 @@ struct StatefileMoving: ~Copyable {
         guard let confirmation else {
             return try pool.mustAllReach(StatefileTrial(address: "\(target)", generation: nil))
         }
-        let formatting = FormatTarget(path: place, isForced: false, confirmation: confirmation)
+        let formatting = FormatTarget(path: place, confirmation: confirmation)
         var plan = StatefilePlan(hostNames: present.hostNames, timing: present.timing)
         (plan.largestD, plan.hasConfiguration) = (present.largestD, present.geometry.hasConfiguration)
         plan.majorityLease = present.majorityLease

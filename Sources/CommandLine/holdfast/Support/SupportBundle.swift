@@ -116,9 +116,10 @@ struct SupportBundle: ParsableCommand {
         let settings = try? DaemonSettings(contentsOf: config)
         func path(_ key: String) -> String? { Redaction.path(of: key, in: toml ?? "") }
         var redaction = Redaction()
-        redaction.learn(
-            keyFile: text(settings?.keyFile ?? path("key-file") ?? "/etc/holdfast/pool.key") ?? ""
-        )
+        let keyFile = settings?.keyFile ?? path("host-key-file") ?? "/etc/holdfast/host.key"
+        for case let key? in [text(keyFile), settings?.pool?.keys.current, settings?.pool?.keys.other] {
+            redaction.learn(keyFile: key)
+        }
         redaction.learn(chapFile: text(settings?.statefile.source.chapFile ?? path("chap-file")) ?? "")
         var bundle = Gathering(folder: folder, redaction: redaction)
         let source = toml == nil ? "\(config) cannot be read" : "\(config), without comments and secrets"

@@ -35,8 +35,7 @@ enum ConfigurationRouter {
 
     private static func store(_ requests: OperatorRequests) throws(AdminFailure) -> ConfigurationService {
         guard let store = try requests.parts().configuration else {
-            let advice = PoolCatchUp.advice(requests.shared.settings) ?? "XAPI controls this pool; use 'xe'"
-            throw AdminFailure(.notPermitted, advice)
+            throw AdminFailure(.notPermitted, "XAPI controls this pool; use 'xe'")
         }
         return store
     }

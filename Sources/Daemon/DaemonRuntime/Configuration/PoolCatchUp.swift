@@ -7,14 +7,6 @@ import Statefile
 
 /// Compares this host's copy of the pool configuration with the statefile, before an engine runs ([CONF-2]).
 enum PoolCatchUp {
-    /// What to tell a host whose file holds the whole configuration; nil for any other.
-    static func advice(_ settings: DaemonSettings) -> String? {
-        guard settings.hostKeyFile == nil, settings.xapi == nil else { return nil }
-        return
-            "this pool has a full configuration file on each host. That keeps working, but its hosts, addresses"
-            + " and key cannot change while it runs; 'holdfast help pool create' tells how to convert it"
-    }
-
     private static let removal = ChangeRefusal(
         "this host was removed from the pool or replaced by another machine, so it stays out; run 'systemctl"
             + " disable --now holdfastd holdfast-manager', or 'holdfast pool join --force' with a new token"
@@ -47,7 +39,7 @@ enum PoolCatchUp {
 
     /// Waits for the pool configuration if this host has lost its copy; without it, it has no key.
     static func completing(_ settings: DaemonSettings) throws(ConfigError) -> DaemonSettings {
-        guard settings.hostKeyFile != nil, settings.pool == nil else { return settings }
+        guard settings.xapi == nil, settings.pool == nil else { return settings }
         // An error shows when the configuration is stored.
         try? OwnDirectories.make(settings.paths)
         let source = ((try? settings.followingMoves()) ?? settings).statefile.source

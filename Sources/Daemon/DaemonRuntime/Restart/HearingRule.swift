@@ -55,7 +55,7 @@ struct HearingRule {
         let names = lost.joined(separator: ", ")
         return [
             ConfigMistake(
-                key: "heartbeat.network[\(index + 1)].bind",
+                key: networks[index].keys(index).bind,
                 value: "\"\(networks[index].bind)\"",
                 problem: "no heartbeat of \(names) arrives there, and the running daemon hears \(names) on"
                     + " \(former.bind); correct address and port, or have the other hosts send there first"
@@ -74,7 +74,7 @@ struct HearingRule {
             let isUnchanged = isBoundAlike && former?.peers?[name] == endpoint.description
             guard !isUnchanged, !source.isSameEndpoint(as: address) else { return nil }
             return ConfigMistake(
-                key: "heartbeat.network[\(index + 1)].peers.\(name)",
+                key: "\(networks[index].keys(index).peers).\(name)",
                 value: "\"\(endpoint)\"",
                 problem:
                     "its heartbeats come from \(source), where it listens; it would not hear this host"

@@ -45,7 +45,6 @@ enum ConfigCheck {
             lines.append("network \(network.name) on \(network.bind): \(peers.joined(separator: ", "))")
         }
         lines.append("statefile \(settings.statefile.path), watchdog \(settings.fencing.watchdog)")
-        if let advice = PoolCatchUp.advice(settings) { lines.append("warning: \(advice)") }
         return lines + SafetyWarnings.ofConfiguration(settings).map { "warning: \($0.message)" }
     }
 }

@@ -100,7 +100,7 @@ struct HostCheck {
     private mutating func lookAtHostKey() {
         guard let own = settings.pool?.host(named: settings.host.name) else { return }
         func mistake(_ problem: String) -> ConfigMistake {
-            let path = settings.hostKeyFile ?? ""
+            let path = settings.keyFile
             return ConfigMistake(key: "pool.host-key-file", value: "\"\(path)\"", problem: problem)
         }
         do throws(ConfigError) {
@@ -202,7 +202,7 @@ struct HostCheck {
         mistakes += rule.mistakes.filter { !reported.contains($0.key) }
         reported = Set(mistakes.map(\.key))
         for (index, network) in networks.enumerated()
-        where !reported.contains("heartbeat.network[\(index + 1)].bind") {
+        where !reported.contains(network.keys(index).bind) {
             reportHeard(network, hearing.sources[index], hearing.errors[index], timeout)
         }
     }

@@ -38,7 +38,7 @@ package struct CarrierDisplay: ~Copyable {
             }
             shared.note(carriers: carriers, of: index)
             if let pingTarget = network.pingTarget, answers[index] == nil, now > pingTargetsDue {
-                warnings.append(SafetyWarnings.pingTargetUnheard(pingTarget, network, file))
+                warnings.append(SafetyWarnings.pingTargetUnheard(pingTarget, network))
             }
         }
         for warning in shared.replacePassing(warnings, of: .links) { log.weakened(warning) }

@@ -103,27 +103,26 @@ enum SafetyWarnings {
     /// A ping target has not answered since the daemon's start.
     static func pingTargetUnheard(
         _ pingTarget: NetworkAddress,
-        _ network: HeartbeatNetwork,
-        _ file: String
+        _ network: HeartbeatNetwork
     ) -> WarningReport {
         WarningReport(
             code: "witness-unheard",
             message:
                 "heartbeat network \(network.name): ping target \(pingTarget) has not answered since the"
                 + " daemon's start, so it does not count in a partition; check whether it answers 'ping', or"
-                + " correct 'ping-target' in \(file)"
+                + " correct the network's 'ping-target'"
         )
     }
 
-    /// This host's times are not those for which the statefile was formatted.
+    /// The times in this host's `xhad.conf` are not those for which the statefile was formatted.
     static func otherTimes(_ own: TimingSettings, pool: TimingChoice) -> WarningReport? {
         guard own.choice != pool else { return nil }
         return WarningReport(
             code: "other-times",
             message:
-                "[timing] of this host is \(own.words), but the statefile was formatted for another choice:"
+                "the timing of this host is \(own.words), but the statefile was formatted for another choice:"
                 + " hosts that differ treat each other's heartbeats as late, and a healthy one can be fenced"
-                + " for it; set the same timing on every host"
+                + " for it; run 'xe pool-ha-disable' and 'xe pool-ha-enable'"
         )
     }
 
@@ -143,9 +142,7 @@ enum SafetyWarnings {
         let remedy =
             settings.xapi != nil
             ? "upgrade every host, then run 'xe pool-ha-disable' and 'xe pool-ha-enable'"
-            : settings.pool != nil
-                ? "upgrade every host, then run 'holdfast statefile move'"
-                : "set the same value, or format the statefile again with --majority-lease"
+            : "upgrade every host, then run 'holdfast statefile move'"
         return WarningReport(
             code: "other-majority-lease",
             message:

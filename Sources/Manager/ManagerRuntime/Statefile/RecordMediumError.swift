@@ -21,9 +21,9 @@ package enum RecordMediumError: Error, Equatable, Sendable, CustomStringConverti
         case .statefile(let error): error.description
         case .unknownHost(let name, let path, let table):
             "host.name = \"\(name)\" is not in the host table of the statefile \(path)"
-                + " (\(table.joined(separator: ", "))); fix the name, or format the statefile with it"
+                + " (\(table.joined(separator: ", "))); fix the name"
         case .noRoom(let path):
-            "the statefile \(path) is too small for pool records, so no VM can be protected; format a larger one"
+            "the statefile \(path) is too small for pool records, so no VM can be protected; move to a larger one"
         case .restless(let host, let path):
             "the record area of \(host) on \(path) changed each time it was read; it is read again"
         case .unsettled(let path):

@@ -146,7 +146,7 @@ package enum RecordPayloadError: Error, Hashable, Sendable, CustomStringConverti
         switch self {
         case .tooLarge(let bytes, let limit):
             "the pool record needs \(bytes) bytes and a record area holds \(limit); remove VMs, shorten their"
-                + " definitions or format a larger statefile"
+                + " definitions or move to a larger statefile"
         case .malformed(let reason): "the pool record cannot be read: \(reason)"
         case .newerFormat(let format):
             "the pool record has format \(format), this manager reads up to \(RecordPayload.currentFormat);"

@@ -42,8 +42,8 @@ package final class PoolDirectory {
         }
         guard found.geometry.hasConfiguration else {
             throw ChangeRefusal(
-                "\(source) was made by 'holdfast statefile format', so its hosts are fixed; only a pool made by"
-                    + " 'holdfast pool create' can be joined"
+                "\(source) has fixed hosts: it belongs to XAPI, or to a pool that was set up by hand; only a pool"
+                    + " made by 'holdfast pool create' can be joined"
             )
         }
         guard let keys = keys ?? KeySet(current: HexDigits.randomKey(), previous: nil).map({ LiveValue($0) })

@@ -32,7 +32,7 @@ package enum CarryingError: Error, Hashable, Sendable, CustomStringConvertible {
             "what was read back differs from what was written; check the storage, or use another place"
         case .noRoomForNote:
             "it has no room to record the new address (blocks of 512 bytes, or 54 to 60 hosts); switch high"
-                + " availability off, stop every daemon, format the new place and name it in each configuration"
+                + " availability off, stop every daemon, and make the pool again at the new place"
         case .formerWrites(let obstacle):
             "this host cannot stop using it for a move yet: \(obstacle)"
         case .unknownAddress(let text):

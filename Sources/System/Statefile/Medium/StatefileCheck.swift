@@ -38,11 +38,11 @@ package enum StatefileProblem: Hashable, Sendable, CustomStringConvertible {
         case .ballot(let host, let subBlock, let cause):
             "ballot sub-block \(subBlock) of \(host) is not readable (\(cause)): its other sub-blocks are used"
         case .noBallot(let host):
-            "\(host) has no readable ballot record: no view can be decided; stop all daemons and format "
-                + "the statefile again"
+            "\(host) has no readable ballot record: no view can be decided; stop all daemons and run "
+                + "'holdfast pool create --force'"
         case .contradictingViews(let epoch, let host, let other):
             "\(host) and \(other) hold different views of epoch \(epoch): the statefile was restored or copied "
-                + "while in use; stop all daemons and format it again"
+                + "while in use; stop all daemons and run 'holdfast pool create --force'"
         case .poolRecord(let host, let copy, let cause):
             "pool-record copy \(copy) of \(host) is not readable (\(cause)): its other copies are used"
         case .noPoolRecords(let bytes):

@@ -54,7 +54,7 @@ package enum StatefileError: Error, Equatable, Sendable, CustomStringConvertible
             "statefile: reading \(count) bytes at \(offset): \(error); check the path with 'multipath -ll' or 'dmesg'"
         case .shortRead(let path, let offset, let expected, let got):
             "statefile \(path): reading at \(offset) gave \(got) of \(expected) bytes: it became shorter; "
-                + "restore its size or format it again"
+                + "restore its size, or run 'holdfast pool create --force'"
         case .writeFailed(let error, let offset, let count):
             "statefile: writing \(count) bytes at \(offset): \(error); check the path with 'multipath -ll' or 'dmesg'"
         case .shortWrite(let path, let offset, let expected, let got):

@@ -105,7 +105,7 @@ package enum NFSError: Error, Hashable, Sendable, CustomStringConvertible {
                 + "export the folder with 'sync'"
         case .shortRead(let place, let step, let offset, let expected, let got):
             "statefile \(place): \(step) at \(offset) gave \(got) of \(expected) bytes: it became shorter; "
-                + "restore nothing while daemons run; format it again"
+                + "restore nothing while daemons run; run 'holdfast pool create --force'"
         case .shortWrite(let place, let step, let expected, let got):
             "statefile \(place): \(step) took \(got) of \(expected) bytes: the record is torn; "
                 + "check the server's free space and quota"

@@ -75,7 +75,7 @@ package struct NFSStatus: BitwiseCopyable, Hashable, Sendable, CustomStringConve
         case .stale, .badHandle:
             "the file was removed, replaced or no longer exported; it will be reopened; if that fails, check "
                 + "the server's exports"
-        case .noSuchName: "the statefile is not there: check the path, or format it"
+        case .noSuchName: "the statefile is not there: check the path"
         case .notAFolder, .isAFolder: "a file is where a folder should be, or the reverse: check the path"
         case .tryLater:
             "the server cannot do this yet, as for some 90 s after its start: try again in two minutes; if that "
