@@ -31,7 +31,7 @@ BuildRequires:  pkgconfig(libvirt)
 BuildRequires:  pkgconfig(libxml-2.0)
 Requires:       systemd
 Requires(post): systemd
-Recommends:     curl
+Requires:       curl
 
 %description
 Holdfast restarts virtual machines on another host when their host fails. It

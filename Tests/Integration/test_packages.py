@@ -224,7 +224,7 @@ def removal_with_a_vm_is_refused(site, disk):
     assert result.returncode and f"VMs run on {host}" in result.stdout, result.stdout
     marks.write_text(text)
     seconds = time.monotonic() - begun
-    print(result.stdout)
+    assert host.succeeds("curl", "--version"), "a refused removal leaves what the alerts need"
     assert host.run("dpkg-query", "-W", "-f", "${db:Status-Status}", "holdfast").stdout == "installed"
     apt(host, "check")
     site.wait_until_whole(30)
