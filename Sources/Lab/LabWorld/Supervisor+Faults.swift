@@ -70,6 +70,9 @@ extension Supervisor {
         if case .changeTiming(let profile) = fault, !LabPlan.profiles.contains(profile) {
             return "there is no profile '\(profile)': conservative, default or fast"
         }
+        if case .changeTiming = fault, plan.xapiStandIn != nil {
+            return "XAPI sets the times of this lab's pool: disable HA, and enable it with another timeout"
+        }
         if case .clone = fault, plan.driver == .libvirt {
             return "a host with a libvirtd cannot be cloned: use a lab with --driver process"
         }

@@ -141,7 +141,8 @@ struct Storm: ParsableCommand {
         for number in 1...max(1, faults) {
             let before = bootCounts(drill)
             let blow = try caller?.strike(drill) ?? drawn.next()
-            if moves { try stirring.begin(drill) }
+            // Maintenance of a host could not be ended while a change has taken that host away.
+            if moves, blow.change == nil { try stirring.begin(drill) }
             drill.timeline.begin("fault \(number) of \(faults): \(blow.sentence)")
             let waits = blow.mayWaitForMajorityLease(hostCount: drill.plan.hostCount)
             let timeout = timeout + (waits ? drill.watch.majorityLeaseSeconds : 0) + blow.changeSeconds
