@@ -58,7 +58,7 @@ struct DocumentTests {
     @Test("every document, script or source file that a comment names exists")
     func filesInCommentsExist() throws {
         var paths = try FileManager.default.contentsOfDirectory(atPath: SourceTree.root).map { "/" + $0 }
-        for folder in ["docs", "scripts", "Benchmarks", "Sources", "Tests"] {
+        for folder in ["docs", "scripts", "findings", "Benchmarks", "Sources", "Tests"] {
             paths += try FileManager.default.subpathsOfDirectory(atPath: "\(SourceTree.root)/\(folder)").map {
                 "/\(folder)/\($0)"
             }

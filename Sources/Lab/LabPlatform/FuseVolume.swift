@@ -43,12 +43,7 @@ package final class FuseVolume {
                 argv: pointers.baseAddress,
                 allocated: 0
             )
-            let made = unsafe fuse_session_new(
-                &arguments,
-                &operations,
-                MemoryLayout<fuse_lowlevel_ops>.size,
-                context.toOpaque()
-            )
+            let made = unsafe hf_fuse_session_new(&arguments, &operations, context.toOpaque())
             unsafe fuse_opt_free_args(&arguments)
             return unsafe made
         }

@@ -330,6 +330,7 @@ struct SessionTests {
             case .replaced, .refused(_, _, .stale): break
             default: Issue.record("another outcome: \(String(describing: error))")
             }
+            #expect(try written.session.lookUp("one", in: other.root, deadline: SessionTests.soon()) != nil)
         }
     }
 

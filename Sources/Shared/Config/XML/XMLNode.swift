@@ -51,7 +51,7 @@ package struct XMLNode: Sendable {
         let status = unsafe XML_Parse(parser, text, Int32(clamping: text.utf8.count), 1)
         guard let root = stack.nodes[0].children.first, status == XML_STATUS_OK else {
             let reason = unsafe String(cString: XML_ErrorString(XML_GetErrorCode(parser)))
-            throw Malformed(reason: "line \(unsafe XML_GetCurrentLineNumber(parser)): \(reason)")
+            throw Malformed(reason: "line \(unsafe hf_xml_line(parser)): \(reason)")
         }
         self = root
     }

@@ -158,12 +158,45 @@ extension NFSSession {
                         offset: UInt64(piece.offsetBytes),
                         count: UInt32(piece.byteCount)
                     )
-                    return unsafe rpc_nfs3_read_async(context, NFSSession.wasRead, &arguments, call.context)
+                    return unsafe hf_nfs_read(
+                        context,
+                        NFSSession.wasRead,
+                        destination,
+                        &arguments,
+                        call.context
+                    )
                 }
             }
         }
-        try finish(pieces.count, .reading(name), until: deadline)
+        do throws(NFSError) {
+            try finish(pieces.count, .reading(name), until: deadline)
+        } catch {
+            guard case .disconnected = error, hf_nfs_loses_read_errors() else { throw error }
+            throw lostRefusal(of: parts, name: name, deadline: deadline) ?? error
+        }
         for (index, piece) in pieces.enumerated() { try checkRead(index, name, piece) }
+    }
+
+    /// Finds out over a new connection whether a read broke the old one because a file is gone.
+    ///
+    /// That is normal: another host has replaced its run file. The session then stays open, as after any
+    /// refusal. Otherwise the result is nil, and the session is closed.
+    private mutating func lostRefusal(
+        of parts: [NFSReadPart],
+        name: String,
+        deadline: MonotonicInstant
+    ) -> NFSError? {
+        do throws(NFSError) {
+            try reconnect(deadline: deadline)
+            for part in parts
+            where try attributes(of: part.file, name: name, deadline: deadline).linkCount == 0 {
+                return .replaced(address, name: name)
+            }
+        } catch {
+            if case .refused(_, _, let status) = error { return .refused(address, .reading(name), status) }
+        }
+        close()
+        return nil
     }
 
     private mutating func checkRead(_ index: Int, _ name: String, _ piece: NFSReadPart) throws(NFSError) {
@@ -186,9 +219,9 @@ extension NFSSession {
         unsafe RPCCall.finish(context, status, data) { (call, answer: UnsafePointer<READ3res>) in
             let status = unsafe NFSStatus(answer.pointee.status.rawValue)
             guard status == .ok else { return status }
-            let found = unsafe answer.pointee.READ3res_u.resok
+            var found = unsafe answer.pointee.READ3res_u.resok
             call.attributes = unsafe NFSAttributes(found.file_attributes)
-            unsafe call.deliver(found.data.data_val, count: Int(found.data.data_len))
+            unsafe call.deliver(&found)
             return status
         }
     }
@@ -211,7 +244,7 @@ extension NFSSession {
         for (index, start) in starts.enumerated() {
             let length = min(limit, bytes.count - start)
             let call = unsafe try call(index)
-            // Inside the buffer; encoded before the call returns, and only read.
+            // Inside the buffer, and only read. The library may use it until `finish` returns.
             let source = unsafe buffer.baseAddress + bytes.lowerBound + start
             try unsafe queue(.writing(name)) { context in
                 unsafe file.withNative { handle in

@@ -41,6 +41,13 @@ package struct NFSSession: ~Copyable {
 
     package mutating func close() { connection = nil }
 
+    /// Replaces a broken connection that had no change in flight.
+    mutating func reconnect(deadline: MonotonicInstant) throws(NFSError) {
+        let mounted = try NFSOpening(address: address, deadline: deadline).open()
+        guard mounted.root == root else { throw .closed(address) }
+        connection = consume mounted.connection
+    }
+
     /// Resets and returns the call object at `index` for the next batch.
     mutating func call(
         _ index: Int,

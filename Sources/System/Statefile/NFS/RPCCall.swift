@@ -103,12 +103,11 @@ final class RPCCall {
         call.end = status == RPC_STATUS_SUCCESS ? .answered(.ok) : .broken(unsafe words(status, data))
     }
 
-    /// Copies the bytes read to the destination.
-    func deliver(_ start: UnsafePointer<CChar>?, count: Int) {
-        guard let start = unsafe start, let destination = unsafe destination else { return }
-        byteCount = min(max(count, 0), capacity)
-        // The library's buffer holds `count` bytes during the callback, the destination has `capacity`.
-        unsafe destination.copyMemory(from: start, byteCount: byteCount)
+    /// Puts the bytes read into the destination.
+    func deliver(_ answer: inout READ3resok) {
+        guard let destination = unsafe destination else { return }
+        // The answer's data is valid during the callback, and the destination has `capacity`.
+        byteCount = unsafe hf_nfs_take_read(&answer, destination, capacity)
     }
 
     private static func words(_ status: Int32, _ data: UnsafeMutableRawPointer?) -> String {

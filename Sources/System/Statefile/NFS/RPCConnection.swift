@@ -31,7 +31,9 @@ struct RPCConnection: ~Copyable {
 
     /// Creates an unconnected context; nil if memory runs out.
     init?(uid: UInt32?, gid: UInt32?) {
-        guard let made = unsafe rpc_init_context() else { return nil }
+        guard let made = unsafe hf_nfs_new_context() else { return nil }
+        // libnfs 6 writes with writev, which raises SIGPIPE on a connection that is gone.
+        BrokenPipes.ignore()
         unsafe context = made
         if let uid { unsafe rpc_set_uid(made, Int32(bitPattern: uid)) }
         if let gid { unsafe rpc_set_gid(made, Int32(bitPattern: gid)) }
@@ -74,7 +76,9 @@ struct RPCConnection: ~Copyable {
 
     /// The library's last error message.
     borrowing func lastWords() -> String {
-        guard let text = unsafe rpc_get_error(context) else { return "no reason given" }
+        guard let text = unsafe rpc_get_error(context), unsafe text.pointee != 0 else {
+            return "no reason given"
+        }
         return unsafe String(cString: text)
     }
 
