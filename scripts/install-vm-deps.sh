@@ -11,7 +11,7 @@
 set -euo pipefail
 
 cache=${HOLDFAST_LAB_CACHE:-/var/cache/holdfast-lab}
-packages=(qemu-system-x86 busybox-static kmod binutils e2fsprogs util-linux)
+packages=(qemu-system-x86 busybox-static kmod binutils e2fsprogs util-linux xz-utils)
 check_only=
 purpose=all
 for word in "$@"; do
@@ -27,9 +27,9 @@ say() { printf '%s\n' "vm-deps: $*"; }
 fail() { printf '%s\n' "vm-deps: $1" >&2; exit 1; }
 is_installed() { [ "$(dpkg-query -W -f '${db:Status-Status}' "$1" 2>/dev/null || true)" = installed ]; }
 
-# newest_kernel SUFFIX: the newest signed 6.1 kernel package with this suffix, Debian 12's own series.
+# newest_kernel SUFFIX: the kernel package that this release of Debian installs today.
 newest_kernel() {
-    apt-cache pkgnames linux-image-6.1.0- | grep -E "^linux-image-6\.1\.0-[0-9]+$1\$" | sort -V | tail -n 1
+    apt-cache depends "linux-image$1" 2>/dev/null | sed -n 's/.*Depends: \(linux-image-.*\)/\1/p' || true
 }
 
 # fetch_kernel NAME SUFFIX: unpacks the kernel into the cache, with its modules' dependencies worked out.
@@ -42,7 +42,7 @@ fetch_kernel() {
         apt-get update -qq || true
         package=$(newest_kernel "$2")
     fi
-    [ -n "$package" ] || fail "apt knows no linux-image-6.1.0-*$2; run 'apt-get update', or use Debian 12's sources"
+    [ -n "$package" ] || fail "apt knows no linux-image$2; run 'apt-get update', or use Debian's sources"
     staging=$(mktemp -d "$cache/fetch.XXXXXX")
     say "fetching $package"
     # A new kernel replaces its predecessor in the archive, so an old package list may name a missing one.
@@ -55,6 +55,9 @@ fetch_kernel() {
     install -d "$folder"
     dpkg-deb -x "$staging"/*.deb "$folder"
     rm -rf "$staging"
+    # Debian 13 keeps the modules below /usr, and compresses them.
+    [ -d "$folder/lib" ] || ln -s usr/lib "$folder/lib"
+    find "$folder" -name '*.ko.xz' -exec xz -d {} +
     version=$(ls "$folder/lib/modules")
     depmod -b "$folder" "$version"
     printf '%s\n' "$version" >"$folder/modules.ready"
@@ -71,7 +74,8 @@ fetch_xen() {
     rm -rf "$folder"
     install -d "$folder"
     (cd "$folder" && { apt-get download -qq "${wanted[@]}" 2>/dev/null ||
-        { apt-get update -qq; apt-get download -qq "${wanted[@]}"; }; }) || fail "apt-get could not download ${wanted[*]}"
+        { apt-get update -qq; apt-get download -qq "${wanted[@]}"; }; }) ||
+        fail "apt-get could not download ${wanted[*]}; only Debian 12 has this Xen"
     for archive in "$folder"/*.deb; do dpkg-deb -x "$archive" "$folder" || fail "$archive cannot be unpacked"; done
     rm "$folder"/*.deb
     touch "$folder/ready"
