@@ -210,6 +210,7 @@ let package = Package(
             "Proof/SimulatorScenarios",
             ["ClusterStack", "LivesetEngine", "PoolChange", "PoolModel", "Simulator"]
         ),
+        library("Proof/SlowSuites", []),
         program(
             "Proof/holdfast-alloc-check",
             [
@@ -262,19 +263,22 @@ let package = Package(
         ),
         tests(
             "Engine/LivesetEngineTests",
-            ["LivesetEngine", "PoolModel", "Simulator", "SimulatorScenarios"]
+            ["LivesetEngine", "PoolModel", "Simulator", "SimulatorScenarios", "SlowSuites"]
         ),
         tests(
             "Engine/NodeRuntimeTests",
             [
                 "FlightFormat", "HeartbeatWire", "LivesetEngine", "NodeRuntime", "PoolModel", "RuntimeFakes",
-                "StatefileLayout",
+                "SlowSuites", "StatefileLayout",
             ]
         ),
         tests("Engine/PoolModelTests", ["PoolModel"]),
         tests(
             "Engine/StatefileLayoutTests",
-            ["ByteFormat", "MessageAuthentication", "PoolModel", "RuntimeFakes", "StatefileLayout"]
+            [
+                "ByteFormat", "MessageAuthentication", "PoolModel", "RuntimeFakes", "SlowSuites",
+                "StatefileLayout",
+            ]
         ),
         tests(
             "System/LinuxPlatformTests",
@@ -294,7 +298,7 @@ let package = Package(
             "System/StatefileISCSITests",
             [
                 "ByteFormat", "LinuxPlatform", "LivesetEngine", "NodeRuntime", "PoolModel", "RuntimeFakes",
-                "Statefile", "StatefileLayout",
+                "SlowSuites", "Statefile", "StatefileLayout",
             ]
         ),
         tests(
@@ -308,7 +312,7 @@ let package = Package(
             "System/StatefileNFSTests",
             [
                 "ByteFormat", "LabPlatform", "LinuxPlatform", "NodeRuntime", "PoolModel", "RuntimeFakes",
-                "Statefile", "StatefileLayout",
+                "SlowSuites", "Statefile", "StatefileLayout",
             ]
         ),
         tests("Shared/AdminSocketTests", ["Control", "DaemonAPI", "LinuxPlatform", "PoolModel"]),
@@ -316,7 +320,7 @@ let package = Package(
             "Shared/ClusterStackTests",
             [
                 "ClusterStack", "LinuxPlatform", "LivesetEngine", "PoolModel", "Simulator",
-                "SimulatorScenarios",
+                "SimulatorScenarios", "SlowSuites",
             ]
         ),
         tests(
@@ -329,7 +333,7 @@ let package = Package(
         tests("Shared/JournalLogTests", ["Control", "DaemonAPI", "LivesetEngine", "PoolModel", logging]),
         tests(
             "Shared/PoolChangeTests",
-            ["LivesetEngine", "PoolChange", "PoolModel", "Simulator", "SimulatorScenarios"]
+            ["LivesetEngine", "PoolChange", "PoolModel", "Simulator", "SimulatorScenarios", "SlowSuites"]
         ),
         tests(
             "Shared/PoolStoreTests",
@@ -345,7 +349,7 @@ let package = Package(
             ]
         ),
         tests("Manager/DomainXMLTests", ["Hypervisors"]),
-        tests("Manager/FailoverPlannerTests", ["FailoverPlanner", "PoolModel"]),
+        tests("Manager/FailoverPlannerTests", ["FailoverPlanner", "PoolModel", "SlowSuites"]),
         tests(
             "Manager/FastRecoveryTests",
             ["DaemonAPI", "ManagerAPI", "ManagerCore", "PoolModel", "StorageAccess"]
@@ -355,7 +359,7 @@ let package = Package(
             "Manager/HypervisorLibvirtTests",
             [
                 "HypervisorContract", "Hypervisors", "LabPlatform", "LabWorld", "LinuxPlatform", "ManagerAPI",
-                "PoolModel",
+                "PoolModel", "SlowSuites",
             ]
         ),
         tests(
@@ -363,7 +367,7 @@ let package = Package(
             [
                 "ByteFormat", "Control", "DaemonAPI", "FailoverPlanner", "HypervisorContract", "Hypervisors",
                 "LinuxPlatform", "ManagerAPI", "ManagerCore", "ManagerRuntime", "MessageAuthentication",
-                "PoolModel", "RuntimeFakes", "Statefile", "StatefileLayout", logging,
+                "PoolModel", "RuntimeFakes", "SlowSuites", "Statefile", "StatefileLayout", logging,
             ]
         ),
         tests(
@@ -380,26 +384,38 @@ let package = Package(
                 "PoolModel", "Statefile", "StatefileLayout", "holdfast", argumentParser,
             ]
         ),
-        tests("Proof/ExplorerTests", ["Explorer", "LivesetEngine", "PoolModel"]),
+        tests("Proof/ExplorerTests", ["Explorer", "LivesetEngine", "PoolModel", "SlowSuites"]),
         tests(
             "Proof/FlightReplayTests",
-            ["FlightFormat", "FlightReplay", "LivesetEngine", "NodeRuntime", "PoolModel", "RuntimeFakes"]
+            [
+                "FlightFormat", "FlightReplay", "LivesetEngine", "NodeRuntime", "PoolModel", "RuntimeFakes",
+                "SlowSuites",
+            ]
         ),
-        tests("Proof/HoldfastSimTests", ["PoolModel", "SimulatorScenarios", "holdfast-sim", argumentParser]),
+        tests(
+            "Proof/HoldfastSimTests",
+            ["PoolModel", "SimulatorScenarios", "SlowSuites", "holdfast-sim", argumentParser]
+        ),
         tests(
             "Proof/SimulatorProofTests",
-            ["LivesetEngine", "PoolModel", "SimulatorProof", "SimulatorScenarios"]
+            ["LivesetEngine", "PoolModel", "SimulatorProof", "SimulatorScenarios", "SlowSuites"]
         ),
-        tests("Proof/SimulatorScenariosTests", ["PoolModel", "Simulator", "SimulatorScenarios"]),
+        tests(
+            "Proof/SimulatorScenariosTests",
+            ["PoolModel", "Simulator", "SimulatorScenarios", "SlowSuites"]
+        ),
         tests(
             "Proof/SimulatorTests",
-            ["HeartbeatWire", "LivesetEngine", "NodeRuntime", "PoolModel", "Simulator", "StatefileLayout"]
+            [
+                "HeartbeatWire", "LivesetEngine", "NodeRuntime", "PoolModel", "Simulator", "SlowSuites",
+                "StatefileLayout",
+            ]
         ),
         tests(
             "Lab/LabWorldTests",
             [
                 "LabPlatform", "LabWorld", "LinuxPlatform", "LivesetEngine", "NodeRuntime", "PoolModel",
-                "holdfast-lab-guest", "holdfast-lab-host",
+                "SlowSuites", "holdfast-lab-guest", "holdfast-lab-host",
             ]
         ),
         tests("TidyTests", []),

@@ -8,5 +8,5 @@ long_suites='XAPIPoolTests|ExplorerTests|SimulatorProofTests|SwarmScenarioTests|
 long_suites+='|ToleranceBruteForceTests|SimulatorScenariosTests.(DeadPeer|Player|Printer)Tests'
 long_suites+='|\.(Claim|Shrink|Swarm|Matrix|SwarmSharedState|FlightRecorder|Checker)Tests'
 
-# A seed gives the same simulated run only if dictionaries keep their order.
-export SWIFT_DETERMINISTIC_HASHING=1
+# The scripts choose by name, so no suite skips itself for being slow (Sources/Proof/SlowSuites).
+export HOLDFAST_SLOW_SUITES=1

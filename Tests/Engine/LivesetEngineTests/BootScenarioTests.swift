@@ -1,9 +1,10 @@
 import LivesetEngine
 import PoolModel
 import Simulator
+import SlowSuites
 import Testing
 
-@Suite("Booting and joining")
+@Suite("Booting and joining", .enabled(if: Slow.runs, "\(Slow.reason)"))
 struct BootScenarioTests {
     @Test("hosts that boot together settle on one view with one acting master", arguments: [1, 2, 3, 5])
     func boots(hosts: Int) throws {

@@ -1,9 +1,10 @@
 import LivesetEngine
 import PoolModel
 import Simulator
+import SlowSuites
 import Testing
 
-@Suite("Holes in death certificates: H2 H3 H4 H5 H6")
+@Suite("Holes in death certificates: H2 H3 H4 H5 H6", .enabled(if: Slow.runs, "\(Slow.reason)"))
 struct CertificateHoleTests {
     /// A storage-lost, vouched host `victim` of five, cut off from `certifier`, whose sysrq is broken.
     private func vouched(seed: UInt64, victim: Int, certifier: Int) throws -> World {

@@ -1,9 +1,13 @@
 import LivesetEngine
 import PoolModel
 import Simulator
+import SlowSuites
 import Testing
 
-@Suite("What a failure costs, second by second (docs/TIMING.md section 7)")
+@Suite(
+    "What a failure costs, second by second (docs/TIMING.md section 7)",
+    .enabled(if: Slow.runs, "\(Slow.reason)")
+)
 struct FailureTimelineTests {
     private static let seeds: ClosedRange<UInt64> = 1...40
     /// Longer than any round of a calm world: five I/Os of 4 ms each.

@@ -1,9 +1,10 @@
 import LivesetEngine
 import PoolModel
 import Simulator
+import SlowSuites
 import Testing
 
-@Suite("Forming, and what the simulator found in it")
+@Suite("Forming, and what the simulator found in it", .enabled(if: Slow.runs, "\(Slow.reason)"))
 struct FormingScenarioTests {
     @Test(
         "a host that cannot arm does not decide one view after the other while it waits",

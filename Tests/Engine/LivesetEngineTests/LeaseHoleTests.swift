@@ -1,9 +1,10 @@
 import LivesetEngine
 import PoolModel
 import Simulator
+import SlowSuites
 import Testing
 
-@Suite("Holes in leases and feeds: H1 H8 H12 H13 H14 H18 H19")
+@Suite("Holes in leases and feeds: H1 H8 H12 H13 H14 H18 H19", .enabled(if: Slow.runs, "\(Slow.reason)"))
 struct LeaseHoleTests {
     /// A pool of two whose host 1 loses its storage and stalls between its last check and the feed.
     private func stallBeforeFeed(seed: UInt64, sysrqBroken: Bool, stop: TimeSpan) throws -> World {

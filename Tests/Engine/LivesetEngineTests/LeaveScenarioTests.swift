@@ -1,9 +1,10 @@
 import LivesetEngine
 import PoolModel
 import Simulator
+import SlowSuites
 import Testing
 
-@Suite("Leaving, disabling and the operator's wishes")
+@Suite("Leaving, disabling and the operator's wishes", .enabled(if: Slow.runs, "\(Slow.reason)"))
 struct LeaveScenarioTests {
     @Test(
         "a host without guests leaves: view without it, tombstone, disarmed; nothing is fenced [LEAVE-1]",

@@ -1,9 +1,13 @@
 import LivesetEngine
 import PoolModel
 import Simulator
+import SlowSuites
 import Testing
 
-@Suite("Expected outcomes of a pulled plug, storage cable and network cable")
+@Suite(
+    "Expected outcomes of a pulled plug, storage cable and network cable",
+    .enabled(if: Slow.runs, "\(Slow.reason)")
+)
 struct OutcomeScenarioTests {
     @Test("power off: the others certify the host and it rejoins empty", arguments: [2, 3, 5], [0, 1])
     func powerOff(hosts: Int, victim: Int) throws {

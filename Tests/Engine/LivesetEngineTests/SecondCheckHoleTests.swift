@@ -1,9 +1,10 @@
 import LivesetEngine
 import PoolModel
 import Simulator
+import SlowSuites
 import Testing
 
-@Suite("Holes found by the second model check")
+@Suite("Holes found by the second model check", .enabled(if: Slow.runs, "\(Slow.reason)"))
 struct SecondCheckHoleTests {
     @Test("a joiner that adopted and crashed keeps its number, although its slot still says joining [INC-1]")
     func heldInItsFile() throws {

@@ -1,6 +1,7 @@
 import LivesetEngine
 import PoolModel
 import Simulator
+import SlowSuites
 import Testing
 
 /// One fault, and how many hosts it may stop at most ([LIVE-2]).
@@ -58,7 +59,7 @@ struct SingleFault: Sendable, CustomTestStringConvertible {
     ]
 }
 
-@Suite("A single fault never stops more than one host [LIVE-2]")
+@Suite("A single fault never stops more than one host [LIVE-2]", .enabled(if: Slow.runs, "\(Slow.reason)"))
 struct SingleFaultScenarioTests {
     @Test("single fault", arguments: SingleFault.all)
     func singleFault(fault: SingleFault) throws {

@@ -1,9 +1,10 @@
 import Foundation
 import PoolModel
 import SimulatorScenarios
+import SlowSuites
 import Testing
 
-@Suite("Swarm of random faults")
+@Suite("Swarm of random faults", .enabled(if: Slow.runs, "\(Slow.reason)"))
 struct SwarmScenarioTests {
     /// How many seeds a pool size is run with; HOLDFAST_SWARM_SEEDS asks for a longer run.
     static var seedCount: Int {

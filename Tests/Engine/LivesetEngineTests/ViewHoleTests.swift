@@ -1,9 +1,13 @@
 import LivesetEngine
 import PoolModel
 import Simulator
+import SlowSuites
 import Testing
 
-@Suite("Holes in views and mastership: H7 H9 H10 H11 H15 H16 H17 H20")
+@Suite(
+    "Holes in views and mastership: H7 H9 H10 H11 H15 H16 H17 H20",
+    .enabled(if: Slow.runs, "\(Slow.reason)")
+)
 struct ViewHoleTests {
     @Test(
         "H7a: an old master that stalls, one that never acted and a new one never act together [VIEW-6]"

@@ -4,11 +4,13 @@ import LivesetEngine
 import NodeRuntime
 import PoolModel
 import RuntimeFakes
+import SlowSuites
 import Synchronization
 import Testing
 
 /// What a host recorded, taken again by a fresh engine, gives the same orders in the same order.
-@Suite struct FlightRecorderTests {
+@Suite(.enabled(if: Slow.runs, "\(Slow.reason)"))
+struct FlightRecorderTests {
     private typealias World = LoopWorld<SumAuthenticator>
 
     private static func world(_ hostCount: Int, flightBytes: Int = 1 << 22) throws -> World {

@@ -1,8 +1,9 @@
 import PoolModel
+import SlowSuites
 import StatefileLayout
 import Testing
 
-@Suite("Every way that a move of the statefile can go")
+@Suite("Every way that a move of the statefile can go", .enabled(if: Slow.runs, "\(Slow.reason)"))
 struct MoveSearchTests {
     /// Looks at every state that can be reached, each once.
     private func search(_ start: MoveWorld, _ look: (MoveWorld, _ before: MoveWorld?) -> Bool) -> Int {

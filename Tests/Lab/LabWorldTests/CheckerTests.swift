@@ -1,4 +1,5 @@
 import LabPlatform
+import SlowSuites
 import Testing
 
 @testable import LabWorld
@@ -86,7 +87,10 @@ private struct Writers {
     }
 }
 
-@Suite("A checker that reads on finds exactly what one finds that reads everything")
+@Suite(
+    "A checker that reads on finds exactly what one finds that reads everything",
+    .enabled(if: Slow.runs, "\(Slow.reason)")
+)
 struct CheckerTests {
     /// What does not depend on when it was asked.
     private func verdict(_ report: CheckReport) -> [String] {

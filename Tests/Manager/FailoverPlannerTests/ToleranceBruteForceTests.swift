@@ -1,4 +1,5 @@
 import PoolModel
+import SlowSuites
 import Testing
 
 @testable import FailoverPlanner
@@ -41,7 +42,7 @@ private struct BruteForce {
     }
 }
 
-@Suite("How many failures a pool can take, against brute force")
+@Suite("How many failures a pool can take, against brute force", .enabled(if: Slow.runs, "\(Slow.reason)"))
 struct ToleranceBruteForceTests {
     /// A small random pool: up to 5 hosts and 6 VMs, sizes small enough that everything is tight.
     static func pool(_ random: inout SplitMix) -> PoolLoad {

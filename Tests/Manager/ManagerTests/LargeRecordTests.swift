@@ -2,12 +2,13 @@ import FailoverPlanner
 import FoundationEssentials
 import ManagerAPI
 import PoolModel
+import SlowSuites
 import Testing
 
 @testable import ManagerCore
 @testable import ManagerRuntime
 
-@Suite("The record of a large pool")
+@Suite("The record of a large pool", .enabled(if: Slow.runs, "\(Slow.reason)"))
 struct LargeRecordTests {
     /// A definition as long as a small libvirt domain, much like the others and never the same.
     private func definition(_ index: Int) -> String {

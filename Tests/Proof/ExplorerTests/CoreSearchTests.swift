@@ -1,7 +1,8 @@
 import Explorer
+import SlowSuites
 import Testing
 
-@Suite("The complete search of the core")
+@Suite("The complete search of the core", .enabled(if: Slow.runs, "\(Slow.reason)"))
 struct CoreSearchTests {
     private func search(_ tried: ExplorerCase) -> SearchReport {
         Explorer.run([tried], memoryLimit: 1 << 30).rows[0].report

@@ -1,10 +1,11 @@
 import LivesetEngine
 import PoolModel
+import SlowSuites
 import Testing
 
 @testable import Explorer
 
-@Suite("The bounded search of whole engines")
+@Suite("The bounded search of whole engines", .enabled(if: Slow.runs, "\(Slow.reason)"))
 struct PoolSearchTests {
     @Test("the times of a search are times that a daemon would accept")
     func timesAreSafe() throws { try PoolTimes.timing.check() }

@@ -2,9 +2,10 @@ import FlightFormat
 import FlightReplay
 import Foundation
 import PoolModel
+import SlowSuites
 import Testing
 
-@Suite("Replay of field recordings")
+@Suite("Replay of field recordings", .enabled(if: Slow.runs, "\(Slow.reason)"))
 struct ReplayTests {
     private static func lines(_ bytes: [UInt8], _ options: ReplayOptions = ReplayOptions()) throws
         -> (lines: [String], outcome: FlightReplay.Outcome)

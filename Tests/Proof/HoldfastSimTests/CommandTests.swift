@@ -1,11 +1,15 @@
 import ArgumentParser
 import FoundationEssentials
 import SimulatorScenarios
+import SlowSuites
 import Testing
 
 @testable import holdfast_sim
 
-@Suite("Commands end with the exit status that their manual states")
+@Suite(
+    "Commands end with the exit status that their manual states",
+    .enabled(if: Slow.runs, "\(Slow.reason)")
+)
 struct CommandTests {
     /// A folder that goes away with the test.
     private final class Folder {

@@ -1,10 +1,11 @@
 import PoolModel
 import SimulatorScenarios
+import SlowSuites
 import Testing
 
 @testable import holdfast_sim
 
-@Suite("Swarms on several threads")
+@Suite("Swarms on several threads", .enabled(if: Slow.runs, "\(Slow.reason)"))
 struct SwarmSharedStateTests {
     private func report(jobs: Int, seeds: ClosedRange<UInt64>, _ scenario: @Sendable (UInt64) -> Scenario)
         -> SwarmReport

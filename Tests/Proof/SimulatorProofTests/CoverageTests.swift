@@ -2,9 +2,10 @@ import LivesetEngine
 import PoolModel
 import SimulatorProof
 import SimulatorScenarios
+import SlowSuites
 import Testing
 
-@Suite("Clauses that are reached, and templates that hold")
+@Suite("Clauses that are reached, and templates that hold", .enabled(if: Slow.runs, "\(Slow.reason)"))
 struct CoverageTests {
     @Test("clauses that no run reached are reported first in the table")
     func unreachedIsReported() {

@@ -1,7 +1,11 @@
 import SimulatorScenarios
+import SlowSuites
 import Testing
 
-@Suite("Every expectation can fail, and says what was seen instead")
+@Suite(
+    "Every expectation can fail, and says what was seen instead",
+    .enabled(if: Slow.runs, "\(Slow.reason)")
+)
 struct ClaimTests {
     /// What happens: lab3 of three loses power; then lab1 its storage; then lab2 is fenced by the operator.
     private static let story = """

@@ -1,7 +1,11 @@
 import SimulatorScenarios
+import SlowSuites
 import Testing
 
-@Suite("Hosts without power, and what waits for them in the kernel")
+@Suite(
+    "Hosts without power, and what waits for them in the kernel",
+    .enabled(if: Slow.runs, "\(Slow.reason)")
+)
 struct DeadPeerTests {
     /// The scenario itself is played with all that once broke a promise.
     @Test("with the send buffers of ordinary sockets the dead half of a pool has living hosts fenced")

@@ -1,8 +1,12 @@
 import FoundationEssentials
 import SimulatorScenarios
+import SlowSuites
 import Testing
 
-@Suite("The scenarios of the source tree hold, by their golden traces")
+@Suite(
+    "The scenarios of the source tree hold, by their golden traces",
+    .enabled(if: Slow.runs, "\(Slow.reason)")
+)
 struct GoldenTests {
     @Test("every scenario", arguments: ["matrix", "hosts", "operators", "lives"])
     func goldens(folder: String) throws {

@@ -1,8 +1,9 @@
 import PoolModel
 import SimulatorScenarios
+import SlowSuites
 import Testing
 
-@Suite("The fault matrix and its bars [LIVE-2]")
+@Suite("The fault matrix and its bars [LIVE-2]", .enabled(if: Slow.runs, "\(Slow.reason)"))
 struct MatrixTests {
     private static func rows() throws -> [MatrixRow] {
         try ScenarioFolder.paths(in: "matrix").map { path in

@@ -1,9 +1,10 @@
 import PoolModel
 import Simulator
 import SimulatorScenarios
+import SlowSuites
 import Testing
 
-@Suite("Scenarios are played")
+@Suite("Scenarios are played", .enabled(if: Slow.runs, "\(Slow.reason)"))
 struct PlayerTests {
     private func play(_ text: String) throws -> Playback {
         try Scenario(text: text, file: "test").play(hashesTrace: true)

@@ -1,9 +1,10 @@
 import PoolModel
+import SlowSuites
 import Testing
 
 @testable import SimulatorScenarios
 
-@Suite("A printed scenario reads as the same scenario")
+@Suite("A printed scenario reads as the same scenario", .enabled(if: Slow.runs, "\(Slow.reason)"))
 struct PrinterTests {
     private func comesBack(_ scenario: Scenario) throws {
         let read = try Scenario(text: scenario.text, file: scenario.title)

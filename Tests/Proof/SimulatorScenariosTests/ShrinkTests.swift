@@ -1,8 +1,9 @@
 import PoolModel
 import SimulatorScenarios
+import SlowSuites
 import Testing
 
-@Suite("A failing scenario is made smaller")
+@Suite("A failing scenario is made smaller", .enabled(if: Slow.runs, "\(Slow.reason)"))
 struct ShrinkTests {
     private func shrunk(_ text: String, runs: Int = 600) throws -> Shrinker {
         let scenario = try Scenario(text: text, file: "f")

@@ -1,10 +1,11 @@
 import PoolModel
 import Simulator
+import SlowSuites
 import Testing
 
 @testable import SimulatorScenarios
 
-@Suite("Swarms are drawn as scenarios")
+@Suite("Swarms are drawn as scenarios", .enabled(if: Slow.runs, "\(Slow.reason)"))
 struct SwarmTests {
     @Test("the text of a drawn scenario plays to the same trace")
     func textIsEnough() throws {

@@ -3,9 +3,10 @@ import LivesetEngine
 import NodeRuntime
 import PoolModel
 import Simulator
+import SlowSuites
 import Testing
 
-@Suite("Faults of the network are facts about datagrams")
+@Suite("Faults of the network are facts about datagrams", .enabled(if: Slow.runs, "\(Slow.reason)"))
 struct NetworkFaultTests {
     @Test("a damaged datagram is dropped by the gate and counted, each one")
     func damaged() throws {

@@ -1,9 +1,10 @@
 import LivesetEngine
 import PoolModel
 import Simulator
+import SlowSuites
 import Testing
 
-@Suite("The world as a whole")
+@Suite("The world as a whole", .enabled(if: Slow.runs, "\(Slow.reason)"))
 struct WorldTests {
     /// Everything at once, in a world of this seed.
     private func stormyDay(seed: UInt64) throws -> World {

@@ -3,10 +3,12 @@ import LivesetEngine
 import PoolModel
 import Simulator
 import SimulatorScenarios
+import SlowSuites
 import Testing
 
 /// Each host of a simulated pool of three runs an `EventRule`; host 2 is the coordinator.
-@Suite struct EventRuleTests {
+@Suite(.enabled(if: Slow.runs, "\(Slow.reason)"))
+struct EventRuleTests {
     private final class Bench {
         let pool: XAPIPool
         var events: [StackEvent] = []

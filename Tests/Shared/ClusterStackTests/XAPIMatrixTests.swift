@@ -2,10 +2,12 @@ import LivesetEngine
 import PoolModel
 import Simulator
 import SimulatorScenarios
+import SlowSuites
 import Testing
 
 /// The table of cases in docs/XCP-NG.md, with T = 60; the last host is the coordinator.
-@Suite struct XAPIMatrixTests {
+@Suite(.enabled(if: Slow.runs, "\(Slow.reason)"))
+struct XAPIMatrixTests {
     /// Each fault is a letter and hosts: p power, n network cable, s storage, l the link between two hosts,
     /// x a clean shutdown, h heal the storage.
     ///

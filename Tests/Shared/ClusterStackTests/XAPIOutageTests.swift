@@ -3,10 +3,12 @@ import LivesetEngine
 import PoolModel
 import Simulator
 import SimulatorScenarios
+import SlowSuites
 import Testing
 
 /// Network cuts, and storage outages of all hosts, under the model of XAPI.
-@Suite struct XAPIOutageTests {
+@Suite(.enabled(if: Slow.runs, "\(Slow.reason)"))
+struct XAPIOutageTests {
     /// A pool whose links have been up for long enough to count.
     private func settledPool(hosts: Int = 3, timeout: Double = 60, seed: UInt64 = 1) throws -> XAPIPool {
         let pool = try wholePool(hosts: hosts, timeout: timeout, seed: seed)

@@ -3,6 +3,7 @@ import LivesetEngine
 import PoolModel
 import Simulator
 import SimulatorScenarios
+import SlowSuites
 import Testing
 
 func wholePool(
@@ -21,7 +22,8 @@ func wholePool(
 }
 
 /// Pools under the model of XAPI.
-@Suite struct XAPIPoolTests {
+@Suite(.enabled(if: Slow.runs, "\(Slow.reason)"))
+struct XAPIPoolTests {
     @Test func everyTimeoutGivesSafeTimes() throws {
         for timeout in 1...3600 {
             for hosts in [1, 33, 64] {

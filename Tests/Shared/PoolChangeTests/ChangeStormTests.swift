@@ -3,9 +3,10 @@ import PoolChange
 import PoolModel
 import Simulator
 import SimulatorScenarios
+import SlowSuites
 import Testing
 
-@Suite("Changes of a running pool in the simulator")
+@Suite("Changes of a running pool in the simulator", .enabled(if: Slow.runs, "\(Slow.reason)"))
 struct ChangeStormTests {
     @Test("changes with a fault in each leave the pool whole", arguments: 1...4 as ClosedRange<UInt64>)
     func storms(seed: UInt64) {

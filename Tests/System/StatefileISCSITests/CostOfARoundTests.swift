@@ -3,6 +3,7 @@ import Glibc
 import LinuxPlatform
 import PoolModel
 import RuntimeFakes
+import SlowSuites
 import StatefileLayout
 import Testing
 
@@ -10,7 +11,12 @@ import Testing
 
 /// What a round costs on iSCSI: commands, bytes on the wire and time; `Benchmarks/iscsi.sh` prints it as a
 /// table.
-@Suite("The cost of a round", .serialized, .enabled(if: TargetServer.isPossible, TargetServer.reason))
+@Suite(
+    "The cost of a round",
+    .serialized,
+    .enabled(if: TargetServer.isPossible, TargetServer.reason),
+    .enabled(if: Slow.runs, "\(Slow.reason)")
+)
 struct CostOfARoundTests {
     private struct Cost {
         var commands: UInt64 = 0

@@ -1,11 +1,17 @@
 import ByteFormat
 import LinuxPlatform
 import PoolModel
+import SlowSuites
 import Statefile
 import Testing
 
 /// The device against a real target.
-@Suite("A unit of a real target", .serialized, .enabled(if: TargetServer.isPossible, TargetServer.reason))
+@Suite(
+    "A unit of a real target",
+    .serialized,
+    .enabled(if: TargetServer.isPossible, TargetServer.reason),
+    .enabled(if: Slow.runs, "\(Slow.reason)")
+)
 struct ISCSIDeviceTests {
     private let clock = BootClock()
 

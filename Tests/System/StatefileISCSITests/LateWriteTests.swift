@@ -1,11 +1,17 @@
 import ByteFormat
 import LinuxPlatform
 import PoolModel
+import SlowSuites
 import Statefile
 import Testing
 
 /// Writes that were given up and arrive after all ([VIEW-3]).
-@Suite("Late writes", .serialized, .enabled(if: TargetServer.isPossible, TargetServer.reason))
+@Suite(
+    "Late writes",
+    .serialized,
+    .enabled(if: TargetServer.isPossible, TargetServer.reason),
+    .enabled(if: Slow.runs, "\(Slow.reason)")
+)
 struct LateWriteTests {
     private let clock = BootClock()
 

@@ -1,12 +1,18 @@
 import ByteFormat
 import LinuxPlatform
 import PoolModel
+import SlowSuites
 import Testing
 
 @testable import Statefile
 
 /// What a portal, a cable or a server can do to a device, on the real thing.
-@Suite("Paths that fail", .serialized, .enabled(if: TargetServer.isPossible, TargetServer.reason))
+@Suite(
+    "Paths that fail",
+    .serialized,
+    .enabled(if: TargetServer.isPossible, TargetServer.reason),
+    .enabled(if: Slow.runs, "\(Slow.reason)")
+)
 struct PathFaultTests {
     private let clock = BootClock()
 

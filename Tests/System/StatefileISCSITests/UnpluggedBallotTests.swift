@@ -3,6 +3,7 @@ import LinuxPlatform
 import NodeRuntime
 import PoolModel
 import RuntimeFakes
+import SlowSuites
 import Statefile
 import StatefileLayout
 import Testing
@@ -14,7 +15,8 @@ import Testing
 @Suite(
     "Ballots over a cable that is pulled",
     .serialized,
-    .enabled(if: TargetServer.isPossible, TargetServer.reason)
+    .enabled(if: TargetServer.isPossible, TargetServer.reason),
+    .enabled(if: Slow.runs, "\(Slow.reason)")
 )
 struct UnpluggedBallotTests {
     private let clock = BootClock()

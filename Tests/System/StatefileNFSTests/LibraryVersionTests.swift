@@ -1,12 +1,17 @@
 import LabPlatform
 import LinuxPlatform
 import PoolModel
+import SlowSuites
 import Testing
 
 @testable import Statefile
 
 /// Where libnfs 6 behaves differently from 4 and 5.
-@Suite(.serialized, .enabled(if: GaneshaBench.isPossible, "needs root, namespaces and nfs-ganesha"))
+@Suite(
+    .serialized,
+    .enabled(if: GaneshaBench.isPossible, "needs root, namespaces and nfs-ganesha"),
+    .enabled(if: Slow.runs, "\(Slow.reason)")
+)
 struct LibraryVersionTests {
     private static var soon: MonotonicInstant { BootClock().now() + .seconds(20) }
 

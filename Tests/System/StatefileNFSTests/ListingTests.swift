@@ -1,13 +1,18 @@
 import LabPlatform
 import LinuxPlatform
 import PoolModel
+import SlowSuites
 import Synchronization
 import Testing
 
 @testable import Statefile
 
 /// Folders that change while they are listed, on a real server.
-@Suite(.serialized, .enabled(if: GaneshaBench.isPossible, "needs root, namespaces and nfs-ganesha"))
+@Suite(
+    .serialized,
+    .enabled(if: GaneshaBench.isPossible, "needs root, namespaces and nfs-ganesha"),
+    .enabled(if: Slow.runs, "\(Slow.reason)")
+)
 struct ListingTests {
     /// Says one thing once, from one thread to another.
     private final class Flag: Sendable {

@@ -4,12 +4,17 @@ import LinuxPlatform
 import NodeRuntime
 import PoolModel
 import RuntimeFakes
+import SlowSuites
 import Statefile
 import StatefileLayout
 import Testing
 
 /// A statefile on a real NFS server: format, rounds, restarts.
-@Suite(.serialized, .enabled(if: GaneshaBench.isPossible, "needs root, namespaces and nfs-ganesha"))
+@Suite(
+    .serialized,
+    .enabled(if: GaneshaBench.isPossible, "needs root, namespaces and nfs-ganesha"),
+    .enabled(if: Slow.runs, "\(Slow.reason)")
+)
 struct NFSStatefileTests {
     @Test func aStatefileIsFormattedCheckedAndFormattedAgain() throws {
         let bench = try GaneshaBench()

@@ -3,12 +3,17 @@ import LabPlatform
 import LinuxPlatform
 import PoolModel
 import RuntimeFakes
+import SlowSuites
 import Statefile
 import StatefileLayout
 import Testing
 
 /// [REC-1] on NFS: pool records in a file for each run of a host's manager.
-@Suite(.serialized, .enabled(if: GaneshaBench.isPossible, "needs root, namespaces and nfs-ganesha"))
+@Suite(
+    .serialized,
+    .enabled(if: GaneshaBench.isPossible, "needs root, namespaces and nfs-ganesha"),
+    .enabled(if: Slow.runs, "\(Slow.reason)")
+)
 struct PoolRecordTests {
     /// One process that reads pool records, or writes those of its host.
     private final class Records {

@@ -3,13 +3,18 @@ import LabPlatform
 import LinuxPlatform
 import PoolModel
 import RuntimeFakes
+import SlowSuites
 import StatefileLayout
 import Testing
 
 @testable import Statefile
 
 /// What a round costs on NFS: requests, bytes on the wire and time; `Benchmarks/nfs.sh` prints it as a table.
-@Suite(.serialized, .enabled(if: GaneshaBench.isPossible, "needs root, namespaces and nfs-ganesha"))
+@Suite(
+    .serialized,
+    .enabled(if: GaneshaBench.isPossible, "needs root, namespaces and nfs-ganesha"),
+    .enabled(if: Slow.runs, "\(Slow.reason)")
+)
 struct RoundCostTests {
     struct Cost: Sendable {
         var hosts = 0

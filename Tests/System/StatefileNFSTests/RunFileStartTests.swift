@@ -1,11 +1,13 @@
 import RuntimeFakes
+import SlowSuites
 import Testing
 
 @testable import Statefile
 
 /// [VIEW-3] on NFS: a crash at every step of the start, with the request that was in flight landing at every
 /// later moment or never, and readers looking at every moment.
-@Suite struct RunFileStartTests {
+@Suite(.enabled(if: Slow.runs, "\(Slow.reason)"))
+struct RunFileStartTests {
     /// The promises of a host's ballot block, for all that readers can have seen of `history`.
     ///
     /// 1. A reading that begins after a write was acknowledged shows it, or a newer one.

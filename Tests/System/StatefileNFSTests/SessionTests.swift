@@ -2,12 +2,17 @@ import ByteFormat
 import LabPlatform
 import LinuxPlatform
 import PoolModel
+import SlowSuites
 import Testing
 
 @testable import Statefile
 
 /// Sessions against a real server.
-@Suite(.serialized, .enabled(if: GaneshaBench.isPossible, "needs root, namespaces and nfs-ganesha"))
+@Suite(
+    .serialized,
+    .enabled(if: GaneshaBench.isPossible, "needs root, namespaces and nfs-ganesha"),
+    .enabled(if: Slow.runs, "\(Slow.reason)")
+)
 struct SessionTests {
     private static func soon(_ span: TimeSpan = .seconds(20)) -> MonotonicInstant { BootClock().now() + span }
 

@@ -4,13 +4,18 @@ import LinuxPlatform
 import NodeRuntime
 import PoolModel
 import RuntimeFakes
+import SlowSuites
 import Statefile
 import StatefileLayout
 import Testing
 
 /// The path to a real server is cut in the middle of writes, 200 times; what was in flight is delivered
 /// later, or never.
-@Suite(.serialized, .enabled(if: GaneshaBench.isPossible, "needs root, namespaces and nfs-ganesha"))
+@Suite(
+    .serialized,
+    .enabled(if: GaneshaBench.isPossible, "needs root, namespaces and nfs-ganesha"),
+    .enabled(if: Slow.runs, "\(Slow.reason)")
+)
 struct UnplugTests {
     private static let cutCount = 200
 
