@@ -25,6 +25,10 @@ packages=(
 if [ "${1:-}" = --servers ]; then
     packages+=(tgt nfs-ganesha nfs-ganesha-vfs rpcbind libvirt-daemon libvirt-daemon-driver-qemu libvirt-clients qemu-system-x86)
     packages+=(python3 bindfs qemu-utils qemu-block-extra swtpm swtpm-tools ovmf)
+    # Since Debian 13, libvirt's storage pools have a package of their own.
+    if grep -qsx ID=debian /etc/os-release && ! grep -q bookworm /etc/os-release; then
+        packages+=(libvirt-daemon-driver-storage)
+    fi
     shift
 elif [ "${1:-}" = --recovery ]; then
     packages+=(fence-agents ipmitool openipmi openssl python3-requests python3-venv python3-fusepy binutils nfs-common)
