@@ -54,7 +54,7 @@ def start_ganesha(pool):
     folder = pool.work / "export"
     folder.mkdir()
     (pool.work / "ganesha.conf").write_text(f"""
-        NFS_CORE_PARAM {{ Protocols = 3, 4; Enable_RQUOTA = false; }}
+        NFS_CORE_PARAM {{ Protocols = 3, 4; Enable_RQUOTA = false; Allow_Set_Io_Flusher_Fail = true; }}
         NFSV4 {{ Graceless = true; RecoveryRoot = {pool.work}/recovery; }}
         NFS_KRB5 {{ Active_krb5 = false; }}
         EXPORT {{ Export_Id = 1; Path = {folder}; Pseudo = /disks; Protocols = 3, 4; Access_Type = RW; Squash = None;

@@ -260,9 +260,10 @@ final class StorageServer {
             EXPORT { Export_Id = 1; Path = \(paths.serverFolder); Pseudo = /statefile; Protocols = 3; Transports = TCP;
               Access_Type = RW; Squash = None; SecType = sys; FSAL { Name = VFS; } }
             """
+        // Without the flusher option, nfs-ganesha 6 ends at once where it lacks CAP_SYS_RESOURCE.
         return """
             NFS_CORE_PARAM { Protocols = 3; NFS_Port = \(StorageServer.nfsPort); MNT_Port = \(StorageServer.mountPort);
-              Enable_NLM = false; Enable_RQUOTA = false; Enable_UDP = false; }
+              Enable_NLM = false; Enable_RQUOTA = false; Enable_UDP = false; Allow_Set_Io_Flusher_Fail = true; }
             NFS_KRB5 { Active_krb5 = false; }
             MDCACHE { Dir_Chunk = 0; }
             DIRECTORY_SERVICES { DomainName = lab; Idmapping_Active = false; }

@@ -166,9 +166,11 @@ final class GaneshaBench: Sendable {
         return answer ?? false
     }
 
+    /// Without the flusher option, nfs-ganesha 6 ends at once where it lacks CAP_SYS_RESOURCE.
     private func text(_ export: Export) -> String {
         if export.isAsDocumented {
             return """
+                NFS_CORE_PARAM { Allow_Set_Io_Flusher_Fail = true; }
                 MDCACHE { Dir_Chunk = 0; }
                 EXPORT { Export_Id = 1; Path = \(exported); Pseudo = /pool1; Protocols = 3; Transports = TCP;
                          Access_Type = RW; Squash = None; SecType = sys; FSAL { Name = VFS; } }
@@ -182,7 +184,7 @@ final class GaneshaBench: Sendable {
             """
         return """
             NFS_CORE_PARAM { Protocols = 3; NFS_Port = 2049; MNT_Port = 20048; Enable_NLM = false;
-              Enable_RQUOTA = false; Enable_UDP = false; }
+              Enable_RQUOTA = false; Enable_UDP = false; Allow_Set_Io_Flusher_Fail = true; }
             NFS_KRB5 { Active_krb5 = false; }
             MDCACHE { Dir_Chunk = 0; }
             DIRECTORY_SERVICES { DomainName = lab; Idmapping_Active = false; }

@@ -8,7 +8,8 @@ def ganesha(pool, folder, prefix=None, grace_seconds=0):
     prefix = prefix or ("ip", "netns", "exec", pool.switch)
     grace = f"Grace_Period = {grace_seconds}" if grace_seconds else "Graceless = true"
     (pool.work / "ganesha.conf").write_text(f"""
-        NFS_CORE_PARAM {{ Protocols = 4; Enable_NLM = false; Enable_RQUOTA = false; Enable_UDP = false; }}
+        NFS_CORE_PARAM {{ Protocols = 4; Enable_NLM = false; Enable_RQUOTA = false; Enable_UDP = false;
+                         Allow_Set_Io_Flusher_Fail = true; }}
         NFSV4 {{ {grace}; RecoveryRoot = {pool.work}/recovery; }}
         NFS_KRB5 {{ Active_krb5 = false; }}
         EXPORT {{ Export_Id = 1; Path = {folder}; Pseudo = /disks; Protocols = 4; Access_Type = RW; Squash = None;
