@@ -113,6 +113,7 @@ let package = Package(
         ),
 
         system("Shared/CExpat", pkgConfig: "expat", apt: "libexpat1-dev"),
+        system("Shared/CSystemd", pkgConfig: "libsystemd", apt: "libsystemd-dev"),
         library("Shared/ClusterStack", ["LivesetEngine", "PoolModel"]),
         library(
             "Shared/Config",
@@ -122,7 +123,10 @@ let package = Package(
                 "StatefileLayout",
             ]
         ),
-        library("Shared/Control", ["DaemonAPI", "LinuxPlatform", "LivesetEngine", "PoolModel", logging]),
+        library(
+            "Shared/Control",
+            ["CSystemd", "DaemonAPI", "LinuxPlatform", "LivesetEngine", "PoolModel", logging]
+        ),
         library("Shared/DaemonAPI", ["PoolModel"]),
         library("Shared/Dom0", ["ClusterStack", "LinuxPlatform", "PoolModel"]),
         library("Shared/PoolChange", ["LivesetEngine", "PoolModel"]),

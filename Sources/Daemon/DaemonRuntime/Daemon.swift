@@ -22,29 +22,16 @@ package struct Daemon {
     let rehearsal: Rehearsal?
     package let signals: StopSignals
     package let log: DaemonLog
-    private let logWaker: Waker
-    /// Wakes once the last line was written.
-    private let logEnd: Waker
-    package let notice: @Sendable (String, Int32?) -> Void
+    private let logThread: LogThread
+    package let notice: @Sendable (String, Int32?) -> Void = { Systemd.notify($0, descriptor: $1) }
 
     /// Prepares what everything else needs: signals, log.
     init(settings: DaemonSettings, keys: LiveKeys, rehearsal: Rehearsal?) throws(StartFailure) {
         (self.settings, self.keys, self.rehearsal) = (settings, keys, rehearsal)
         do {
             signals = try StopSignals()
-            let waker = try Waker()
-            logWaker = waker
-            let queue = LogQueue { waker.wake() }
-            log = DaemonLog(queue: queue, history: EventHistory(), host: settings.host.name)
-            let environment = OwnProcess.environment
-            let writer = LogWriter(queue: queue, destination: DaemonOutlets.log(environment))
-            let end = try Waker()
-            logEnd = end
-            _ = try PlatformThread.start(name: "hf-log") {
-                while writer.drain() { _ = waker.wait(until: BootClock().now() + .seconds(60)) }
-                end.wake()
-            }
-            notice = DaemonOutlets.serviceNotice(environment)
+            logThread = try LogThread(program: "holdfastd")
+            log = DaemonLog(queue: logThread.queue, history: EventHistory(), host: settings.host.name)
         } catch {
             throw StartFailure(.system, "the daemon cannot start: \(error)")
         }
@@ -60,9 +47,7 @@ package struct Daemon {
             status = error.status
         }
         notice("STOPPING=1", nil)
-        log.queue.close()
-        // A stalled journal must not block the exit, especially during a restart.
-        _ = logEnd.wait(until: BootClock().now() + .seconds(1))
+        logThread.close()
         return status
     }
 

@@ -15,7 +15,7 @@ enum DaemonSupervisor {
         var environment = [
             "PATH=/usr/sbin:/usr/bin:/sbin:/bin:/opt/xensource/bin", "SWIFT_BACKTRACE=enable=no",
         ]
-        if SmallFile.exists(LocalDatagram.journalSocket) { environment.append("JOURNAL_STREAM=") }
+        if SmallFile.exists("/run/systemd/journal/socket") { environment.append("JOURNAL_STREAM=") }
         _ = try? ChildProcess.start(OwnProgram.installed, ["supervise"], environment: environment)
     }
 

@@ -1,5 +1,4 @@
 import Control
-import FoundationEssentials
 import LinuxPlatform
 import Logging
 import PoolModel
@@ -8,41 +7,23 @@ import PoolModel
 struct ManagerLog: Sendable {
     /// What the manager logs with.
     let logger: Logger
-    private let queue: LogQueue
-    private let thread: PlatformThread
+    private let thread: LogThread
 
     init(host: String) throws(SystemError) {
-        let waker = try Waker()
-        let queue = LogQueue { waker.wake() }
-        let writer = LogWriter(queue: queue, destination: ManagerLog.destination)
-        thread = try PlatformThread.start(name: "hf-log") {
-            while writer.drain() { _ = waker.wait(until: BootClock().now() + .seconds(60)) }
-        }
+        let thread = try LogThread(program: "holdfast-manager")
         var logger = Logger(label: "holdfast-manager") { label in
-            JournalHandler(label: label, queue: queue) { WallClock.nanosecondsSince1970 }
+            JournalHandler(label: label, queue: thread.queue) { WallClock.nanosecondsSince1970 }
         }
         logger[metadataKey: "host"] = "\(host)"
-        self.queue = queue
+        self.thread = thread
         self.logger = logger
     }
 
     /// Logs an event with its id in the journal.
     func record(_ record: EventRecord, wallNanoseconds: Int64) {
-        queue.push(LogLine(record, wallNanoseconds: wallNanoseconds))
-    }
-
-    private static var destination: LogWriter.Destination {
-        guard ProcessInfo.processInfo.environment["JOURNAL_STREAM"] != nil else {
-            return .console { StandardError.write($0) }
-        }
-        return .journal(identifier: "holdfast-manager") { text in
-            (try? LocalDatagram.send(text, to: LocalDatagram.journalSocket)) != nil
-        }
+        thread.queue.push(LogLine(record, wallNanoseconds: wallNanoseconds))
     }
 
     /// Flushes the queue and ends the thread.
-    func close() {
-        queue.close()
-        thread.join()
-    }
+    func close() { thread.close() }
 }

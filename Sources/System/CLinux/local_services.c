@@ -144,35 +144,6 @@ void ls_drain(int fd) {
     } while (got == (ssize_t)sizeof bytes);
 }
 
-int ls_send_datagram(const char *path, const void *bytes, size_t count, int fd) {
-    struct sockaddr_un address;
-    socklen_t length;
-    int error = fill(path, &address, &length);
-    if (error) return error;
-    int from = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    if (from < 0) return -errno;
-    struct iovec part = {.iov_base = (void *)bytes, .iov_len = count};
-    union {
-        struct cmsghdr header;
-        char room[CMSG_SPACE(sizeof(int))];
-    } control = {0};
-    struct msghdr message = {.msg_name = &address, .msg_namelen = length, .msg_iov = &part, .msg_iovlen = 1};
-    if (fd >= 0) {
-        message.msg_control = control.room;
-        message.msg_controllen = sizeof control.room;
-        struct cmsghdr *header = CMSG_FIRSTHDR(&message);
-        header->cmsg_level = SOL_SOCKET;
-        header->cmsg_type = SCM_RIGHTS;
-        header->cmsg_len = CMSG_LEN(sizeof(int));
-        memcpy(CMSG_DATA(header), &fd, sizeof fd);
-    }
-    ssize_t sent;
-    RETRY(sent, sendmsg(from, &message, MSG_NOSIGNAL));
-    error = sent < 0 ? errno : 0;
-    close(from);
-    return -error;
-}
-
 void ls_write_error(const void *bytes, size_t count) {
     const char *rest = bytes;
     while (count > 0) {

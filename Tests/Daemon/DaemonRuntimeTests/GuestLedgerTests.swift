@@ -72,20 +72,3 @@ private func instant(_ seconds: Double) -> MonotonicInstant {
         #expect(ledger.isCgroupPopulated == false)
     }
 }
-
-@Suite struct InheritanceTests {
-    private let environment = ["LISTEN_PID": "42", "LISTEN_FDS": "2", "LISTEN_FDNAMES": "other:watchdog"]
-
-    @Test func theDescriptorIsFoundByItsName() {
-        #expect(InheritedDescriptors.number(named: "watchdog", in: environment, ownProcess: 42) == 4)
-        #expect(InheritedDescriptors.number(named: "other", in: environment, ownProcess: 42) == 3)
-        #expect(InheritedDescriptors.number(named: "none", in: environment, ownProcess: 42) == nil)
-    }
-
-    @Test func anotherProcesssDescriptorsAreNotTaken() {
-        #expect(InheritedDescriptors.number(named: "watchdog", in: environment, ownProcess: 43) == nil)
-        #expect(InheritedDescriptors.number(named: "watchdog", in: [:], ownProcess: 42) == nil)
-        let short = ["LISTEN_PID": "42", "LISTEN_FDS": "1", "LISTEN_FDNAMES": "other:watchdog"]
-        #expect(InheritedDescriptors.number(named: "watchdog", in: short, ownProcess: 42) == nil)
-    }
-}

@@ -1,4 +1,6 @@
+import LinuxPlatform
 import Logging
+import PoolModel
 import Synchronization
 import Testing
 
@@ -13,13 +15,9 @@ private final class Written: Sendable {
 }
 
 private func drained(_ queue: LogQueue) -> String {
-    let written = Written()
-    let writer = LogWriter(
-        queue: queue,
-        destination: .console { text in written.text.withLock { $0 += text } }
-    )
-    _ = writer.drain()
-    return written.text.withLock { $0 }
+    var text = ""
+    _ = queue.drain { text += $0.consoleLine() }
+    return text
 }
 
 @Suite struct QueueTests {
@@ -42,12 +40,23 @@ private func drained(_ queue: LogQueue) -> String {
         #expect(lines[1].hasSuffix("the previous line was repeated 3 more times"))
     }
 
-    @Test func aClosedQueueEndsTheWriterAfterTheLastLine() {
-        let queue = LogQueue {}
-        queue.push(line("last"))
-        queue.close()
-        let writer = LogWriter(queue: queue, destination: .console { _ in })
-        #expect(!writer.drain())
+    @Test func closingWaitsForTheLastLine() throws {
+        let written = Written()
+        let thread = try LogThread { line in written.text.withLock { $0 += line.message } }
+        thread.queue.push(line("last"))
+        thread.close()
+        #expect(written.text.withLock { $0 } == "last")
+    }
+
+    @Test func aStalledJournalBlocksNeitherLoggingNorClosing() throws {
+        let (stall, start) = (try Waker(), BootClock().now())
+        let thread = try LogThread { line in
+            if line.message == "0" || line.priority == 4 { _ = stall.wait(until: start + .seconds(60)) }
+        }
+        defer { stall.wake() }
+        for number in 0...2 * thread.queue.capacity { thread.queue.push(line("\(number)")) }
+        thread.close()
+        #expect(BootClock().now() - start < .seconds(30))
     }
 
     @Test func theJournalGetsFieldsAndNoLineBreaks() {
@@ -56,8 +65,8 @@ private func drained(_ queue: LogQueue) -> String {
             fields: ["EPOCH": "3\nX=1", "bad-name": "x", "_FORGED": "x", "9": "x"]
         )
         #expect(
-            written.journalDatagram(identifier: "holdfastd")
-                == "MESSAGE=two lines \nPRIORITY=5\nSYSLOG_IDENTIFIER=holdfastd\nEPOCH=3 X=1\n"
+            written.journalFields(identifier: "holdfastd")
+                == ["MESSAGE=two lines ", "PRIORITY=5", "SYSLOG_IDENTIFIER=holdfastd", "EPOCH=3 X=1"]
         )
     }
 

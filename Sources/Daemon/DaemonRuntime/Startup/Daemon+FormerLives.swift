@@ -55,10 +55,7 @@ extension Daemon {
     }
 
     /// The descriptor that systemd kept under this name across a restart.
-    static func stored(_ name: String) -> Int32? {
-        let environment = OwnProcess.environment
-        return InheritedDescriptors.number(named: name, in: environment, ownProcess: OwnProcess.number)
-    }
+    static func stored(_ name: String) -> Int32? { Systemd.storedDescriptors[name] }
 
     /// The watchdog that systemd kept across a restart; it is fed only with a lease ([LEASE-2]).
     private func inheritedWatchdog() -> (number: Int32, timeout: TimeSpan)? {

@@ -39,15 +39,10 @@ package struct LogLine: Sendable, Equatable {
         return String(scalars)
     }
 
-    /// A datagram of the journal's native protocol: one `NAME=value` per line.
-    ///
-    /// Source: systemd.io/JOURNAL_NATIVE_PROTOCOL. Values hold no line break, so the simple form is enough.
-    func journalDatagram(identifier: String) -> String {
-        var text = "MESSAGE=\(message)\nPRIORITY=\(priority)\nSYSLOG_IDENTIFIER=\(identifier)\n"
-        for (name, value) in fields.sorted(by: { $0.key < $1.key }) where LogLine.isFieldName(name) {
-            text += "\(name)=\(LogLine.oneLine(value))\n"
-        }
-        return text
+    /// The fields of its journal entry, each as `NAME=value`.
+    func journalFields(identifier: String) -> [String] {
+        ["MESSAGE=\(message)", "PRIORITY=\(priority)", "SYSLOG_IDENTIFIER=\(identifier)"]
+            + fields.filter { LogLine.isFieldName($0.key) }.map { "\($0)=\(LogLine.oneLine($1))" }.sorted()
     }
 
     /// Whether the journal accepts the name: an upper-case letter, then upper-case letters, digits or `_`.

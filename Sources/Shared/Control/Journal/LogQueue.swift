@@ -82,6 +82,22 @@ package final class LogQueue: Sendable {
         wake()
     }
 
+    /// Writes all queued lines, on the one thread that may block; false when the queue is closed and empty.
+    func drain(into write: (LogLine) -> Void) -> Bool {
+        while true {
+            switch next() {
+            case .line(let line): write(line)
+            case .lost(let count):
+                let message = "\(count) log lines were lost: they came faster than they could be written"
+                write(
+                    LogLine(priority: 4, level: "warning", message: message, fields: [:], wallNanoseconds: 0)
+                )
+            case .empty: return true
+            case .closed: return false
+            }
+        }
+    }
+
     /// Writer only.
     func next() -> Next {
         state.withLock { state in

@@ -39,8 +39,6 @@ int ls_wake_pipe(int32_t ends[2]);
 void ls_wake(int fd);
 void ls_drain(int fd);
 
-/* One datagram to a Unix socket, with a descriptor (SCM_RIGHTS) or -1. @ begins an abstract path. */
-int ls_send_datagram(const char *path, const void *bytes, size_t count, int fd);
 /* Writes the whole text to standard error. The text is lost if the stream is closed. */
 void ls_write_error(const void *bytes, size_t count);
 

@@ -1,25 +1,5 @@
 import LinuxPlatform
 
-/// The descriptors that systemd passed at startup, as in sd_listen_fds(3).
-enum InheritedDescriptors {
-    /// The first descriptor that systemd passes.
-    static let first: Int32 = 3
-
-    /// The stored descriptor called `name`; nil if there is none or it is meant for another process.
-    static func number(named name: String, in environment: [String: String], ownProcess: Int32) -> Int32? {
-        guard environment["LISTEN_PID"] == "\(ownProcess)" else { return nil }
-        guard let count = environment["LISTEN_FDS"].flatMap({ Int32($0) }), (1...1000).contains(count) else {
-            return nil
-        }
-        let names = (environment["LISTEN_FDNAMES"] ?? "").split(
-            separator: ":",
-            omittingEmptySubsequences: false
-        )
-        guard let index = names.firstIndex(of: Substring(name)), index < Int(count) else { return nil }
-        return first + Int32(index)
-    }
-}
-
 /// Finds the number of an open descriptor by its file; for the descriptor store only, on an ordinary thread.
 enum OpenDescriptors {
     /// The descriptor of this process whose file is `path`, or what that links to; nil when none is.
