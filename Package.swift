@@ -158,6 +158,7 @@ let package = Package(
         ),
         program("Daemon/holdfastd", ["Config", "DaemonRuntime", "PoolModel", argumentParser]),
 
+        system("Manager/CLZ4", pkgConfig: "liblz4", apt: "liblz4-dev"),
         system("Manager/CLibvirt", pkgConfig: "libvirt", apt: "libvirt-dev"),
         system("Manager/CMicroHTTP", pkgConfig: "libmicrohttpd", apt: "libmicrohttpd-dev"),
         system("Manager/CXML", pkgConfig: "libxml-2.0", apt: "libxml2-dev"),
@@ -168,7 +169,7 @@ let package = Package(
         library(
             "Manager/ManagerRuntime",
             [
-                "ByteFormat", "CMicroHTTP", "Config", "Control", "DaemonAPI", "FailoverPlanner",
+                "ByteFormat", "CLZ4", "CMicroHTTP", "Config", "Control", "DaemonAPI", "FailoverPlanner",
                 "LinuxPlatform", "ManagerAPI", "ManagerCore", "MessageAuthentication", "PoolModel",
                 "Statefile", "StatefileLayout", logging,
             ]

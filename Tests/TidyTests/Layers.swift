@@ -30,6 +30,7 @@ enum Layers {
         "CLibvirt": ["Hypervisors"],
         "CXML": ["Hypervisors"],
         "CMicroHTTP": ["ManagerRuntime"],
+        "CLZ4": ["ManagerRuntime"],
         "CFuse": ["LabPlatform"],
         "CLab": ["LabPlatform"],
         "CAllocationCount": ["holdfast-alloc-check"],

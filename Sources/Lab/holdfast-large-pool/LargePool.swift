@@ -68,7 +68,7 @@ enum LargePool {
         (liveset.liveset, liveset.storageLive) = (Set(names.indices), Set(names.indices))
         (liveset.master, liveset.masterNumber, liveset.isActingMaster) = (0, 1, true)
         let (record, reports) = importVMs(liveset)
-        var core = ManagerState(host: 0, boot: "boot", content: .blank, budgetBytes: 16 << 20)
+        var core = ManagerState(host: 0, boot: "boot", content: .blank, budget: RecordBudget(bytes: 16 << 20))
         core.learn(liveset)
         let areas = names.indices.map { row in
             AreaContent.payload(
@@ -142,7 +142,7 @@ enum LargePool {
                 now: BootClock().now(),
                 wallSeconds: WallClock.secondsSince1970
             )
-            input.budgetBytes = 16 << 20
+            input.budget = RecordBudget(bytes: 16 << 20)
             record = decider.decide(input).record
             reports[0].requests = []
         }

@@ -60,7 +60,12 @@ struct HostFactsTests {
         fixture.liveset.liveset = [0, 1]
         fixture.reports[1]?.facts = HostFacts(status { $0.phase = .member }, watchdogObstacles: [])
         fixture.reports[1]?.beatWallSeconds = 5030
-        var core = ManagerState(host: 0, boot: "boot-0", content: .blank, budgetBytes: 1 << 18)
+        var core = ManagerState(
+            host: 0,
+            boot: "boot-0",
+            content: .blank,
+            budget: RecordBudget(bytes: 1 << 18)
+        )
         core.learn(fixture.liveset)
         let areas = (0..<3).map { row -> AreaContent in
             let report = fixture.reports[row] ?? PoolFixture.report(row)

@@ -29,7 +29,7 @@ struct LargeRecordTests {
             (request.spec.priority, request.spec.order) = (.restart, index % 7)
             backup.vms.append(request)
         }
-        pool.budgetBytes = 768 << 10
+        pool.budget = RecordBudget(bytes: 768 << 10) { LZ4Block.compress($0).count }
         #expect(pool.ask(.restore(backup), with: &decider)?.isAccepted == true)
         pool.record.settings.parallelStarts = 1000
         for _ in 0..<16 {

@@ -10,7 +10,7 @@ struct ManagerStateTests {
     private let now = MonotonicInstant(nanoseconds: 10_000_000_000)
 
     private func core(_ content: AreaContent = .blank) -> ManagerState {
-        ManagerState(host: 0, boot: "boot-0", content: content, budgetBytes: 1 << 20)
+        ManagerState(host: 0, boot: "boot-0", content: content, budget: RecordBudget(bytes: 1 << 20))
     }
 
     private func turn(_ core: inout ManagerState, _ guests: [ListedGuest] = []) {

@@ -36,7 +36,12 @@ struct PoolAlertsTests {
         /// What is new after this many seconds.
         func look(after span: Int64 = 1, isDaemonMute: Bool = false) -> [PoolAlert] {
             seconds += span
-            var core = ManagerState(host: 0, boot: "boot-0", content: .blank, budgetBytes: 1 << 18)
+            var core = ManagerState(
+                host: 0,
+                boot: "boot-0",
+                content: .blank,
+                budget: RecordBudget(bytes: 1 << 18)
+            )
             core.learn(fixture.liveset)
             let payload = RecordPayload(
                 report: fixture.reports[0] ?? PoolFixture.report(0),

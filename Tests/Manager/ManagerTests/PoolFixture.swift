@@ -13,7 +13,7 @@ struct PoolFixture {
     var silent: Set<Int> = []
     var doubtedBefore: RecordVersion?
     var seconds = 1000.0
-    var budgetBytes = 256 << 10
+    var budget = RecordBudget(bytes: 256 << 10)
 
     static let epoch: UInt64 = 7
 
@@ -85,7 +85,7 @@ struct PoolFixture {
         )
         input.silent = silent
         input.doubtedBefore = doubtedBefore
-        input.budgetBytes = budgetBytes
+        input.budget = budget
         let (changes, record) = decider.decide(input)
         self.record = record
         return changes

@@ -1,8 +1,9 @@
 import DaemonAPI
 import ManagerAPI
 import ManagerCore
-import ManagerRuntime
 import Testing
+
+@testable import ManagerRuntime
 
 @Suite("The pool record keeps its format")
 struct RecordFormatTests {
@@ -28,5 +29,29 @@ struct RecordFormatTests {
         #expect(payload.master?.vm("machine")?.startOrders.first?.proofs.first?.host == "lab2")
         #expect(payload.report.waiting == ["machine": "x"])
         #expect(String(decoding: try payload.encoded(), as: UTF8.self) == Self.stored)
+    }
+
+    @Test("a block from before liblz4 is read, and only with its exact size")
+    func block() {
+        let block: [UInt8] = [
+            143, 123, 34, 118, 109, 34, 58, 49, 125, 8, 0, 255, 33, 80, 109, 34, 58, 49, 125,
+        ]
+        let plain = Array(String(repeating: #"{"vm":1}"#, count: 40).utf8)
+        #expect(LZ4Block.decompress(block, byteCount: plain.count) == plain)
+        for wrong in [0, plain.count - 1, plain.count + 1] {
+            #expect(LZ4Block.decompress(block, byteCount: wrong) == nil)
+        }
+    }
+
+    @Test("a payload that would grow beyond 64 MiB is refused")
+    func oversized() {
+        // One zero, repeated until there are 65 MiB. The block is valid.
+        let repeats = (65 << 20) - 6 - 19
+        let length = [UInt8](repeating: 255, count: repeats / 255) + [UInt8(repeats % 255)]
+        let bytes = [4, 0, 0, 0x10, 4, 0x1F, 0, 1, 0] + length + [0x50, 0, 0, 0, 0, 0]
+        #expect(LZ4Block.decompress(Array(bytes[5...]), byteCount: 65 << 20) != nil)
+        #expect(throws: RecordPayloadError.malformed("its compressed data is damaged")) {
+            try RecordPayload(decoding: bytes, of: 0, hostCount: 2)
+        }
     }
 }

@@ -13,7 +13,12 @@ import Testing
 extension PoolFixture {
     /// What lab1's manager shows of this pool.
     var view: ManagerView {
-        var core = ManagerState(host: 0, boot: "boot-0", content: .blank, budgetBytes: 1 << 18)
+        var core = ManagerState(
+            host: 0,
+            boot: "boot-0",
+            content: .blank,
+            budget: RecordBudget(bytes: 1 << 18)
+        )
         core.learn(liveset)
         let areas = liveset.hosts.indices.map { row in
             let payload = RecordPayload(report: reports[row] ?? PoolFixture.report(row), master: record)

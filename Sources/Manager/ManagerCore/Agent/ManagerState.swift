@@ -65,7 +65,7 @@ package struct ManagerState: Sendable {
     private(set) var hasDecided = false
     private var readAt = MonotonicInstant.distantPast
 
-    var budgetBytes: Int
+    var budget: RecordBudget
     private var decider = RestartDecider()
     private var part: PoolRecord?
     private var acknowledged: RecordPayload?
@@ -97,10 +97,10 @@ package struct ManagerState: Sendable {
         host: Int,
         boot: String,
         content: AreaContent,
-        budgetBytes: Int,
+        budget: RecordBudget,
         mutation: Mutation = Mutation()
     ) {
-        self.budgetBytes = budgetBytes
+        self.budget = budget
         var previous: RecordPayload?
         var isDamaged = false
         switch content {
@@ -279,7 +279,7 @@ package struct ManagerState: Sendable {
         )
         input.silent = silentHosts
         input.doubtedBefore = isRecordComplete ? nil : takenOver
-        (input.budgetBytes, input.mutation) = (budgetBytes, agent.mutation)
+        (input.budget, input.mutation) = (budget, agent.mutation)
         let decision = decider.decide(input)
         hasDecided = decision.changes.isEmpty
         guard !hasDecided else { return }

@@ -7,14 +7,6 @@ enum DefinitionRules {
     /// What to do about a full record.
     static let moreRoom =
         "move the pool to a larger statefile with 'holdfast statefile move PLACE --record-size 4MiB'"
-    /// What one VM takes in the compressed record besides its definition, at most.
-    private static let entryBytes = 512
-
-    /// Definitions are much alike, and compressed together.
-    static func usedBytes(_ vmCount: Int, _ definitions: Set<String>) -> Int {
-        let text = definitions.sorted().joined(separator: "\n")
-        return vmCount * entryBytes + BlockCompression.compress(Array(text.utf8)).count
-    }
 
     static func nameRefusal(_ name: String, _ needs: GuestNeeds?) -> String? {
         guard needs?.uuid == nil else {
@@ -46,12 +38,11 @@ enum DefinitionRules {
         if let reason = lengthRefusal(text) { return reason }
         var texts = transaction.record.definitions
         texts[vm.definitionHash] = text
-        let (needed, budget) = (
-            usedBytes(transaction.record.vms.count, Set(texts.values)), transaction.input.budgetBytes
-        )
-        guard needed > budget else { return nil }
+        let budget = transaction.input.budget
+        let needed = budget.usedBytes(transaction.record.vms.count, Set(texts.values))
+        guard needed > budget.bytes else { return nil }
         return
-            "the pool record would need \(needed) of \(budget) bytes; remove VMs, or \(moreRoom)"
+            "the pool record would need \(needed) of \(budget.bytes) bytes; remove VMs, or \(moreRoom)"
     }
 
     static func memoryRefusal(_ memoryMiB: Int?, _ needs: GuestNeeds?) -> String? {

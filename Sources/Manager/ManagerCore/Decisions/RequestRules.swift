@@ -10,8 +10,8 @@ package enum RequestRules {
 
     /// The answer to `request`; an accepted one is then carried out by `PoolRecord.apply`.
     static func answer(_ request: HostRequest, _ transaction: RecordTransaction) -> HostAnswer {
-        let (record, liveset, budgetBytes) = (
-            transaction.record, transaction.input.liveset, transaction.input.budgetBytes
+        let (record, liveset, budget) = (
+            transaction.record, transaction.input.liveset, transaction.input.budget
         )
         if let name = request.presupposed, record.vm(name) == nil {
             var answer = HostAnswer(id: request.id, isAccepted: false, text: unknown(name))
@@ -22,7 +22,7 @@ package enum RequestRules {
         let accepted: String
         switch request.kind {
         case .register(let requested):
-            refusal = refusalOf(requested, on: record, liveset: liveset, budgetBytes: budgetBytes)
+            refusal = refusalOf(requested, on: record, liveset: liveset, budget: budget)
             accepted = registeredText(requested, transaction)
         case .set(let settings):
             refusal = record.vm(settings.name).flatMap {
@@ -49,7 +49,7 @@ package enum RequestRules {
         case .note: accepted = "noted"
         case .task: (refusal, accepted) = ("hosts answer this request themselves", "")
         case .restore(let backup):
-            refusal = refusalOf(backup, on: record, liveset: liveset, budgetBytes: budgetBytes)
+            refusal = refusalOf(backup, on: record, liveset: liveset, budget: budget)
             accepted =
                 backup.vms.allSatisfy(record.has)
                 ? "the pool has all these VMs already; the settings were imported"
@@ -135,7 +135,7 @@ package enum RequestRules {
         _ backup: PoolBackup,
         on record: PoolRecord,
         liveset: LivesetSnapshot,
-        budgetBytes: Int
+        budget: RecordBudget
     ) -> String? {
         if let reason = refusalOf(backup.settings, liveset) { return reason }
         let added = backup.vms.filter { !record.has($0) }
@@ -151,9 +151,10 @@ package enum RequestRules {
             }
         }
         let texts = Set(added.map(\.definition)).union(record.definitions.values)
-        let needed = DefinitionRules.usedBytes(record.vms.count + added.count, texts)
-        guard needed <= budgetBytes else {
-            return "the pool record would need \(needed) of \(budgetBytes) bytes; \(DefinitionRules.moreRoom)"
+        let needed = budget.usedBytes(record.vms.count + added.count, texts)
+        guard needed <= budget.bytes else {
+            return
+                "the pool record would need \(needed) of \(budget.bytes) bytes; \(DefinitionRules.moreRoom)"
         }
         return nil
     }
@@ -169,7 +170,7 @@ package enum RequestRules {
         _ request: Registration,
         on record: PoolRecord,
         liveset: LivesetSnapshot,
-        budgetBytes: Int
+        budget: RecordBudget
     ) -> String? {
         if record.vm(request.name) != nil {
             return
@@ -179,11 +180,11 @@ package enum RequestRules {
             return reason
         }
         let texts = Set(record.definitions.values)
-        let used = DefinitionRules.usedBytes(record.vms.count, texts)
-        let needed = DefinitionRules.usedBytes(record.vms.count + 1, texts.union([request.definition]))
-        guard needed <= budgetBytes else {
+        let used = budget.usedBytes(record.vms.count, texts)
+        let needed = budget.usedBytes(record.vms.count + 1, texts.union([request.definition]))
+        guard needed <= budget.bytes else {
             return
-                "the pool record is full: \(used) of \(budgetBytes) bytes are used and '\(request.name)' needs"
+                "the pool record is full: \(used) of \(budget.bytes) bytes are used and '\(request.name)' needs"
                 + " \(needed - used); remove VMs, or \(DefinitionRules.moreRoom)"
         }
         return nil

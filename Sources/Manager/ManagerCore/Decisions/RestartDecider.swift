@@ -17,7 +17,7 @@ package struct DecisionInput: Sendable {
     /// That area may have held a newer record.
     package var doubtedBefore: RecordVersion?
     /// The space that definitions and entries may use in a record area.
-    package var budgetBytes = 256 << 10
+    package var budget = RecordBudget(bytes: 256 << 10)
     /// This host's clock.
     package var now: MonotonicInstant
     /// Seconds since 1970, for display.

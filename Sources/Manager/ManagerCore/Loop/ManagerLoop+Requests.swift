@@ -72,12 +72,12 @@ extension ManagerLoop {
             request.kind = .register(checked)
         case .restore(var backup):
             backup.vms = try backup.vms.map(check)
-            let bytes = DefinitionRules.usedBytes(0, Set(backup.vms.map(\.definition)))
-            let budget = core?.budgetBytes ?? 0
-            guard bytes <= budget else {
+            let budget = core?.budget ?? RecordBudget(bytes: 0)
+            let bytes = budget.usedBytes(0, Set(backup.vms.map(\.definition)))
+            guard bytes <= budget.bytes else {
                 throw .failed(
                     name: "import",
-                    reason: "its definitions need \(bytes) bytes, and the pool record holds \(budget);"
+                    reason: "its definitions need \(bytes) bytes, and the pool record holds \(budget.bytes);"
                         + " import fewer VMs, or \(DefinitionRules.moreRoom)"
                 )
             }

@@ -214,17 +214,18 @@ package final class ManagerLoop {
         settle("record-place", nil)
         let limit = opened.payloadLimit
         // A quarter is left for reports, the ledger and growth within an entry.
+        let budget = RecordBudget(bytes: limit / 4 * 3, storedSize: opened.storedSize)
         var core =
             core
             ?? ManagerState(
                 host: opened.own,
                 boot: settings.boot,
                 content: opened.areas[opened.own],
-                budgetBytes: limit / 4 * 3,
+                budget: budget,
                 mutation: settings.mutation
             )
         core.areasChanged()
-        core.budgetBytes = limit / 4 * 3
+        core.budget = budget
         if let liveset = view.liveset, isOfOpenAreas(liveset) { core.learn(liveset) }
         self.core = core
         let newest = opened.areas.compactMap { area in

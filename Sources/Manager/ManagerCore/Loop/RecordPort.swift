@@ -46,6 +46,8 @@ package struct OpenedAreas: Sendable {
     package var areas: [AreaContent]
     /// The capacity of this host's area, in bytes.
     package var payloadLimit: Int
+    /// How much of that capacity some bytes take.
+    package var storedSize: @Sendable ([UInt8]) -> Int = { $0.count }
     /// The generation of the statefile.
     package var generation: PoolGeneration
 

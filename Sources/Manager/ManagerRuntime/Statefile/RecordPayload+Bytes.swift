@@ -15,14 +15,14 @@ extension RecordPayload {
         let plain = Array(try RecordKey.encoder().encode(self))
         guard plain.count > RecordPayload.plainLimit else { return plain }
         let size = (0..<4).map { UInt8(truncatingIfNeeded: plain.count >> ($0 * 8)) }
-        return [RecordPayload.compressedMark] + size + BlockCompression.compress(plain)
+        return [RecordPayload.compressedMark] + size + LZ4Block.compress(plain)
     }
 
     private static func plain(_ bytes: [UInt8]) throws -> [UInt8] {
         guard bytes.first == compressedMark else { return bytes }
         guard bytes.count > 5 else { throw RecordPayloadError.malformed("it is cut off") }
         let size = (0..<4).reduce(0) { $0 | Int(bytes[$1 + 1]) << ($1 * 8) }
-        guard size <= largestBytes, let plain = BlockCompression.decompress(bytes[5...], byteCount: size)
+        guard size <= largestBytes, let plain = LZ4Block.decompress(Array(bytes[5...]), byteCount: size)
         else { throw RecordPayloadError.malformed("its compressed data is damaged") }
         return plain
     }

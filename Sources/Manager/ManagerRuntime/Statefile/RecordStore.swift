@@ -104,13 +104,14 @@ package final class RecordStore: RecordPort, Sendable {
         while jobs.withLock({ $0.place == nil }) {
             switch opening.attempt() {
             case .opened(let medium, let areas):
-                let opened = OpenedAreas(
+                var opened = OpenedAreas(
                     hostNames: medium.hostNames,
                     own: medium.own.row,
                     areas: areas,
                     payloadLimit: medium.payloadLimit,
                     generation: medium.generation
                 )
+                opened.storedSize = { LZ4Block.compress($0).count }
                 // Drop the jobs for the previous areas.
                 jobs.withLock { ($0.write, $0.reading) = (nil, nil) }
                 log(.opened(opened))
