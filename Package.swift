@@ -114,13 +114,19 @@ let package = Package(
 
         system("Shared/CExpat", pkgConfig: "expat", apt: "libexpat1-dev"),
         system("Shared/CSystemd", pkgConfig: "libsystemd", apt: "libsystemd-dev"),
+        .target(
+            name: "CTOML",
+            path: "Sources/Shared/CTOML",
+            publicHeadersPath: ".",
+            linkerSettings: [.linkedLibrary("tomlplusplus")]
+        ),
         library("Shared/ClusterStack", ["LivesetEngine", "PoolModel"]),
         library(
             "Shared/Config",
             [
-                "ByteFormat", "CExpat", "Control", "DaemonAPI", "Dom0", "LinuxPlatform", "LivesetEngine",
-                "MessageAuthentication", "NodeRuntime", "PoolChange", "PoolModel", "Statefile",
-                "StatefileLayout",
+                "ByteFormat", "CExpat", "CTOML", "Control", "DaemonAPI", "Dom0", "LinuxPlatform",
+                "LivesetEngine", "MessageAuthentication", "NodeRuntime", "PoolChange", "PoolModel",
+                "Statefile", "StatefileLayout",
             ]
         ),
         library(
@@ -335,7 +341,10 @@ let package = Package(
                 "Statefile",
             ]
         ),
-        tests("Shared/JournalLogTests", ["Control", "DaemonAPI", "LivesetEngine", "PoolModel", logging]),
+        tests(
+            "Shared/JournalLogTests",
+            ["Control", "DaemonAPI", "LinuxPlatform", "LivesetEngine", "PoolModel", logging]
+        ),
         tests(
             "Shared/PoolChangeTests",
             ["LivesetEngine", "PoolChange", "PoolModel", "Simulator", "SimulatorScenarios", "SlowSuites"]
@@ -424,5 +433,6 @@ let package = Package(
             ]
         ),
         tests("TidyTests", []),
-    ]
+    ],
+    cxxLanguageStandard: .cxx17
 )

@@ -31,6 +31,7 @@ BuildRequires:  pkgconfig(libnfs)
 BuildRequires:  pkgconfig(libsystemd)
 BuildRequires:  pkgconfig(libvirt)
 BuildRequires:  pkgconfig(libxml-2.0)
+BuildRequires:  pkgconfig(tomlplusplus)
 Requires:       systemd
 Requires(post): systemd
 Requires:       curl

@@ -26,6 +26,7 @@ enum Layers {
         "CISCSI": ["Statefile"],
         "CNFS": ["Statefile"],
         "CExpat": ["Config"],
+        "CTOML": ["Config"],
         "CSystemd": ["Control"],
         "CLibvirt": ["Hypervisors"],
         "CXML": ["Hypervisors"],

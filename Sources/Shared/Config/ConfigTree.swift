@@ -11,7 +11,7 @@ package struct ConfigTree {
 
     /// Reads TOML; `file` is its name for messages.
     package init(toml: String, file: String) throws(ConfigError) {
-        do throws(ConfigMistake) { values = try TOMLReader.values(of: toml) } catch {
+        do throws(ConfigMistake) { values = try TOML.values(of: toml) } catch {
             throw ConfigError(file: file, mistakes: [error])
         }
     }
@@ -48,7 +48,7 @@ package struct ConfigTree {
         if key == "timing.profile" || key == "timing.storage-stall-tolerance" {
             (self["timing.profile"], self["timing.storage-stall-tolerance"]) = (nil, nil)
         }
-        let parsed = try? TOMLReader.values(of: "value = \(text)")["value"]
+        let parsed = try? TOML.values(of: "value = \(text)")["value"]
         // No setting takes a date.
         if case .other = parsed { return set(key, toText: text) }
         self[key] = text.isEmpty ? nil : parsed ?? .text(text)
@@ -79,7 +79,7 @@ package struct ConfigTree {
     }
 
     /// The tree as TOML.
-    package var toml: String { TOMLWriter.text(of: values) }
+    package var toml: String { TOML.text(of: values) }
 
     /// Every value in TOML notation, by its dotted key.
     package var flat: [String: String] {

@@ -10,7 +10,7 @@ extension DaemonSettings {
         self.init()
         let mistakes = ConfigMistakes()
         var values: [String: ConfigValue]
-        do throws(ConfigMistake) { values = try TOMLReader.values(of: extras) } catch {
+        do throws(ConfigMistake) { values = try TOML.values(of: extras) } catch {
             throw ConfigError(file: extrasFile, mistakes: [error])
         }
         for (name, key, text) in [("host", "name", given.own), ("statefile", "path", given.statefile)] {

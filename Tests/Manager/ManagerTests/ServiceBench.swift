@@ -17,7 +17,12 @@ final class ServiceBench: ServiceDaemonPort, WorkPort, AlertPort, ServiceSharedP
     private(set) var deeds: [String] = []
     private(set) var published = ServiceView()
     private(set) var time = MonotonicInstant(nanoseconds: 1_000_000_000_000)
-    private var core = ManagerState(host: 0, boot: "boot-0", content: .blank, budgetBytes: 1 << 18)
+    private var core = ManagerState(
+        host: 0,
+        boot: "boot-0",
+        content: .blank,
+        budget: RecordBudget(bytes: 1 << 18)
+    )
     private var sequence: UInt64 = 0
     private var loop: ServiceLoop?
 

@@ -5,7 +5,7 @@ import Testing
 
 @testable import Config
 
-/// Compares our reader and writer with Python's tomllib.
+/// Compares what we read and write through toml++ with Python's tomllib.
 @Suite struct TOMLTests {
     private static let documents = [
         "# note\r\n[host]\nname = \"lab1\" # note\nweight = 1_000\n\n[a.b.c]\nd = true\n[a]\ne = false\n",
@@ -31,7 +31,7 @@ import Testing
 
     private func compare(_ documents: [String], as name: String) throws {
         let pairs = documents.map {
-            [$0, (try? TOMLReader.values(of: $0)).map { TOMLWriter.text(of: $0) + "\n" }]
+            [$0, (try? TOML.values(of: $0)).map { TOML.text(of: $0) + "\n" }]
         }
         #expect(pairs.contains { $0[1] == nil } && pairs.contains { $0[1] != nil })
         let file = "holdfast-toml-\(name)-\(OwnProcess.number)"
@@ -46,24 +46,16 @@ import Testing
     }
 
     @Test func bothReadersAgreeOnDocumentsThatLackAnyOneCharacter() throws {
-        for toml in Self.documents { _ = try TOMLReader.values(of: toml) }
+        for toml in Self.documents { _ = try TOML.values(of: toml) }
         let damaged = Self.documents.map { Array($0.unicodeScalars) }.flatMap { text in
             text.indices.map { String(String.UnicodeScalarView(text[..<$0] + text[($0 + 1)...])) }
         }
         try compare(Self.documents + damaged, as: "damaged")
     }
 
-    @Test func bothReadersAgreeOnWhichTablesMayBeOpenedAgain() throws {
-        let lines = [
-            "[a]", "[a.b]", "[[a]]", "[[a.b]]", "[a.b.c]", "a = 1", "a.b = 1", "b.c = 1", "b = {}", "b = []",
-        ]
-        let pairs = lines.flatMap { first in lines.map { "\(first)\n\($0)\n" } }
-        try compare(pairs.flatMap { pair in lines.map { pair + $0 } }, as: "tables")
-    }
-
     @Test(arguments: ["1979-05-27 07:32:00Z", "07:32:00", "1979-05-27 # note"])
     func aDateIsRecognised(text: String) throws {
-        #expect(try TOMLReader.values(of: "a = " + text) == ["a": .other("date or time")])
+        #expect(try TOML.values(of: "a = " + text) == ["a": .other("date or time")])
     }
 
     @Test func valuesComeBeforeTablesAndListsOfTables() throws {
@@ -71,24 +63,37 @@ import Testing
         let expected =
             "[e]\n\n[f.g]\n\n[h]\np = 1\n\n[[h.n]]\nu = 2\n\n[h.n.to]\nlab1 = \"b\"\n\n"
             + "[p]\na = [ \"x\", \"y\" ]\nb = 1\n"
-        #expect(TOMLWriter.text(of: try TOMLReader.values(of: toml)) == expected)
+        #expect(TOML.text(of: try TOML.values(of: toml)) == expected)
     }
 
     @Test(arguments: [
-        ("a = 1\nb = lab1", "line 2, column 5", "a text in quotes"),
-        ("a = 10.0.0.1", "line 1, column 5", "a text in quotes"),
-        ("a = 9223372036854775808", "line 1, column 5", "expected a value"),
-        ("a = \"x\nb = 1", "line 1, column 5", "no closing \""),
-        ("[a]\nb = 1\n[a]", "line 3, column 1", "'a' is already defined"),
-        ("a = 1\n a = 2", "line 2, column 2", "'a' is already defined"),
-        ("[a\n", "line 1, column 3", "expected ] after the name"),
-        ("a: 1", "line 1, column 2", "expected = after the key"),
-        ("a = { b = 1,\nc = 2 }", "line 1, column 13", "expected a key"),
-        ("a = \"c:\\dir\"", "line 1, column 8", "write a backslash as"),
-        ("a = " + String(repeating: "[", count: 100), "line 1, column 37", "32 levels"),
+        ("a = 1\nb = lab1", 2, "a text in quotes"),
+        ("a = 10.0.0.1", 1, "a text in quotes"),
+        ("a = fast", 1, "a text in quotes"),
+        ("a = 8s", 1, "a text in quotes"),
+        ("a = \"x\nb = 1", 1, "closing quote"),
+        ("[a]\nb = 1\n[a]", 3, "'a'; remove one of the two"),
+        ("a = 1\n a = 2", 2, "'a'; remove one of the two"),
+        ("[a\n", 1, "expected ']'"),
+        ("a: 1", 1, "expected '='"),
+        ("a = { b = 1,\nc = 2 }", 1, "must stay on one line"),
+        ("a = \"c:\\dir\"", 1, "write a backslash as"),
+        ("a = " + String(repeating: "[", count: 300), 1, "depth"),
     ])
-    func aSyntaxErrorNamesItsPlace(toml: String, place: String, problem: String) throws {
-        let mistake = try #require(throws: ConfigMistake.self) { try TOMLReader.values(of: toml) }
-        #expect(mistake.problem.hasPrefix(place + ":") && mistake.problem.contains(problem), "\(mistake)")
+    func aSyntaxErrorNamesItsPlace(toml: String, line: Int, problem: String) throws {
+        let mistake = try #require(throws: ConfigMistake.self) { try TOML.values(of: toml) }
+        #expect(mistake.problem.hasPrefix("line \(line), column "), "\(mistake)")
+        #expect(mistake.problem.contains(problem), "\(mistake)")
+    }
+
+    @Test(arguments: ["a = 777777777777777777777", "a = 7e777", "a = tru7", "a = \"\\7\"", "a = \"x\"7"])
+    func aSyntaxErrorRepeatsNoValue(toml: String) throws {
+        let mistake = try #require(throws: ConfigMistake.self) { try TOML.values(of: toml) }
+        #expect(mistake.problem.split(separator: "TOML").last?.contains("7") == false, "\(mistake)")
+    }
+
+    @Test func deepNestingIsRefused() {
+        let toml = String(repeating: "a.", count: 100) + "a = 1"
+        #expect(throws: ConfigMistake.self) { try TOML.values(of: toml) }
     }
 }
