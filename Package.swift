@@ -137,7 +137,10 @@ let package = Package(
         library("Shared/Dom0", ["ClusterStack", "LinuxPlatform", "PoolModel"]),
         library("Shared/PoolChange", ["LivesetEngine", "PoolModel"]),
 
-        library("Daemon/DaemonRules", ["DaemonAPI", "LivesetEngine", "PoolModel"]),
+        library(
+            "Daemon/DaemonRules",
+            ["ByteFormat", "DaemonAPI", "LivesetEngine", "NodeRuntime", "PoolModel", "StatefileLayout"]
+        ),
         program("Daemon/holdfast-cluster-stack", ["ClusterStack", "Dom0", "LinuxPlatform", "PoolModel"]),
         library(
             "Daemon/DaemonRuntime",
@@ -213,7 +216,8 @@ let package = Package(
             "Proof/Simulator",
             [
                 "ByteFormat", "DaemonAPI", "DaemonRules", "FailoverPlanner", "HeartbeatWire", "LivesetEngine",
-                "ManagerAPI", "ManagerCore", "NodeRuntime", "PoolModel", "RuntimeFakes", "StatefileLayout",
+                "ManagerAPI", "ManagerCore", "NodeRuntime", "PoolChange", "PoolModel", "RuntimeFakes",
+                "StatefileLayout",
             ]
         ),
         library("Proof/SimulatorProof", ["LivesetEngine", "PoolModel", "Simulator", "SimulatorScenarios"]),
@@ -345,10 +349,7 @@ let package = Package(
             "Shared/JournalLogTests",
             ["Control", "DaemonAPI", "LinuxPlatform", "LivesetEngine", "PoolModel", logging]
         ),
-        tests(
-            "Shared/PoolChangeTests",
-            ["LivesetEngine", "PoolChange", "PoolModel", "Simulator", "SimulatorScenarios", "SlowSuites"]
-        ),
+        tests("Shared/PoolChangeTests", ["PoolChange", "PoolModel"]),
         tests(
             "Shared/PoolStoreTests",
             ["Config", "LinuxPlatform", "MessageAuthentication", "PoolChange", "PoolModel", "Statefile"]
@@ -416,7 +417,7 @@ let package = Package(
         ),
         tests(
             "Proof/SimulatorScenariosTests",
-            ["PoolModel", "Simulator", "SimulatorScenarios", "SlowSuites"]
+            ["LivesetEngine", "PoolChange", "PoolModel", "Simulator", "SimulatorScenarios", "SlowSuites"]
         ),
         tests(
             "Proof/SimulatorTests",

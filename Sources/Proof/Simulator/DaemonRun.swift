@@ -144,6 +144,10 @@ struct StorageStanding: BitwiseCopyable, Sendable {
     var hasStepInHand = false
     /// As on real transports, the quarantine stays over until the engine restarts it.
     var isQuarantineOver = false
+    /// The portal that carries its I/O; nil before the first.
+    var portal: Int?
+    /// The portals at which it has logged in during this quarantine.
+    var logins: UInt8 = 0
     /// The I/O that is in flight, in the world's pool.
     var current: Int?
     /// A round was requested while it was frozen.

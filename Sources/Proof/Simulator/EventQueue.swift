@@ -39,6 +39,12 @@ enum SimulatedEventKind: UInt8, BitwiseCopyable, Sendable {
     case recordWriteLands
     /// A guest's stop or migration ends.
     case hypervisorAdvances
+    /// The next turn of a host's `ChangeLoop`.
+    case changeTurn
+    /// A new machine repeats its request to join.
+    case joinTurn
+    /// Every host that rehearses, or is disarmed, looks at the slots.
+    case rehearsalTurn
     /// A torn write is completed; item: I/O.
     case tearMends
     /// A test's closure runs; item: its index.

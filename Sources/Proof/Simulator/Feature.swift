@@ -8,8 +8,11 @@ package enum Feature: String, CaseIterable, Sendable {
     case migration
     case disabled
     case array
-    case fenceAgent
-    case lockRelease
+    case fenceAgent = "agent"
+    case lockRelease = "locks"
+    case portal
+    case change
+    case rehearsal
 }
 
 /// Two features that were at work at the same instant; a feature that was at work at all meets itself.
@@ -56,6 +59,9 @@ extension World {
         // Each take-over is marked.
         case .lockRelease: false
         case .array: hosts.allSatisfy { $0.path != .healthy }
+        case .portal: hosts.contains { $0.isUp && $0.portals.dead != 0 }
+        case .change: isChanging
+        case .rehearsal: hosts.contains { $0.rehearsal != nil }
         }
     }
 }

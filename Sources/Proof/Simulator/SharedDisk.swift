@@ -8,6 +8,8 @@ import StatefileLayout
 final class SharedDisk {
     /// The record areas, by row.
     var areas: [AreaContent] = []
+    var changes = ChangeArea()
+    let header: StatefileHeader
     let codec: StatefileCodec
     private(set) var medium: AlignedBuffer
     private var reader: KeyRing
@@ -19,7 +21,7 @@ final class SharedDisk {
     /// A statefile freshly formatted for `hostCount` hosts in blocks of `blockBytes`.
     init(hostCount: Int, blockBytes: Int, generation: PoolGeneration, key: UInt64, largestD: TimeSpan) {
         reader = KeyRing(key)
-        let header = SharedDisk.header(hostCount, blockBytes, generation, largestD)
+        header = SharedDisk.header(hostCount, blockBytes, generation, largestD)
         codec = header.codec
         medium = AlignedBuffer(minimumByteCount: codec.geometry.usedBytes)
         format(header, key: key)
@@ -36,9 +38,9 @@ final class SharedDisk {
 
     /// Creates an independent copy of another medium.
     init(copyOf other: SharedDisk) {
-        codec = other.codec
+        (header, codec) = (other.header, other.codec)
         reader = other.reader
-        (subBlocks, newest, areas) = (other.subBlocks, other.newest, other.areas)
+        (subBlocks, newest, areas, changes) = (other.subBlocks, other.newest, other.areas, other.changes)
         medium = AlignedBuffer(minimumByteCount: codec.geometry.usedBytes)
         medium.copy(0..<codec.geometry.usedBytes, of: other.medium, to: 0)
     }
@@ -46,7 +48,7 @@ final class SharedDisk {
     /// Overwrites this medium with the contents of another.
     func becomeLike(_ other: SharedDisk) {
         medium.copy(0..<codec.geometry.usedBytes, of: other.medium, to: 0)
-        (subBlocks, newest, areas) = (other.subBlocks, other.newest, other.areas)
+        (subBlocks, newest, areas, changes) = (other.subBlocks, other.newest, other.areas, other.changes)
     }
 
     private static func header(

@@ -58,7 +58,17 @@ final class SimulatedHost {
     /// The daemon that runs here, frozen or not.
     var run: DaemonRun?
     var watchdog = SimulatedWatchdog()
+    /// What becomes of its I/O: the state of its cable, or a stall if it reaches no portal.
     var path = PathState.healthy
+    var cable = PathState.healthy
+    var portals = PortalState()
+    /// Its part in a created pool; nil if it has none.
+    var changes: SimulatedChangePort?
+    /// The run that rehearses, in the place of `run`.
+    var rehearsal: SimulatedRehearsal?
+    var savedRehearsal: SavedRehearsal?
+    /// Until when an operator's request for a rehearsal holds, in nanoseconds of the world.
+    var rehearsalWantedUntil: Int64 = 0
     /// The copy of the statefile that this host sees instead of the original, if any.
     var copy: SharedDisk?
     /// The path hangs once the next slot write is acknowledged.
@@ -106,7 +116,8 @@ final class SimulatedHost {
     var serviceFiles: [String: ServiceFile] = [:]
     /// Counts the runs of the manager, so that the events of an earlier run are dropped.
     var managerRun: UInt32 = 0
-    var lateRecordWrites: [(at: Int64, write: SimulatedRecordStore.Write)] = []
+    /// By the instant at which they land; a path that answers with errors leaves thousands.
+    var lateRecordWrites: [Int64: [SimulatedRecordStore.Write]] = [:]
     /// The end of a suspend or pause, in nanoseconds of the world.
     var asleepUntil: Int64 = 0
     /// A daemon on this machine has taken a number at some time.

@@ -21,6 +21,9 @@ extension World {
         clone.reachesOnlyStorage = reachesOnlyStorage
         clone.provesGuestStop = original.provesGuestStop
         (clone.key, clone.previousKey) = (original.key, original.previousKey)
+        if let pool, let files = original.changes {
+            clone.changes = SimulatedChangePort(of: clone, files.inUse, pool, in: self)
+        }
         clones.append(clone)
         note(.cloned(reachesOnlyStorage: reachesOnlyStorage), on: original)
         givePower(clone)

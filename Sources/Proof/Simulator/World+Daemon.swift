@@ -6,7 +6,9 @@ import PoolModel
 extension World {
     /// A new run of the daemon.
     func daemonStarts(_ host: SimulatedHost) {
-        guard host.isUp, !host.daemonRuns else { return }
+        guard host.isUp, !host.daemonRuns, host.rehearsal == nil, isInstalled(host) else { return }
+        host.changes?.begin()
+        if startsRehearsing(host) { return }
         host.runNumber &+= 1
         note(.daemonStarted, on: host)
         var start = EngineStart(boot: host.boot, nonce: RunNonce(random.next() | 1), persisted: host.file)
@@ -28,6 +30,7 @@ extension World {
         reportGuests(host)
         run.engineLoop.begin()
         run.shared.woken.insert([.engine, .fence])
+        wakeChanges(host)
     }
 
     /// Whether the watchdog is running only because it cannot be stopped (docs/decisions/0061).
@@ -44,6 +47,7 @@ extension World {
 
     /// Ends the daemon; the kernel, the guests and an armed watchdog keep running.
     func daemonEnds(_ host: SimulatedHost) {
+        host.rehearsal = nil
         guard let run = host.run else { return }
         leaveOperationsBehind(host, run)
         settlePersists(host, run)
@@ -53,6 +57,7 @@ extension World {
         host.descriptorKept = settings.hosts.keepsDescriptor && run.shared.isDeviceOpen
         host.wasDisarmed = run.fenceLink.phase == .unstoppable
         host.run = nil
+        host.changes?.end()
         forgetRun(host)
     }
 

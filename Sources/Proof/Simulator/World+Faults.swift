@@ -71,6 +71,7 @@ extension World {
             host.triggers.removeAll()
             host.mendDevices()
             setPath(host, .healthy)
+            for portal in 0..<settings.storage.portals { setPortal(portal, of: host.place, isCut: false) }
         }
         uniteStatefile(HostSet(first: hosts.count))
         for host in hosts.indices where fabric.hasCut(at: HostIndex(host)) || hosts[host].carriersLost != 0 {

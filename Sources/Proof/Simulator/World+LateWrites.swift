@@ -44,7 +44,9 @@ extension World {
     }
 
     /// The state of a host's path changes.
-    func setPath(_ host: SimulatedHost, _ state: PathState) {
+    func setPath(_ host: SimulatedHost, _ cable: PathState) {
+        host.cable = cable
+        let state = reachesPortal(host) ? cable : .stalled
         guard host.path != state else { return }
         host.path = state
         let word: FaultWord =

@@ -166,13 +166,13 @@ extension World {
     }
 
     func crash(_ host: SimulatedHost) {
-        guard host.daemonRuns else { return }
+        guard host.daemonRuns || host.rehearsal != nil else { return }
         note(.daemonCrashed, on: host)
         restart(host)
     }
 
     func restart(_ host: SimulatedHost) {
-        guard host.daemonRuns else { return }
+        guard host.daemonRuns || host.rehearsal != nil else { return }
         daemonEnds(host)
         let manners = settings.hosts.daemonRestartTime
         let delay = random.span(manners.lowerBound, manners.upperBound)

@@ -50,6 +50,9 @@ extension World {
     /// How often hosts were reset by this cause.
     package func resetCount(_ cause: ResetCause) -> Int { resets[cause] ?? 0 }
 
+    /// Whether the host's path to the statefile works.
+    package func reachesStorage(_ host: Int) -> Bool { hosts[host].path == .healthy }
+
     /// Whether the host counts itself storage-lost.
     package func isStorageLost(_ host: Int) -> Bool { hosts[host].isStorageLost }
 
@@ -106,8 +109,10 @@ extension World {
         return expected.contains(HostIndex(master)) && hosts[master].view.master == HostIndex(master)
     }
 
-    /// Whether every host is a member with working storage, and one is master ([LIVE-1]).
-    package var isWhole: Bool { agrees(on: all) && !hosts.contains { $0.isStorageLost } }
+    /// Whether every host is a member with working storage, one is master, and no change is open ([LIVE-1]).
+    package var isWhole: Bool {
+        agrees(on: poolHosts) && !poolHosts.contains { hosts[$0.row].isStorageLost } && areChangesDone
+    }
 
     /// Runs until the pool is whole; false when it is not by then.
     @discardableResult
@@ -121,13 +126,8 @@ extension World {
         return violation == nil && isWhole
     }
 
-    /// How long a healed pool may take to become whole again: last deaths, certificates, boots, ballots.
-    package var convergenceBound: TimeSpan {
-        let timing = settings.timing
-        return settings.hosts.bootTime.upperBound * 2 + timing.networkTimeout * 10 + timing.certainlyDead * 3
-            + settings.storage.latestLanding + settings.network.latestArrival
-            + (settings.hostCount > 2 ? settings.majorityLease : .zero)
-    }
+    /// How long a healed pool may take to become whole again.
+    package var convergenceBound: TimeSpan { settings.convergenceBound }
 
     /// The entries of the trace on a host, or on all, for which `matches` holds.
     package func entries(on host: Int? = nil, where matches: (Happening) -> Bool) -> [TraceEntry] {

@@ -119,7 +119,8 @@ extension World {
         let latency = random.span(settings.storage.latency.lowerBound, settings.storage.latency.upperBound)
         switch host.path {
         case .healthy:
-            queue.schedule(.ioReachesDisk, at: time + latency.nanoseconds, host: host.place, item: index)
+            let delay = latency + failOver(index, of: host)
+            queue.schedule(.ioReachesDisk, at: time + delay.nanoseconds, host: host.place, item: index)
         case .stalled: hold(index, host)
         case .erroring:
             queue.schedule(.ioCompletes, at: time + latency.nanoseconds, host: host.place, item: index)
@@ -133,8 +134,12 @@ extension World {
 
     private func endRound(_ host: SimulatedHost, _ run: DaemonRun) {
         let unsettled = unsettled(of: host)
-        if run.shared.request.restartsQuarantine { run.storage.isQuarantineOver = false }
-        if unsettled.staleWrites == 0 { run.storage.isQuarantineOver = true }
+        if run.shared.request.restartsQuarantine {
+            (run.storage.isQuarantineOver, run.storage.logins) = (false, 0)
+        }
+        if logIn(host, done: &run.storage.logins), unsettled.staleWrites == 0 {
+            run.storage.isQuarantineOver = true
+        }
         run.round.conclude(
             into: run.shared.result,
             unsettled: unsettled.subBlocks,
@@ -249,12 +254,18 @@ extension World {
 
     /// The path executes a slot write a second time, later ([DEAD-1]: `pathMayRepeatWrites`).
     private func repeatWrite(_ index: Int) {
+        let (place, machine) = (lateCopy(of: index), Int(operations[index].machine))
+        let delay = random.span(.zero, settings.storage.latestRepeat)
+        queue.schedule(.ioReachesDisk, at: time + delay.nanoseconds, host: machine, item: place)
+    }
+
+    /// Adds a second execution of a write, for which nobody waits, and returns its place.
+    func lateCopy(of index: Int) -> Int {
         var copy = operations[index]
         (copy.hasLanded, copy.isAbandoned, copy.isHeld, copy.isDelayed) = (false, true, false, true)
         let place = operations.add(copy)
         operations.copyRecord(from: index, to: place)
-        let delay = random.span(.zero, settings.storage.latestRepeat)
-        queue.schedule(.ioReachesDisk, at: time + delay.nanoseconds, host: Int(copy.machine), item: place)
+        return place
     }
 
     /// Reads the medium now, unless the read was abandoned.

@@ -47,6 +47,10 @@ package final class World {
     var vmRuns: [Int]
     var explainedOrders: Set<LedgerKey> = []
     var finishedOrders: Set<StartOrderID> = []
+    /// Nil if the pool has a fixed host table.
+    package internal(set) var pool: CreatedPool?
+    /// Set by the first request for a rehearsal, so that other worlds spend nothing on them.
+    var watchesRehearsals = false
     var features = FeatureLog()
     var scripts: [@Sendable (World) -> Void] = []
     /// How often everything was repaired; a fault that is still to begin does not outlive that.
@@ -133,7 +137,7 @@ package final class World {
     /// How much time has passed.
     package var now: TimeSpan { TimeSpan(nanoseconds: time) }
 
-    /// The pool's hosts.
+    /// Every row of the statefile; see also `poolHosts`.
     package var all: HostSet { HostSet(first: settings.hostCount) }
 
     /// Changes the settings for the next start of a host's engine: policy, weight, limits.
@@ -184,6 +188,9 @@ package final class World {
         case .serviceTurn: serviceTurn(event, on: host)
         case .recordWriteLands: landLateRecordWrites(of: host)
         case .hypervisorAdvances: host.hypervisor?.advance()
+        case .changeTurn: changeTurn(host)
+        case .joinTurn: pursueJoin()
+        case .rehearsalTurn: rehearsalTurn()
         case .watchdogExpires: watchdogExpires(host, epoch: event.run)
         case .boots, .daemonStarts, .engineTurn, .fenceTurn, .roundDeadline, .thaws, .threadRuns,
             .persistDone, .persistFailed, .guestsStopped, .linksSeen:
@@ -207,7 +214,8 @@ package final class World {
         case .guestsStopped: guestsAreStopped(host)
         case .linksSeen: seeLinks(host)
         case .script, .ioReachesDisk, .ioCompletes, .tearMends, .deliver, .watchdogExpires, .managerTurn,
-            .recordIOCompletes, .recordWriteLands, .serviceTurn, .hypervisorAdvances:
+            .recordIOCompletes, .recordWriteLands, .serviceTurn, .changeTurn, .joinTurn, .rehearsalTurn,
+            .hypervisorAdvances:
             preconditionFailure("events of the world are carried out by the world")
         }
     }
@@ -216,7 +224,9 @@ package final class World {
     func note(_ what: Happening, on host: SimulatedHost) {
         host.announcedAt = time
         switch what {
-        case .started, .phaseChanged, .viewAdopted, .certified, .mastership, .storageBack: wakeManagers()
+        case .started, .phaseChanged, .viewAdopted, .certified, .mastership, .storageBack:
+            wakeManagers()
+            wakeChanges(host)
         default: break
         }
         guard host.place < settings.hostCount else { return }
@@ -236,6 +246,7 @@ package final class World {
     package func reportTail(_ count: Int) -> String {
         "seed \(settings.seed), \(settings.hostCount) hosts, \(now): \(violation ?? "no promise broken")\n"
             + managerLog.suffix(count / 4).map { "\($0.time) manager of \($0.host): \($0.text)\n" }.joined()
+            + (pool?.log.suffix(count / 8) ?? []).map { $0 + "\n" }.joined()
             + trace.tail(count) + "\n" + standings
     }
 }

@@ -21,6 +21,8 @@ package struct StorageManners: Sendable {
     package var latestRepeat = TimeSpan.seconds(3)
     /// The unit of every write: 512 or 4096 bytes.
     package var blockBytes = 512
+    /// Over how many portals a host reaches it: 1 to 4.
+    package var portals = 1
 
     package init() {}
 }
@@ -101,6 +103,8 @@ package struct WorldSettings: Sendable {
     package var timing: Timing
     /// Tm of every host; 0 turns [LEASE-Q] off.
     package var majorityLease = Timing.standardMajorityLease
+    /// How many of the hosts `holdfast pool create` makes a pool of; nil gives a fixed host table.
+    package var founders: Int?
     package var storage = StorageManners()
     package var network = NetworkManners()
     package var hosts = HostManners()
@@ -114,5 +118,11 @@ package struct WorldSettings: Sendable {
         self.seed = seed
         hostCount = hosts
         self.timing = timing
+    }
+
+    /// How long a healed pool may take to become whole again: last deaths, certificates, boots, ballots.
+    package var convergenceBound: TimeSpan {
+        hosts.bootTime.upperBound * 2 + timing.networkTimeout * 10 + timing.certainlyDead * 3
+            + storage.latestLanding + network.latestArrival + (hostCount > 2 ? majorityLease : .zero)
     }
 }

@@ -24,7 +24,7 @@ struct HoldfastSim: ParsableCommand {
         version: HoldfastVersion.text,
         subcommands: [
             RunScenarios.self, SwarmSeeds.self, Replay.self, Shrink.self, Matrix.self, PlayTemplates.self,
-            Mutants.self, Exhaust.self, Language.self, XAPIStorms.self, ChangeStorms.self,
+            Mutants.self, Exhaust.self, Language.self, XAPIStorms.self,
         ]
     )
 

@@ -13,7 +13,7 @@ struct RunScenarios: ParsableCommand {
 
             EXAMPLES:
               holdfast-sim run Tests/Scenarios/matrix/3-04-storage-of-lab1.scenario --trace
-              holdfast-sim run Tests/Scenarios/*/*.scenario
+              holdfast-sim run Tests/Scenarios/matrix/*.scenario
               holdfast-sim run --json Tests/Scenarios/hosts/*.scenario
               holdfast-sim run --update-golden Tests/Scenarios/matrix/*.scenario
             """

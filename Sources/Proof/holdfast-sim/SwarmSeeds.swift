@@ -31,7 +31,7 @@ struct SwarmSeeds: ParsableCommand {
     @Option(help: "Simulated hours per seed. The default is one phase of faults, 90 s with fast timing.")
     var hours: Double?
 
-    @Flag(help: "Run the shipped manager on every host, with VMs, migrations and their faults.")
+    @Flag(help: "Play every feature together: managers, VMs, changes of the pool, rehearsals, portals.")
     var managers = false
 
     @Flag(help: "As --managers, and most VMs have early-start = links-down.")

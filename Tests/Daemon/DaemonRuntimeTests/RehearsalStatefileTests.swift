@@ -1,5 +1,6 @@
 import ByteFormat
 import DaemonAPI
+import DaemonRules
 import FoundationEssentials
 import LivesetEngine
 import NodeRuntime

@@ -1,4 +1,5 @@
 import Config
+package import DaemonRules
 import HeartbeatWire
 package import LinuxPlatform
 package import LivesetEngine

@@ -1,5 +1,6 @@
 import Control
 package import DaemonAPI
+package import DaemonRules
 import LinuxPlatform
 package import PoolModel
 

@@ -84,14 +84,13 @@ extension RehearsalRequests {
     ///
     /// Nothing in it comes from that engine. A manager would kill its guests for a higher incarnation number.
     func liveset(now: MonotonicInstant) -> LivesetReport? {
-        guard let parts, var report = record?.liveset else { return nil }
+        guard let parts, let report = record?.liveset else { return nil }
         let status = Glance(parts)
-        (report.phase, report.poolState) = (.disabled, .disabled)
-        (report.isActingMaster, report.isFencing, report.leaseUntilNanoseconds) = (false, false, nil)
-        (report.isStorageLive, report.takenAtNanoseconds) = (status.isStorageLive, now.nanoseconds)
-        // A clone must not write the record area ([REC-1]).
-        if !status.hasNumber { report.incarnation.number = 0 }
-        return report
+        return report.whileRehearsing(
+            isStorageLive: status.isStorageLive,
+            hasNumber: status.hasNumber,
+            now: now
+        )
     }
 
     /// `status` with only what a rehearsal's engine hears and reads, and none of what it decides.

@@ -33,9 +33,14 @@ struct RehearsalWatch {
         let request = queue.state.withLock { $0.request.flatMap { now < $0.until ? $0.by : nil } }
         guard request != nil || newest?.id ?? 0 > former else { return nil }
         let view = try MoveLook.read(&device, header, authenticator: &authenticator).newest
-        var terms = RehearsalTerms(id: max(former, newest?.id ?? 0) + 1, epoch: view.epoch.rawValue)
-        if let newest, newest.id > former, newest.epoch == terms.epoch { terms = newest }
-        guard request != nil || terms == newest else { return nil }
+        guard
+            let terms = RehearsalTerms.next(
+                after: former,
+                rows: rows,
+                epoch: view.epoch,
+                isRequested: request != nil
+            )
+        else { return nil }
         var obstacle = RehearsalTerms.obstacle(newest: view, rows: rows, geometry: header.geometry)
         if obstacle == nil, !rows.contains(where: { $0.slot.incarnation == status.incarnation }) {
             obstacle = "this host has not written its slot yet; 'holdfast status' says why"
@@ -50,8 +55,7 @@ struct RehearsalWatch {
             liveset: liveset,
             beganWallSeconds: WallClock.secondsSince1970
         )
-        let others = rows.filter { $0.terms == terms && $0.slot.owner != status.own }
-        record.participants = others.reduce(HostSet()) { $0.union(HostSet($1.slot.owner)) }.bits
+        record.participants = terms.participants(in: rows, besides: status.own).bits
         queue.state.withLock { [record] in $0.next = record }
         return request.map { "\($0) begins a rehearsal" } ?? "the pool begins a rehearsal"
     }
@@ -63,18 +67,8 @@ struct RehearsalWatch {
         var buffer = AlignedBuffer(minimumByteCount: area.count)
         let deadline = ToolTimeouts.deadline
         try device.read(offsetBytes: area.lowerBound, byteCount: area.count, into: &buffer, until: deadline)
-        var rows: [RehearsalTerms.Row] = []
-        for (row, name) in parts.header.hostNames.enumerated() where !name.isEmpty {
-            let (host, size) = (HostIndex(row), codec.geometry.slotBytes)
-            var slot = Slot(emptyFor: host)
-            buffer.withBytes(in: row * size..<(row + 1) * size) { bytes in
-                guard codec.decodeSlot(bytes, of: host, into: &slot, authenticator: &authenticator) == nil
-                else {
-                    return
-                }
-                rows.append(.init(name: name, slot: slot, terms: RehearsalAppendix(of: bytes, codec)?.terms))
-            }
+        return buffer.withBytes(in: 0..<area.count) {
+            RehearsalTerms.rows(in: $0, names: parts.header.hostNames, codec, &authenticator)
         }
-        return rows
     }
 }

@@ -24,6 +24,12 @@ final class SimulatedDaemonSocket: DaemonPort {
     }
 
     func liveset() throws(DaemonFailure) -> LivesetSnapshot {
+        if host.rehearsal != nil, let last = host.savedRehearsal?.liveset {
+            let isLive = host.path == .healthy
+            return LivesetSnapshot(
+                last.whileRehearsing(isStorageLive: isLive, hasNumber: true, now: host.now)
+            )
+        }
         // Like the real socket, it answers with the last published status, also while the engine hangs.
         if let published, published.run == host.runNumber,
             published.at > max(host.announcedAt, world.time - 2_000_000_000) || host.isFrozen(.engine)
@@ -31,14 +37,17 @@ final class SimulatedDaemonSocket: DaemonPort {
             return published.liveset
         }
         let run = try answeringRun()
+        let status = run.engineLoop.status()
+        host.changes?.follow(status)
         let liveset = LivesetSnapshot(
-            LivesetReport(run.engineLoop.status(), hosts: world.hostNames, isFencing: run.isFencing)
+            LivesetReport(status, hosts: world.hostNames(on: host), isFencing: run.isFencing)
         )
         published = (host.runNumber, world.time, liveset)
         return liveset
     }
 
     func report(guestsRunning: Bool) throws(DaemonFailure) {
+        guard host.rehearsal == nil else { return }
         let run = try answeringRun()
         run.guestLedger.managerReported(running: guestsRunning)
         if world.mayRunGuests(host) != run.reportedGuests { world.reportGuests(host) }

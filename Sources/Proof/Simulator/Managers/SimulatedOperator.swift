@@ -84,7 +84,7 @@ final class SimulatedOperator: OperatorPort {
         for vm in record.vms where !vm.isWantedOn && world.requests.stopped.contains(vm.name) {
             kinds.append(.start(name: vm.name, host: nil))
         }
-        for host in world.all {
+        for host in world.poolHosts {
             let isWanted = world.requests.maintenance.contains(host)
             guard isWanted != record.isInMaintenance(host.row) else { continue }
             kinds.append(.maintenance(MaintenanceRequest(host: host.row, isOn: isWanted)))

@@ -1,5 +1,6 @@
 import ManagerAPI
 import ManagerCore
+import PoolChange
 import PoolModel
 
 /// The storage thread of one manager run: one I/O at a time, over its host's storage path.
@@ -30,6 +31,8 @@ final class SimulatedRecordStore: RecordPort {
     private var events: [RecordEvent] = []
     private var sequence: UInt64 = 0
     private var isStarted = false
+    /// The portals at which it has logged in.
+    private var logins: UInt8 = 0
 
     init(of host: SimulatedHost, in world: World) {
         (self.host, self.world, run) = (host, world, host.managerRun)
@@ -68,7 +71,7 @@ final class SimulatedRecordStore: RecordPort {
         else { return }
         let at =
             world.time + world.managerRandom.span(.zero, world.settings.storage.latestLanding).nanoseconds
-        host.lateRecordWrites.append((at, write))
+        host.lateRecordWrites[at, default: []].append(write)
         world.queue.schedule(.recordWriteLands, at: at, host: host.place)
     }
 
@@ -80,7 +83,10 @@ final class SimulatedRecordStore: RecordPort {
         let manners = world.settings.storage
         var waits = host.path == .stalled && (!manners.givesUp || world.time < deadline)
         // The quarantine of [VIEW-3].
-        if case .open = job { waits = host.path != .healthy || !host.lateRecordWrites.isEmpty }
+        if case .open = job {
+            waits =
+                !world.logIn(host, done: &logins) || host.path != .healthy || !host.lateRecordWrites.isEmpty
+        }
         guard !waits else {
             schedule(after: .milliseconds(500))
             return false
@@ -91,7 +97,7 @@ final class SimulatedRecordStore: RecordPort {
             events.append(
                 .opened(
                     OpenedAreas(
-                        hostNames: world.hostNames,
+                        hostNames: world.hostNames(on: host),
                         own: host.index.row,
                         areas: areas(),
                         payloadLimit: 1 << 20,
@@ -116,11 +122,16 @@ final class SimulatedRecordStore: RecordPort {
         return true
     }
 
+    /// The areas of the rows that this host's configuration has.
+    private var knownAreas: [AreaContent] {
+        Array(world.disk(of: host).areas.prefix(host.changes?.inUse.rowsUsed ?? .max))
+    }
+
     /// The areas as they are now.
     ///
     /// Like `RecordMedium`, the store continues from the sequence that it reads.
     private func areas() -> [AreaContent] {
-        let areas = world.disk(of: host).areas
+        let areas = knownAreas
         switch areas[host.index.row] {
         case .blank: break
         case .payload(let found, _): sequence = max(sequence, found)
@@ -136,7 +147,7 @@ final class SimulatedRecordStore: RecordPort {
             begin(.write(Write(sequence: sequence, payload: payload)))
         } else if let number = nextReading.take() {
             let count = host.path == .healthy ? world.managerRandom.below(world.hosts.count + 1) : 0
-            begin(.read(number, first: Array(world.disk(of: host).areas.prefix(count))))
+            begin(.read(number, first: Array(knownAreas.prefix(count))))
         }
     }
 
@@ -170,7 +181,6 @@ extension World {
     }
 
     func landLateRecordWrites(of host: SimulatedHost) {
-        for late in host.lateRecordWrites where late.at <= time { land(late.write, of: host) }
-        host.lateRecordWrites.removeAll { $0.at <= time }
+        for write in host.lateRecordWrites.removeValue(forKey: time) ?? [] { land(write, of: host) }
     }
 }

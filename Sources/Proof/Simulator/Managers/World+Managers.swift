@@ -81,7 +81,7 @@ extension World {
     var hasManagers: Bool { !vmNames.isEmpty }
 
     func startManager(_ host: SimulatedHost) {
-        guard let hypervisor = host.hypervisor, host.manager == nil else { return }
+        guard let hypervisor = host.hypervisor, host.manager == nil, isInstalled(host) else { return }
         host.manager = ManagerRun(of: host, hypervisor, in: self)
         scheduleManager(host, at: time)
         if hasServices { queue.schedule(.serviceTurn, at: time, host: host.place, run: host.managerRun) }

@@ -48,7 +48,7 @@ extension FaultSource {
     }
 
     /// In most cases, a second fault strikes while the managers still work on the first one.
-    private mutating func disturb(_ host: HostSet, within longest: TimeSpan) {
+    mutating func disturb(_ host: HostSet, within longest: TimeSpan) {
         let delay = span(.zero, longest)
         switch chance.below(5) {
         case 0: act(.manager(.crashManager, host), after: delay)

@@ -4,6 +4,62 @@ import Simulator
 
 /// The faults that only mixed worlds have.
 extension FaultSource {
+    mutating func change(_ host: HostSet) {
+        let other = anyHost()
+        guard let subject = other.first else { return }
+        guard other != host, chance.oneIn(3) else {
+            act(.changePool(request: setting(of: subject), on: host))
+            return disturb(anyHost(), within: timing.grace)
+        }
+        // The pool refuses to give up a host that may be alive, so some of these requests come too early.
+        let leaves = chance.oneIn(3)
+        let delay = span(.zero, leaves ? timing.grace * 2 : timing.certainlyDead * 2)
+        if leaves { act(.manager(.beginMaintenance, other)) } else { fault(.powerOff, other) }
+        if leaves { act(.ask(other, .leave)) }
+        act(
+            .changePool(request: chance.oneIn(2) ? .remove(subject) : .replace(subject), on: host),
+            after: delay
+        )
+        // A removed host that comes back must stay out.
+        fault(.powerOn, other, after: delay + length())
+    }
+
+    /// A change that takes no host out.
+    mutating func setting(of host: HostIndex) -> PoolRequest {
+        switch chance.below(6) {
+        case 0: .add
+        case 1: .moveAddress(host)
+        case 2: .profile([.fast, .fast, .standard, .standard, .conservative][chance.below(5)])
+        case 3: .majorityLease(.seconds([0, 30, 120, 300][chance.below(4)]))
+        default: .rotateKey
+        }
+    }
+
+    mutating func rehearsal(_ host: HostSet) {
+        act(.ask(host, .disable))
+        var delay = TimeSpan.zero
+        // The command repeats its request until the host has disarmed.
+        for _ in 0..<3 {
+            delay = delay + span(timing.roundInterval, timing.grace)
+            act(.startLeft, after: delay)
+            fault(.beginRehearsal, host, after: delay)
+        }
+        delay = delay + length()
+        if chance.oneIn(2) { fault(.endRehearsal, anyHost(), after: delay) }
+        for _ in 0..<2 {
+            delay = delay + span(.zero, timing.grace)
+            act(.enableDisabled, after: delay)
+        }
+    }
+
+    mutating func portal(_ host: HostSet) {
+        let (number, struck) = (
+            1 + chance.below(settings.storage.portals), chance.oneIn(2) ? HostNames.all : host
+        )
+        act(.portal(number, isCut: true, struck))
+        act(.portal(number, isCut: false, struck), after: length() * 2)
+    }
+
     mutating func wholeArray() {
         let all = HostNames.all
         switch chance.below(6) {
@@ -17,6 +73,16 @@ extension FaultSource {
             fault(.cutStorage, all)
             fault(.loseSession, all, after: back)
             fault(.plugStorage, all, after: back)
+        }
+    }
+}
+
+extension Act {
+    /// The act as its sentence reads; a new machine asks no host.
+    static func changePool(request: PoolRequest, on host: HostSet) -> Act {
+        switch request {
+        case .add, .replace: .changePool(HostSet(), request)
+        case .remove, .moveAddress, .profile, .majorityLease, .rotateKey: .changePool(host, request)
         }
     }
 }

@@ -135,6 +135,9 @@ struct FaultSource {
         case .fenceAgent: agentFault(host)
         case .nfsLocks: deathWithLocks(host)
         case .wholeArray: wholeArray()
+        case .change: change(host)
+        case .portal: portal(host)
+        case .rehearsal: rehearsal(host)
         }
     }
 

@@ -35,6 +35,9 @@ package enum Swarm {
         /// Whether the world has every feature, and not only managers.
         var isMixed: Bool { hasManagers && !without.isSuperset(of: SwarmFault.ofMixedWorlds) }
 
+        /// The rows of the statefile; a mixed world has room for one more host.
+        var rows: Int { isMixed ? min(hosts + 1, HostIndex.limit) : hosts }
+
         /// The timing profiles by name.
         package static let profiles: [String: TimingChoice] = Dictionary(
             uniqueKeysWithValues: Words.profile.pairs.map { ($0.phrase, $0.value) }
@@ -82,22 +85,26 @@ package enum Swarm {
     /// Generates the scenario of a plan deterministically.
     package static func scenario(of plan: Plan) -> Scenario {
         var chance = SeededRandom(seed: plan.seed ^ 0xA5A5_5A5A_0F0F_F0F0)
-        var scenario = Scenario(hosts: plan.hosts, ending: .after(.zero))
+        var scenario = Scenario(hosts: plan.rows, ending: .after(.zero))
         scenario.title = "Swarm seed \(plan.seed), \(plan.hosts) hosts"
         scenario.timing = plan.timing
         scenario.seed = plan.seed
+        if plan.hasOneFault { return withOneFault(scenario, plan, chance) }
         scenario.settings = SwarmManners.draw(plan, &chance)
         let world = scenario.makeWorld()
-        let boot = world.settings.hosts.bootTime.upperBound + .seconds(8)
+        let boot = world.settings.hosts.bootTime.upperBound + .seconds(plan.isMixed ? 20 : 8)
         let stretch = stretch(plan.timing)
         var without =
             plan.hasManagers
             ? plan.without : plan.without.union(SwarmFault.ofManagers + SwarmFault.ofMixedWorlds)
-        if chance.oneIn(2) {
+        // A created pool changes its key by itself.
+        if chance.oneIn(2), !plan.isMixed {
             scenario.acts.append(TimedAct(.zero, FaultSource.bothKeys))
         } else {
             without.insert(.keys)
         }
+        if world.settings.storage.blockBytes < 4096 { without.insert(.rehearsal) }
+        if world.settings.storage.portals == 1 { without.insert(.portal) }
         var faults = FaultSource(settings: world.settings, without: without, chance: chance)
         let pause = plan.pause.lowerBound * stretch...plan.pause.upperBound * stretch
         var time = TimeSpan.milliseconds(boot.inMilliseconds)
@@ -107,11 +114,17 @@ package enum Swarm {
             let struck = faults.schedule(from: time, to: mended, pause: pause)
             scenario.acts += struck
             scenario.acts.append(TimedAct(mended, .mendEverything))
-            let looks = looks(after: mended, struck, world)
-            for look in looks {
-                scenario.acts += [.startLeft, .rebootUnguarded, .enableDisabled].map { TimedAct(look, $0) }
+            if plan.isMixed {
+                time = lookAfter(&scenario, from: mended)
+            } else {
+                let looks = looks(after: mended, struck, world)
+                for look in looks {
+                    scenario.acts += [.startLeft, .rebootUnguarded, .enableDisabled].map {
+                        TimedAct(look, $0)
+                    }
+                }
+                time = (looks.last ?? mended) + world.convergenceBound
             }
-            time = (looks.last ?? mended) + world.convergenceBound
             if time >= plan.length { break }
             scenario.expectations.append(.state(.whole, .by(time)))
             scenario.expectations.append(.state(.vmsRun, .by(time)))
@@ -121,7 +134,7 @@ package enum Swarm {
     }
 
     /// The ratio of this profile's D to that of `fast`.
-    private static func stretch(_ choice: TimingChoice) -> Double {
+    static func stretch(_ choice: TimingChoice) -> Double {
         Timing(choice).certainlyDead.inSeconds / Timing(.fast).certainlyDead.inSeconds
     }
 

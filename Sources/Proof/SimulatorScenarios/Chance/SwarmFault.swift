@@ -84,6 +84,12 @@ package enum SwarmFault: String, CaseIterable, Sendable {
     case fenceAgent
     /// A host stays off for long, so that only the master can free its NFS locks.
     case nfsLocks
+    /// A host is added, removed or replaced, or addresses, times or the key change; often a fault strikes meanwhile.
+    case change
+    /// One portal of the storage is gone for a host or for all.
+    case portal
+    /// The pool is disabled, rehearses, and goes live again.
+    case rehearsal
 
     package static let ofManagers: [SwarmFault] = [
         .manager, .hypervisor, .vm, .migration, .maintenance, .recordArea,
@@ -92,5 +98,7 @@ package enum SwarmFault: String, CaseIterable, Sendable {
     /// The kinds that make a world with managers a mixed one.
     ///
     /// A run that leaves them all out draws what it always drew, so the seeds that catch mutants stay valid.
-    package static let ofMixedWorlds: [SwarmFault] = [.wholeArray, .fenceAgent, .nfsLocks]
+    package static let ofMixedWorlds: [SwarmFault] = [
+        .wholeArray, .fenceAgent, .nfsLocks, .change, .portal, .rehearsal,
+    ]
 }

@@ -71,6 +71,17 @@ struct SwarmManners {
 
     /// What only a mixed world has.
     private mutating func mixed() {
+        // Only large blocks have room for a rehearsal. It keeps the pool disabled for long, so few seeds have it.
+        let blocks = Setting.make("storage-blocks {blocks}", .phrase("4096"))
+        if chance.oneIn(plan.without.isEmpty ? 5 : 1), !plan.without.contains(.rehearsal),
+            !settings.contains(blocks)
+        {
+            settings.append(blocks)
+        }
+        add("founders {number64}", .number(UInt64(plan.hosts)))
+        if !plan.without.contains(.portal), chance.oneIn(plan.without.isEmpty ? 2 : 1) {
+            add("portals {portal}", .number(chance.oneIn(4) ? 3 : 2))
+        }
         if !plan.startsEarly, chance.oneIn(4) { add("early-start {yesno}", .phrase("yes")) }
         if !plan.without.contains(.fenceAgent), chance.oneIn(2) {
             add("fence-agents {yesno}", .phrase("yes"))

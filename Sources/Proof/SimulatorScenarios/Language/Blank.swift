@@ -25,7 +25,7 @@ enum Blank: Equatable, Sendable {
         case "hosts": return .hosts
         case "span": return .span
         case "ordinal": return .ordinal
-        case "network": return .number(from: 1, upTo: 4)
+        case "network", "portal": return .number(from: 1, upTo: 4)
         case "chance": return .chance
         case "period": return .period
         case "instant": return .instant

@@ -56,6 +56,10 @@ extension Act {
             world.each(hosts) { world.interrupt($0, interruption) }
         case .ask(let hosts, let request):
             world.each(hosts) { if world.isTrue(request, of: $0) { world.request(request, of: $0) } }
+        case .changePool(let hosts, let request): world.change(request, on: hosts)
+        case .portal(let number, let isCut, let hosts):
+            world.each(hosts) { world.setPortal(number - 1, of: $0, isCut: isCut) }
+        case .lookAfter(let length): world.lookAfter(until: world.now + length)
         case .mendEverything: world.healEverything()
         case .startLeft:
             world.restartLeft()
@@ -95,6 +99,12 @@ extension World {
         }
     }
 
+    /// Does every 20 s what only an operator can do for a pool.
+    fileprivate func lookAfter(until end: TimeSpan) {
+        for act in [Act.startLeft, .rebootUnguarded, .enableDisabled] { act.carryOut(in: self) }
+        if now + .seconds(20) < end { at(now + .seconds(20)) { $0.lookAfter(until: end) } }
+    }
+
     /// Acts as an operator who checks whether the earlier life that a host waits for is still running.
     fileprivate func confirmEarlierLives() {
         each(all) { host in
@@ -109,8 +119,9 @@ extension World {
 
     /// Asks every host to enable the pool if any host is waiting for that.
     ///
-    /// VMs are stopped only on hosts that cannot join otherwise.
+    /// VMs are stopped only on hosts that cannot join otherwise. A rehearsal is ended on one host.
     fileprivate func enableDisabled() {
+        if let first = poolHosts.first(where: { isRehearsing($0.row) }) { endRehearsal(on: first.row) }
         each(all) { host in
             if status(of: host)?.joinObstacle == .guestsFromBefore { setGuests(host, running: false) }
         }

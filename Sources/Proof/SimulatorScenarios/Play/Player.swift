@@ -1,6 +1,6 @@
 import LivesetEngine
 package import PoolModel
-import Simulator
+package import Simulator
 
 extension Scenario {
     /// Plays the scenario in a world of its own.
@@ -11,9 +11,12 @@ extension Scenario {
     package func play(
         hashesTrace: Bool = false,
         tracesChatter: Bool = false,
-        mutation: Mutation = Mutation()
+        mutation: Mutation = Mutation(),
+        flaw: CreatedPool.Flaw? = nil
     ) -> Playback {
-        var player = Player(self, tracesChatter: tracesChatter, mutation)
+        let world = makeWorld(tracesChatter: tracesChatter, mutation)
+        world.pool?.flaw = flaw
+        var player = Player(self, in: world)
         return player.play(hashesTrace: hashesTrace)
     }
 
@@ -33,10 +36,11 @@ extension Scenario {
             world.configure(host) { engine in
                 for setting in self.settings { setting.apply(to: &engine) }
                 // The protocol requires this setting whenever a path repeats writes.
-                engine.pathMayRepeatWrites = settings.storage.repeatsOneIn > 0
+                engine.pathMayRepeatWrites = settings.storage.repeatsOneIn > 0 || settings.storage.portals > 1
                 engine.mutation = mutation
             }
         }
+        if let founders = settings.founders { world.createPool(founders: founders, timing: timing) }
         return world
     }
 }
@@ -59,9 +63,8 @@ struct Player {
     private let agenda: [Due]
     private var result = Playback()
 
-    init(_ scenario: Scenario, tracesChatter: Bool, _ mutation: Mutation) {
-        self.scenario = scenario
-        world = scenario.makeWorld(tracesChatter: tracesChatter, mutation)
+    init(_ scenario: Scenario, in world: World) {
+        (self.scenario, self.world) = (scenario, world)
         agenda = Player.agenda(of: scenario)
     }
 

@@ -12,7 +12,13 @@ struct StateJudge {
         switch claim {
         case .oneView(let hosts):
             world.agrees(on: hosts.intersection(world.all)) ? nil : standings(hosts)
-        case .whole: world.isWhole ? nil : standings(world.all)
+        case .whole:
+            world.isWhole
+                ? nil : standings(world.poolHosts) + (world.areChangesDone ? "" : "; a change is open")
+        case .inNoLiveset(let hosts):
+            first(world.poolHosts) { world.status(of: $0)?.liveset.intersection(hosts).isEmpty ?? true }.map {
+                "\($0) counts \(HostNames.list(hosts)) as alive"
+            }
         case .master(let host): world.actingMaster == host.row ? nil : masters
         case .notMaster(let hosts):
             world.actingMasters.contains { hosts.contains(HostIndex($0)) } ? masters : nil
@@ -25,6 +31,7 @@ struct StateJudge {
             first(hosts) { world.isArmed($0) == isArmed }.map { "\($0) is \(isArmed ? "disarmed" : "armed")" }
         case .phase(let hosts, let phase): phaseObjection(hosts, phase)
         case .waits(let hosts, let obstacle): waitObjection(hosts, obstacle)
+        case .rehearses(let hosts): first(hosts, where: world.isRehearsing).map { "\($0) does not rehearse" }
         case .vmsRun: world.vmObjection
         }
     }

@@ -146,6 +146,8 @@ package struct Shrinker {
         for place in smallest.settings.indices.reversed() where runs < limit {
             var candidate = smallest
             candidate.settings.remove(at: place)
+            // An act may need the setting.
+            guard (try? Scenario(text: candidate.text, file: "smaller")) != nil else { continue }
             take(candidate, "setting dropped")
         }
     }
@@ -217,7 +219,8 @@ extension Expectation {
 extension Act {
     /// Whether this is an operator action for hosts that cannot rejoin by themselves.
     fileprivate var isLook: Bool {
-        self == .startLeft || self == .rebootUnguarded || self == .enableDisabled
+        if case .lookAfter = self { return true }
+        return self == .startLeft || self == .rebootUnguarded || self == .enableDisabled
     }
 
     /// This act with half its freeze time; nil if it has none or the result would be 0.1 s or less.

@@ -52,6 +52,12 @@ package enum Act: Equatable, Sendable {
     case interrupt(HostSet, Interruption)
     /// An operator asks this of each of these hosts.
     case ask(HostSet, OperatorRequest)
+    /// An operator asks each of these hosts for a change of a created pool.
+    case changePool(HostSet, PoolRequest)
+    /// These hosts no longer reach one portal of the storage, numbered from 1, or reach it again.
+    case portal(Int, isCut: Bool, HostSet)
+    /// For this long an operator does `startLeft`, `rebootUnguarded` and `enableDisabled` again and again.
+    case lookAfter(TimeSpan)
     /// Every path, link and device is repaired, and power given back.
     case mendEverything
     /// Restarts the daemons of the hosts that left cleanly.
@@ -68,12 +74,12 @@ package enum Act: Equatable, Sendable {
         case .manager(let fault, _): ManagerFault.repairs.contains(fault)
         case .link(let fault, _, _): fault.isMending
         case .network(let fault, _, _): fault.isMending
-        case .linkOnNetwork(_, let isCut, _, _): !isCut
+        case .linkOnNetwork(_, let isCut, _, _), .portal(_, let isCut, _): !isCut
         case .mendEverything, .startLeft, .rebootUnguarded, .enableDisabled, .keys, .configure: true
         case .watchdogTakes(_, let timeout): timeout == nil
         case .watchdogResets(_, let lateness): lateness != .full
         case .ask(_, let request): request == .stay || request == .clearHoldOut || request == .enable
-        case .copyStatefile, .uniteStatefile: true
+        case .copyStatefile, .uniteStatefile, .changePool, .lookAfter: true
         case .corrupt, .forge, .replay, .change, .freeze, .sleep, .clockRuns, .spoilSlots, .interrupt,
             .restoreStatefile, .divideStatefile, .stallingDeath:
             false

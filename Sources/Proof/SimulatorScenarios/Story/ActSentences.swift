@@ -6,7 +6,7 @@ import Simulator
 enum ActSentences {
     static let all = Sentences<Act>(
         HostFault.allCases.map(each) + standstills + DeviceSentences.all + NetworkSentences.all + changes
-            + configurations + interruptions + requests + mendings + managers
+            + configurations + interruptions + requests + mendings + managers + PoolSentences.all
     )
 
     private static func each(_ fault: HostFault) -> Sentence<Act> {

@@ -69,6 +69,10 @@ package enum StateClaim: Equatable, Sendable {
     case phase(HostSet, HostPhase)
     /// Each of these hosts waits for this before it joins.
     case waits(HostSet, JoinObstacle)
+    /// No daemon of the pool counts any of these hosts as possibly alive.
+    case inNoLiveset(HostSet)
+    /// Each of these hosts rehearses.
+    case rehearses(HostSet)
     /// Every protected VM runs somewhere.
     case vmsRun
 }

@@ -177,6 +177,12 @@ enum ExpectationSentences {
         state("{hosts} storage-live", { .storageLost($0, false) }) {
             if case .storageLost(let hosts, false) = $0 { hosts } else { nil }
         },
+        state("{hosts} is|are in no liveset", StateClaim.inNoLiveset) {
+            if case .inNoLiveset(let hosts) = $0 { hosts } else { nil }
+        },
+        state("{hosts} rehearses|rehearse", StateClaim.rehearses) {
+            if case .rehearses(let hosts) = $0 { hosts } else { nil }
+        },
         state("{hosts} armed", { .armed($0, true) }) {
             if case .armed(let hosts, true) = $0 { hosts } else { nil }
         },

@@ -50,6 +50,8 @@ package enum HostFault: String, CaseIterable, Sendable {
     case doubtGuestStops = "doubt guest stops on"
     case proveGuestStops = "prove guest stops on"
     case forgetFences = "forget self-fences of"
+    case beginRehearsal = "begin rehearsal on"
+    case endRehearsal = "end rehearsal on"
 
     /// Applies the fault or repair to a host.
     func strike(_ host: Int, in world: World) {
@@ -94,6 +96,8 @@ package enum HostFault: String, CaseIterable, Sendable {
         case .doubtGuestStops: world.setGuestStopProof(host, false)
         case .proveGuestStops: world.setGuestStopProof(host, true)
         case .forgetFences: world.forgetSelfFences(host)
+        case .beginRehearsal: world.beginRehearsal(on: host)
+        case .endRehearsal: world.endRehearsal(on: host)
         }
     }
 
@@ -102,7 +106,7 @@ package enum HostFault: String, CaseIterable, Sendable {
         switch self {
         case .powerOn, .restartDaemon, .plugStorage, .plugNetwork, .unclogNetwork, .mendSysrq, .mendWatchdog,
             .mendFeeds, .unlockWatchdog, .clearDisk, .startGuests, .stopGuests, .proveGuestStops,
-            .forgetFences, .removeClones:
+            .forgetFences, .beginRehearsal, .endRehearsal, .removeClones:
             true
         case .powerOff, .reboot, .crashDaemon, .cutStorage, .failStorage, .loseSession, .tearWrite,
             .failWrite, .failRead, .spoilOldBallot, .cutNetwork, .silenceNetwork, .clogNetwork, .breakSysrq,

@@ -164,8 +164,23 @@ struct ScenarioParser {
                 line: line
             )
         }
+        try checkNeeds()
         guard scenario.end > .zero else {
             throw mistake("ends before it begins", word: "run", [], line: endingLine)
+        }
+    }
+
+    /// Rejects acts that would do nothing for lack of a setting.
+    private func checkNeeds() throws(ScenarioMistake) {
+        let world = scenario.worldSettings()
+        for (act, line) in zip(scenario.acts, actLines) {
+            if case .portal(let number, _, _) = act.act, number > world.storage.portals {
+                let problem = "names portal \(number) of \(world.storage.portals)"
+                throw mistake(problem, word: "portal", ["portals NUMBER"], line: line)
+            }
+            if case .changePool = act.act, world.founders == nil {
+                throw mistake("only a created pool can be changed", ["founders NUMBER"], line: line)
+            }
         }
     }
 

@@ -112,6 +112,7 @@ package struct Setting: Equatable, Sendable {
         world("storage-repeats {chance}") { $0.storage.repeatsOneIn = $1.number(0) },
         world("storage-latest-repeat {span}") { $0.storage.latestRepeat = $1.span(0) },
         world("storage-blocks {blocks}") { $0.storage.blockBytes = $1.value(0, Words.blocks) },
+        world("portals {portal}") { $0.storage.portals = $1.number(0) },
     ]
 
     private static let network: [Kind] = [
@@ -143,6 +144,7 @@ package struct Setting: Equatable, Sendable {
         world("nfs-locks {yesno}") { $0.hosts.hasNFSLocks = $1.isYes(0) },
         world("counters-aged {yesno}") { $0.hosts.areCountersAged = $1.isYes(0) },
         world("self-fence-limit {number255}") { $0.hosts.selfFenceLimit = $1.number(0) },
+        world("founders {number64}") { $0.founders = $1.number(0) },
         world("majority-lease {span}") { $0.majorityLease = $1.span(0) },
     ]
 

@@ -1,6 +1,6 @@
 import ByteFormat
 import PoolModel
-import StatefileLayout
+package import StatefileLayout
 
 /// What a rehearsing host appends to its slot (docs/FORMATS.md, section 3).
 ///
@@ -10,22 +10,22 @@ import StatefileLayout
 ///     12      8     epoch      the pool's newest view when it began
 ///     20      1     sub-block  of the ballot record; plus 128 if this host ends the rehearsal
 ///     21      ...   parts      slot, ballot record and tally; each has 2 bytes of length first
-struct RehearsalAppendix: Equatable, Sendable {
-    var terms: RehearsalTerms
-    var subBlock = 0
-    var isLast = false
+package struct RehearsalAppendix: Equatable, Sendable {
+    package var terms: RehearsalTerms
+    package var subBlock = 0
+    package var isLast = false
     /// The rehearsal's slot and newest ballot record, packed; empty before they were first written.
-    var slot: [UInt8] = []
-    var ballot: [UInt8] = []
+    package var slot: [UInt8] = []
+    package var ballot: [UInt8] = []
     /// A `RehearsalTally` as JSON; empty if there is no room for it.
-    var tally: [UInt8] = []
+    package var tally: [UInt8] = []
 
     private static let magic = Array("HFre".utf8)
 
-    init(_ terms: RehearsalTerms) { self.terms = terms }
+    package init(_ terms: RehearsalTerms) { self.terms = terms }
 
     /// The appendix of a valid slot record; nil if it has none of a rehearsal.
-    init?(of record: Span<UInt8>, _ codec: StatefileCodec) {
+    package init?(of record: Span<UInt8>, _ codec: StatefileCodec) {
         var bytes: [UInt8] = []
         for index in codec.appendix(of: record) { bytes.append(record[index]) }
         guard bytes.starts(with: Self.magic), bytes.count >= 21 else { return nil }
@@ -50,7 +50,7 @@ struct RehearsalAppendix: Equatable, Sendable {
     }
 
     /// The bytes, without the tally if they exceed `room` with it; nil if they still do.
-    func bytes(room: Int) -> [UInt8]? {
+    package func bytes(room: Int) -> [UInt8]? {
         func number(_ value: UInt64, _ count: Int) -> [UInt8] {
             (0..<count).map { UInt8(truncatingIfNeeded: value >> (8 * $0)) }
         }
@@ -63,7 +63,7 @@ struct RehearsalAppendix: Equatable, Sendable {
     /// A record without its zeros: for every eight bytes, a mask and those that are not zero.
     ///
     /// This makes the records of 64 hosts fit beside a slot.
-    static func packed(_ record: Span<UInt8>) -> [UInt8] {
+    package static func packed(_ record: Span<UInt8>) -> [UInt8] {
         var packed: [UInt8] = []
         var mask = 0
         for index in 0..<StatefileCodec.length(of: record) {
@@ -79,7 +79,7 @@ struct RehearsalAppendix: Equatable, Sendable {
     }
 
     /// Reverses `packed`, and pads or cuts the result to `count` bytes.
-    static func unpacked(_ packed: [UInt8], count: Int) -> [UInt8] {
+    package static func unpacked(_ packed: [UInt8], count: Int) -> [UInt8] {
         var record = [UInt8](repeating: 0, count: count)
         var rest = packed[...]
         var start = 0

@@ -1,5 +1,6 @@
+package import ByteFormat
 package import PoolModel
-import StatefileLayout
+package import StatefileLayout
 
 /// Names one rehearsal, and decides when it may begin and when it is over ([REH-2], [REH-3]).
 ///
@@ -8,13 +9,55 @@ package struct RehearsalTerms: Codable, Equatable, Sendable {
     /// A later rehearsal of the same statefile has a higher id.
     package var id: UInt64
     /// The pool's newest view when it began, which is disabled or view 0.
-    var epoch: UInt64
+    package var epoch: UInt64
 
     /// A valid slot of the pool, and the rehearsal that it carries.
-    struct Row {
-        var name: String
-        var slot: Slot
-        var terms: RehearsalTerms?
+    package struct Row {
+        package var name: String
+        package var slot: Slot
+        package var terms: RehearsalTerms?
+
+        package init(name: String, slot: Slot, terms: RehearsalTerms?) {
+            (self.name, self.slot, self.terms) = (name, slot, terms)
+        }
+    }
+
+    package init(id: UInt64, epoch: UInt64) { (self.id, self.epoch) = (id, epoch) }
+
+    /// The rows in these bytes of the slot area that are valid; a vacant row has an empty name.
+    package static func rows<Authenticator: MessageAuthenticator & ~Copyable>(
+        in area: Span<UInt8>,
+        names: [String],
+        _ codec: StatefileCodec,
+        _ authenticator: inout Authenticator
+    ) -> [Row] {
+        var rows: [Row] = []
+        for (row, name) in names.enumerated() where !name.isEmpty {
+            let (host, size) = (HostIndex(row), codec.geometry.slotBytes)
+            let bytes = area.extracting(row * size..<(row + 1) * size)
+            var slot = Slot(emptyFor: host)
+            guard codec.decodeSlot(bytes, of: host, into: &slot, authenticator: &authenticator) == nil else {
+                continue
+            }
+            rows.append(Row(name: name, slot: slot, terms: RehearsalAppendix(of: bytes, codec)?.terms))
+        }
+        return rows
+    }
+
+    /// The rehearsal that a host joins, or begins on request; nil if there is none.
+    ///
+    /// `former` is the id of its last rehearsal, and `epoch` that of the pool's newest view.
+    package static func next(after former: UInt64, rows: [Row], epoch: Epoch, isRequested: Bool)
+        -> RehearsalTerms?
+    {
+        let newest = rows.compactMap(\.terms).max { $0.id < $1.id }
+        if let newest, newest.id > former, newest.epoch == epoch.rawValue { return newest }
+        return isRequested ? RehearsalTerms(id: max(former, newest?.id ?? 0) + 1, epoch: epoch.rawValue) : nil
+    }
+
+    /// The other hosts whose rows carry this rehearsal.
+    package func participants(in rows: [Row], besides own: HostIndex) -> HostSet {
+        rows.filter { $0.terms == self }.reduce(HostSet()) { $0.union(HostSet($1.slot.owner)) }.without(own)
     }
 
     /// The generation of the rehearsal's records and heartbeats, which no host of the pool accepts ([REH-1]).
@@ -23,7 +66,7 @@ package struct RehearsalTerms: Codable, Equatable, Sendable {
     }
 
     /// Why no rehearsal may begin on a statefile with this newest view and these slots; nil if one may.
-    static func obstacle(newest: View, rows: [Row], geometry: StatefileGeometry) -> String? {
+    package static func obstacle(newest: View, rows: [Row], geometry: StatefileGeometry) -> String? {
         guard geometry.blockBytes >= 4096 else {
             return
                 "the statefile has blocks of \(geometry.blockBytes) bytes, which leave no room for a rehearsal;"
@@ -44,7 +87,7 @@ package struct RehearsalTerms: Codable, Equatable, Sendable {
     /// Why `row` ends this rehearsal; nil if it does not.
     ///
     /// `hasTakenPart` means that the row has carried this rehearsal before.
-    func end(by row: Row, hasTakenPart: Bool) -> String? {
+    package func end(by row: Row, hasTakenPart: Bool) -> String? {
         if row.slot.epoch.rawValue > epoch || !Self.isDisarmed(row.slot.phase) {
             return "\(row.name) shows that high availability is being turned on"
         }

@@ -1,7 +1,7 @@
-import ByteFormat
-import NodeRuntime
+package import ByteFormat
+package import NodeRuntime
 package import PoolModel
-import StatefileLayout
+package import StatefileLayout
 package import Synchronization
 
 /// What the storage thread of a rehearsal shares with the main thread.
@@ -29,7 +29,10 @@ package final class RehearsalSharedState: Sendable {
 /// Its only write is this host's real slot, unchanged, with a new appendix. To the pool that is a late write
 /// of a daemon that has stopped. It never writes a ballot block. A row without an appendix reads as newly
 /// formatted.
-struct RehearsalStatefile<Port: StatefilePort & ~Copyable, Authenticator: MessageAuthenticator & ~Copyable>:
+package struct RehearsalStatefile<
+    Port: StatefilePort & ~Copyable,
+    Authenticator: MessageAuthenticator & ~Copyable
+>:
     StatefilePort, ~Copyable
 {
     private var port: Port
@@ -51,7 +54,7 @@ struct RehearsalStatefile<Port: StatefilePort & ~Copyable, Authenticator: Messag
 
     private var geometry: StatefileGeometry { header.geometry }
 
-    init(
+    package init(
         _ port: consuming Port,
         header: StatefileHeader,
         own: HostIndex,
@@ -98,26 +101,28 @@ struct RehearsalStatefile<Port: StatefilePort & ~Copyable, Authenticator: Messag
         part.lowerBound - area.lowerBound..<part.upperBound - area.lowerBound
     }
 
-    var unsettledSubBlocks: UInt8 { 0 }
+    package var unsettledSubBlocks: UInt8 { 0 }
 
-    mutating func prepareRound(now: MonotonicInstant) {
+    package mutating func prepareRound(now: MonotonicInstant) {
         mayWrite = false
         port.prepareRound(now: now)
     }
 
-    mutating func formerLivesSettled(now: MonotonicInstant) -> Bool { port.formerLivesSettled(now: now) }
+    package mutating func formerLivesSettled(now: MonotonicInstant) -> Bool {
+        port.formerLivesSettled(now: now)
+    }
 
-    mutating func restartQuarantine(now: MonotonicInstant) { port.restartQuarantine(now: now) }
+    package mutating func restartQuarantine(now: MonotonicInstant) { port.restartQuarantine(now: now) }
 
     // MARK: writing
 
-    mutating func writeSlot(_ record: borrowing AlignedBuffer, byteCount: Int) -> WriteOutcome {
+    package mutating func writeSlot(_ record: borrowing AlignedBuffer, byteCount: Int) -> WriteOutcome {
         var next = appendix
         next.slot = record.withBytes(in: 0..<byteCount) { RehearsalAppendix.packed($0) }
         return write(next)
     }
 
-    mutating func writeBallot(_ record: borrowing AlignedBuffer, byteCount: Int, subBlock: Int)
+    package mutating func writeBallot(_ record: borrowing AlignedBuffer, byteCount: Int, subBlock: Int)
         -> WriteOutcome
     {
         var next = appendix
@@ -146,7 +151,7 @@ struct RehearsalStatefile<Port: StatefilePort & ~Copyable, Authenticator: Messag
 
     // MARK: reading
 
-    mutating func readOwnSlot(into record: inout AlignedBuffer, byteCount: Int) -> Bool {
+    package mutating func readOwnSlot(into record: inout AlignedBuffer, byteCount: Int) -> Bool {
         guard port.readOwnSlot(into: &buffer, byteCount: byteCount) else { return false }
         take(own, at: 0)
         mayWrite = true
@@ -154,13 +159,13 @@ struct RehearsalStatefile<Port: StatefilePort & ~Copyable, Authenticator: Messag
         return true
     }
 
-    mutating func readSlots(into area: inout AlignedBuffer, byteCount: Int) -> Bool {
+    package mutating func readSlots(into area: inout AlignedBuffer, byteCount: Int) -> Bool {
         guard readRows() else { return false }
         area.copy(0..<byteCount, of: slots, to: 0)
         return true
     }
 
-    mutating func readBallots(into area: inout AlignedBuffer, byteCount: Int) -> Bool {
+    package mutating func readBallots(into area: inout AlignedBuffer, byteCount: Int) -> Bool {
         guard readRows() else { return false }
         area.copy(0..<byteCount, of: ballots, to: 0)
         return true

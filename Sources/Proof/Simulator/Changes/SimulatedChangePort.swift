@@ -1,0 +1,164 @@
+import LivesetEngine
+import NodeRuntime
+import PoolChange
+import PoolModel
+
+/// One machine's part in a created pool: its files, and the surroundings of the shipped `ChangeLoop`.
+///
+/// It reaches the statefile in no time while its path works. Every proposal passes its examination.
+final class SimulatedChangePort: ChangePort {
+    private unowned let world: World
+    private unowned let host: SimulatedHost
+    private let pool: CreatedPool
+    private var row: Int { host.index.row }
+
+    // On its disk
+    private var publicKey: String
+    private(set) var inUse: PoolConfiguration
+    private var proposals: [UInt32: PoolConfiguration] = [:]
+
+    // Of the daemon's run
+    private(set) var loop: ChangeLoop?
+    /// The configuration with which the run started.
+    private(set) var running: PoolConfiguration
+    /// The configuration whose addresses the run uses.
+    private(set) var addressed: PoolConfiguration
+    /// When the next turn is due, in nanoseconds of the world.
+    var dueAt = Int64.max
+    var hasKnock = false
+    private var wantsRestart = false
+    private var isRetired = false
+
+    /// Makes the machine the host that `configuration` has in its row.
+    init(of host: SimulatedHost, _ configuration: PoolConfiguration, _ pool: CreatedPool, in world: World) {
+        (self.host, self.pool, self.world) = (host, pool, world)
+        publicKey = configuration.host(inRow: host.index.row)?.publicKey ?? ""
+        (inUse, running, addressed) = (configuration, configuration, configuration)
+    }
+
+    /// Prepares a run of the daemon.
+    ///
+    /// A host that was removed starts all the same, which tests the engine's own guard ([CONF-2]).
+    func begin() {
+        let holdsNumber = host.file.map { $0.boot == host.boot && $0.mark == .held } ?? false
+        let fetched = readNotes(rowCount: .max)?.newest(after: inUse.epoch) {
+            fetch(row: $0, isDecided: true)
+        }
+        if !holdsNumber, case .found(let newer) = fetched { (inUse, proposals) = (newer, [:]) }
+        (running, addressed, dueAt) = (inUse, inUse, .max)
+        loop = ChangeLoop(inUse, own: host.index, port: self)
+        use(inUse)
+    }
+
+    /// The daemon has ended.
+    func end() { loop = nil }
+
+    /// Runs one turn of the loop, and returns when the next is due.
+    func turn() -> MonotonicInstant {
+        wantsRestart = false
+        let next = loop?.turn(now: host.now) ?? .distantFuture
+        if isRetired {
+            world.retire(host)
+        } else if wantsRestart, !pool.cannotRestart.contains(host.index),
+            reachesStorage || !host.watchdog.isArmed
+        {
+            world.restart(host)
+        }
+        return next
+    }
+
+    /// Like the daemon's bridge, applies a stored decision before anybody else hears of its view.
+    func follow(_ status: EngineStatus) {
+        if let next = proposals[status.newestConfiguration], !next.vacant.contains(host.index) {
+            _ = apply(next)
+        }
+    }
+
+    private func use(_ configuration: PoolConfiguration) {
+        if pool.flaw != .keepsOldAddresses || addressed.names != configuration.names {
+            addressed = configuration
+        }
+        world.use(configuration, on: host, pool)
+    }
+
+    private var reachesStorage: Bool { host.path == .healthy }
+    private var area: ChangeArea {
+        get { world.disk(of: host).changes }
+        set { world.disk(of: host).changes = newValue }
+    }
+
+    // MARK: ChangePort
+
+    func status() -> EngineStatus? { host.run?.engineLoop.status() }
+    func request(_ request: OperatorRequest) -> Bool { world.request(request, of: host) != nil }
+    var wallSeconds: Int64 { world.time / 1_000_000_000 }
+    func newID() -> UInt32 { UInt32(truncatingIfNeeded: pool.random.next()) | 2 }
+    func newKey() -> String { "\(pool.random.next())" }
+    func log(_ text: String) { pool.log.append("\(world.now) daemon of \(world.hostNames[row]): \(text)") }
+
+    func readNotes(rowCount: Int) -> [Int: FoundNote]? {
+        guard reachesStorage else { return nil }
+        let keys = [inUse.keys.current, inUse.keys.other]
+        return area.notes.filter { $0.key < rowCount }.mapValues {
+            FoundNote($0.note, isAuthentic: keys.contains($0.key))
+        }
+    }
+
+    func write(_ note: ChangeNote) {
+        // One write in twenty is lost, or is undone by a late write.
+        guard reachesStorage, !pool.random.oneIn(20) else { return }
+        area.notes[row] = (note, inUse.keys.current)
+    }
+
+    func publish(_ configuration: PoolConfiguration, isDecided: Bool) throws(ChangeRefusal) {
+        guard reachesStorage else { throw ChangeRefusal("the statefile does not answer") }
+        if isDecided { area.decided[row] = configuration } else { area.proposed[row] = configuration }
+    }
+
+    func fetch(row other: Int, isDecided: Bool) -> Fetched {
+        guard reachesStorage, let found = (isDecided ? area.decided : area.proposed)[other] else {
+            return .nothing
+        }
+        return found.hosts.contains { $0.publicKey == publicKey }
+            ? .found(found) : .excluded(epoch: found.epoch)
+    }
+
+    func recordsUnderOtherKeys() -> [String]? {
+        guard reachesStorage else { return nil }
+        return pool.flaw == .keepsNoRecords
+            ? [] : world.recordsUnderOtherKeys(of: host).sorted().map { "\($0)" }
+    }
+
+    func knock() {
+        guard !host.reachesOnlyStorage else { return }
+        world.knock(at: world.all.without(host.index).subtracting(world.fabric.unreachable(from: host.index)))
+    }
+
+    func takeKnock() -> Bool {
+        defer { hasKnock = false }
+        return hasKnock
+    }
+
+    func examine(_ configuration: PoolConfiguration, members: [String]) -> Examination {
+        proposals[configuration.id] = configuration
+        return .fit
+    }
+
+    /// There are no sockets to close here.
+    func endExaminations(except ids: Set<UInt32>) {}
+
+    func stored(_ id: UInt32) -> PoolConfiguration? { inUse.id == id ? inUse : proposals[id] }
+
+    func apply(_ configuration: PoolConfiguration) -> Bool {
+        if configuration.epoch > inUse.epoch {
+            (inUse, proposals) = (configuration, [:])
+            use(configuration)
+        }
+        return running.settings.choice == inUse.settings.choice && running.largestD == inUse.largestD
+            && running.settings.majorityLease == inUse.settings.majorityLease
+            && running.largestMajorityLease == inUse.largestMajorityLease
+    }
+
+    func restart() { wantsRestart = true }
+    func retire() { isRetired = true }
+}

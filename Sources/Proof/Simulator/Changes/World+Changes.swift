@@ -1,0 +1,204 @@
+import LivesetEngine
+import PoolChange
+package import PoolModel
+
+/// A pool whose configuration is on the statefile, and whose hosts run the shipped `ChangeLoop`.
+extension World {
+    /// Makes the first `founders` rows a created pool, and powers the others off; call it before the world runs.
+    package func createPool(founders: Int, timing: TimingChoice) {
+        let members = (0..<max(1, min(founders, hosts.count))).map {
+            PoolHost(row: $0, name: hostNames[$0], publicKey: "key\($0)", machine: 0)
+        }
+        let addresses = Dictionary(uniqueKeysWithValues: members.map { ($0.name, "first\($0.row)") })
+        var shared = PoolSettings(networks: [PoolSettings.Network(name: "net1", addresses: addresses)])
+        shared.choose(timing)
+        shared.majorityLease = settings.majorityLease
+        var first = PoolConfiguration(
+            id: 1,
+            settings: shared,
+            room: hosts.count,
+            founder: members[0],
+            key: "\(World.keyAtStart)"
+        )
+        (first.hosts, first.rowsUsed) = (
+            members, settings.hosts.areCountersAged ? hosts.count : members.count
+        )
+        first.tokens = [JoinToken(publicKey: "token", expiresAt: .max, limit: nil)]
+        let pool = CreatedPool(first, seed: settings.seed)
+        self.pool = pool
+        for host in hosts {
+            let found = disk.newest[host.index.row]
+            var ballot = found.newest
+            if ballot.decided.epoch == .zero {
+                ballot.decided = .first(configuration: 1, vacant: first.vacant)
+            }
+            for row in first.vacant { ballot.decided.entries[row].isVacant = true }
+            disk.write(ballot, subBlock: Int(found.newestSubBlock))
+            oracle.published = ballot.decided.epoch
+            if first.vacant.contains(host.index) {
+                losePower(host)
+            } else {
+                host.changes = SimulatedChangePort(of: host, first, pool, in: self)
+            }
+        }
+    }
+
+    /// The rows that hosts of the pool have.
+    package var poolHosts: HostSet { all.subtracting(pool?.newest.vacant ?? HostSet()) }
+
+    /// Whether the machine has a pool configuration; without one it runs no daemon and no manager.
+    func isInstalled(_ host: SimulatedHost) -> Bool { pool == nil || host.changes != nil }
+
+    /// The host table as this machine knows it; a vacant row has an empty name.
+    func hostNames(on host: SimulatedHost) -> [String] {
+        host.changes?.inUse.names.enumerated().map { $1.isEmpty ? "" : hostNames[$0] } ?? hostNames
+    }
+
+    /// Whether a host asks for a change, or has not put the newest one in force.
+    var isChanging: Bool {
+        guard let pool else { return false }
+        return pool.newest.work != nil || pool.joining != nil
+            || hosts.contains { host in
+                guard let loop = host.changes?.loop, poolHosts.contains(host.index) else { return false }
+                return !loop.openTickets.isEmpty || loop.current.id != pool.newest.id
+            }
+    }
+
+    /// Whether no change is open, and the watchdog of every host counts with the newest configuration.
+    package var areChangesDone: Bool {
+        pool == nil
+            || !isChanging && poolHosts.allSatisfy { status(of: $0.row)?.peers[$0].hasSettled == true }
+    }
+
+    // MARK: Operators
+
+    /// An operator asks these hosts for a change; a new machine asks by itself.
+    ///
+    /// It does nothing in a pool with a fixed host table.
+    package func change(_ wanted: PoolRequest, on askers: HostSet) {
+        guard let pool else { return }
+        let present = pool.newest
+        switch wanted {
+        case .add:
+            let row = present.rowsUsed < present.room ? present.rowsUsed : present.vacant.first?.row
+            if let row { beginJoin(named: hostNames[row], replaces: false, pool) }
+        case .replace(let host):
+            if let name = present.host(inRow: host.row)?.name { beginJoin(named: name, replaces: true, pool) }
+        case .remove, .moveAddress, .profile, .majorityLease, .rotateKey:
+            for host in askers.intersection(all) { submit(wanted, on: hosts[host.row], pool) }
+        }
+    }
+
+    private func submit(_ wanted: PoolRequest, on host: SimulatedHost, _ pool: CreatedPool) {
+        guard let known = host.changes?.inUse, let loop = host.changes?.loop else { return }
+        var settings = known.settings
+        var kind: PoolChangeKind?
+        switch wanted {
+        case .add, .replace: preconditionFailure("a new machine asks by itself")
+        case .remove(let other): kind = .remove(host: known.host(inRow: other.row)?.name ?? "nobody")
+        case .rotateKey: kind = .rotateKey
+        case .moveAddress(let other):
+            settings.networks[0].addresses[known.host(inRow: other.row)?.name ?? "nobody"] =
+                "\(pool.random.next())"
+        case .profile(let choice): settings.choose(choice)
+        case .majorityLease(let span): settings.majorityLease = span
+        }
+        let request = ChangeRequest(
+            kind ?? .settings(settings),
+            ticket: "\(pool.random.next())",
+            by: "operator",
+            text: "\(wanted)"
+        )
+        loop.submit(request, basis: kind == nil ? known.id : nil, now: host.now)
+        wakeChanges(host)
+    }
+
+    private func beginJoin(named name: String, replaces: Bool, _ pool: CreatedPool) {
+        guard pool.joining == nil else { return }
+        let key = "\(pool.random.next())"
+        let host = PoolHost(row: 0, name: name, publicKey: key, machine: 0)
+        let join = JoinRequest(
+            host: host,
+            boot: key,
+            addresses: ["net1": key],
+            token: "token",
+            replaces: replaces
+        )
+        pool.joining = ChangeNote()
+        pool.joining?.join = ChangeRequest(.join(join), ticket: key, by: "operator", text: "join of \(name)")
+        pursueJoin()
+    }
+
+    /// A model of `holdfast pool join`, which repeats its request until it has an answer.
+    func pursueJoin() {
+        guard let pool, var note = pool.joining, let request = note.join,
+            case .join(let join) = request.request
+        else { return }
+        func row(in configuration: PoolConfiguration) -> Int? {
+            configuration.hosts.first { $0.publicKey == join.host.publicKey }?.row
+        }
+        pool.joining = nil
+        let added = disk.changes.decided.values.filter { row(in: $0) != nil }.max { $0.epoch < $1.epoch }
+        if let added, let row = row(in: added) { return install(added, on: hosts[row], pool) }
+        guard !disk.changes.notes.values.contains(where: { $0.note.refusals[request.ticket] != nil }) else {
+            return
+        }
+        if row(in: pool.newest) == nil {
+            guard let free = pool.newest.joinRows(for: request).first else { return }
+            note.beat += 1
+            disk.changes.notes[free] = (note, pool.newest.keys.current)
+            knock(at: all)
+        }
+        pool.joining = note
+        queue.schedule(.joinTurn, at: time + TimeSpan.milliseconds(200).nanoseconds)
+    }
+
+    /// Puts a new machine in the place of whatever had this row.
+    private func install(_ configuration: PoolConfiguration, on host: SimulatedHost, _ pool: CreatedPool) {
+        losePower(host)
+        (host.file, host.isFileSpoilt, host.selfFencesInRow, host.savedRehearsal) = (nil, false, 0, nil)
+        host.changes = SimulatedChangePort(of: host, configuration, pool, in: self)
+        givePower(host)
+    }
+
+    /// The host has learnt that it is no longer in the pool.
+    func retire(_ host: SimulatedHost) {
+        daemonEnds(host)
+        endManager(host)
+        host.changes = nil
+    }
+
+    // MARK: Turns
+
+    func knock(at rows: HostSet) {
+        for host in hosts where rows.contains(host.index) {
+            host.changes?.hasKnock = true
+            wakeChanges(host)
+        }
+    }
+
+    func wakeChanges(_ host: SimulatedHost) {
+        guard let pool, host.changes?.loop != nil else { return }
+        scheduleChanges(host, at: time + pool.random.span(.milliseconds(1), .milliseconds(100)).nanoseconds)
+    }
+
+    private func scheduleChanges(_ host: SimulatedHost, at instant: Int64) {
+        guard let port = host.changes, instant < port.dueAt else { return }
+        port.dueAt = instant
+        queue.schedule(.changeTurn, at: instant, host: host.place)
+    }
+
+    func changeTurn(_ host: SimulatedHost) {
+        guard let pool, let port = host.changes, port.dueAt == time, let run = host.run else { return }
+        port.dueAt = .max
+        guard !host.isFrozen(.engine), !run.isStoppedAtOrder else {
+            return scheduleChanges(host, at: max(time + 1_000_000, run.engine.frozenUntil + 1))
+        }
+        if host.view.state == .active, host.phase == .member { pool.hasBeenActive = true }
+        if !pool.hasBeenActive, host.waitsFor?.0 == .poolDisabled { _ = request(.enable, of: host) }
+        checkTimes(pool)
+        // The real daemon also wakes the loop for a view that it knows and has not adopted.
+        let next = min(port.turn(), host.now + .seconds(5))
+        if host.run === run { scheduleChanges(host, at: max(time + 1, host.clock.worldTime(of: next))) }
+    }
+}
