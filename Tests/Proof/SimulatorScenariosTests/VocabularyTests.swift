@@ -57,7 +57,9 @@ struct VocabularyTests {
     func manners() throws {
         let players = try Self.players()
         let path = "Sources/Proof/Simulator/WorldSettings.swift"
-        let own: Set = ["seed", "hostCount", "timing", "storage", "network", "hosts", "tracesChatter"]
+        let own: Set = [
+            "seed", "hostCount", "timing", "storage", "network", "hosts", "tracesChatter", "convergenceBound",
+        ]
         let names = try Self.names(after: "package var ", in: path).subtracting(own)
         try #require(names.count > 20)
         for name in names { #expect(players.contains(".\(name) = "), "\(name) has no sentence") }
