@@ -84,6 +84,22 @@ def test_second_agent(pool):
     pool.heal()
 
 
+def test_hung_hypervisor(pool):
+    """A fence agent and the alert about the lost host do not wait for the thread that drives the master's guests."""
+    pool.set_agents(board.agent(power_on=True) for board in pool.boards(IPMI).values())
+    master, host = pool.master(), pool.other()
+    name, begun = pool.place(host), time.time()
+    with pool.hung_loop(master):
+        pool.isolate(host)
+        within(60, "the master alerts", lambda: pool.events("host-lost", begun, on=master))
+        view, off, proof, alert = (pool.events(kind, begun, on=master)[0]["wallMilliseconds"] / 1000 - begun
+                                   for kind in ("view-adopted", "power-switched", "certified", "host-lost"))
+    print(f"  view {view:.1f} s, off {off:.1f} s, certificate {proof:.1f} s, alert {alert:.1f} s")
+    expect(off < proof and alert - proof < 3, "the agent comes before the certificate, and the alert just after it")
+    pool.wait_until_moved(name, host)
+    pool.heal()
+
+
 @pytest.mark.pool(profile="fast")
 def test_two_supplies(pool):
     """With two agents on one level, one that confirms is no proof: the host is certified dead by time."""

@@ -1,6 +1,9 @@
 """A pool for the faster ways of recovery (docs/RECOVERY.md): fence agents, and managers that see an NFS mount."""
 
+import ctypes
+import os
 import time
+from contextlib import contextmanager
 from datetime import datetime
 from pathlib import Path
 
@@ -49,6 +52,20 @@ class RecoveryPool(Pool):
         self.fault("kill-manager", "all")
         time.sleep(1)
         self.wait_until_whole()
+
+    @contextmanager
+    def hung_loop(self, host):
+        """Stops only the main thread of the host's manager, as a hypervisor does that holds a call up."""
+        seize, interrupt, detach = 0x4206, 0x4207, 17
+        libc, pid = ctypes.CDLL(None, use_errno=True), self.pid(host, "holdfast-manager")
+        for request in (seize, interrupt):
+            if libc.ptrace(request, pid, None, None) != 0:
+                raise Failed(f"ptrace of the manager of {host}: {os.strerror(ctypes.get_errno())}")
+        os.waitpid(pid, 0)
+        try:
+            yield
+        finally:
+            libc.ptrace(detach, pid, None, None)
 
     def place(self, host):
         """Makes sure that a VM runs on the host, and returns its name."""
