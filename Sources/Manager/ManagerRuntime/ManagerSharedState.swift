@@ -127,7 +127,7 @@ package final class ManagerSharedState: OperatorPort, ServiceSharedPort, Sendabl
         }
     }
 
-    /// A waker that is called when the manager's loop stops being idle, and for each new task or command.
+    /// A waker that is called when the manager's loop stops being idle, and for a new view, task or command.
     package func makeActivityWaker() throws(SystemError) -> Waker {
         let waker = try Waker()
         content.withLock { $0.sleepers.append(waker) }
@@ -140,7 +140,8 @@ package final class ManagerSharedState: OperatorPort, ServiceSharedPort, Sendabl
         let taskIDs = view.tasks.map(\.id)
         let sleepers = content.withLock { content in
             defer { (content.view, content.taskIDs) = (view, taskIDs) }
-            return content.view.isIdle && !view.isIdle || content.taskIDs != taskIDs ? content.sleepers : []
+            let isNews = content.taskIDs != taskIDs || content.view.liveset?.epoch != view.liveset?.epoch
+            return isNews || content.view.isIdle && !view.isIdle ? content.sleepers : []
         }
         for sleeper in sleepers { sleeper.wake() }
     }

@@ -9,7 +9,7 @@ extension ServiceLoop {
         let reports = seen.view.reports
         let mounted = reports.filter { $0.value.facts?.nfsMounts != nil }.keys
         let isAnyOut = mounted.contains { seen.view.liveset?.members[$0] == nil }
-        let awaitsLocks = locks.hasRetries || !mounted.isEmpty && !seen.view.isIdle
+        let awaitsLocks = locks.hasRetries || isAnyOut && !seen.view.isIdle
         guard !settings.agents.isEmpty || isAnyOut || locks.hasRetries else { return awaitsLocks }
         for trust in reports.values.compactMap(\.facts?.agentTrust) { step(.trustSeen(trust)) }
         let lives: IncarnationsReport

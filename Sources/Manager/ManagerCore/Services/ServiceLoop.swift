@@ -53,8 +53,8 @@ package final class ServiceLoop {
     private var survey = HostSurvey()
     private var tasks = TaskDecider()
     private var rearming = RearmingDecider(nil)
-    /// What each file holds, or is being given.
-    private var saved: [ServiceFile] = []
+    /// What each file holds, or is being given, by name.
+    private var saved: [String: ServiceFile] = [:]
     private var saving: Set<String> = []
     private var lookedAt = MonotonicInstant.distantPast
     private var busyAt: MonotonicInstant
@@ -82,7 +82,7 @@ package final class ServiceLoop {
             alerts = AlertDecider(host: settings.host, inherited: mark)
         }
         for case .rearming(let plan) in settings.files { rearming.plan = plan }
-        saved = files
+        for file in files { saved[file.name] = file }
     }
 
     /// One turn; returns when the next is due unless the waker is called before.
@@ -92,7 +92,10 @@ package final class ServiceLoop {
             switch command {
             case .testAgents(let host, let trustsAgain):
                 step(.testAsked(host: host, trustsAgain: trustsAgain))
-            case .rearm(let plan): (rearming.plan, lookedAt) = (plan, .distantPast)
+            case .rearm(let plan):
+                (rearming.plan, lookedAt) = (plan, .distantPast)
+                // The control socket writes that file too.
+                saved[ServiceFile.rearming(plan).name] = nil
             }
         }
         readView()
@@ -129,7 +132,8 @@ package final class ServiceLoop {
     private func look() {
         do throws(DaemonFailure) {
             seen.status = try daemon.status()
-            seen.view.liveset = try daemon.liveset()
+            // A daemon without an engine has a status, but no liveset.
+            if let liveset = try? daemon.liveset() { seen.view.liveset = liveset }
         } catch {
             (seen.status, seen.statusError) = (nil, error.description)
         }
@@ -187,9 +191,9 @@ package final class ServiceLoop {
 
     /// Writes the files that have changed; each has at most one write in flight.
     private func save() {
-        for (index, file) in files.enumerated() where file != saved[index] {
+        for file in files where file != saved[file.name] {
             guard saving.insert(file.name).inserted else { continue }
-            saved[index] = file
+            saved[file.name] = file
             orders.append(.begin(.save(file)))
         }
     }
