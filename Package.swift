@@ -380,9 +380,10 @@ let package = Package(
         tests(
             "Manager/ManagerTests",
             [
-                "ByteFormat", "Control", "DaemonAPI", "FailoverPlanner", "HypervisorContract", "Hypervisors",
-                "LinuxPlatform", "ManagerAPI", "ManagerCore", "ManagerRuntime", "MessageAuthentication",
-                "PoolModel", "RuntimeFakes", "SlowSuites", "Statefile", "StatefileLayout", logging,
+                "ByteFormat", "Config", "Control", "DaemonAPI", "FailoverPlanner", "HypervisorContract",
+                "Hypervisors", "LinuxPlatform", "ManagerAPI", "ManagerCore", "ManagerRuntime",
+                "MessageAuthentication", "PoolModel", "RuntimeFakes", "SlowSuites", "Statefile",
+                "StatefileLayout", logging,
             ]
         ),
         tests(
@@ -396,7 +397,7 @@ let package = Package(
             "CommandLine/HoldfastTests",
             [
                 "Config", "Control", "DaemonAPI", "FailoverPlanner", "ManagerAPI", "MessageAuthentication",
-                "PoolModel", "Statefile", "StatefileLayout", "holdfast", argumentParser,
+                "PoolChange", "PoolModel", "Statefile", "StatefileLayout", "holdfast", argumentParser,
             ]
         ),
         tests("Proof/ExplorerTests", ["Explorer", "LivesetEngine", "PoolModel", "SlowSuites"]),

@@ -148,11 +148,11 @@ def test_a_new_machine_inherits_nothing(pool):
     """A new machine inherits no fence agent and no host key, too large settings are refused, and the statefile moves."""
     token = pool.form(3)
     before, file = pool.guests(), pool.root / "pool.toml"
-    plain, agent = pool.shown()["toml"], '[[fencing.agent]]\nhost = "lab4"\nprogram = "fence_ipmilan"\n'
+    plain, agent = pool.ask("pool", "get")["toml"], '[[fencing.agent]]\nhost = "lab4"\nprogram = "fence_ipmilan"\n'
     file.write_text(plain + agent * 450)
-    pool.refuses("shorten them", "pool", "config", "apply", file, "--yes")
+    pool.refuses("shorten them", "pool", "set", "--file", file, "--yes")
     file.write_text(plain + agent)
-    pool.holdfast("pool", "config", "apply", file, "--yes")
+    pool.holdfast("pool", "set", "--file", file, "--yes")
     shutil.copy(pool.root / "lab2/host.key", pool.root / "lab4")
     expect("host key of lab2" in run(*pool.join_command("lab4", token), check=False).stdout, "a copied key is refused")
     (pool.root / "lab4/host.key").unlink()
@@ -176,7 +176,7 @@ def test_new_times_are_taken_back(pool):
     pool.refuses("taken back", *pool.set_words("timing.storage-stall-tolerance=7s"))
     file.write_text(text)
     pool.wait_until_whole()
-    expect('profile = "' in pool.shown()["toml"], "the former times are in force")
+    expect(pool.shown()["settings"]["timing.profile"] != "", "the former times are in force")
     pool.expect_untouched(before)
 
 

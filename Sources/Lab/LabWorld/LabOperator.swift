@@ -61,7 +61,7 @@ package struct LabOperator {
 
     private func attempt(_ change: LabChange, via member: Int, token: inout String?) throws(LabError) {
         switch change {
-        case .set(let setting): try run(["pool", "config", "set", setting, "--yes"], on: member)
+        case .set(let setting): try run(["pool", "set", setting, "--yes"], on: member)
         case .rotateKey: try run(["pool", "key", "rotate", "--yes"], on: member)
         case .address(let host, let isSpare):
             let address = plan.address(isSpare ? NetworkPlan.spare(host) : host, on: .mgmt)

@@ -128,7 +128,7 @@ enum LargePool {
             )
             return vm
         }
-        var settings = PoolSettingsChange()
+        var settings = RecordSettings()
         settings.failuresToTolerate = 2
         let backup = PoolBackup(settings: settings, vms: vms, hosts: nil)
         reports[0].requests = [HostRequest(id: "import", by: "benchmark", kind: .restore(backup))]

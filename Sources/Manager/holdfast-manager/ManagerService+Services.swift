@@ -13,7 +13,7 @@ import PoolModel
 extension ManagerService {
     /// Starts the service loop, the planner, the hooks and the metrics, and adds their commands.
     func startServices(_ shared: ManagerSharedState, _ jobs: BlockingJobs, _ router: inout AdminRouter)
-        throws(SystemError)
+        throws(SystemError) -> MonitoringService
     {
         let hooks = try HookRunner(directory: hookDirectory, log: log.logger)
         try hooks.start()
@@ -27,6 +27,7 @@ extension ManagerService {
         router.on(EventsCommand.self) { command, _ throws(AdminFailure) in
             outlets.history.report(since: command.since, limit: command.limit)
         }
+        return monitoring
     }
 
     /// Hooks are beside the configuration file: /etc/holdfast/hooks.d.

@@ -24,6 +24,7 @@ final class ManagerService {
     let log: ManagerLog
     private let boot: String
     private var unstartedStore: RecordStore?
+    private var monitoring: MonitoringService?
     private var guestLock: StaleWriteGuard
 
     /// Why the control socket's thread ended, for the main thread.
@@ -89,6 +90,7 @@ final class ManagerService {
         let loop = try begin(waker, failure)
         while true {
             let next = loop.turn()
+            monitoring?.followAlertSettings()
             if loop.ownsRecordArea, let store = unstartedStore.take() {
                 do throws(SystemError) { try startStore(store) } catch {
                     throw ManagerService.cannotStart(error)
@@ -130,8 +132,8 @@ final class ManagerService {
             let jobs = BlockingJobs(settings, shared: shared, keys: keys)
             let loop = makeLoop(store, LinuxWork(jobs, waker: waker), shared, try makeDriver(waker))
             try loop.begin()
-            var router = ManagerRouter.make(shared)
-            try startServices(shared, jobs, &router)
+            var router = ManagerRouter.make(shared, formerAlerts: settings.formerAlerts)
+            monitoring = try startServices(shared, jobs, &router)
             try serve(router, failure, waker)
             return loop
         } catch let error as HypervisorError {

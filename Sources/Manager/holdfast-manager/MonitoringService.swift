@@ -7,6 +7,7 @@ import ManagerAPI
 import ManagerCore
 import ManagerRuntime
 import PoolModel
+import Synchronization
 
 /// Serves metrics and the state of alerts, on the control socket and over HTTP.
 ///
@@ -16,11 +17,24 @@ final class MonitoringService: Sendable {
     private let settings: DaemonSettings
     private let shared: ManagerSharedState
     private let log: Logger
+    private let alertSettings: Mutex<AlertSettingsStore>
 
     init(settings: DaemonSettings, shared: ManagerSharedState, log: Logger) {
         (self.settings, self.shared, self.log) = (settings, shared, log)
         sender = AlertSender(host: settings.host.name, directory: settings.paths.runDirectory, log: log)
-        sender.use(settings.alerts)
+        let store = AlertSettingsStore(
+            directory: settings.paths.runDirectory,
+            former: settings.alerts,
+            log: log
+        )
+        sender.use(store.settings)
+        alertSettings = Mutex(store)
+    }
+
+    /// Puts the alert settings of the newest pool record in force.
+    func followAlertSettings() {
+        let newest = shared.view.core?.newestRecord?.settings
+        alertSettings.withLock { if $0.follow(newest) { sender.use($0.settings) } }
     }
 
     func addCommands(to router: inout AdminRouter) {

@@ -47,6 +47,15 @@ package struct ReceiverSettings: Sendable, Equatable {
 extension AlertSettings {
     private static let receiverLimit = 8
 
+    /// Reads a text with the section `[alerts]`; `file` is its name for messages.
+    package init(toml: String, file: String) throws(ConfigError) {
+        let mistakes = ConfigMistakes()
+        let root = ConfigReader(try ConfigTree(toml: toml, file: file).values, at: "", mistakes: mistakes)
+        self.init(reading: root.table("alerts"))
+        root.close()
+        guard mistakes.list.isEmpty else { throw ConfigError(file: file, mistakes: mistakes.list) }
+    }
+
     init(reading table: ConfigReader) {
         self.init()
         poolName = table.text("pool-name") ?? poolName
@@ -132,7 +141,11 @@ extension ReceiverSettings {
 
     private mutating func readMail(_ table: ConfigReader) {
         let server = url ?? "smtp://localhost"
-        (url, from, to) = (server, table.requiredText("from", "the sender's address"), table.texts("to"))
+        (url, from) = (server, table.requiredText("from", "the sender's address"))
+        to =
+            if case .text(let address) = table.value("to"), !address.isEmpty { [address] } else {
+                table.texts("to")
+            }
         if to.isEmpty {
             table.complain("to", "must list at least one address, such as [\"ops@example.org\"]")
         }

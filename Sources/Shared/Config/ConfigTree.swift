@@ -45,7 +45,7 @@ package struct ConfigTree {
 
     /// Sets a dotted key to a TOML value, or to `text` itself if that is none; an empty text removes the key.
     package mutating func set(_ key: String, to text: String) {
-        if key == "timing.profile" || key == "timing.storage-stall-tolerance" {
+        if !text.isEmpty, key == "timing.profile" || key == "timing.storage-stall-tolerance" {
             (self["timing.profile"], self["timing.storage-stall-tolerance"]) = (nil, nil)
         }
         let parsed = try? TOML.values(of: "value = \(text)")["value"]
@@ -58,7 +58,7 @@ package struct ConfigTree {
     package mutating func set(_ key: String, toText text: String) { self[key] = .text(text) }
 
     /// This tree with the values of `other` wherever both have one.
-    func under(_ other: ConfigTree) -> ConfigTree {
+    package func under(_ other: ConfigTree) -> ConfigTree {
         func merge(_ lower: ConfigValue, _ upper: ConfigValue) -> ConfigValue {
             guard case .table(let below) = lower, case .table(let above) = upper else { return upper }
             return .table(below.merging(above, uniquingKeysWith: merge))
@@ -72,7 +72,7 @@ package struct ConfigTree {
     mutating func refusePoolSettings(_ mistakes: ConfigMistakes) {
         for key in ConfigTree.poolSections where self[key] != nil {
             let problem =
-                "belongs to the pool configuration; remove it here, and use 'holdfast pool config edit'"
+                "belongs to the whole pool; remove it here, and use 'holdfast pool set'"
             mistakes.add(key, nil, problem)
             self[key] = nil
         }
@@ -81,7 +81,14 @@ package struct ConfigTree {
     /// The tree as TOML.
     package var toml: String { TOML.text(of: values) }
 
-    /// Every value in TOML notation, by its dotted key.
+    /// The top-level keys and sections whose name `isWanted`.
+    package func part(where isWanted: (String) -> Bool) -> ConfigTree {
+        var tree = self
+        tree.values = values.filter { isWanted($0.key) }
+        return tree
+    }
+
+    /// Every value as `set` takes it, by its dotted key.
     package var flat: [String: String] {
         var lines: [String: String] = [:]
         func walk(_ value: ConfigValue, _ key: String) {
@@ -92,6 +99,7 @@ package struct ConfigTree {
                 for (index, inner) in list.enumerated() {
                     walk(inner, "\(key).\(inner.name ?? "\(index + 1)")")
                 }
+            case .text(let text): lines[key] = text
             default: lines[key] = value.written
             }
         }

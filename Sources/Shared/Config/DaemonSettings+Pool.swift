@@ -11,6 +11,11 @@ extension DaemonSettings {
     /// This host's copies of the pool configuration.
     package var configurations: ConfigurationFolder { ConfigurationFolder(paths.stateDirectory) }
 
+    /// The section `[alerts]` that an earlier version has left in the pool configuration, as TOML.
+    package var formerAlerts: String {
+        (try? ConfigTree(toml: pool?.settings.other ?? "", file: ""))?.part { $0 == "alerts" }.toml ?? ""
+    }
+
     mutating func take(_ shared: PoolConfiguration?, ownText: String, _ mistakes: ConfigMistakes) {
         (pool, self.ownText) = (shared, ownText)
         guard let shared else { return }

@@ -34,7 +34,7 @@ package struct DaemonSettings: Sendable, Equatable {
     package var flight = FlightSettings()
     /// `[manager]`.
     package var manager = ManagerSettings()
-    /// `[alerts]`.
+    /// `[alerts]` as an earlier version has left it; it applies until the pool record has that section.
     package var alerts = AlertSettings()
     /// `[metrics]`.
     package var metrics = MetricsSettings()

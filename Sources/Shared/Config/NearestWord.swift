@@ -1,7 +1,7 @@
 /// Finds what a mistyped word probably meant.
-enum NearestWord {
+package enum NearestWord {
     /// The known word with the fewest changed letters, when that is at most a third of its length (and 3).
-    static func of(_ word: String, among known: [String]) -> String? {
+    package static func of(_ word: String, among known: [String]) -> String? {
         let best = known.sorted().map { ($0, distance(word, $0)) }.min { $0.1 < $1.1 }
         guard let best, best.1 <= min(3, max(1, best.0.count / 3)) else { return nil }
         return best.0

@@ -53,7 +53,7 @@ extension PoolSettings {
         table.close()
     }
 
-    /// The settings as `holdfast pool config show` prints them.
+    /// The settings as TOML.
     package var toml: String {
         var tree = (try? ConfigTree(toml: other, file: "")) ?? ConfigTree()
         func span(_ nanoseconds: Int64) -> ConfigValue {

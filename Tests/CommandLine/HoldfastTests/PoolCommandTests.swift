@@ -53,14 +53,4 @@ struct PoolCommandTests {
         (report.steps, report.refusal) = ([], nil)
         #expect(EvacuationText.of(report, plain) == "no VM runs on lab2")
     }
-
-    @Test("the grace of a stop is a time")
-    func stopGrace() {
-        guard case .stopGrace(let time) = PoolSetting(argument: "stop-grace=10min") else {
-            Issue.record("stop-grace=10min is no setting")
-            return
-        }
-        #expect(time.seconds == 600)
-        #expect(PoolSetting(argument: "stop-grace=soon") == nil)
-    }
 }

@@ -99,7 +99,7 @@ class BarePool(Pool):
 
     def shown(self, on=None):
         """The pool's configuration, as a host has it."""
-        return self.ask("pool", "config", "show", on=on)
+        return self.ask("pool", "get", "timing", on=on)
 
     def is_whole(self):
         self.restore_addresses()

@@ -167,7 +167,7 @@ class Pool:
         return result
 
     def set_words(self, *assignments):
-        return "pool", "config", "set", *assignments, "--yes"
+        return "pool", "set", *assignments, "--yes"
 
     def set(self, *assignments, **options):
         """Changes settings of the whole pool, each given as `KEY=VALUE`."""

@@ -20,9 +20,7 @@ struct AdmissionTests {
     }
 
     private func promise(_ failures: Int) -> HostRequest.Kind {
-        var request = PoolSettingsChange()
-        request.failuresToTolerate = failures
-        return .pool(request)
+        .pool(PoolSettingsChange(["ha-host-failures-to-tolerate": failures < 0 ? "none" : "\(failures)"]))
     }
 
     @Test("a promise that does not hold is refused, with what breaks it")
@@ -50,8 +48,7 @@ struct AdmissionTests {
         }
         request.spec.memoryMiB = 100
         #expect(pool.ask(.register(request), with: &decider)?.isAccepted == true)
-        var settings = PoolSettingsChange()
-        settings.allowsOvercommit = true
+        let settings = PoolSettingsChange(["ha-allow-overcommit": "true"])
         pool.ask(.pool(settings), with: &decider)
         (request.name, request.spec.memoryMiB) = ("d", 600)
         #expect(pool.ask(.register(request), with: &decider)?.isAccepted == true)

@@ -40,8 +40,7 @@ struct AffinityTests {
         pool.register("big", memoryMiB: 600, host: 0, with: &decider)
         pool.obey()
         pool.decide(&decider)
-        var promise = PoolSettingsChange()
-        promise.failuresToTolerate = 1
+        let promise = PoolSettingsChange(["ha-host-failures-to-tolerate": "1"])
         #expect(pool.ask(.pool(promise), with: &decider)?.isAccepted == true)
         pool.ask(affinity("db", 2), with: &decider)
         pool.remove(1)
@@ -86,8 +85,7 @@ struct AffinityTests {
         pool.register("db", memoryMiB: 800, host: 0, with: &decider)
         pool.obey()
         pool.decide(&decider)
-        var promise = PoolSettingsChange()
-        promise.failuresToTolerate = 1
+        let promise = PoolSettingsChange(["ha-host-failures-to-tolerate": "1"])
         #expect(pool.ask(.pool(promise), with: &decider)?.isAccepted == true)
         var request = Registration(name: "local", memoryMiB: 500, definition: "x")
         (request.spec.priority, request.isStarted, request.spec.migrationBlocker) = (

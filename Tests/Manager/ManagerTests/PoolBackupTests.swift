@@ -12,7 +12,7 @@ struct PoolBackupTests {
     /// A backup with VMs of 6 KiB each, as libvirt's definitions have.
     static func large(_ count: Int) -> PoolBackup {
         var backup = PoolBackup(PoolFixture().record)
-        backup.settings.parallelMoves = 5
+        backup.settings?.parallelMoves = 5
         backup.vms = (0..<count).map { index in
             let text = String(repeating: "<feature policy=\"require\" name=\"flag\"/>\n", count: 150)
             var request = Registration(
@@ -35,12 +35,13 @@ struct PoolBackupTests {
             let bytes = try JSONEncoder().encode(PoolImportCommand(portion)).count
             #expect(bytes < AdminFraming.requestLimitBytes / 2, "\(bytes) bytes")
         }
-        #expect(portions.first?.settings.parallelMoves == 5)
-        #expect(portions.dropFirst().allSatisfy { $0.settings == PoolSettingsChange() })
+        #expect(portions.first?.settings?.parallelMoves == 5)
+        #expect(portions.dropFirst().allSatisfy { $0.settings == nil })
         #expect(
-            PoolBackupTests.large(0).portions { try? $0.jsonBytes().count }.map(\.settings.parallelMoves) == [
-                5
-            ]
+            PoolBackupTests.large(0).portions { try? $0.jsonBytes().count }.map(\.settings?.parallelMoves)
+                == [
+                    5
+                ]
         )
     }
 
@@ -56,7 +57,7 @@ struct PoolBackupTests {
         let matched = backup.matched(to: ["lab3", "lab1"])
         #expect(matched.vms.map(\.name) == ["a", "anywhere", "b", "c"])
         #expect(matched.vms.map(\.host) == [1, nil, nil, 0])
-        #expect(matched.settings.failuresToTolerate == 1)
+        #expect(matched.settings?.failuresToTolerate == 1)
 
         var smaller = PoolFixture(hostCount: 2)
         var next = RestartDecider()

@@ -188,7 +188,7 @@ struct RealityTests {
     @Test("an import refuses a VM whose name another VM has")
     mutating func namesake() {
         let backup = PoolBackup(
-            settings: PoolSettingsChange(),
+            settings: nil,
             vms: [Self.request("db", uuid: "u2")],
             hosts: nil
         )

@@ -78,11 +78,10 @@ struct RequestTests {
             text(.start(name: "db", host: 2))
                 == "it runs on lab2 already; 'holdfast vm migrate db --host lab3' moves it"
         )
-        var settings = PoolSettingsChange()
-        settings.stopGraceSeconds = 0
-        #expect(text(.pool(settings)) == "stop-grace = 0 s is not in 1 s ... 20 min")
-        settings.stopGraceSeconds = 600
-        #expect(text(.pool(settings)) == "changed")
+        #expect(
+            text(.pool(PoolSettingsChange(["stop-grace": "0"]))) == "stop-grace = 0s is not in 1s ... 1200s"
+        )
+        #expect(text(.pool(PoolSettingsChange(["stop-grace": "10min"]))) == "changed")
         let stop = HostRequest.Kind.stop(name: "db", isForced: false)
         #expect(text(stop) == "it is asked to stop, is stopped after 600 s, and stays off")
         #expect(text(.start(name: "db", host: nil))?.hasPrefix("it is still being stopped on lab2") == true)

@@ -78,6 +78,6 @@ struct PoolSettingsTests {
             try host("heartbeat.interfaces.a = ['eth7']").heartbeat.networks.map(\.interfaces) == [["eth7"]]
         )
         let error = #expect(throws: ConfigError.self) { try host("timing.profile = 'fast'") }
-        #expect(error?.description.contains("pool config edit") == true)
+        #expect(error?.description.contains("holdfast pool set") == true)
     }
 }

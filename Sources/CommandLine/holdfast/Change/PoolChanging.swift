@@ -38,11 +38,8 @@ struct PoolChanging: ParsableArguments {
                 "nothing to change"
             }
         }
-        try announce(
-            (lines.map(\.line) + [PoolChanging.effect(of: settings, on: present)]).joined(separator: "\n")
-        )
-        let keys = lines.prefix(3).map(\.key).joined(separator: ", ") + (lines.count > 3 ? " and more" : "")
-        try finish(.settings(settings), "set \(keys)", basis: present.id)
+        try announce(lines.text + "\n" + PoolChanging.effect(of: settings, on: present))
+        try finish(.settings(settings), lines.summary, basis: present.id)
     }
 
     /// What a change of the settings means for protection.
@@ -65,7 +62,10 @@ struct PoolChanging: ParsableArguments {
 
     /// Makes the change and prints the outcome.
     func finish(_ request: PoolChangeKind, _ text: String, basis: UInt32? = nil) throws(CommandFailure) {
-        let epoch = try make(request, text, basis: basis).configuration.epoch
+        try showDone(text, epoch: make(request, text, basis: basis).configuration.epoch)
+    }
+
+    func showDone(_ text: String, epoch: Int) throws(CommandFailure) {
         try output.show(Outcome(change: text, configurationEpoch: epoch)) { _ in
             "done: \(text); the configuration epoch is \(epoch)"
         }
@@ -113,7 +113,7 @@ struct PoolChanging: ParsableArguments {
         throw CommandFailure(
             .timedOut,
             "this host no longer knows what becomes of the change. The pool finishes it or takes it back by itself;"
-                + " 'holdfast pool config history' on a member shows which"
+                + " 'holdfast pool history' on a member shows which"
         )
     }
 }
@@ -133,11 +133,26 @@ extension ChangeRequest {
 /// A setting that differs between two states.
 struct SettingDifference: Encodable, Equatable {
     var key: String
-    /// The values in TOML notation; nil where the key is not set.
+    /// The values; nil where the key is not set.
     var before: String?
     var after: String?
 
     var line: String { "\(key): \(before ?? "not set") -> \(after ?? "not set")" }
+
+    static func list(from before: [String: String], to after: [String: String]) -> [SettingDifference] {
+        Set(before.keys).union(after.keys).sorted().filter { before[$0] != after[$0] }.map {
+            SettingDifference(key: $0, before: before[$0], after: after[$0])
+        }
+    }
+}
+
+extension [SettingDifference] {
+    var text: String { map(\.line).joined(separator: "\n") }
+
+    /// For the history of the pool.
+    var summary: String {
+        "set " + prefix(3).map(\.key).joined(separator: ", ") + (count > 3 ? " and more" : "")
+    }
 }
 
 extension PoolSettings {
@@ -148,7 +163,7 @@ extension PoolSettings {
         }
     }
 
-    private var tree: ConfigTree { (try? ConfigTree(toml: toml, file: "")) ?? ConfigTree() }
+    var tree: ConfigTree { (try? ConfigTree(toml: toml, file: "")) ?? ConfigTree() }
 
     /// These settings with other values.
     func setting(_ assignments: [Assignment]) throws(CommandFailure) -> PoolSettings {
@@ -158,9 +173,6 @@ extension PoolSettings {
     }
 
     func differences(from former: PoolSettings) -> [SettingDifference] {
-        let (before, after) = (former.tree.flat, tree.flat)
-        return Set(before.keys).union(after.keys).sorted().filter { before[$0] != after[$0] }.map {
-            SettingDifference(key: $0, before: before[$0], after: after[$0])
-        }
+        SettingDifference.list(from: former.tree.flat, to: tree.flat)
     }
 }

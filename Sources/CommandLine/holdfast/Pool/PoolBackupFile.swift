@@ -1,8 +1,10 @@
 import ArgumentParser
+import Config
 import Control
 import FoundationEssentials
 import LinuxPlatform
 import ManagerAPI
+import PoolChange
 
 /// `holdfast pool export`.
 struct PoolExport: ParsableCommand {
@@ -12,6 +14,9 @@ struct PoolExport: ParsableCommand {
         discussion: """
             The pool record is stored on the statefile, with one copy per host. You need this backup if the \
             statefile is lost or reformatted. The backup does not say where VMs run; the hosts report that.
+
+            Only you can read the file, because definitions and receivers' URLs can hold secrets. It does not \
+            hold the pool's keys, its tokens, or the files with secrets that settings name.
 
             EXAMPLE: holdfast pool export /root/pool.json
             """
@@ -23,8 +28,10 @@ struct PoolExport: ParsableCommand {
     @OptionGroup var connection: Connection
 
     func run() throws {
-        let text = try Output.json(try connection.ask(.manager, PoolExportCommand()))
-        try TextFile.write(text, to: file)
+        var backup = try connection.ask(.manager, PoolExportCommand())
+        let pool = try connection.ask(.daemon, ConfigurationCommand()).configuration
+        backup.configuration = AllSettings(configuration: pool.settings).tree.toml
+        try TextFile.write(Output.json(backup), to: file)
     }
 }
 
@@ -38,6 +45,9 @@ struct PoolImport: VMRequest {
             VM that should run is started once every host has reported that it does not run it. An affinity \
             for a host that is no longer in the pool is dropped.
 
+            The pool keeps its own heartbeat networks and addresses. If other settings of the daemons differ, the \
+            command asks first, and changes them after the VMs are imported.
+
             EXAMPLE: holdfast pool import /root/pool.json
             """
     )
@@ -45,28 +55,55 @@ struct PoolImport: VMRequest {
     @Argument(help: ArgumentHelp("The file.", valueName: "file"), completion: .file())
     var file: String
 
-    @OptionGroup var asker: Operator
+    @Flag(help: "Leave all settings of the pool as they are.")
+    var vmsOnly = false
+
     @OptionGroup var waiting: Waiting
-    @OptionGroup var connection: Connection
-    @OptionGroup var output: Output
+    @OptionGroup var changing: PoolChanging
+
+    var connection: Connection { changing.connection }
+    var output: Output { changing.output }
 
     func run() throws {
-        let backup = try read()
-        // Import in portions: a large pool does not fit into this host's part of the pool record.
+        var backup = try read()
+        if vmsOnly { (backup.settings, backup.configuration) = (nil, nil) }
+        if let alerts = backup.settings?.alerts {
+            _ = try AllSettings(record: RecordSettings()).replaced(by: .read(alerts, file: file), file: file)
+        }
+        guard let toml = backup.configuration else {
+            return try conclude(bringIn(backup, wait: waiting.wait))
+        }
+        let pool = try changing.report().configuration
+        let goal = try pool.settings.restoring(toml, file: file)
+        let lines = goal.differences(from: pool.settings)
+        guard !lines.isEmpty else { return try conclude(bringIn(backup, wait: waiting.wait)) }
+        try changing.announce(lines.text + "\n" + PoolChanging.effect(of: goal, on: pool))
+        let status = try bringIn(backup, wait: max(waiting.wait, 60))
+        guard status.state == .accepted else {
+            throw CommandFailure(.timedOut, "the request \(status.message)")
+        }
+        do throws(CommandFailure) {
+            _ = try changing.make(.settings(goal), lines.summary, basis: pool.id)
+        } catch {
+            throw CommandFailure(
+                error.status,
+                "the VMs and the managers' settings are imported, but not the daemons' settings: \(error.message)"
+            )
+        }
+        try conclude(status)
+    }
+
+    /// Imports in portions, because a large pool does not fit into this host's part of the pool record.
+    private func bringIn(_ backup: PoolBackup, wait: Double) throws(CommandFailure) -> RequestStatus {
         let portions = backup.portions { try? $0.jsonBytes().count }
         var count = 0
-        for (index, portion) in portions.enumerated() {
-            let isLast = index == portions.count - 1
-            let status = try bringIn(
-                portion,
-                after: count,
-                wait: isLast ? waiting.wait : max(waiting.wait, 60)
-            )
-            guard !isLast else { return try conclude(status) }
+        for portion in portions.dropLast() {
+            let status = try bringIn(portion, after: count, wait: max(wait, 60))
             guard status.state == .accepted else { throw failure(.timedOut, status.message, after: count) }
             count += portion.vms.count
             if !output.json { print("\(count) of \(backup.vms.count) VMs") }
         }
+        return try bringIn(portions[portions.count - 1], after: count, wait: wait)
     }
 
     private func bringIn(
@@ -75,7 +112,7 @@ struct PoolImport: VMRequest {
         wait: Double
     ) throws(CommandFailure) -> RequestStatus {
         var command = PoolImportCommand(portion)
-        command.by = asker.name
+        command.by = changing.asker.name
         do throws(CommandFailure) { return try handIn(command, wait: wait) } catch {
             throw failure(error.status, error.message, after: count)
         }
@@ -96,5 +133,23 @@ struct PoolImport: VMRequest {
         } catch {
             throw CommandFailure(.missing, "\(file) cannot be read: \(FileWords.of(error))")
         }
+    }
+}
+
+extension PoolSettings {
+    /// The settings of a backup with this pool's networks, whose addresses belong to its present hosts.
+    ///
+    /// A network with the same addresses gets its ping target back.
+    func restoring(_ toml: String, file: String) throws(CommandFailure) -> PoolSettings {
+        let saved = try AllSettings(configuration: self).replaced(by: .read(toml, file: file), file: file)
+        var goal = saved.configuration ?? self
+        goal.networks = networks.map { [saved = goal.networks] own in
+            var network = own
+            if let same = saved.first(where: { $0.addresses == own.addresses }) {
+                network.pingTarget = same.pingTarget
+            }
+            return network
+        }
+        return goal
     }
 }

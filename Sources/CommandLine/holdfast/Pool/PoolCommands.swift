@@ -4,12 +4,13 @@ import ArgumentParser
 struct PoolCommands: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "pool",
-        abstract: "Manage the pool: hosts, configuration, high availability, key and backup.",
+        abstract: "Manage the pool: hosts, settings, high availability, key and backup.",
         subcommands: [
-            PoolCreate.self, PoolJoin.self, PoolRemove.self, PoolTokens.self, PoolConfig.self,
+            PoolCreate.self, PoolJoin.self, PoolRemove.self, PoolTokens.self, PoolGet.self, PoolSet.self,
+            PoolHistory.self,
             PoolAddress.self,
             PoolNetwork.self, PoolVersions.self,
-            PoolStatus.self, PoolCheck.self, PoolSet.self, PoolComputeMax.self, PoolExport.self,
+            PoolStatus.self, PoolCheck.self, PoolComputeMax.self, PoolExport.self,
             PoolImport.self, PoolRehearsal.self,
             PoolDisable.self, PoolEnable.self, PoolSetMaster.self, PoolForceForm.self, PoolKeyCommands.self,
         ]

@@ -153,7 +153,7 @@ struct HostSetup {
     func writeFiles(_ pool: PoolConfiguration) throws(CommandFailure) {
         let heading = """
             # What belongs to this host alone; see holdfast.toml(5).
-            # The settings of the whole pool are on the statefile: holdfast pool config show
+            # The settings of the whole pool are on the statefile: holdfast pool get
 
 
             """

@@ -120,6 +120,12 @@ struct PoolCreate: ParsableCommand {
             }
         )
         settings.profile = profile.rawValue
+        if let later = host.set.first(where: { SettingPlace.of($0.key) == .record }) {
+            throw CommandFailure(
+                .usage,
+                "\(later.key) is kept in the pool record; use 'holdfast pool set' afterwards"
+            )
+        }
         return try settings.setting(host.set.filter { ConfigTree.belongsToPool($0.key) })
     }
 

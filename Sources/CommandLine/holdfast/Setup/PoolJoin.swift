@@ -45,7 +45,7 @@ struct PoolJoin: ParsableCommand {
 
     func validate() throws {
         if let shared = host.set.first(where: { ConfigTree.belongsToPool($0.key) }) {
-            throw ValidationError("\(shared.key) belongs to the whole pool; use 'holdfast pool config set'")
+            throw ValidationError("\(shared.key) belongs to the whole pool; use 'holdfast pool set'")
         }
     }
 

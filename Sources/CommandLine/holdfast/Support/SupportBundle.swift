@@ -150,7 +150,7 @@ struct SupportBundle: ParsableCommand {
             ("events.txt", "events --last 100000"),
             ("hosts.json", "host list --json"), ("vms.json", "vm list --json"), ("ledger.txt", "vm ledger"),
             ("pool-status.txt", "pool status"), ("pool.json", "plan --save -"),
-            ("versions.txt", "pool versions"), ("pool-changes.txt", "pool config history"),
+            ("versions.txt", "pool versions"), ("pool-changes.txt", "pool history"),
             ("flight-save.txt", "flight save"),
         ]
         for (name, words) in reports {

@@ -2,8 +2,12 @@
 ///
 /// It does not say where VMs run; the hosts report that.
 package struct PoolBackup: Codable, Hashable, Sendable {
-    /// The pool's settings.
-    package var settings: PoolSettingsChange
+    /// The settings in the pool record; nil leaves those of the importing pool as they are.
+    package var settings: RecordSettings?
+    /// The settings in the pool configuration, as TOML, without keys and tokens.
+    ///
+    /// Only the command line reads and writes it.
+    package var configuration: String?
     /// The VMs, by name.
     package var vms: [Registration]
     /// The host names for the rows in the VMs' host preferences.
@@ -27,8 +31,8 @@ package struct PoolBackup: Codable, Hashable, Sendable {
             matched.vms[index].host = vm.host.flatMap(newRow)
             matched.vms[index].spec.affinity = vm.spec.affinity.flatMap(newRow)
         }
-        if let failures = settings.failuresToTolerate {
-            matched.settings.failuresToTolerate = min(failures, names.count - 1)
+        if let failures = settings?.failuresToTolerate {
+            matched.settings?.failuresToTolerate = min(failures, names.count - 1)
         }
         return matched
     }
@@ -38,7 +42,7 @@ package struct PoolBackup: Codable, Hashable, Sendable {
     /// Each portion passes through the control socket and the record area of the importing host.
     package static let portionBytes = 256 << 10
 
-    package init(settings: PoolSettingsChange, vms: [Registration], hosts: [String]?) {
+    package init(settings: RecordSettings?, vms: [Registration], hosts: [String]?) {
         self.settings = settings
         self.vms = vms
         self.hosts = hosts

@@ -26,6 +26,16 @@ package struct PoolSetCommand: AdminCommand {
     package init(_ request: PoolSettingsChange) { self.request = request }
 }
 
+/// `pool-get`: the settings in the pool record.
+///
+/// The address of a receiver may be a secret, so only root may ask.
+package struct PoolGetCommand: AdminCommand {
+    package typealias Reply = RecordSettings
+    package static let name = "pool-get"
+
+    package init() {}
+}
+
 /// `pool-rearm`: this host switches high availability on again after a while.
 package struct RearmCommand: AdminCommand {
     /// The acknowledgement.
@@ -193,26 +203,5 @@ package struct EvacuationReport: Codable, Sendable, Equatable {
     package var isShuttingDown: Bool?
 
     /// Creates an empty value.
-    package init() {}
-}
-
-/// Changes of the pool's settings; nil leaves one as it is.
-package struct PoolSettingsChange: Codable, Hashable, Sendable {
-    /// The host failures to tolerate; a negative value clears the setting and turns admission control off.
-    package var failuresToTolerate: Int?
-    /// Operations that break the plan are carried out anyway.
-    package var allowsOvercommit: Bool?
-    /// The maximum number of VMs that migrate at once.
-    package var parallelMoves: Int?
-    /// How long a guest may take to shut down before it is killed, in seconds.
-    package var stopGraceSeconds: Int?
-    /// The shared folder for copies of UEFI variables and TPM state; empty for none.
-    package var guestStateDirectory: String?
-    /// How long a VM stays on the only host that has lost its disks, in seconds; 0 for as long as it takes.
-    package var storageLossSeconds: Int?
-    /// How long a migration may take before it is cancelled, in seconds.
-    package var migrationLimitSeconds: Int?
-
-    /// No change.
     package init() {}
 }

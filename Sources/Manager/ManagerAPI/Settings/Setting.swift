@@ -71,6 +71,9 @@ extension SettingsTable {
     /// Which value is out of its range; nil if none is.
     package var refusal: String? { Self.table.lazy.compactMap { $0.refusal(of: self) }.first }
 
+    /// Every setting, with or without its default.
+    package var texts: [String: String] { Self.table.reduce(into: [:]) { $0[$1.key] = $1.text(self) } }
+
     /// The settings that differ from their defaults.
     package var changedTexts: [String: String] {
         Self.table.reduce(into: [:]) { if !$1.isDefault(self) { $0[$1.key] = $1.text(self) } }

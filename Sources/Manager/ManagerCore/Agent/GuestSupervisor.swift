@@ -86,7 +86,8 @@ struct GuestSupervisor {
             guest.state == .running || guest.state == .paused, state.kill == nil
         else { return nil }
 
-        let limit = policy.storageLossSeconds ?? seen.storageLossSeconds ?? 60
+        let limit =
+            policy.storageLossSeconds ?? seen.storageLossSeconds ?? RecordSettings.defaultStorageLossSeconds
         if let disk = seen.lostDisk, let since = state.strandedSince, limit > 0,
             now - since >= .milliseconds(limit * 1000)
         {

@@ -81,7 +81,8 @@ enum Admission {
             return new.priority == .restart && old.priority != .restart
                 || max(new.memoryMiB, settings.definition?.needs?.memoryMiB ?? 0) > old.memoryMiB
         case .pool(let requested):
-            return (requested.failuresToTolerate ?? -1) > (record.settings.failuresToTolerate ?? -1)
+            return ((try? record.settings.applying(requested))?.failuresToTolerate ?? -1)
+                > (record.settings.failuresToTolerate ?? -1)
         case .maintenance(let requested):
             return requested.isOn && requested.endingBoot == nil && requested.confirmsOff != true
                 && !record.isInMaintenance(requested.host)

@@ -96,7 +96,7 @@ extension PoolRecord {
         case .note(let vm, let text):
             update(vm) { $0.note = text }
         case .answer(let request, let answer):
-            if answer.isAccepted { carryOut(request, wallSeconds) }
+            if answer.isAccepted, !request.isTrial { carryOut(request, wallSeconds) }
             answers.append(answer)
         case .forgetAnswers(let ids):
             answers.removeAll { ids.contains($0.id) }

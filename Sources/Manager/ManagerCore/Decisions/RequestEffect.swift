@@ -81,15 +81,8 @@ extension PoolRecord {
     }
 
     private mutating func set(_ request: PoolSettingsChange) {
-        if let failures = request.failuresToTolerate {
-            settings.failuresToTolerate = failures < 0 ? nil : failures
-        }
-        if let allows = request.allowsOvercommit { settings.allowsOvercommit = allows ? true : nil }
-        if let moves = request.parallelMoves { settings.parallelMoves = moves }
-        if let grace = request.stopGraceSeconds { settings.stopGraceSeconds = grace }
-        if let path = request.guestStateDirectory { settings.guestStateDirectory = path.isEmpty ? nil : path }
-        if let limit = request.storageLossSeconds { settings.storageLossSeconds = limit }
-        if let limit = request.migrationLimitSeconds { settings.migrationLimitSeconds = limit }
+        // `RequestRules` has refused a change that cannot be applied.
+        settings = (try? settings.applying(request)) ?? settings
     }
 
     private mutating func setMaintenance(_ request: MaintenanceRequest, by: String, _ wallSeconds: Int64) {
@@ -126,7 +119,7 @@ extension PoolRecord {
 
     /// Imports the VMs that are missing; existing VMs are not changed.
     private mutating func restore(_ backup: PoolBackup) {
-        set(backup.settings)
+        if let goal = backup.settings { set(PoolSettingsChange(to: goal)) }
         for request in backup.vms where !has(request) && vm(request.name) == nil {
             register(request)
             restoredIn = version

@@ -41,7 +41,7 @@ package enum RequestRules {
             refusal = MoveRules.refusal(name, to: host, transaction)
             accepted = "it is being moved; 'holdfast vm list' shows where it is"
         case .pool(let requested):
-            refusal = refusalOf(requested, liveset)
+            refusal = refusalOf(requested, record.settings, liveset)
             accepted = "changed"
         case .maintenance(let requested):
             refusal = MoveRules.refusal(requested, transaction)
@@ -107,28 +107,19 @@ package enum RequestRules {
         return "there is no host in row \(host); the pool has \(liveset.rows.count)"
     }
 
-    private static func refusalOf(_ request: PoolSettingsChange, _ liveset: LivesetSnapshot) -> String? {
-        if let failures = request.failuresToTolerate, failures >= liveset.rows.count {
-            return "the pool has \(liveset.rows.count) hosts: it cannot tolerate \(failures) host failures"
-        }
-        if let moves = request.parallelMoves, !(1...32).contains(moves) {
-            return "parallel-moves = \(moves) is not in 1 ... 32"
-        }
-        if let limit = request.migrationLimitSeconds, !(5...7200).contains(limit) {
-            return "migration-limit = \(limit) s is not in 5 s ... 120 min"
-        }
-        if let limit = request.storageLossSeconds, !(0...86_400).contains(limit) {
-            return "on-guest-storage-loss = \(limit) s is not in 0 ... 86400 s"
-        }
-        if let path = request.guestStateDirectory, !path.isEmpty,
-            !path.hasPrefix("/") || path.utf8.count > 1024
-        {
-            return "guest-state-directory must be an absolute path of at most 1024 bytes"
-        }
-        if let grace = request.stopGraceSeconds, !(1...1200).contains(grace) {
-            return "stop-grace = \(grace) s is not in 1 s ... 20 min"
-        }
-        return nil
+    private static func refusalOf(
+        _ change: PoolSettingsChange,
+        _ present: RecordSettings,
+        _ liveset: LivesetSnapshot
+    )
+        -> String?
+    {
+        let goal: RecordSettings
+        do throws(SettingError) { goal = try present.applying(change) } catch { return error.description }
+        guard let failures = goal.failuresToTolerate, failures != present.failuresToTolerate,
+            failures >= liveset.rows.count
+        else { return nil }
+        return "the pool has \(liveset.rows.count) hosts: it cannot tolerate \(failures) host failures"
     }
 
     private static func refusalOf(
@@ -137,7 +128,11 @@ package enum RequestRules {
         liveset: LivesetSnapshot,
         budget: RecordBudget
     ) -> String? {
-        if let reason = refusalOf(backup.settings, liveset) { return reason }
+        if let goal = backup.settings,
+            let reason = refusalOf(PoolSettingsChange(to: goal), record.settings, liveset)
+        {
+            return reason
+        }
         let added = backup.vms.filter { !record.has($0) }
         guard !added.isEmpty else { return nil }
         var others = record.vms

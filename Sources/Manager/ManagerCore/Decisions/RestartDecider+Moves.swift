@@ -38,7 +38,7 @@ extension RestartDecider {
         for missing in plan.unplaced where names.contains(missing.name) {
             ordering.reasons[missing.name] = missing.sentence
         }
-        let most = transaction.record.settings.parallelMoves ?? 2
+        let most = transaction.record.settings.parallelMoves ?? RecordSettings.defaultParallelMoves
         var underWay = transaction.record.vms.flatMap(\.startOrders).filter { $0.arrival != nil }.count
         for vm in ready.sorted(by: Evacuation.isEarlier) where underWay < most {
             guard let place = plan.placements[vm.name], begin(vm, to: place.row, &transaction) else {

@@ -87,7 +87,8 @@ extension ManagerLoop {
             try check(change.settings, for: VMSpec(), of: change.name)
             if let new = change.definition { change.definition = try check(new, of: change.name) }
             request.kind = .set(change)
-        case .pool(let requested): try checkLength(requested.guestStateDirectory)
+        case .pool(let requested):
+            try check(requested.settings, for: RecordSettings(), of: request.vm)
         case .note(let text): try checkLength(text)
         case .maintenance(var requested) where requested.endingBoot != nil:
             requested.endingBoot = settings.boot

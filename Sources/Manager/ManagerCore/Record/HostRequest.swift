@@ -33,6 +33,10 @@ package struct HostRequest: Codable, Hashable, Sendable {
         case note(String)
         /// Something that hosts do themselves, without the pool record.
         case task(HostTask)
+
+        // An earlier version misses `_0` and refuses the change. It would otherwise accept it without effect.
+        // swift-format-ignore: NoLeadingUnderscores, AlwaysUseLowerCamelCase
+        private enum PoolCodingKeys: String, CodingKey { case _0 = "change" }
     }
 
     /// Who answers.
@@ -84,6 +88,8 @@ package struct HostRequest: Codable, Hashable, Sendable {
         case .pool, .maintenance, .restore, .task: "(pool)"
         }
     }
+
+    var isTrial: Bool { if case .pool(let change) = kind { change.isTrial == true } else { false } }
 
     /// The VM that must already exist; nil if the request needs none.
     var presupposed: String? {

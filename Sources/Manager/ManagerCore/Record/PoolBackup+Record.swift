@@ -3,14 +3,7 @@ import ManagerAPI
 extension PoolBackup {
     /// The backup of `record`, in a pool whose hosts have these names.
     package init(_ record: PoolRecord, hosts: [String]? = nil) {
-        self.init(settings: PoolSettingsChange(), vms: [], hosts: hosts)
-        settings.failuresToTolerate = record.settings.failuresToTolerate
-        settings.allowsOvercommit = record.settings.allowsOvercommit
-        settings.parallelMoves = record.settings.parallelMoves
-        settings.stopGraceSeconds = record.settings.stopGraceSeconds
-        settings.guestStateDirectory = record.settings.guestStateDirectory
-        settings.storageLossSeconds = record.settings.storageLossSeconds
-        settings.migrationLimitSeconds = record.settings.migrationLimitSeconds
+        self.init(settings: record.settings, vms: [], hosts: hosts)
         vms = record.vms.map { entry in
             let definition = record.definition(of: entry) ?? ""
             var request = Registration(name: entry.name, spec: entry.spec, definition: definition)

@@ -134,36 +134,6 @@ package struct PoolRecord: Codable, Hashable, Sendable {
     }
 }
 
-/// How the pool restarts VMs.
-package struct RecordSettings: Codable, Hashable, Sendable {
-    /// The maximum number of starts in flight at once in the whole pool.
-    package var parallelStarts = 16
-    /// How long a guest may take to shut down before it is killed, in seconds.
-    package var stopGraceSeconds = 60
-    /// A VM that ends before this many seconds counts as an early exit.
-    package var stableRunSeconds = 60
-    /// The longest wait between two tries, in seconds.
-    package var longestWaitSeconds = 300
-    /// The host failures to tolerate; nil turns admission control off.
-    package var failuresToTolerate: Int?
-    /// Operations that break the plan are carried out anyway.
-    package var allowsOvercommit: Bool?
-    /// The maximum number of VMs that migrate at once; nil: 2.
-    package var parallelMoves: Int?
-    /// The shared folder for copies of UEFI variables and TPM state.
-    package var guestStateDirectory: String?
-    /// How long a VM stays on the only host that has lost its disks, in seconds; nil: 60; 0: no limit.
-    package var storageLossSeconds: Int?
-    /// How long a migration may take, in seconds; nil: 600.
-    package var migrationLimitSeconds: Int?
-
-    var migrationLimit: Int { migrationLimitSeconds ?? 600 }
-    /// systemd forces a reboot after 30 minutes, and guests must have stopped well before.
-    var shutdownMigrationLimit: Int { min(migrationLimit, 1400 - stopGraceSeconds) }
-
-    package init() {}
-}
-
 /// A 128-bit FNV-1a hash in hex, used to store equal definitions once and to detect damage.
 ///
 /// It does not protect against forgery; the record's MAC does.

@@ -66,6 +66,15 @@ package struct ReportBuilder {
         return report
     }
 
+    /// The settings in the pool record; nil unless the record areas were read a moment ago.
+    package func settings(now: MonotonicInstant) -> RecordSettings? {
+        guard let core = view.core, let readAt = view.readAt, now - readAt <= ManagerState.silence,
+            view.errors["record-reading"] == nil
+        else { return nil }
+        // A pool that was never enabled has no record.
+        return record?.settings ?? (core.damaged.isEmpty ? RecordSettings() : nil)
+    }
+
     package func why(_ name: String, time: (Int64) -> String) -> VMWhyReport? {
         guard let record, let entry = record.vm(name) else { return nil }
         var report = VMWhyReport()

@@ -14,10 +14,13 @@ import PoolModel
 package enum ManagerRouter {
 
     /// Creates the router over the shared state.
-    package static func make(_ shared: ManagerSharedState) -> AdminRouter {
+    ///
+    /// `formerAlerts` is the section that is in force while the pool record has none.
+    package static func make(_ shared: ManagerSharedState, formerAlerts: String = "") -> AdminRouter {
         var router = AdminRouter()
         addRequests(&router, shared)
         addPool(&router, shared)
+        addSettings(&router, shared, formerAlerts: formerAlerts)
         router.on(VMListCommand.self) { _, _ in ReportBuilder(shared.view).list() }
         router.on(HostListCommand.self) { _, _ throws(AdminFailure) in
             let view = shared.view

@@ -5,6 +5,33 @@ import ManagerCore
 import PoolModel
 
 extension ManagerRouter {
+    /// The commands that read the pool's settings.
+    static func addSettings(_ router: inout AdminRouter, _ shared: ManagerSharedState, formerAlerts: String) {
+        router.on(PoolGetCommand.self) { _, _ throws(AdminFailure) in
+            let view = shared.view
+            guard var settings = ReportBuilder(view).settings(now: BootClock().now()) else {
+                let reason = ["record-opening", "record-reading", "record-damage"].compactMap {
+                    view.errors[$0]
+                }.first
+                throw AdminFailure(
+                    .notReady,
+                    "the pool record cannot be read: \(reason ?? "the statefile has not answered"); see 'holdfast status'"
+                )
+            }
+            settings.alerts = settings.alerts ?? formerAlerts
+            return settings
+        }
+        router.on(PoolExportCommand.self) { _, _ throws(AdminFailure) in
+            let view = shared.view
+            guard let record = view.core?.newestRecord else {
+                throw AdminFailure(.notReady, "the pool record was not read yet")
+            }
+            var backup = PoolBackup(record, hosts: view.hosts)
+            backup.settings?.alerts = record.settings.alerts ?? formerAlerts
+            return backup
+        }
+    }
+
     /// The commands about the pool, its hosts and moves.
     static func addPool(_ router: inout AdminRouter, _ shared: ManagerSharedState) {
         router.on(PoolPlanCommand.self) { _, _ throws(AdminFailure) in
@@ -12,13 +39,6 @@ extension ManagerRouter {
                 throw AdminFailure(.notReady, "the plan of the pool is being made; ask again in a moment")
             }
             return ReportBuilder(shared.view).plan(outlook)
-        }
-        router.on(PoolExportCommand.self) { _, _ throws(AdminFailure) in
-            let view = shared.view
-            guard let record = view.core?.newestRecord else {
-                throw AdminFailure(.notReady, "the pool record was not read yet")
-            }
-            return PoolBackup(record, hosts: view.hosts)
         }
         router.on(PoolAuditCommand.self) { _, peer throws(AdminFailure) in
             try ask(.task(.audit), nil, peer, shared)

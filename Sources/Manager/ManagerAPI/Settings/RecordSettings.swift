@@ -1,0 +1,140 @@
+/// The pool's settings that only managers read.
+///
+/// They are in the pool record, so a change needs no view and restarts nothing.
+package struct RecordSettings: Codable, Hashable, Sendable {
+    /// The maximum number of starts in flight at once in the whole pool.
+    package var parallelStarts = 16
+    /// How long a guest may take to shut down before it is killed, in seconds.
+    package var stopGraceSeconds = 60
+    /// A VM that ends before this many seconds counts as an early exit.
+    package var stableRunSeconds = 60
+    /// The longest wait between two tries, in seconds.
+    package var longestWaitSeconds = 300
+    /// The host failures to tolerate; nil turns admission control off.
+    package var failuresToTolerate: Int?
+    /// Operations that break the plan are carried out anyway.
+    package var allowsOvercommit: Bool?
+    /// The maximum number of VMs that migrate at once.
+    package var parallelMoves: Int?
+    /// The shared folder for copies of UEFI variables and TPM state.
+    package var guestStateDirectory: String?
+    /// How long a VM stays on the only host that has lost its disks, in seconds; 0: no limit.
+    package var storageLossSeconds: Int?
+    /// How long a migration may take, in seconds.
+    package var migrationLimitSeconds: Int?
+    /// The section `[alerts]` as TOML; nil until it is set for the first time.
+    package var alerts: String?
+
+    package static let defaultParallelMoves = 2
+    package static let defaultStorageLossSeconds = 60
+    private static let defaultMigrationLimitSeconds = 600
+    private static let alertsLimitBytes = 16 << 10
+
+    package var migrationLimit: Int { migrationLimitSeconds ?? RecordSettings.defaultMigrationLimitSeconds }
+    /// systemd forces a reboot after 30 minutes, and guests must have stopped well before.
+    package var shutdownMigrationLimit: Int { min(migrationLimit, 1400 - stopGraceSeconds) }
+
+    package init() {}
+
+    /// A backup may leave any key out.
+    package init(from decoder: any Decoder) throws {
+        let fields = try decoder.container(keyedBy: CodingKeys.self)
+        func read<Value: Decodable>(_ key: CodingKeys, into value: inout Value) throws {
+            if fields.contains(key) { value = try fields.decode(Value.self, forKey: key) }
+        }
+        try read(.parallelStarts, into: &parallelStarts)
+        try read(.stopGraceSeconds, into: &stopGraceSeconds)
+        try read(.stableRunSeconds, into: &stableRunSeconds)
+        try read(.longestWaitSeconds, into: &longestWaitSeconds)
+        try read(.failuresToTolerate, into: &failuresToTolerate)
+        try read(.allowsOvercommit, into: &allowsOvercommit)
+        try read(.parallelMoves, into: &parallelMoves)
+        try read(.guestStateDirectory, into: &guestStateDirectory)
+        try read(.storageLossSeconds, into: &storageLossSeconds)
+        try read(.migrationLimitSeconds, into: &migrationLimitSeconds)
+        try read(.alerts, into: &alerts)
+    }
+}
+
+extension RecordSettings: SettingsTable {
+    package static let table: [Setting<RecordSettings>] = [
+        Setting(
+            "ha-host-failures-to-tolerate",
+            \.failuresToTolerate,
+            SettingKind.count(0...63).optional().or("none", for: nil),
+            "Requests that would leave too little spare capacity are refused."
+        ),
+        Setting(
+            "ha-allow-overcommit",
+            \.allowsOvercommit,
+            SettingKind.truth.optional(default: false),
+            "Such requests are carried out anyway."
+        ),
+        Setting(
+            "parallel-moves",
+            \.parallelMoves,
+            SettingKind.count(1...32).optional(default: defaultParallelMoves),
+            "How many VMs migrate at once."
+        ),
+        Setting(
+            "stop-grace",
+            \.stopGraceSeconds,
+            .seconds(1...1200),
+            "How long 'vm stop' gives a guest to shut down before it is stopped."
+        ),
+        Setting(
+            "migration-limit",
+            \.migrationLimitSeconds,
+            SettingKind.seconds(5...7200).optional(default: defaultMigrationLimitSeconds),
+            "When a migration is cancelled."
+        ),
+        Setting(
+            "guest-state-directory",
+            \.guestStateDirectory,
+            SettingKind.text("an absolute path") { $0.hasPrefix("/") }.optional(),
+            "An existing shared folder for copies of UEFI variables and TPM state."
+        ),
+        Setting(
+            "on-guest-storage-loss",
+            \.storageLossSeconds,
+            SettingKind.storageLoss.optional(default: defaultStorageLossSeconds),
+            "How long a VM stays on the only host that has lost its disks."
+        ),
+    ]
+
+    /// These settings after a change.
+    package func applying(_ change: PoolSettingsChange) throws(SettingError) -> RecordSettings {
+        var settings = try applying(change.settings)
+        guard let text = change.alerts else { return settings }
+        guard text.utf8.count <= RecordSettings.alertsLimitBytes else {
+            throw SettingError(
+                description: "the alert settings have \(text.utf8.count) bytes, at most"
+                    + " \(RecordSettings.alertsLimitBytes) are taken; shorten them"
+            )
+        }
+        if let basis = change.formerAlerts, let alerts, alerts != basis, alerts != text {
+            throw SettingError(
+                description: "the alert settings have changed meanwhile; make your change again"
+            )
+        }
+        settings.alerts = text
+        return settings
+    }
+}
+
+/// A change of the `RecordSettings`; what it leaves out stays as it is.
+package struct PoolSettingsChange: Codable, Hashable, Sendable {
+    /// New values for keys of `RecordSettings.table`.
+    package var settings: [String: String]
+    /// The whole new section `[alerts]`, because its keys are valid only together.
+    package var alerts: String?
+    /// The section that `alerts` was made from; the change is refused if the record has another by then.
+    package var formerAlerts: String?
+    /// The master only says whether it would accept the change.
+    package var isTrial: Bool?
+
+    package init(_ settings: [String: String] = [:]) { self.settings = settings }
+
+    /// The change that gives a pool all of these settings.
+    package init(to goal: RecordSettings) { (settings, alerts) = (goal.texts, goal.alerts) }
+}
