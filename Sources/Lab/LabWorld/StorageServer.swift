@@ -51,16 +51,31 @@ final class StorageServer {
         paths = LabPaths(root: plan.directory)
         self.topology = topology
         storage = StorageNetwork(plan: topology.plan)
-        try FileTree.makeFolder(paths.serverDisk)
-        try Processes.run(
-            try Topology.tool("mount", package: "mount"),
-            ["-t", "tmpfs", "-o", "size=\(StorageServer.diskBytes)", "holdfast-lab-server", paths.serverDisk]
-        )
+        try mountDisk()
         try FileTree.makeFolder(paths.serverFolder)
         // A destination for moving the statefile.
         try FileTree.makeFolder(paths.serverFolder + "/second")
         try topology.buildServer(storage)
         try start()
+    }
+
+    /// Mounts a disk in memory.
+    ///
+    /// nfs-ganesha 6.5 exports no tmpfs, so it gets an ext4 image that lies in one.
+    private func mountDisk() throws(LabError) {
+        let mount = try Topology.tool("mount", package: "mount")
+        let memory = paths.serverDisk + (plan.statefile == .nfs ? "-image" : "")
+        for folder in [paths.serverDisk, memory] { try FileTree.makeFolder(folder) }
+        let size = StorageServer.diskBytes
+        try Processes.run(mount, ["-t", "tmpfs", "-o", "size=\(size)", "holdfast-lab-server", memory])
+        guard plan.statefile == .nfs else { return }
+        // The loop device keeps the tmpfs alive, and frees it when the disk is unmounted.
+        defer { _ = try? Processes.run(Topology.tool("umount", package: "mount"), ["-l", memory]) }
+        try Processes.run(
+            try Topology.tool("mkfs.ext4", package: "e2fsprogs"),
+            ["-q", "-b", "4096", "-m", "0", "-O", "^has_journal", memory + "/disk", "\(size >> 10)k"]
+        )
+        try Processes.run(mount, ["-o", "loop,nodelalloc", memory + "/disk", paths.serverDisk])
     }
 
     // MARK: Faults

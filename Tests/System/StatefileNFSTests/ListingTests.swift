@@ -45,7 +45,10 @@ struct ListingTests {
     @Test func aFolderThatOthersChangeIsListedToItsEnd() throws {
         let bench = try GaneshaBench()
         bench.kill()
-        _ = try Processes.run("/usr/bin/mount", ["-t", "tmpfs", "holdfast-test", bench.exported])
+        // Version 6.5 exports no tmpfs, so it serves the ordinary folder.
+        if try Processes.run("/usr/bin/ganesha.nfsd", ["-v"]).contains("= V4") {
+            _ = try Processes.run("/usr/bin/mount", ["-t", "tmpfs", "holdfast-test", bench.exported])
+        }
         defer {
             bench.kill()
             _ = try? Processes.run("/usr/bin/umount", ["-l", bench.exported])
