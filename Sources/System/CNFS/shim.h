@@ -16,10 +16,10 @@
    The data of a WRITE must stay unchanged until its callback, because libnfs 6 does not copy it. */
 #ifdef LIBNFS_API_V2
 
-#define HF_NFS3_REQUEST(name, Arguments)                                                                      \
-    static inline int rpc_nfs3_##name##_async(struct rpc_context *rpc, rpc_cb callback, Arguments *arguments, \
-                                              void *context) {                                                \
-        return rpc_nfs3_##name##_task(rpc, callback, arguments, context) ? 0 : -1;                            \
+#define HF_NFS3_REQUEST(name, Arguments)                                                \
+    static inline int rpc_nfs3_##name##_async(struct rpc_context *rpc, rpc_cb callback, \
+                                              Arguments *arguments, void *context) {    \
+        return rpc_nfs3_##name##_task(rpc, callback, arguments, context) ? 0 : -1;      \
     }
 HF_NFS3_REQUEST(create, CREATE3args)
 HF_NFS3_REQUEST(fsinfo, FSINFO3args)
@@ -56,8 +56,8 @@ static inline struct rpc_context *hf_nfs_new_context(void) {
 }
 
 /* Queues a READ. `destination` has room for the requested count, and stays valid until the callback. */
-static inline int hf_nfs_read(struct rpc_context *rpc, rpc_cb callback, void *destination, READ3args *arguments,
-                              void *context) {
+static inline int hf_nfs_read(struct rpc_context *rpc, rpc_cb callback, void *destination,
+                              READ3args *arguments, void *context) {
 #ifdef LIBNFS_API_V2
     return rpc_nfs3_read_task(rpc, callback, destination, arguments->count, arguments, context) ? 0 : -1;
 #else
