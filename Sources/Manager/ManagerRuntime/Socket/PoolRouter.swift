@@ -1,5 +1,6 @@
 import Control
 import DaemonAPI
+import LinuxPlatform
 import ManagerAPI
 import ManagerCore
 import PoolModel
