@@ -53,14 +53,17 @@ int clock_gettime(clockid_t clock, struct timespec *time) {
     return result;
 }
 
-ssize_t sendto(int socket, const void *bytes, size_t count, int flags, __CONST_SOCKADDR_ARG to, socklen_t length) {
+ssize_t sendto(int socket, const void *bytes, size_t count, int flags, __CONST_SOCKADDR_ARG to,
+               socklen_t length) {
     const struct sockaddr_in *peer = to.__sockaddr_in__;
     if (shared && peer && length >= sizeof *peer && peer->sin_family == AF_INET) {
         const uint8_t *address = (const uint8_t *)&peer->sin_addr;
         if (address[0] == 127 && (address[1] == 10 || address[1] == 11)) {
-            uint8_t percent = __atomic_load_n(&shared->loss[address[1] - 10][address[3] % 16], __ATOMIC_RELAXED);
+            uint8_t percent =
+                __atomic_load_n(&shared->loss[address[1] - 10][address[3] % 16], __ATOMIC_RELAXED);
             uint32_t draw = 0;
-            if (percent && getrandom(&draw, sizeof draw, 0) >= 0 && draw % 100 < percent) return (ssize_t)count;
+            if (percent && getrandom(&draw, sizeof draw, 0) >= 0 && draw % 100 < percent)
+                return (ssize_t)count;
         }
     }
     return syscall(SYS_sendto, socket, bytes, count, flags, peer, length);

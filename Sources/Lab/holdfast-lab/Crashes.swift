@@ -97,7 +97,7 @@ struct Crashes: ParsableCommand {
 
     /// What went wrong; nil when nothing did.
     private func play(_ drill: LabDrill, seed: UInt64) throws(LabError) -> String? {
-        var random = SeededGenerator(seed: seed)
+        var random = StormGenerator(seed: seed)
         let before = standing(drill)
         for number in 1...max(1, count) {
             let host = Int.random(in: 1...drill.plan.hostCount, using: &random)

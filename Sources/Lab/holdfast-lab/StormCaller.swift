@@ -11,12 +11,12 @@ import LabWorld
 /// | `? check` | checks its guests after the repair | an empty line |
 final class StormCaller {
     private let faults: [String]
-    private var random: SeededGenerator
+    private var random: StormGenerator
     private let answers = LineConnection(LabDescriptor(duplicating: 0))
 
     init(faults: [String], seed: UInt64) {
         self.faults = faults
-        random = SeededGenerator(seed: seed)
+        random = StormGenerator(seed: seed)
     }
 
     /// Draws a fault, a host and a seed for the details, and returns when the caller has played it.

@@ -36,7 +36,7 @@ struct StormChange {
 
 /// Draws changes of the running pool, each with a fault of one member.
 struct StormChanges {
-    private var random: SeededGenerator
+    private var random: StormGenerator
     private let plan: LabPlan
     /// Every step is a change, not one in six.
     private let isConstant: Bool
@@ -44,7 +44,7 @@ struct StormChanges {
 
     init(seed: UInt64, plan: LabPlan, isConstant: Bool) {
         // A separate random stream, so that the other faults of a seed do not change.
-        random = SeededGenerator(seed: seed ^ 0xC4A_46E5)
+        random = StormGenerator(seed: seed ^ 0xC4A_46E5)
         (self.plan, self.isConstant) = (plan, isConstant)
     }
 

@@ -2,7 +2,7 @@ import LabPlatform
 import LabWorld
 
 /// A seeded generator that makes storms reproducible: SplitMix64 (Steele, Lea, Flood 2014).
-struct SeededGenerator: RandomNumberGenerator {
+struct StormGenerator: RandomNumberGenerator {
     private var state: UInt64
 
     init(seed: UInt64) {
@@ -82,18 +82,18 @@ struct Blow {
 
 /// Draws random storm steps.
 struct StormFaults {
-    private var random: SeededGenerator
+    private var random: StormGenerator
     private var lives: StormLives
     private var changes: StormChanges
     /// A separate random stream, so that the other faults of a seed do not change.
-    private var stalls: SeededGenerator
+    private var stalls: StormGenerator
     private let plan: LabPlan
 
     init(seed: UInt64, plan: LabPlan, onlyChanges: Bool) {
         changes = StormChanges(seed: seed, plan: plan, isConstant: onlyChanges)
-        random = SeededGenerator(seed: seed)
+        random = StormGenerator(seed: seed)
         lives = StormLives(seed: seed, plan: plan)
-        stalls = SeededGenerator(seed: seed ^ 0x57A_11ED)
+        stalls = StormGenerator(seed: seed ^ 0x57A_11ED)
         self.plan = plan
     }
 

@@ -5,12 +5,12 @@ import LabWorld
 /// These are a lost state directory, another host with its name, and changed timing. Programs may be paused
 /// at the same time.
 struct StormLives {
-    private var random: SeededGenerator
+    private var random: StormGenerator
     private let plan: LabPlan
 
     init(seed: UInt64, plan: LabPlan) {
         // A separate random stream, so that the other faults of a seed do not change.
-        random = SeededGenerator(seed: seed ^ 0x11FE_0F_40_57)
+        random = StormGenerator(seed: seed ^ 0x11FE_0F_40_57)
         self.plan = plan
     }
 

@@ -4,13 +4,13 @@ import ManagerAPI
 
 /// Operator actions during a storm: VM moves and host maintenance.
 struct StormMoves {
-    private var random: SeededGenerator
+    private var random: StormGenerator
     private let plan: LabPlan
     private var resting: String?
 
     init(seed: UInt64, plan: LabPlan) {
         // A separate random stream, so that a seed gives the same faults with and without moves.
-        random = SeededGenerator(seed: seed ^ 0x5EED_0F_30_7E)
+        random = StormGenerator(seed: seed ^ 0x5EED_0F_30_7E)
         self.plan = plan
     }
 

@@ -31,7 +31,7 @@ struct ct_error {
     char description[512];
 };
 
-/* The document; NULL with `error` filled in if the text is not valid. An empty text gives an empty document. */
+/* The document; NULL with `error` filled in if the text is not valid. An empty text is valid. */
 ct_node *ct_parse(struct ct_text text, struct ct_error *error);
 void ct_free(ct_node *document);
 

@@ -38,7 +38,8 @@ extension DaemonSettings {
         } catch {
             throw ConfigError(
                 path,
-                "the file cannot be read (\(error.words)); run 'holdfast pool create' or 'pool join', or name another: --config"
+                "the file cannot be read (\(error.words)); run 'holdfast pool create' or 'pool join',"
+                    + " or name another file with --config"
             )
         }
         guard let text else {

@@ -9,13 +9,13 @@ import Testing
 @testable import Config
 @testable import ManagerRuntime
 
-private func settings(_ toml: String) throws(ConfigError) -> DaemonSettings {
+private func settings(_ toml: String = "", own: String = "") throws(ConfigError) -> DaemonSettings {
     let network = "heartbeat.network = [{ name = 'mgmt', addresses = { lab1 = '10.0.0.1' } }]\n"
     let shared = try PoolSettings(toml: network + toml, file: "h.toml")
     let founder = PoolHost(row: 0, name: "lab1", publicKey: "", machine: 0)
     let pool = PoolConfiguration(id: 7, settings: shared, room: 2, founder: founder, key: "")
     return try DaemonSettings(
-        toml: "host.name = 'lab1'\nstatefile.path = '/dev/sdb'",
+        toml: "host.name = 'lab1'\nstatefile.path = '/dev/sdb'\n" + own,
         file: "h.toml",
         shared: pool
     )
@@ -42,8 +42,8 @@ struct AlertMessageTests {
 
     @Test("nothing listens unless it is asked for, and then on loopback")
     func endpoint() throws {
-        #expect(try settings("[metrics]\nlisten = '0.0.0.0:1'").metrics.listen == nil)
-        #expect(try settings("[metrics]\nhttp = true").metrics.listen?.description == "127.0.0.1:9694")
+        #expect(try settings(own: "[metrics]\nlisten = '0.0.0.0:1'").metrics.listen == nil)
+        #expect(try settings(own: "[metrics]\nhttp = true").metrics.listen?.description == "127.0.0.1:9694")
     }
 
     @Test("mail that leaves the host needs TLS unless the operator says otherwise")

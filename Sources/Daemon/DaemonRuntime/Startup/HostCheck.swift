@@ -96,7 +96,7 @@ struct HostCheck {
         )
     }
 
-    /// A daemon does not start without this host's key, and cannot follow changes of the pool with another key.
+    /// A daemon needs this host's key to start, and the right one to follow changes of the pool.
     private mutating func lookAtHostKey() {
         guard let own = settings.pool?.host(named: settings.host.name) else { return }
         func mistake(_ problem: String) -> ConfigMistake {

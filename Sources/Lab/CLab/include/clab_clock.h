@@ -11,7 +11,8 @@ struct clab_clock_page {
     int64_t real_anchor;   // nanoseconds of the machine's clock
     int64_t shown_anchor;  // what the host's clock showed then
     int64_t parts_per_billion;
-    uint8_t loss[2][16];   // loopback mode: percent of datagrams to 127.(10 + link).x.y that are lost, by y % 16
+    // Loopback mode: the percentage of datagrams to 127.(10 + link).x.y that are lost, by y % 16.
+    uint8_t loss[2][16];
 };
 
 /// Converts the machine's time to the host's time.

@@ -57,44 +57,44 @@ package struct RecordSettings: Codable, Hashable, Sendable {
 }
 
 extension RecordSettings: SettingsTable {
-    package static let table: [Setting<RecordSettings>] = [
-        Setting(
+    package static let table: [SettingRow<RecordSettings>] = [
+        SettingRow(
             "ha-host-failures-to-tolerate",
             \.failuresToTolerate,
             SettingKind.count(0...63).optional().or("none", for: nil),
             "Requests that would leave too little spare capacity are refused."
         ),
-        Setting(
+        SettingRow(
             "ha-allow-overcommit",
             \.allowsOvercommit,
             SettingKind.truth.optional(default: false),
             "Such requests are carried out anyway."
         ),
-        Setting(
+        SettingRow(
             "parallel-moves",
             \.parallelMoves,
             SettingKind.count(1...32).optional(default: defaultParallelMoves),
             "How many VMs migrate at once."
         ),
-        Setting(
+        SettingRow(
             "stop-grace",
             \.stopGraceSeconds,
             .seconds(1...1200),
             "How long 'vm stop' gives a guest to shut down before it is stopped."
         ),
-        Setting(
+        SettingRow(
             "migration-limit",
             \.migrationLimitSeconds,
             SettingKind.seconds(5...7200).optional(default: defaultMigrationLimitSeconds),
             "When a migration is cancelled."
         ),
-        Setting(
+        SettingRow(
             "guest-state-directory",
             \.guestStateDirectory,
             SettingKind.text("an absolute path") { $0.hasPrefix("/") }.optional(),
             "An existing shared folder for copies of UEFI variables and TPM state."
         ),
-        Setting(
+        SettingRow(
             "on-guest-storage-loss",
             \.storageLossSeconds,
             SettingKind.storageLoss.optional(default: defaultStorageLossSeconds),

@@ -38,78 +38,78 @@ extension VMSpec: SettingsTable {
     /// The key whose value is a host's name, until the manager that takes the command replaces it by the row.
     package static let affinityKey = "affinity"
 
-    package static let table: [Setting<VMSpec>] = [
-        Setting(
+    package static let table: [SettingRow<VMSpec>] = [
+        SettingRow(
             "ha-restart-priority",
             \.priority,
             .word.or("none", for: .unprotected),
             "What happens when its host is lost."
         ),
-        Setting("order", \.order, .count(-1...1_000_000), "Its restart group: 0 first, -1 last."),
-        Setting(
+        SettingRow("order", \.order, .count(-1...1_000_000), "Its restart group: 0 first, -1 last."),
+        SettingRow(
             "start-delay",
             \.startDelaySeconds,
             .seconds(0...3600),
             "How long the next group waits after this VM runs."
         ),
-        Setting("memory", \.memoryMiB, .mebibytes, "The memory it takes, from its next start on."),
-        Setting(
+        SettingRow("memory", \.memoryMiB, .mebibytes, "The memory it takes, from its next start on."),
+        SettingRow(
             "on-guest-shutdown",
             \.onGuestShutdown,
             SettingKind.word.optional(default: .restart),
             "What happens when the guest shuts itself down."
         ),
-        Setting(
+        SettingRow(
             "anti-affinity-group",
             \.antiAffinityGroup,
             SettingKind.text("a name").optional(),
             "VMs of one group are kept on different hosts where that is possible."
         ),
-        Setting(
+        SettingRow(
             affinityKey,
             \.affinity,
             SettingKind(syntax: "a host", parse: { Int($0) }, text: { "\($0)" }).optional(),
             "The preferred host, used when that does not reduce protection."
         ),
-        Setting("agile", \.isAgile, .truth, "False binds the VM to its host."),
-        Setting(
+        SettingRow("agile", \.isAgile, .truth, "False binds the VM to its host."),
+        SettingRow(
             "ready",
             \.watching.ready,
             SettingKind.text("agent, tcp:ADDRESS:PORT or program:/PATH") { ReadinessCheck($0) != nil }
                 .optional(),
             "Later restart groups wait until this check passes."
         ),
-        Setting(
+        SettingRow(
             "ready-timeout",
             \.watching.readyTimeoutSeconds,
             SettingKind.seconds(1...3600).optional(default: VMPolicy.defaultReadyTimeoutSeconds),
             "How long they wait at most."
         ),
-        Setting(
+        SettingRow(
             "guest-heartbeat",
             \.watching.heartbeatSeconds,
             SettingKind.seconds(10...3600).or("off", for: 0).optional(default: 0),
             "The VM is restarted when its guest agent is silent this long."
         ),
-        Setting(
+        SettingRow(
             "restart-budget",
             \.watching.restartBudget,
             SettingKind.count(0...100).optional(default: VMPolicy.defaultRestartBudget),
             "How many such restarts are made within an hour."
         ),
-        Setting(
+        SettingRow(
             "on-host-shutdown",
             \.watching.onHostShutdown,
             SettingKind.word.optional(default: .migrate),
             "What happens when its host shuts down."
         ),
-        Setting(
+        SettingRow(
             "on-guest-storage-loss",
             \.watching.storageLossSeconds,
             SettingKind.storageLoss.optional(),
             "Overrides the pool's setting of this name."
         ),
-        Setting(
+        SettingRow(
             "early-start",
             \.watching.earlyStart,
             SettingKind.word.optional(default: .off),

@@ -31,7 +31,7 @@ extension Problem {
         }
     }
 
-    /// The kinds of alerts that are problems: the name in the runbook and in the shipped rules, and the title.
+    /// The kinds of alerts that are problems: the name in the runbook and the shipped rules, and the title.
     package static let words: [EventKind: (alertName: String, title: String)] = [
         .hostLost: ("HoldfastHostLost", "is lost"),
         .hostFenced: ("HoldfastHostFenced", "has fenced itself"),

@@ -5,8 +5,8 @@ package import ManagerAPI
 
 /// Follows the alert settings of the pool record, and keeps a copy for the next manager of this host.
 ///
-/// That manager may start while the statefile is away, which is when alerts matter most. The copy is in the run
-/// directory, where a hanging disk cannot block it. A host that has booted needs the statefile anyway before
+/// That manager may start while the statefile is away, which is when alerts matter most. The copy is in the
+/// run directory, where a hanging disk cannot block it. After a boot, a host needs the statefile before
 /// it can send alerts.
 package struct AlertSettingsStore {
     /// The settings in force.

@@ -16,7 +16,8 @@ extension ManagerRouter {
                 }.first
                 throw AdminFailure(
                     .notReady,
-                    "the pool record cannot be read: \(reason ?? "the statefile has not answered"); see 'holdfast status'"
+                    "the pool record cannot be read: \(reason ?? "the statefile has not answered");"
+                        + " see 'holdfast status'"
                 )
             }
             settings.alerts = settings.alerts ?? formerAlerts

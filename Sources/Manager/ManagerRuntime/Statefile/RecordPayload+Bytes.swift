@@ -29,8 +29,8 @@ extension RecordPayload {
 
     /// Encodes the payload so that it fits into `limitBytes`.
     ///
-    /// Requests, audits and live definitions that do not fit wait for a later write. VMs and orders are never left
-    /// out.
+    /// Requests, audits and live definitions that do not fit wait for a later write. VMs and orders are
+    /// never left out.
     package func encoded(limitBytes: Int) throws -> [UInt8] {
         var payload = self
         while true {

@@ -4,7 +4,7 @@ package import PoolModel
 
 /// A pool whose configuration is on the statefile, and whose hosts run the shipped `ChangeLoop`.
 extension World {
-    /// Makes the first `founders` rows a created pool, and powers the others off; call it before the world runs.
+    /// Makes the first `founders` rows a created pool, and powers the others off; call it before any run.
     package func createPool(founders: Int, timing: TimingChoice) {
         let members = (0..<max(1, min(founders, hosts.count))).map {
             PoolHost(row: $0, name: hostNames[$0], publicKey: "key\($0)", machine: 0)

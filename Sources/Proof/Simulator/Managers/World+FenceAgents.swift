@@ -52,7 +52,7 @@ extension World {
     /// The hosts that an agent was told to switch off, with that agent's level.
     package var agentOffs: [(host: Int, level: Int)] { recovery.offs }
 
-    /// Proofs do not reach the daemons until `releaseProofs`, as if each manager stood still before it sent one.
+    /// Holds proofs back until `releaseProofs`, as if each manager stood still before it sent one.
     package func holdProofs() { recovery.heldProofs = [] }
 
     package func releaseProofs() {

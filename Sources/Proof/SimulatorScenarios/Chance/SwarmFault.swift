@@ -84,7 +84,7 @@ package enum SwarmFault: String, CaseIterable, Sendable {
     case fenceAgent
     /// A host stays off for long, so that only the master can free its NFS locks.
     case nfsLocks
-    /// A host is added, removed or replaced, or addresses, times or the key change; often a fault strikes meanwhile.
+    /// The hosts, addresses, times or key of the pool change; often a fault strikes meanwhile.
     case change
     /// One portal of the storage is gone for a host or for all.
     case portal

@@ -71,7 +71,7 @@ struct SwarmManners {
 
     /// What only a mixed world has.
     private mutating func mixed() {
-        // Only large blocks have room for a rehearsal. It keeps the pool disabled for long, so few seeds have it.
+        // Only large blocks have room for a rehearsal. It disables the pool for long, so few seeds have it.
         let blocks = Setting.make("storage-blocks {blocks}", .phrase("4096"))
         if chance.oneIn(plan.without.isEmpty ? 5 : 1), !plan.without.contains(.rehearsal),
             !settings.contains(blocks)

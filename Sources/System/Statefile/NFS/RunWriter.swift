@@ -189,7 +189,8 @@ struct RunWriter: Sendable {
             return false
         case .giveUp:
             obstacle =
-                "no file of row \(current.row) in \(folder.name) holds a whole record: run 'holdfast pool create --force'"
+                "no file of row \(current.row) in \(folder.name) holds a whole record:"
+                + " run 'holdfast pool create --force'"
             return false
         }
         return true

@@ -4,13 +4,13 @@
 /// changes of different keys never overwrite each other.
 package protocol SettingsTable: Sendable {
     /// Every setting, in the order of the help.
-    static var table: [Setting<Self>] { get }
+    static var table: [SettingRow<Self>] { get }
     /// The defaults.
     init()
 }
 
 /// One row of a `SettingsTable`.
-package struct Setting<Values: SettingsTable>: Sendable {
+package struct SettingRow<Values: SettingsTable>: Sendable {
     package let key: String
     package let help: String
     /// What a value must look like.
