@@ -17,10 +17,24 @@ extension ConfigTree {
         "alerts.repeat-interval": "12h", "alerts.messages-per-hour": "20", "alerts.receivers": "",
     ]
 
+    /// The defaults within each network, agent and receiver.
+    static let entryDefaults = [
+        "heartbeat.network": ["ping-target": ""],
+        "fencing.agent": ["level": "1", "timeout": "10s", "power-on": "false"],
+        "alerts.receivers": ["level": "warning"],
+    ]
+
     /// `flat`, and the default of every other key of the pool's sections.
     package var flatWithPoolDefaults: [String: String] {
         let set = flat
         var all = ConfigTree.poolDefaults.filter { key, _ in !set.keys.contains { $0.hasPrefix(key + ".") } }
+        for key in set.keys {
+            let parts = key.split(separator: ".")
+            guard parts.count > 3, let defaults = ConfigTree.entryDefaults["\(parts[0]).\(parts[1])"] else {
+                continue
+            }
+            for (name, text) in defaults { all["\(parts[0]).\(parts[1]).\(parts[2]).\(name)"] = text }
+        }
         if set["timing.storage-stall-tolerance"] != nil { all["timing.profile"] = "" }
         return all.merging(set) { $1 }
     }

@@ -23,7 +23,7 @@ package struct ConfigTree {
 
     /// The value at a dotted key.
     ///
-    /// A table in a list is addressed by its `name`; nil removes a key.
+    /// A table in a list is addressed by its `name`, or by its number if it has none; nil removes a key.
     subscript(key: String) -> ConfigValue? {
         get { ConfigTree.path(key).reduce(ConfigValue.table(values)) { $0?.child($1) } }
         set {
@@ -114,22 +114,29 @@ extension ConfigValue {
     fileprivate func child(_ key: String) -> ConfigValue? {
         switch self {
         case .table(let table): table[key]
-        case .list(let list): list.first { $0.name == key }
+        case .list(let list): ConfigValue.index(of: key, in: list).map { list[$0] }
         default: nil
         }
+    }
+
+    private static func index(of key: String, in list: [ConfigValue]) -> Int? {
+        list.indices.first { (list[$0].name ?? "\($0 + 1)") == key }
     }
 
     fileprivate func setting(_ path: ArraySlice<String>, to value: ConfigValue?) -> ConfigValue? {
         guard let key = path.first else { return value }
         guard value != nil || child(key) != nil else { return self }
         if case .list(var list) = self {
-            let index = list.firstIndex { $0.name == key } ?? list.count
-            let inner = (child(key) ?? .table(["name": .text(key)])).setting(path.dropFirst(), to: value)
+            let index = ConfigValue.index(of: key, in: list) ?? list.count
+            let isNumbered = key == "\(list.count + 1)" && list.first?.name == nil
+            let element = child(key) ?? .table(isNumbered ? [:] : ["name": .text(key)])
+            let inner = element.setting(path.dropFirst(), to: value)
             list.replaceSubrange(index..<min(index + 1, list.count), with: inner.map { [$0] } ?? [])
             return .list(list)
         }
         var table: [String: ConfigValue] = if case .table(let table) = self { table } else { [:] }
-        table[key] = (table[key] ?? .table([:])).setting(path.dropFirst(), to: value)
+        let empty: ConfigValue = key == "agent" && path.dropFirst().first == "1" ? .list([]) : .table([:])
+        table[key] = (table[key] ?? empty).setting(path.dropFirst(), to: value)
         return .table(table)
     }
 }

@@ -46,6 +46,19 @@ struct AllSettingsTests {
         #expect(throws: CommandFailure.self) { try set("migration-limit=9s policy.crash-limit=2 " + setting) }
     }
 
+    @Test("every key that pool get shows can be set, also those of fence agents")
+    func entries() throws {
+        let one = try set(
+            "fencing.agent.1.host=lab1 fencing.agent.1.program=fence_a heartbeat.network.net1.ping-target="
+        )
+        let two = try set(
+            "fencing.agent.2.host=lab1 fencing.agent.2.program=fence_b fencing.agent.1.level=2",
+            on: one
+        )
+        #expect(["1", "2"].map { two.texts["fencing.agent.\($0).level"] } == ["2", "1"])
+        #expect(try set("fencing.agent.1=", on: two).texts["fencing.agent.1.program"] == "fence_b")
+    }
+
     @Test("a setting that was not read is unknown, and not its default")
     func unknown() {
         let texts = AllSettings(configuration: present.configuration).texts

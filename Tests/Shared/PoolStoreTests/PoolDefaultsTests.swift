@@ -12,7 +12,7 @@ struct PoolDefaultsTests {
         for (key, text) in ["type": "mail", "from": "p@x", "to": "a@x"] {
             tree.set("alerts.receivers.a." + key, to: text)
         }
-        for (key, text) in texts { tree.set(key, to: text) }
+        for (key, text) in texts.sorted(by: { $0.key < $1.key }) { tree.set(key, to: text) }
         let founder = PoolHost(row: 0, name: "lab1", publicKey: "", machine: 0)
         let settings = try PoolSettings(toml: tree.toml, file: "")
         var host = try DaemonSettings(
@@ -26,7 +26,13 @@ struct PoolDefaultsTests {
 
     @Test("writing a default changes nothing")
     func values() throws {
-        #expect(try read(ConfigTree.poolDefaults.filter { !$0.value.isEmpty }) == read([:]))
+        let entries = [
+            "fencing.agent": #"[{ host = "lab1", program = "fence_a" }]"#,
+            "alerts.receivers.b": #"{ type = "webhook", url = "http://b" }"#,
+        ]
+        var tree = ConfigTree()
+        for (key, text) in entries { tree.set(key, to: text) }
+        #expect(try read(tree.flatWithPoolDefaults.filter { !$0.value.isEmpty }) == read(entries))
     }
 
     @Test("every key has one", arguments: ["timing", "heartbeat", "policy", "fencing", "alerts"])
