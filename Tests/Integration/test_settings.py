@@ -27,7 +27,7 @@ def test_settings_change_whole_and_come_back_from_a_backup(pool):
     within(30, "the VM has its settings", lambda: pool.vm("extra")["settings"] == spec)
 
     before = settings(pool)
-    assert (before["stop-grace"], before["policy.crash-limit"]) == ("60s", "3")
+    assert (before["stop-grace"], before["policy.on-storage-loss"]) == ("60s", "stay")
     # The command line, the master and a member each refuse one of these.
     for phrase, wrong in [("is not a time", "migration-limit=soon"), ("no such key", "timing.profil=fast"),
                           ("cannot tolerate 3", "ha-host-failures-to-tolerate=3"),
@@ -75,5 +75,5 @@ def test_a_new_mail_address_restarts_nothing_and_outlasts_the_statefile(pool):
     within(60, "the manager has restarted", lambda: pool.pid("lab2", "holdfast-manager") != manager)
     within(60, "lab2 still mails to the new address", lambda: mail_reaches("new@lab.example"))
     shown = pool.ask("pool", "get", on="lab2", check=False)["settings"]
-    assert (shown["stop-grace"], shown["alerts.receivers"], shown["policy.crash-limit"]) == (None, None, "3")
+    assert (shown["stop-grace"], shown["alerts.receivers"], shown["policy.on-storage-loss"]) == (None, None, "stay")
     pool.refuses("unknown", "pool", "get", "stop-grace", on="lab2")
