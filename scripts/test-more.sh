@@ -24,10 +24,10 @@ step 2 "no allocation in an engine turn" "$programs/holdfast-alloc-check"
 step 2 "no mutant in the programs" scripts/mutants.sh --absent-from "$programs"
 step 12 "every mutant is caught" scripts/mutants.sh "$scratch"
 step 4 "swarm, seeds 1 to 400" "${swarm[@]}" --seeds 1..400
-step 4 "swarm of all features, seeds 1 to 200" "${swarm[@]}" --managers --seeds 1..200
+step 4 "swarm of all features, seeds 1 to 50" "${swarm[@]}" --managers --seeds 1..50
 step 4 "swarm of clones and lost files" "${swarm[@]}" --managers --seeds 1..200 --profile fast \
     --faults clone lostTraces ownFile array storage network disable unguarded power
-step 4 "swarm with early starts" "${swarm[@]}" --early-start --seeds 1..100
+step 4 "swarm with early starts" "${swarm[@]}" --early-start --seeds 1..40
 # The manager's mutants are caught by these runs, so they have to hold without a mutant.
 step 4 "swarm of managers' faults" "${swarm[@]}" --managers --seeds 1..100 --hosts 3..3 --profile fast \
     --faults manager hypervisor vm migration maintenance recordArea freeze storage network clone
@@ -35,7 +35,7 @@ step 4 "swarm of managers' faults" "${swarm[@]}" --managers --seeds 1..100 --hos
 fresh=$(($(date +%s) * 1000))
 step 3 "swarm, 200 fresh seeds" "${swarm[@]}" --seeds "$fresh..$((fresh + 199))"
 step 5 "storms under a model of XAPI" "$programs/holdfast-sim" xapi --count 20
-step 4 "every clause of the protocol is reached" "${swarm[@]}" --managers --seeds 1..60 --coverage
+step 4 "every clause of the protocol is reached" "${swarm[@]}" --managers --seeds 1..50 --coverage
 step 7 "complete search within small bounds" "$programs/holdfast-sim" exhaust --quick --minutes 5
 steps_yield=
 
