@@ -125,6 +125,10 @@ final class VMDrill {
             "holdfast " + words.map { "'\($0)'" }.joined(separator: " ")
         }
         _ = try boots(within: 300)
+        // A host drops commands until it has opened its serial line, which is after its boot mark.
+        for host in pool.hosts {
+            _ = try wait(seconds: 60) { pool.ask(host, "true", seconds: 2) != nil }
+        }
         let created = try order(host(1), line(LabSetup(pool.plan, host: 1).create), seconds: 300)
         let token = try LabSetup.token(in: created)
         for host in pool.hosts.dropFirst() {
