@@ -176,7 +176,7 @@ def test_new_times_are_taken_back(pool):
     pool.refuses("taken back", *pool.set_words("timing.storage-stall-tolerance=7s"))
     file.write_text(text)
     pool.wait_until_whole()
-    expect(pool.shown()["settings"]["timing.profile"] != "", "the former times are in force")
+    expect(pool.profile in str(pool.shown()["settings"]["timing.profile"]), "the former times are in force")
     pool.expect_untouched(before)
 
 

@@ -28,6 +28,7 @@ def clone_stays_out(pool):
     return clone_says(pool, '"obstacle": "other-life"')
 
 
+@pytest.mark.ci
 def test_a_host_that_loses_its_state_is_reset_before_its_vms_move(pool, boot):
     pool.fault("stop-manager", "lab1", "--seconds", 8)
     pool.fault("lose-state", "lab1")

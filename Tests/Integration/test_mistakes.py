@@ -24,6 +24,7 @@ MISTAKES = {
     "port": (r"\Z", WRONG_PORT, "this host has no such port; did you mean 'mgmt'"),
     "state-directory": ('lab1/state"', 'lab1/run"', "paths.state-directory"),
 }
+IN_CI = ("key-of-another-host", "key-path", "host-name")
 
 
 def warns(pool, code):
@@ -49,7 +50,7 @@ def edit(pool, pattern, replacement):
     return lambda: file.write_text(good)
 
 
-@pytest.mark.parametrize("mistake", MISTAKES)
+@pytest.mark.parametrize("mistake", [pytest.param(name, marks=[pytest.mark.ci] * (name in IN_CI)) for name in MISTAKES])
 def test_a_restart_waits_until_the_file_is_repaired(pool, mistake):
     pattern, replacement, phrase = MISTAKES[mistake]
     wait_until_well(pool)
@@ -68,7 +69,7 @@ def test_a_restart_waits_until_the_file_is_repaired(pool, mistake):
     time.sleep(6)
     assert (pool.boot_id("lab1"), pool.daemon_run("lab1")) == (boot, former)
     repair()
-    wait_until_well(pool, former, 20)
+    wait_until_well(pool, former)
     assert pool.boot_id("lab1") == boot
 
 
@@ -78,7 +79,7 @@ def test_a_missing_port_is_no_evidence_about_the_network(pool):
     boot, former = pool.boot_id("lab1"), pool.daemon_run("lab1")
     repair = edit(pool, r"\Z", WRONG_PORT)
     pool.fault("kill-daemon", "lab1")
-    wait_until_well(pool, former, 20)
+    wait_until_well(pool, former)
     within(10, "it warns of the port", lambda: warns(pool, "port-missing"))
     # netOK is gained after 2 Tn + 2h.
     time.sleep(13)
@@ -91,7 +92,7 @@ def test_a_missing_port_is_no_evidence_about_the_network(pool):
     repair()
     former = pool.daemon_run("lab1")
     restart(pool)
-    wait_until_well(pool, former, 20)
+    wait_until_well(pool, former)
 
 
 def test_a_host_with_nothing_to_guard_does_not_start_without_its_port(pool):
@@ -105,6 +106,7 @@ def test_a_host_with_nothing_to_guard_does_not_start_without_its_port(pool):
     wait_until_well(pool, seconds=80)
 
 
+@pytest.mark.ci
 def test_a_clean_leave_raises_no_alarm(pool):
     wait_until_well(pool)
     pool.holdfast("host", "leave", "--stop-vms", "--wait", 60, "--by", "test")

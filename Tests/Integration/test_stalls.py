@@ -49,11 +49,13 @@ class GlusterPool(BarePool):
         return run(*self.command("lab1", "statefile", "check", "--config", self.root / "lab1/holdfast.toml"), check=False)
 
 
+@pytest.mark.ci
 @pytest.mark.parametrize("statefile", ["iscsi", "nfs"])
 def test_an_outage_of_the_server_stops_no_host(play, statefile):
     play("outages", "--statefile", statefile, "--profile", "default", "--kind", "stopped", "--seconds", 10, minutes=6)
 
 
+@pytest.mark.ci
 def test_a_death_that_stalls_the_storage_costs_no_other_host(play):
     play("outages", "--statefile", "nfs", "--profile", "default", "--kind", "death", "--seconds", 20, minutes=6)
 
