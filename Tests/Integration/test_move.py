@@ -11,7 +11,7 @@ STEPS = ["every host tries", "switched off", "every host stops using", "copied a
 
 class MovingPool(Pool):
     def after_boot(self):
-        self.wait_until_together()
+        self.wait_until_whole()
         first, kind = self.place(), self.options.get("statefile", "file")
         if kind == "nfs":
             self.places = first, first.replace("statefile?", "statefile/second?")
