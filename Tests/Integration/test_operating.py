@@ -5,6 +5,8 @@ import signal
 import subprocess
 import time
 
+import pytest
+
 from lab import expect, run, within
 
 # Feeds a watchdog until its input ends, and then closes it properly.
