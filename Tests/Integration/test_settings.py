@@ -77,3 +77,13 @@ def test_a_new_mail_address_restarts_nothing_and_outlasts_the_statefile(pool):
     shown = pool.ask("pool", "get", on="lab2", check=False)["settings"]
     assert (shown["stop-grace"], shown["alerts.receivers"], shown["policy.on-storage-loss"]) == (None, None, "stay")
     pool.refuses("unknown", "pool", "get", "stop-grace", on="lab2")
+
+
+@pytest.mark.ci
+def test_an_export_without_the_daemon_saves_the_vms(pool):
+    backup = pool.work / "backup.json"
+    (pool.work / "manager.sock").symlink_to(pool.root / "lab1/run/manager.sock")
+    result = pool.holdfast("pool", "export", backup, "--run-directory", pool.work)
+    assert "not the daemons' settings" in result.stdout
+    saved = json.loads(backup.read_text())
+    assert "configuration" not in saved and len(saved["vms"]) == len(pool.vms()) > 0

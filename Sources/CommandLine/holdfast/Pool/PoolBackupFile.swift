@@ -29,8 +29,14 @@ struct PoolExport: ParsableCommand {
 
     func run() throws {
         var backup = try connection.ask(.manager, PoolExportCommand())
-        let pool = try connection.ask(.daemon, ConfigurationCommand()).configuration
-        backup.configuration = AllSettings(configuration: pool.settings).tree.toml
+        // The VMs' definitions are needed most when the daemon or its statefile is away.
+        do throws(CommandFailure) {
+            let pool = try connection.ask(.daemon, ConfigurationCommand()).configuration
+            backup.configuration = AllSettings(configuration: pool.settings).tree.toml
+        } catch {
+            let effect = "the backup has the VMs and the managers' settings, but not the daemons' settings"
+            StandardError.write("warning: \(effect): \(error.message)\n")
+        }
         try TextFile.write(Output.json(backup), to: file)
     }
 }
