@@ -97,7 +97,7 @@ public struct PersistedIncarnation: BitwiseCopyable, Hashable, Sendable {
     }
 }
 
-/// Identifies a pool configuration; each `statefile format` creates a new one.
+/// Identifies a pool configuration; each new statefile has a new one.
 public struct PoolGeneration: BitwiseCopyable, Hashable, Sendable {
     /// The UUID's 128 bits, big-endian as it is written.
     public let rawValue: UInt128

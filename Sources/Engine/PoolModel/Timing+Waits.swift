@@ -34,6 +34,8 @@ extension Timing {
     public var freshRoundAge: TimeSpan { roundInterval * 2 }
     /// The longest wait for a partition to settle ([FAULT-2]).
     public var partitionWaitLimit: TimeSpan { networkTimeout * 3 }
+    /// The longest stall of the storage that a host survives without help from its peers: G - 2r.
+    public var stallWithoutMajority: TimeSpan { grace - roundInterval * 2 }
     /// The silence after which a host that gave notice is unheard ([FAULT-10]).
     ///
     /// One lost heartbeat is not enough.

@@ -29,7 +29,7 @@ package struct RestartAssignment: Sendable {
         precondition(orders.count == load.vms.count, "each VM has its order")
         precondition(
             preferences.isEmpty || preferences.count == load.vms.count,
-            "each VM has its wish, or none"
+            "each VM has its preferred host, or none"
         )
         let noPreferences = [HostIndex?](repeating: nil, count: load.vms.count)
         let preferences = preferences.isEmpty ? noPreferences : preferences

@@ -14,7 +14,7 @@ package enum PoolChangeKind: Codable, Equatable, Sendable {
     var needsEveryHost: Bool { if case .settings = self { true } else { self == .rotateKey } }
 }
 
-/// A wish, and who has it.
+/// A request, and who makes it.
 package struct ChangeRequest: Codable, Equatable, Sendable {
     package var request: PoolChangeKind
     /// A random name for this request.
@@ -35,7 +35,7 @@ package struct ChangeRefusal: Error, Equatable, Sendable {
     package init(_ text: String) { self.text = text }
 }
 
-/// What is known of the hosts when a wish is judged.
+/// What is known of the hosts when a request is judged.
 package struct HostSigns: Sendable {
     /// The hosts that may be alive ([SAFE-1]).
     package var liveset = HostSet()
@@ -53,7 +53,7 @@ package struct HostSigns: Sendable {
     }
 }
 
-/// Derives the next pool configuration from a wish.
+/// Derives the next pool configuration from a request.
 ///
 /// The caller gives the result its id.
 package enum ChangeRule {

@@ -131,7 +131,7 @@ struct TimingTable: Encodable {
 
     init(name: String, timing: Timing, majorityLease: TimeSpan, roundTime: TimeSpan) {
         majorityLeaseSeconds = majorityLease.inSeconds
-        stallWithoutMajoritySeconds = (timing.grace - timing.roundInterval * 2).inSeconds
+        stallWithoutMajoritySeconds = timing.stallWithoutMajority.inSeconds
         choice = name
         heartbeatIntervalSeconds = timing.heartbeatInterval.inSeconds
         roundIntervalSeconds = timing.roundInterval.inSeconds

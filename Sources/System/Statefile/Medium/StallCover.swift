@@ -20,7 +20,7 @@ package struct StallCover: Sendable, CustomStringConvertible {
     /// The stall that [LEASE-S] covers: G - 2r.
     private var tolerance: TimeSpan {
         let timing = Timing(choice)
-        return timing.grace - timing.roundInterval * 2
+        return timing.stallWithoutMajority
     }
 
     /// The longest stall that the survivors of a death outlast.

@@ -40,7 +40,7 @@ package final class StatefileProgress: Sendable {
     /// The live status of each path to the medium.
     package let paths: [PathFigures]
 
-    /// A report whose reader is woken when the trouble changes.
+    /// A report whose reader is woken when the error changes.
     package init(bridge: (any LoopWaker)? = nil, paths: [PathFigures] = []) {
         waker = bridge
         self.paths = paths
