@@ -9,7 +9,7 @@ struct Rehearse: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "holdfast-rehearse",
         abstract: "Find out what an armed pool would do on this host, and arm nothing.",
-        discussion: "holdfastd starts this program after 'holdfast pool ha-enable --rehearse'. Do not run it by hand.",
+        discussion: "holdfastd starts this program for a rehearsal. Do not run it by hand.",
         version: HoldfastVersion.text
     )
 

@@ -19,8 +19,7 @@ package struct StallCover: Sendable, CustomStringConvertible {
 
     /// The stall that [LEASE-S] covers: G - 2r.
     private var tolerance: TimeSpan {
-        let timing = Timing(choice)
-        return timing.stallWithoutMajority
+        Timing(choice).stallWithoutMajority
     }
 
     /// The longest stall that the survivors of a death outlast.
