@@ -19,8 +19,8 @@ struct PoolStateTests {
         let parts: [(Any, String, Set<String>)] = [
             // The time is what a hash looks back from; a row is its place; the newest ballots follow from the
             // sub-blocks.
-            (ExploredPoolState(hostCount: 2), "PoolState.swift", ["step", "moment", "ballots"]),
-            (ExploredHost(row: HostIndex(0)), "PoolHost.swift", ["row"]),
+            (ExploredPoolState(hostCount: 2), "ExploredPoolState.swift", ["step", "moment", "ballots"]),
+            (ExploredHost(row: HostIndex(0)), "ExploredHost.swift", ["row"]),
         ]
         for (part, file, leftOut) in parts {
             let text = try source(file)
