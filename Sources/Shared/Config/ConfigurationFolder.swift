@@ -47,7 +47,9 @@ package struct ConfigurationFolder: Sendable {
     }
 
     private func read(_ path: String) throws(ConfigError) -> PoolConfiguration {
-        let remedy = "; holdfastd fetches it from the statefile when it starts"
+        let remedy =
+            "; holdfastd fetches it from the statefile when it starts;"
+            + " if this host had it, check paths.state-directory"
         let bytes: [UInt8]
         do throws(SystemError) { bytes = try SmallFile.read(path, limit: 1 << 18) } catch {
             throw ConfigError(

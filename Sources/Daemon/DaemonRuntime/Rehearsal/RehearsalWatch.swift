@@ -15,19 +15,22 @@ import Synchronization
 /// The thread of `MoveWatch` owns it, so an armed host spends nothing on it.
 struct RehearsalWatch {
     private let shared: DaemonSharedState
-    private let parts: RunningParts
     private var nextLook = MonotonicInstant.distantPast
 
-    init(_ shared: DaemonSharedState, _ parts: RunningParts) { (self.shared, self.parts) = (shared, parts) }
+    init(_ shared: DaemonSharedState) { self.shared = shared }
 
     /// Plans the next run's rehearsal if one is due, and returns why the daemon should restart for it.
-    mutating func look(_ device: inout TransportDevice, _ authenticator: inout HMACAuthenticator)
+    mutating func look(
+        _ parts: RunningParts,
+        _ device: inout TransportDevice,
+        _ authenticator: inout HMACAuthenticator
+    )
         throws(StatefileError) -> String?
     {
         let (now, queue, header) = (BootClock().now(), shared.rehearsal, parts.header)
         guard now >= nextLook, let status = parts.engine.status.read() else { return nil }
         nextLook = now + .seconds(1)
-        let rows = try rows(&device, &authenticator)
+        let rows = try rows(header, &device, &authenticator)
         let former = queue.record.flatMap { $0.generation == header.generation.uuid ? $0.terms.id : nil } ?? 0
         let newest = rows.compactMap(\.terms).max { $0.id < $1.id }
         let request = queue.state.withLock { $0.request.flatMap { now < $0.until ? $0.by : nil } }
@@ -60,15 +63,19 @@ struct RehearsalWatch {
         return request.map { "\($0) begins a rehearsal" } ?? "the pool begins a rehearsal"
     }
 
-    private func rows(_ device: inout TransportDevice, _ authenticator: inout HMACAuthenticator)
+    private func rows(
+        _ header: StatefileHeader,
+        _ device: inout TransportDevice,
+        _ authenticator: inout HMACAuthenticator
+    )
         throws(StatefileError) -> [RehearsalTerms.Row]
     {
-        let (codec, area) = (parts.header.codec, parts.header.geometry.slotArea)
+        let (codec, area) = (header.codec, header.geometry.slotArea)
         var buffer = AlignedBuffer(minimumByteCount: area.count)
         let deadline = ToolTimeouts.deadline
         try device.read(offsetBytes: area.lowerBound, byteCount: area.count, into: &buffer, until: deadline)
         return buffer.withBytes(in: 0..<area.count) {
-            RehearsalTerms.rows(in: $0, names: parts.header.hostNames, codec, &authenticator)
+            RehearsalTerms.rows(in: $0, names: header.hostNames, codec, &authenticator)
         }
     }
 }

@@ -62,8 +62,10 @@ struct MoveWatch: Sendable {
         var authenticator = HMACAuthenticator(following: keys)
         do throws(StatefileError) {
             var device = try shared.settings.statefile.source.device(for: StatefileUse(.read, .tool))
-            var rehearsals = RehearsalWatch(shared, parts)
+            var rehearsals = RehearsalWatch(shared)
             while isDisarmed(parts) {
+                // Hosts may have joined since this run began.
+                let parts = shared.parts ?? parts
                 _ = try device.open(until: ToolTimeouts.deadline)
                 let header = try device.readHeader(
                     authenticator: &authenticator,
@@ -83,7 +85,7 @@ struct MoveWatch: Sendable {
                         return restart("moves to \(look.note?.address ?? "another place")", clock)
                     }
                 }
-                if let reason = try rehearsals.look(&device, &authenticator) {
+                if let reason = try rehearsals.look(parts, &device, &authenticator) {
                     log.note(.rehearsal, .notice, "\(reason): the daemon restarts to take part")
                     return restart(clock)
                 }
