@@ -33,6 +33,7 @@ def stays_out_until_cleared(pool, reason):
     wait_for_phase(pool, "member")
 
 
+@pytest.mark.ci
 def test_three_self_fences_keep_a_host_out(pool):
     for _ in range(3):
         boot = wait_until_well(pool)
@@ -42,6 +43,7 @@ def test_three_self_fences_keep_a_host_out(pool):
     stays_out_until_cleared(pool, "boot-loop")
 
 
+@pytest.mark.ci
 def test_three_power_losses_keep_a_host_out(pool):
     for _ in range(3):
         boot = wait_until_well(pool)
@@ -52,6 +54,7 @@ def test_three_power_losses_keep_a_host_out(pool):
     stays_out_until_cleared(pool, "flapping")
 
 
+@pytest.mark.ci
 def test_the_third_crash_of_the_daemon_fences_its_host(pool):
     boot = wait_until_well(pool)
     for crash in (1, 2, 3):
