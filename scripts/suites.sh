@@ -10,3 +10,6 @@ long_suites+='|\.(Claim|Shrink|Swarm|Matrix|SwarmSharedState|FlightRecorder|Chec
 
 # The scripts choose by name, so no suite skips itself for being slow (Sources/Proof/SlowSuites).
 export HOLDFAST_SLOW_SUITES=1
+
+# The seeds that tests and mutants name were checked with this order of dictionaries.
+export SWIFT_DETERMINISTIC_HASHING=1
