@@ -364,7 +364,10 @@ let package = Package(
             ]
         ),
         tests("Manager/DomainXMLTests", ["Hypervisors"]),
-        tests("Manager/FailoverPlannerTests", ["FailoverPlanner", "PoolModel", "SlowSuites"]),
+        tests(
+            "Manager/FailoverPlannerTests",
+            ["FailoverPlanner", "PoolModel", "RuntimeFakes", "SlowSuites"]
+        ),
         tests(
             "Manager/FastRecoveryTests",
             ["DaemonAPI", "ManagerAPI", "ManagerCore", "PoolModel", "StorageAccess"]

@@ -12,6 +12,9 @@ package struct SeededGenerator: RandomNumberGenerator {
         return word ^ word >> 31
     }
 
+    /// The next number from 0 up to, but without, `limit`.
+    package mutating func below(_ limit: Int) -> Int { Int(next() % UInt64(limit)) }
+
     package mutating func bytes(_ count: Int) -> [UInt8] {
         (0..<count).map { _ in UInt8(truncatingIfNeeded: next()) }
     }

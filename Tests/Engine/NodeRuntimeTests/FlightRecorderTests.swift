@@ -37,7 +37,7 @@ struct FlightRecorderTests {
 
     /// Cuts, storage losses, stops and requests at random: every host's recording replays.
     @Test(arguments: 1...12) func everyRecordingOfARandomRunReplays(seed: UInt64) throws {
-        var random = SeededNumbers(seed: seed)
+        var random = SeededGenerator(seed: seed)
         let hostCount = 2 + Int(seed % 4)
         let world = try Self.world(hostCount, flightBytes: 300_000)
         world.run(for: .seconds(40))
@@ -56,7 +56,7 @@ struct FlightRecorderTests {
         #expect(decided > 100)
     }
 
-    private static func play(_ fault: Int, in world: World, _ random: inout SeededNumbers) {
+    private static func play(_ fault: Int, in world: World, _ random: inout SeededGenerator) {
         let host = HostIndex(random.below(world.hosts.count))
         let link = world.hosts[host.row].engineLink
         switch fault {

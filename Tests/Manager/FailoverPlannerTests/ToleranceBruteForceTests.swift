@@ -1,4 +1,5 @@
 import PoolModel
+import RuntimeFakes
 import SlowSuites
 import Testing
 
@@ -45,7 +46,7 @@ private struct BruteForce {
 @Suite("How many failures a pool can take, against brute force", .enabled(if: Slow.runs, "\(Slow.reason)"))
 struct ToleranceBruteForceTests {
     /// A small random pool: up to 5 hosts and 6 VMs, sizes small enough that everything is tight.
-    static func pool(_ random: inout SplitMix) -> PoolLoad {
+    static func pool(_ random: inout SeededGenerator) -> PoolLoad {
         let hosts = 1 + random.below(5)
         let alive = HostSet(first: hosts)
         let free = (0..<hosts).map { _ in random.below(12) - (random.below(8) == 0 ? 3 : 0) }
@@ -63,7 +64,7 @@ struct ToleranceBruteForceTests {
 
     @Test("20,000 random pools: never a wrong yes, never a wrong no, and each witness checks out")
     func randomPools() {
-        var random = SplitMix(state: 20_261_125)
+        var random = SeededGenerator(seed: 20_261_125)
         var (held, broken) = (0, 0)
         for number in 0..<20_000 {
             let load = Self.pool(&random)
@@ -121,7 +122,7 @@ struct ToleranceBruteForceTests {
     @Test("hosts that differ in nothing but where their VMs could go next are distinguished")
     func almostTwins() {
         // With this seed, 4 of the pools catch a planner that treats the first two hosts as equal.
-        var random = SplitMix(state: 11)
+        var random = SeededGenerator(seed: 11)
         for number in 0..<3000 {
             let room = 1 + random.below(3)
             let sizes = [1 + random.below(4), 1 + random.below(4)]
@@ -144,7 +145,7 @@ struct ToleranceBruteForceTests {
 
     @Test("the largest number of failures is the largest that holds")
     func answers() {
-        var random = SplitMix(state: 7)
+        var random = SeededGenerator(seed: 7)
         for number in 0..<2000 {
             let load = Self.pool(&random)
             let question = ToleranceQuestion(load)
@@ -163,7 +164,7 @@ struct ToleranceBruteForceTests {
 
     @Test("a search that ends at its bound says no, and that it proved nothing")
     func bounded() {
-        var random = SplitMix(state: 3)
+        var random = SeededGenerator(seed: 3)
         var unproven = 0
         for _ in 0..<3000 {
             let load = Self.pool(&random)
@@ -180,18 +181,5 @@ struct ToleranceBruteForceTests {
             }
         }
         #expect(unproven > 20)
-    }
-}
-
-/// A small generator with a seed (SplitMix64).
-struct SplitMix {
-    var state: UInt64
-
-    mutating func below(_ bound: Int) -> Int {
-        state &+= 0x9E37_79B9_7F4A_7C15
-        var mixed = state
-        mixed = (mixed ^ (mixed >> 30)) &* 0xBF58_476D_1CE4_E5B9
-        mixed = (mixed ^ (mixed >> 27)) &* 0x94D0_49BB_1331_11EB
-        return Int((mixed ^ (mixed >> 31)) % UInt64(bound))
     }
 }

@@ -1,4 +1,5 @@
 import PoolModel
+import RuntimeFakes
 import Testing
 
 @testable import FailoverPlanner
@@ -133,7 +134,7 @@ struct ToleranceTests {
 
     @Test("64 hosts and 2,000 VMs are answered, not given up")
     func large() {
-        var random = SplitMix(state: 1)
+        var random = SeededGenerator(seed: 1)
         let hosts = 64
         var free = [Int](repeating: 700, count: hosts)
         var vms: [(Int, Int?)] = []
@@ -218,7 +219,7 @@ struct RestartAssignmentTests {
 
     @Test("every VM is either placed within the memory of its host or named, in 3,000 random pools")
     func random() {
-        var random = SplitMix(state: 9)
+        var random = SeededGenerator(seed: 9)
         for _ in 0..<3000 {
             let pool = ToleranceBruteForceTests.pool(&random)
             let count = pool.vms.count

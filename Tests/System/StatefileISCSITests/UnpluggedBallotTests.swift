@@ -70,7 +70,7 @@ struct UnpluggedBallotTests {
             authenticator: SumAuthenticator(key: 1)
         )
         var run = BallotRun(own: own)
-        var random = SplitMix(seed: 20_261)
+        var random = SeededGenerator(seed: 20_261)
         for turn in 0..<200 {
             // A write of 4096 bytes takes about 4,200 on the wire; beyond that the cut falls into the reads.
             if turn % 2 == 0 { cable.pull(after: Int(random.next() % 6_000)) } else { cable.pull() }
@@ -155,18 +155,5 @@ private struct BallotRun {
         let before = acknowledged
         while acknowledged == before, clock.now() < deadline { perform(&loop) }
         #expect(acknowledged > before)
-    }
-}
-
-/// Random numbers that are the same in every run.
-private struct SplitMix {
-    private var state: UInt64
-    init(seed: UInt64) { state = seed }
-    mutating func next() -> UInt64 {
-        state &+= 0x9E37_79B9_7F4A_7C15
-        var mixed = state
-        mixed = (mixed ^ (mixed >> 30)) &* 0xBF58_476D_1CE4_E5B9
-        mixed = (mixed ^ (mixed >> 27)) &* 0x94D0_49BB_1331_11EB
-        return mixed ^ (mixed >> 31)
     }
 }
