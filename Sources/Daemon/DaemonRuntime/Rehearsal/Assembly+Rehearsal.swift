@@ -1,6 +1,5 @@
 import Config
 package import DaemonRules
-import HeartbeatWire
 package import LinuxPlatform
 package import LivesetEngine
 import MessageAuthentication
@@ -97,32 +96,15 @@ extension Assembly {
             authenticator: HMACAuthenticator(following: keys),
             statistics: parts.storage
         )
-        _ = try ServiceThreads.startPersister(
-            link: parts.engine,
-            waker: wakers.persister,
+        let engineParts = try prepareEngine(
+            settings,
+            from: stage.start,
+            generation: generation,
             file: stage.file,
-            log: log
-        )
-        let targets = pingTargets()
-        try ServiceThreads.startPingTargets(
-            targets,
-            link: parts.engine,
-            shared: shared,
-            timing: settings.timing
-        )
-        let engineParts = EngineParts(
-            settings: settings,
-            start: stage.start,
-            codec: HeartbeatCodec(generation: generation, hostCount: settings.hostCount),
-            authenticator: HMACAuthenticator(following: keys),
-            transport: transport,
-            links: try CarrierWatch(networks: shared.settings.heartbeat.networks.map(\.interfaces)),
-            exchange: exchange,
-            fence: parts.fence,
-            engine: parts.engine,
-            hasPingTargets: !targets.isEmpty,
-            flight: nil,
-            publicationInterval: shared.settings.pace.status
+            parts,
+            wakers,
+            transport,
+            exchange
         )
         try threads.startEngine(engineParts, waker: wakers.engine)
         reportGrants(threads)

@@ -30,11 +30,14 @@ extension Daemon {
     ///
     /// The process keeps its id and its arguments, so systemd sees one service.
     static func handOverToRehearsal(_ settings: DaemonSettings) {
-        guard RehearsalRequests(stateDirectory: settings.paths.stateDirectory).record?.isOn == true,
+        guard
+            RehearsalRecord.read(in: RehearsalRecord.folder(in: settings.paths.stateDirectory))?.isOn == true,
             rehearsalObstacle(settings) == nil
         else { return }
         let error = OwnProgram.replace(by: OwnProgram.sibling(rehearsalProgram))
-        StandardError.write("holdfastd: \(error)\n")
+        StandardError.write(
+            "holdfastd: \(error); the rehearsal ends on this host; install the package again\n"
+        )
     }
 
     private static func rehearsalObstacle(_ settings: DaemonSettings) -> String? {

@@ -56,6 +56,9 @@ package struct RehearsalRecord: Codable, Equatable, Sendable {
         return true
     }
 
+    /// Where a host keeps the files of its rehearsal.
+    static func folder(in stateDirectory: String) -> String { stateDirectory + "/rehearsal" }
+
     /// The record in `folder`; nil if there is none, or it cannot be read, which ends a rehearsal.
     static func read(in folder: String) -> RehearsalRecord? {
         guard let bytes = try? SmallFile.read(folder + "/" + name, limit: 1 << 20) else { return nil }

@@ -33,7 +33,7 @@ package final class RehearsalRequests: Sendable {
     private let saving = Mutex(())
 
     init(stateDirectory: String) {
-        folder = stateDirectory + "/rehearsal"
+        folder = RehearsalRecord.folder(in: stateDirectory)
         state = Mutex(State(record: RehearsalRecord.read(in: folder)))
     }
 

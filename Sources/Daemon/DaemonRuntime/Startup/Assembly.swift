@@ -135,21 +135,16 @@ struct Assembly {
             authenticator: HMACAuthenticator(following: keys),
             statistics: parts.storage
         )
-        let pingTargets = pingTargets()
-        try startServices(parts, wakers, pingTargets, engineSettings.timing, run.binding)
-        let engineParts = EngineParts(
-            settings: engineSettings,
-            start: run.engine,
-            codec: HeartbeatCodec(generation: found.header.generation, hostCount: engineSettings.hostCount),
-            authenticator: HMACAuthenticator(following: keys),
-            transport: transport,
-            links: try CarrierWatch(networks: shared.settings.heartbeat.networks.map(\.interfaces)),
-            exchange: exchange,
-            fence: parts.fence,
-            engine: parts.engine,
-            hasPingTargets: !pingTargets.isEmpty,
-            flight: parts.flight?.ring,
-            publicationInterval: shared.settings.pace.status
+        try startServices(parts, wakers)
+        let engineParts = try prepareEngine(
+            engineSettings,
+            from: run.engine,
+            generation: found.header.generation,
+            file: IncarnationFile(directory: shared.settings.paths.stateDirectory, binding: run.binding),
+            parts,
+            wakers,
+            transport,
+            exchange
         )
         _ = parts.engineClient.post(.guestsObserved(running: shared.guests.mayRun))
         shared.begin(parts)
@@ -212,31 +207,52 @@ struct Assembly {
         return FlightParts(ring: ring, store: store)
     }
 
-    private func startServices(
+    /// Starts the threads that serve an engine, real or rehearsed, and returns what its own thread needs.
+    func prepareEngine(
+        _ settings: EngineSettings,
+        from start: EngineStart,
+        generation: PoolGeneration,
+        file: IncarnationFile,
         _ parts: RunningParts,
         _ wakers: Wakers,
-        _ pingTargets: [(network: Int, pingTarget: SocketAddress, source: SocketAddress)],
-        _ timing: Timing,
-        _ binding: IncarnationBinding
-    ) throws(SystemError) {
-        let file = IncarnationFile(directory: shared.settings.paths.stateDirectory, binding: binding)
+        _ transport: consuming sending LiveTransport,
+        _ exchange: RoundExchange
+    ) throws(SystemError) -> sending EngineParts {
         _ = try ServiceThreads.startPersister(
             link: parts.engine,
             waker: wakers.persister,
             file: file,
             log: log
         )
+        let targets = pingTargets()
+        try ServiceThreads.startPingTargets(
+            targets,
+            link: parts.engine,
+            shared: shared,
+            timing: settings.timing
+        )
+        return EngineParts(
+            settings: settings,
+            start: start,
+            codec: HeartbeatCodec(generation: generation, hostCount: settings.hostCount),
+            authenticator: HMACAuthenticator(following: keys),
+            transport: transport,
+            links: try CarrierWatch(networks: shared.settings.heartbeat.networks.map(\.interfaces)),
+            exchange: exchange,
+            fence: parts.fence,
+            engine: parts.engine,
+            hasPingTargets: !targets.isEmpty,
+            flight: parts.flight?.ring,
+            publicationInterval: shared.settings.pace.status
+        )
+    }
+
+    private func startServices(_ parts: RunningParts, _ wakers: Wakers) throws(SystemError) {
         _ = try ServiceThreads.startGuestStopper(
             parts: parts,
             shared: shared,
             waker: wakers.guestStopper,
             log: log
-        )
-        try ServiceThreads.startPingTargets(
-            pingTargets,
-            link: parts.engine,
-            shared: shared,
-            timing: timing
         )
         let fence = parts.fence
         try parts.flight?.store.start(pollingEvery: shared.settings.pace.flight) {
@@ -270,7 +286,7 @@ struct Assembly {
 
     // MARK: networks
 
-    func pingTargets() -> [(network: Int, pingTarget: SocketAddress, source: SocketAddress)] {
+    private func pingTargets() -> [(network: Int, pingTarget: SocketAddress, source: SocketAddress)] {
         shared.settings.heartbeat.networks.enumerated().compactMap { index, network in
             guard let pingTarget = network.pingTarget, let source = SocketAddress(network.bind) else {
                 return nil
