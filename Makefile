@@ -23,7 +23,7 @@ APT_KEY ?=
 binaries = $(SCRATCH)/release
 packaged = $(or $(BINARIES),$(binaries))
 
-.PHONY: help deps build demo test test-all integration mutants lint format bench install uninstall packages clean
+.PHONY: help deps build demo test test-all integration mutants fuzz lint format bench install uninstall packages clean
 
 help:  ## Show this list
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | expand -t 13
@@ -60,6 +60,9 @@ integration: build  ## Run the integration cases (root); choose some with M=MARK
 mutants: deps  ## Break the protocol on purpose, and see that the proof notices
 	@scripts/mutants.sh $(SCRATCH)
 
+fuzz: deps  ## Fuzz each decoder of outside bytes for ten minutes
+	@scripts/fuzz.sh
+
 lint:  ## Check the formatting and the documentation comments
 	swift format lint --strict --parallel --recursive Sources Tests
 
@@ -91,4 +94,4 @@ ifneq ($(filter xcp,$(KINDS)),)
 endif
 
 clean:  ## Remove everything that was built
-	rm -rf $(SCRATCH) $(SCRATCH)-quick $(SCRATCH)-mutants $(SCRATCH)-logs
+	rm -rf $(SCRATCH) $(SCRATCH)-quick $(SCRATCH)-mutants $(SCRATCH)-fuzz $(SCRATCH)-logs

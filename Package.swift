@@ -73,6 +73,15 @@ func system(_ path: String, pkgConfig: String, apt: String) -> Target {
 let argumentParser: Target.Dependency = .product(name: "ArgumentParser", package: "swift-argument-parser")
 let logging: Target.Dependency = .product(name: "Logging", package: "swift-log")
 
+/// The fuzzers' targets: as tests that replay their seeds, or as the program that scripts/fuzz.sh asks for.
+func fuzzing(_ needs: [Target.Dependency]) -> Target {
+    let isProgram = Context.environment["HOLDFAST_FUZZ"] != nil
+    let path = "Proof/FuzzTests"
+    let target = isProgram ? program("Proof/holdfast-fuzz", needs) : tests(path, needs)
+    (target.path, target.exclude) = ("Tests/" + path, [isProgram ? "FuzzReplayTests.swift" : "Fuzzer.swift"])
+    return target
+}
+
 let package = Package(
     name: "holdfast",
     products: [
@@ -265,7 +274,10 @@ let package = Package(
             ]
         ),
         program("Lab/holdfast-silence-check", ["LinuxPlatform", "NodeRuntime", "PoolModel"]),
-        program("Lab/holdfast-storage-probe", ["ManagerAPI", "StorageAccess"]),
+        program(
+            "Lab/holdfast-storage-probe",
+            ["Hypervisors", "LinuxPlatform", "ManagerAPI", "StorageAccess"]
+        ),
 
         tests("Engine/ByteFormatTests", ["ByteFormat", "MessageAuthentication", "RuntimeFakes"]),
         tests(
@@ -411,6 +423,11 @@ let package = Package(
                 "SlowSuites",
             ]
         ),
+        fuzzing([
+            "ByteFormat", "Config", "Control", "DaemonAPI", "HeartbeatWire", "Hypervisors", "LinuxPlatform",
+            "ManagerAPI", "ManagerCore", "ManagerRuntime", "MessageAuthentication", "PoolChange", "PoolModel",
+            "Statefile", "StatefileLayout", "StorageAccess",
+        ]),
         tests(
             "Proof/HoldfastSimTests",
             ["PoolModel", "SimulatorScenarios", "SlowSuites", "holdfast-sim", argumentParser]

@@ -24,7 +24,7 @@ packages=(
 )
 if [ "${1:-}" = --servers ]; then
     packages+=(tgt nfs-ganesha nfs-ganesha-vfs rpcbind libvirt-daemon libvirt-daemon-driver-qemu libvirt-clients qemu-system-x86)
-    packages+=(e2fsprogs bindfs qemu-utils qemu-block-extra swtpm swtpm-tools ovmf)
+    packages+=(e2fsprogs bindfs qemu-utils qemu-block-extra swtpm swtpm-tools ovmf lvm2)
     # Since Debian 13, libvirt's storage pools have a package of their own.
     if grep -qsx ID=debian /etc/os-release && ! grep -q bookworm /etc/os-release; then
         packages+=(libvirt-daemon-driver-storage)

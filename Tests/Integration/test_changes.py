@@ -43,9 +43,11 @@ def test_wrong_joins_are_refused_and_a_fourth_host_joins(pool):
     firewall(pool, "lab4", "ip saddr 10.77.0.2 udp dport 7694")
     refused_join(pool, "no answer comes from lab2", "lab4", token)
     firewall(pool, "lab4")
-    once = pool.token("--uses", "1")["token"]
+    once = pool.token()["token"]
     before, services, begun = pool.guests(), pool.services(), time.monotonic()
-    pool.join("lab4", once, "--json")
+    (pool.work / "token").write_text(once + "\n")
+    run(*pool.command("lab4", "pool", "join", pool.place("lab4"), "--token-file", pool.work / "token", *pool.setup("lab4"), "--json"))
+    pool.hosts.append("lab4")
     print(f"the fourth host was armed after {time.monotonic() - begun:.1f} s")
     refused_join(pool, "used up", "lab5", once)
     pool.wait_until_whole()

@@ -2,11 +2,12 @@
 
 import statistics
 import time
+from pathlib import Path
 
 import pytest
 
 from lab import Broken, expect, run, within
-from lab.boards import IPMI, SECRET, Redfish
+from lab.boards import IPMI, SECRET, Redfish, toml
 from lab.recovery import RecoveryPool
 
 pytestmark = [pytest.mark.pool(kind=RecoveryPool), pytest.mark.needs("fence_ipmilan", "ipmitool", "ipmi_sim")]
@@ -21,6 +22,7 @@ def test_table(pool):
     plain, slow = {}, []
     for kind, boards in kinds.items():
         pool.set_agents(board.agent() for board in boards.values())
+        pool.verify(*boards)
         for role in ("member", "master"):
             runs = []
             for _ in range(3):
@@ -72,7 +74,13 @@ def test_second_agent(pool):
     first, second = pool.boards(IPMI), pool.boards(IPMI, 6241)
     pool.set_agents([board.agent(timeout="2s") for board in first.values()]
                     + [board.agent(level=2, power_on=True) for board in second.values()])
-    host, begun = pool.master(), time.time()
+    host = pool.other()
+    assert "agent-not-verified" in pool.holdfast("pool", "check", check=False).stdout
+    pool.holdfast("fence", "verify", host, "--level", 2, "--yes", on=pool.master(), timeout=900)
+    pool.wait_until_whole()
+    pool.holdfast("pool", "set-master", host)
+    within(60, f"{host} is master", lambda: pool.master() == host)
+    begun = time.time()
     first[host].behave("hangs")
     seconds, proof = pool.fail_over(host, pool.isolate)
     print(f"  the new copy wrote after {seconds[2]:.1f} s")
@@ -88,6 +96,7 @@ def test_hung_hypervisor(pool):
     """A fence agent and the alert about the lost host do not wait for the thread that drives the master's guests."""
     pool.set_agents(board.agent(power_on=True) for board in pool.boards(IPMI).values())
     master, host = pool.master(), pool.other()
+    pool.verify(host)
     name, begun = pool.place(host), time.time()
     with pool.hung_loop(master):
         pool.isolate(host)
@@ -106,6 +115,7 @@ def test_two_supplies(pool):
     first, second = pool.boards(IPMI), pool.boards(IPMI, 6241)
     pool.set_agents(board.agent(timeout="3s") for board in [*first.values(), *second.values()])
     host = pool.other()
+    pool.verify(host)
     second[host].behave("hangs")
     expect(pool.fail_over(host, pool.power_off)[1] != "power", "one supply proves nothing")
     second[host].behave("honest")
@@ -136,12 +146,14 @@ def test_spared(pool):
     expect(not asked and all(pool.power(host) != "off" for host in pool.hosts), f"no agent was asked to switch: {asked}")
 
 
-def test_rehearsal(pool):
+def test_rehearsal(pool, request):
     """A rehearsal starts no agent: not for a check, not for a test, and not when it would remove a host."""
-    calls, program = pool.work / "calls", pool.work / "agent"
+    calls, program = pool.work / "calls", Path(f"/usr/local/sbin/fence_{pool.name}")
+    request.addfinalizer(program.unlink)
     program.write_text(f"#!/bin/sh\ncat >>{calls}\n")
     program.chmod(0o700)
-    pool.set_agents(({"host": host, "program": str(program)} for host in pool.hosts), "fencing.agent-check-interval=5s")
+    pool.set_agents(({"host": host, "program": str(program), "options": {"plug": host}} for host in pool.hosts),
+                    "fencing.agent-check-interval=5s")
     within(60, "the armed pool checks the agents", calls.exists)
 
     def report():
@@ -164,6 +176,7 @@ def test_liar(pool):
     master = pool.master()
     host, third = pool.other(master), pool.other(pool.other(master))
     pool.set_agents([boards[host].agent()])
+    pool.verify(host)
     for asker in (master, third):
         within(60, "the first check passes", lambda: pool.levels(host, asker)[0]["state"] == "working")
     boards[host].behave("lies")
@@ -184,3 +197,40 @@ def test_liar(pool):
     boards[host].behave("lies")
     expect(pool.fail_over(host, pool.unplug_network)[1] != "power", "the lie is not believed")
     pool.heal()
+
+
+@pytest.mark.pool(profile="fast")
+def test_set_ups_that_call_a_running_host_off_are_refused(pool):
+    def refuses(phrase, *agents):
+        pool.refuses(phrase, *pool.set_words(f"fencing.agent={toml([{'host': 'lab2', **agent} for agent in agents])}"))
+
+    refuses("only the first outlet", {"program": "fence_apc_snmp", "options": {"ip": "10.77.0.254", "plug": "1,2"}})
+    refuses("systems_uri", {"program": "fence_redfish", "options": {"ip": "10.77.0.254"}})
+    refuses("cuts no power", {"program": "fence_sbd", "options": {"devices": "/dev/sdb"}})
+    refuses("runs only /usr/sbin/fence_", {"program": "/bin/true"})
+    board = {"program": "fence_ipmilan", "options": {"ip": "10.77.0.254"}}
+    refuses("has the same options", board, {**board, "host": "lab3"})
+    assert not pool.ask("fence", "list")["levels"]
+
+
+@pytest.mark.pool(profile="fast")
+def test_a_miswired_agent_is_not_verified(pool):
+    """The board of one host switches another one. Before and after that, its word shortens nothing."""
+    master = pool.master()
+    host, third = pool.other(master), pool.other(pool.other(master))
+    board = pool.boards(IPMI)[host]
+    pool.set_agents([board.agent()])
+    expect(pool.fail_over(host, pool.power_off)[1] != "power", "an agent that is not verified proves nothing")
+    pool.told("power-switched", "that is no proof")
+    pool.heal()
+    pool.refuses("switches ANOTHER machine", "fence", "verify", host, on=master)
+    board.behave("honest", switches=third)
+    pool.refuses("it still runs", "fence", "verify", host, "--yes", on=master)
+    assert not pool.levels(host, master)[0]["isVerified"]
+    pool.heal()
+    board.behave("honest")
+    pool.verify(host)
+    pool.restart_managers()
+    assert all(pool.levels(host, asker)[0]["isVerified"] for asker in pool.hosts)
+    pool.set_agents([board.agent({"power_wait": 1})])
+    within(30, "other options are not verified", lambda: not pool.levels(host, master)[0]["isVerified"])

@@ -29,6 +29,7 @@ tests:
       - {series: 'holdfast_problem{kind="machine-at-risk",subject="f"}', values: "1"}
       - {series: 'holdfast_problem{kind="fence-agent-lied",subject="g"}', values: "1"}
       - {series: 'holdfast_problem{kind="statefile-lost"}', values: "1"}
+      - {series: 'holdfast_problem{kind="cannot-fail-over"}', values: "1"}
       - {series: 'holdfast_problem{kind="over-committed"}', values: "1"}
     promql_expr_test:
       - expr: count by (alertname, subject) (ALERTS{alertstate="firing"})
@@ -42,6 +43,7 @@ tests:
           - {labels: '{alertname="HoldfastVMAtRisk",subject="f"}', value: 1}
           - {labels: '{alertname="HoldfastFenceAgentLied",subject="g"}', value: 1}
           - {labels: '{alertname="HoldfastStatefileLost"}', value: 1}
+          - {labels: '{alertname="HoldfastCannotFailOver"}', value: 1}
           - {labels: '{alertname="HoldfastOvercommitted"}', value: 1}
 
   - name: a failure that lasts fires, and a short one or a healthy host does not

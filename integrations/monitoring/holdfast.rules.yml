@@ -34,6 +34,13 @@ groups:
           summary: "No host reaches the statefile"
           description: "No VM is restarted until it is back, and one more fault can reset all hosts."
           runbook_url: file:///usr/share/holdfast/OPERATING.md#holdfaststatefilelost
+      - alert: HoldfastCannotFailOver
+        expr: max by (job, pool) (holdfast_problem{kind="cannot-fail-over"}) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "This pool cannot fail over"
+          description: "The VMs of a host that fails are not restarted. 'holdfast alerts status' names the cause."
+          runbook_url: file:///usr/share/holdfast/OPERATING.md#holdfastcannotfailover
       - alert: HoldfastVMDown
         expr: max by (job, pool, subject) (holdfast_problem{kind="machine-down"}) == 1
         labels: {severity: critical}

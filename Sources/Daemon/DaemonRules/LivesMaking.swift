@@ -12,6 +12,7 @@ extension IncarnationsReport {
         lastRoundNanoseconds = engine.lastGoodRound?.nanoseconds
         networkTimeoutMilliseconds = engine.timing.networkTimeout.inMilliseconds
         storageTimeoutMilliseconds = engine.timing.storageTimeout.inMilliseconds
+        certainlyDeadMilliseconds = engine.timing.certainlyDead.inMilliseconds
         for (row, name) in names.enumerated() where !name.isEmpty {
             let (entry, peer) = (engine.view.entries[HostIndex(row)], engine.peers[HostIndex(row)])
             var host = Host(name: name, row: row)
@@ -20,7 +21,8 @@ extension IncarnationsReport {
             (host.reason, host.removedIn) = (entry.reason.map { RemovalWord($0) }, entry.removedIn.rawValue)
             host.isCertified = !engine.liveset.contains(HostIndex(row))
             host.phase = peer.wasUnguarded ? .unguarded : PhaseWord(peer.phase)
-            host.isHeard = peer.isHeard
+            (host.isHeard, host.selfFences) = (peer.isHeard, Int(peer.selfFences))
+            host.boot = String(peer.incarnation.boot.rawValue, radix: 16)
             let signs = [peer.lastHeartbeat, peer.lastSlotChange]
             host.lastSignNanoseconds = signs.compactMap { $0?.nanoseconds }.max()
             hosts.append(host)

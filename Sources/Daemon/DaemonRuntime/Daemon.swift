@@ -7,6 +7,7 @@ package import LinuxPlatform
 import LivesetEngine
 import MessageAuthentication
 import NodeRuntime
+import PoolChange
 import PoolModel
 import StatefileLayout
 
@@ -128,7 +129,10 @@ package struct Daemon {
         var restartsGracefully = false
         defer { if !restartsGracefully { disarmed.leaveFeeder(ifHeldBy: shared.parts?.fence) } }
         let bridgeWaker = try waker()
-        guard let found = try waitForHeader(shared, bridgeWaker, disarmed) else { return false }
+        let recovery = try startRecovery(shared, returns, boot)
+        guard let found = try waitForHeader(shared, bridgeWaker, disarmed, recovery),
+            recovery?.permitsEngine() != false
+        else { return false }
         if let rehearsal {
             guard let record = rehearsalRecord(fitting: found, shared) else { return false }
             shared.use(found.statefile)
@@ -156,7 +160,11 @@ package struct Daemon {
         )
         let run = runStart(boot, former, pool: found.header.generation.uuid, returns, disarmed)
         shared.use(found.statefile)
-        try Assembly(shared: shared, log: log, keys: keys, bridgeWaker: bridgeWaker).start(found, run: run)
+        try Assembly(shared: shared, log: log, keys: keys, bridgeWaker: bridgeWaker).start(
+            found,
+            run: run,
+            recovery?.mailbox
+        )
         let isHeldOut = run.engine.holdOut != nil
         restartsGracefully = try bridge(shared, returns, runs, bridgeWaker, isHeldOut: isHeldOut, formerEnd)
         if !restartsGracefully { commitRehearsal(shared) }
@@ -207,6 +215,16 @@ package struct Daemon {
         }
     }
 
+    private func startRecovery(_ shared: DaemonSharedState, _ returns: ReturnStore, _ boot: BootID)
+        throws(StartFailure) -> RecoveryService?
+    {
+        do throws(SystemError) {
+            return try RecoveryService(shared, log: log, keys: keys, returns: returns, boot: boot)
+        } catch {
+            throw StartFailure(.system, "the daemon cannot start: \(error)")
+        }
+    }
+
     private func waker() throws(StartFailure) -> Waker {
         do throws(SystemError) { return try Waker() } catch {
             throw StartFailure(.system, "the daemon cannot start: \(error)")
@@ -235,16 +253,21 @@ package struct Daemon {
     private func waitForHeader(
         _ shared: DaemonSharedState,
         _ waker: Waker,
-        _ disarmed: DisarmedWatchdog
+        _ disarmed: DisarmedWatchdog,
+        _ recovery: RecoveryService?
     ) throws(StartFailure) -> HeaderFound? {
         let reading = HeaderReading(waker: waker)
         do throws(SystemError) {
-            try reading.start(StatefileSearch(settings, log: log, keys: keys), keys: keys)
+            try reading.start(
+                StatefileSearch(settings, log: log, keys: keys) { recovery?.memory ?? StatefileMemory() },
+                keys: keys
+            )
         } catch {
             throw StartFailure(.system, "the daemon cannot start: \(error)")
         }
         var poller = try poller(waker)
         var reported: String?
+        var ears = RecoveryEars(settings, keys: keys, mailbox: recovery?.mailbox)
         while true {
             switch reading.current {
             case .found(let found): return found
@@ -281,7 +304,8 @@ package struct Daemon {
                 return nil
             }
             let now = BootClock().now()
-            poller.wait(until: min(now + .seconds(5), disarmed.feed(now: now)))
+            ears.listen(poller)
+            poller.wait(until: min(now + .seconds(1), disarmed.feed(now: now)))
         }
     }
 

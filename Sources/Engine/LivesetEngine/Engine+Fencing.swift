@@ -250,6 +250,9 @@ extension Engine {
             concerned.remove(host)
         }
         for host in others where concerned.contains(host) || peers[host.row].isHeard(at: now, timing) {
+            // A life that the operator has confirmed dead certifies nobody.
+            let record = peers[host.row]
+            if record.confirmed != .none, record.confirmed >= record.newest.number { continue }
             guard peers[host.row].newestEcho > fence.startedAt else { return mark(.leave2UnguardedWaits) }
         }
         mark(.leave2UnguardedHeard)

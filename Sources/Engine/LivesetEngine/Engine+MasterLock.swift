@@ -38,8 +38,12 @@ extension Engine {
 
     /// Whether `view` is needed to publish a certificate.
     ///
-    /// The holder of the lock may have lost its storage. It then learns of a death only from a view.
-    func publishesDeath(_ view: View) -> Bool { settings.hasMasterLock && view.removed != removed }
+    /// The holder of the lock may have lost its storage. It then learns of a death only from a view. So does
+    /// a daemon that is about to restart for a new configuration ([CONF-6]).
+    func publishesDeath(_ view: View) -> Bool {
+        guard view.removed != removed else { return false }
+        return settings.hasMasterLock || configuration != 0 && !members.allSatisfy { hasSettled($0) }
+    }
 
     /// Makes joins wait if `view` records a death, and a coordinator is there to see it ([XAPI-5]).
     mutating func noteDeaths(in view: View, now: MonotonicInstant) {

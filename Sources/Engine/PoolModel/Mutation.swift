@@ -72,6 +72,12 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case proofOfWrongLife
         /// [DEAD-4] The agents' word counts although the host still shows signs of life.
         case agentBelievedAtOnce
+        /// [DEAD-6] The word of an agent that was never verified is a proof.
+        case unverifiedAgentBelieved
+        /// [DEAD-6] A verification passes although the host has kept running.
+        case livingHostVerifies
+        /// [DEAD-6] A verification passes although the host has fenced itself.
+        case selfFenceVerifies
 
         // MARK: Leases
 
@@ -281,5 +287,19 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case linksUpEarly
         /// [ACT-5] A master that took over early makes ordinary starts before the certificates.
         case awaitedLivesForgotten
+        /// [CONF-6] A daemon restarts for a change before a view carries its certificate.
+        case restartForgetsCertificate
+        /// [CONF-6] A daemon restarts for a change while a portal is down.
+        case restartIntoQuarantine
+        /// [REC-2] A manager starts without its local copy.
+        case localCopyIgnored
+        /// [REC-2] The first master of a recovered pool does not wait for the other hosts' copies.
+        case copiesNotAwaited
+        /// [RECOVER-1] A host that boots forgets that it has abandoned its statefile.
+        case abandonmentForgotten
+        /// [RECOVER-2] The first view of a recovered pool omits the hosts that run VMs.
+        case recoveryForgetsGuests
+        /// [RECOVER-3] A host starts from a statefile that is older than what it knows.
+        case restoredStatefileUsed
     }
 #endif

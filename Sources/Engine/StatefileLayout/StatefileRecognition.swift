@@ -42,6 +42,19 @@ public enum StatefileRecognition {
         }
     }
 
+    /// Whether the first bytes are zeros up to a slot, as hosts leave a statefile that is wiped under them.
+    public static func isWipedStatefile(_ first: Span<UInt8>) -> Bool {
+        guard let start = first.indices.first(where: { first[$0] != 0 }), start > 0, start % 4096 == 0,
+            start + 4096 <= first.count,
+            case .whole = RecordEnvelope.whole(
+                first.extracting(start..<start + 4096),
+                kind: .slot,
+                blockBytes: 4096
+            )
+        else { return false }
+        return true
+    }
+
     enum HeaderReading {
         case contents(HeaderFormat.Contents, body: Range<Int>)
         case rejected(RecordRejection)

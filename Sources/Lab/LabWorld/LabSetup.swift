@@ -72,6 +72,7 @@ package struct LabSetup {
         }
         return [
             "pool", "create", "--statefile", statefile, "--profile", plan.profile, "--hosts", "\(plan.room)",
+            "--uses", "\(plan.room)",
         ]
             + addresses.flatMap { ["--network", $0] } + common
             + (shared + (plan.poolSettings ?? [])).flatMap { ["--set", $0] }

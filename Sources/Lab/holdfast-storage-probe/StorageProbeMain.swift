@@ -1,13 +1,15 @@
 import Glibc
+import Hypervisors
 import ManagerAPI
 import StorageAccess
 
-/// Runs the manager's code for NFS one step at a time, in the machines of test_nfs_kernels.py.
+/// Runs the manager's code for storage one step at a time, in emulated machines of the integration suite.
 ///
 ///     names                           prints what this host reports about its first NFS mount
 ///     fence PATH PID                  prints how the process can be shut out of the disk
 ///     take-over SERVER MINOR CLIENT   drops a client that the server knows
 ///     notify SERVER NAME ADDRESS      sends the restart notice of NFSv3
+///     refresh PATH FORMAT             makes the logical volumes of a disk current, and prints its chain
 @main
 enum StorageProbeMain {
     static func main() {
@@ -30,6 +32,8 @@ enum StorageProbeMain {
         case ("notify", 4):
             try NFSServer(words[1], port: 2049, minorVersion: 0).notifyRestart(of: words[2], source: words[3])
             { nil }
+        case ("refresh", 3):
+            return try DiskVolumes.refresh(words[1], isQCOW2: words[2] == "qcow2").joined(separator: " ")
         default: throw FencingError("wrong arguments; see StorageProbeMain.swift")
         }
         return "done"

@@ -69,6 +69,12 @@ package final class ManagerSharedState: OperatorPort, ServiceSharedPort, Sendabl
                 report.levels[index].isBeingChecked = true
             }
         }
+        for case .verifyAgents(let asked) in commands {
+            for (index, level) in report.levels.enumerated()
+            where level.host == asked.host && level.level == asked.level {
+                report.levels[index].verificationStep = "beginning"
+            }
+        }
         return report
     }
 

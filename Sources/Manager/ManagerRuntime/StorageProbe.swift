@@ -113,6 +113,8 @@ package final class StorageProbe: Sendable {
             _ = try Descriptor.open(path, [.read, .direct, .nonblocking]).read(4096, at: 0, path: path)
             return nil
         } catch {
+            // A start activates it.
+            if error.name == "ENOENT", (try? LogicalVolume.at(path)) != nil { return nil }
             return ["ENOENT", "EIO", "ESTALE", "ENXIO", "ENODEV", "ENOTCONN", "ETIMEDOUT"].first {
                 $0 == error.name
             }

@@ -18,6 +18,9 @@ final class BlockingJobs: Sendable {
     /// The calls of agents that run and were not cancelled.
     private let wanted = Mutex<Set<Int>>([])
 
+    /// The metadata of the agents that have false options, by program.
+    private let descriptions = Mutex<[String: String]>([:])
+
     /// Nothing of the manager's own environment reaches an agent.
     private static let environment = ["PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"]
 
@@ -69,13 +72,32 @@ final class BlockingJobs: Sendable {
     private func answer(to call: AgentCall) -> AgentAnswer {
         defer { want(call: call.id, false) }
         do {
-            let secrets = try call.agent.readSecrets()
-            let run = try ProgramRun(
-                call.agent.program,
-                input: call.input(secrets: secrets),
-                environment: BlockingJobs.environment,
-                deadline: BootClock().now() + call.agent.timeout
-            ) { self.wanted.withLock { $0.contains(call.id) } }
+            let folder = settings.agentFolder
+            if let objection = call.agent.objection(among: settings.fencing.agents, folder: folder) {
+                return .failed(objection)
+            }
+            let secrets = try call.agent.readSecrets(folder: folder)
+            let deadline = BootClock().now() + call.agent.timeout
+            func start(_ input: String) throws(SystemError) -> ProgramRun {
+                try ProgramRun(
+                    call.agent.program,
+                    input: input,
+                    environment: BlockingJobs.environment,
+                    deadline: deadline
+                ) {
+                    self.wanted.withLock { $0.contains(call.id) }
+                }
+            }
+            var metadata = descriptions.withLock { $0[call.agent.program] }
+            if metadata == nil, call.needsMetadata {
+                let described = try start("action=metadata\n")
+                guard described.ending == .exited(status: 0) else {
+                    return .failed("it does not give its metadata")
+                }
+                metadata = described.output
+                descriptions.withLock { $0[call.agent.program] = described.output }
+            }
+            let run = try start(call.input(secrets: secrets, metadata: metadata ?? ""))
             return switch run.ending {
             case .exited(let status): call.answer(status: status, output: run.output, secrets: secrets)
             case .signalled(let signal): .failed("it was ended by signal \(signal)")

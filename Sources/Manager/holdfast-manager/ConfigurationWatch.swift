@@ -1,5 +1,6 @@
 import Config
 import LinuxPlatform
+import ManagerCore
 import ManagerRuntime
 import MessageAuthentication
 import PoolChange
@@ -23,11 +24,15 @@ final class ConfigurationWatch: Sendable {
     /// The keys; each use of the statefile looks at the file first.
     var keys: RecordKeys { RecordKeys(live) { self.refresh() } }
 
-    /// Whether settings have changed that the manager reads only at its start.
-    var needsRestart: Bool {
+    /// Whether settings have changed that the manager reads only at its start, and it may restart now.
+    ///
+    /// It waits for a portal that is down, and until every lost host is certified dead.
+    func needsRestart(_ liveset: LivesetSnapshot?) -> Bool {
         let pool = known.withLock { $0.pool }
-        return pool?.settings.other != started.pool?.settings.other
-            || pool?.host(named: started.host.name) != started.pool?.host(named: started.host.name)
+        guard pool?.host(named: started.host.name) == started.pool?.host(named: started.host.name) else {
+            return true
+        }
+        return pool?.settings.other != started.pool?.settings.other && liveset?.mayRestart != false
     }
 
     private func refresh() -> [String]? {

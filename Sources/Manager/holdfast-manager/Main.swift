@@ -29,7 +29,16 @@ struct HoldfastManager: ParsableCommand {
     @Flag(help: "Check the configuration and the key file, print the manager's settings, and exit.")
     var checkConfig = false
 
+    @Option(help: .hidden)
+    var serveMetrics: String?
+
     func run() throws {
+        if let address = serveMetrics.flatMap({ SocketAddress($0, defaultPort: 0) }) {
+            do throws(SystemError) { return try MetricsProcess.serve(at: address) } catch {
+                StandardError.write("\(error)")
+                throw ExitCode(ManagerExit.system.rawValue)
+            }
+        }
         let settings: DaemonSettings
         let watch: ConfigurationWatch
         do throws(ConfigError) {

@@ -7,6 +7,7 @@ import Logging
 import ManagerAPI
 import ManagerCore
 import ManagerRuntime
+import PoolChange
 import PoolModel
 
 // The threads beside the manager's loop (docs/ARCHITECTURE.md); they live as long as the process.
@@ -41,6 +42,7 @@ extension ManagerService {
     {
         var own = ServiceLoop.Settings(host: settings.host.name)
         (own.agents, own.agentCheckInterval) = (settings.fencing.agents, settings.fencing.agentCheckInterval)
+        for host in settings.pool?.hosts ?? [] { own.machines[host.name] = host.publicKey }
         own.migrationURI = settings.manager.driver == .libvirt ? settings.migrationURI : nil
         own.files = jobs.files.read { log.logger.warning("\($0)") }
         // The control socket lists the agents before the loop's first turn.

@@ -8,6 +8,7 @@ import Logging
 import ManagerAPI
 import ManagerCore
 import ManagerRuntime
+import PoolChange
 import PoolModel
 import Statefile
 import StorageAccess
@@ -25,6 +26,7 @@ final class ManagerService {
     private let boot: String
     private var unstartedStore: RecordStore?
     private var monitoring: MonitoringService?
+    private var copies: LocalCopyFile?
     private var guestLock: StaleWriteGuard
 
     /// Why the control socket's thread ended, for the main thread.
@@ -97,8 +99,15 @@ final class ManagerService {
                 }
             }
             if let text = failure.text.withLock({ $0 }) { throw ManagerFailure(.system, text) }
-            if let signal = signals.next() ?? (watch.needsRestart ? "the pool's settings changed" : nil) {
+            if let signal = signals.next()
+                ?? (watch.needsRestart(loop.liveset) ? "the pool's settings changed" : nil)
+            {
                 let count = loop.guestCount
+                // In a shutdown nobody changes a guest any more.
+                if count > 0, settings.manager.driver == .libvirt, !SystemState.isStopping {
+                    loop.stopWatching()
+                }
+                copies?.flush()
                 log.logger.notice(
                     "the manager stops (\(signal)); \(count) guests keep running here, and its next start finds them"
                 )
@@ -130,8 +139,13 @@ final class ManagerService {
             unstartedStore = store
             let shared = ManagerSharedState(host: settings.host.name, waker: waker)
             let jobs = BlockingJobs(settings, shared: shared, keys: keys)
+
+            copies = try LocalCopyFile(directory: settings.paths.stateDirectory, hostKey: settings.publicKey)
+            { log.logger.warning("\($0)") }
             let loop = makeLoop(store, LinuxWork(jobs, waker: waker), shared, try makeDriver(waker))
             try loop.begin()
+            // The socket must not answer from a view that lacks the local copy.
+            loop.publish()
             var router = ManagerRouter.make(shared, formerAlerts: settings.formerAlerts)
             monitoring = try startServices(shared, jobs, &router)
             try serve(router, failure, waker)
@@ -206,6 +220,7 @@ final class ManagerService {
             host: LinuxHost(storages: StorageProbe()),
             operators: shared,
             shutOuts: work,
+            copies: copies,
             log: LoopLog(log.logger)
         )
     }

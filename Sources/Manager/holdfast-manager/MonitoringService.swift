@@ -21,7 +21,7 @@ final class MonitoringService: Sendable {
 
     init(settings: DaemonSettings, shared: ManagerSharedState, log: Logger) {
         (self.settings, self.shared, self.log) = (settings, shared, log)
-        sender = AlertSender(host: settings.host.name, directory: settings.paths.runDirectory, log: log)
+        sender = AlertSender(host: settings.host.name, log: log)
         let store = AlertSettingsStore(
             directory: settings.paths.runDirectory,
             former: settings.alerts,
@@ -33,7 +33,7 @@ final class MonitoringService: Sendable {
 
     /// Puts the alert settings of the newest pool record in force.
     func followAlertSettings() {
-        let newest = shared.view.core?.newestRecord?.settings
+        let newest = shared.view.record?.settings
         alertSettings.withLock { if $0.follow(newest) { sender.use($0.settings) } }
     }
 
@@ -55,20 +55,21 @@ final class MonitoringService: Sendable {
     /// An address that cannot be used does not stop the manager.
     func startEndpoint() throws(SystemError) {
         guard let address = settings.metrics.listen else { return }
-        let server = HTTPServer { self.answer($0, accept: $1) }
-        _ = try PlatformThread.start(name: "hf-metrics") {
-            for attempt in 0... {
+        _ = try PlatformThread.start(name: "hf-metrics", stackByteCount: 8 << 20) {
+            self.log.info("metrics are served at http://\(address)/metrics")
+            var reported = ""
+            while true {
+                let why: String
                 do throws(SystemError) {
-                    try server.start(at: address)
-                    return self.log.info("metrics are served at http://\(address)/metrics")
-                } catch {
-                    if attempt == 0 {
-                        self.log.warning(
-                            "metrics are not served: \(error); check metrics.listen; it is tried every 10 s"
-                        )
-                    }
-                    BootClock().sleep(until: BootClock().now() + .seconds(10))
+                    why = try MetricsProcess.run(at: address, metrics: self.metrics)
+                } catch { why = "\(error)" }
+                if why != reported {
+                    self.log.warning(
+                        "metrics are not served: \(why); check metrics.listen; it is tried every 2 s"
+                    )
                 }
+                reported = why
+                BootClock().sleep(until: BootClock().now() + .seconds(2))
             }
         }
     }
@@ -80,6 +81,7 @@ final class MonitoringService: Sendable {
         (report.incident, report.problems) = (
             services.facts?.incident?.id, (services.problems ?? []).map(\.sentence)
         )
+        if services.problems == nil { report.isUnknown = true }
         return report
     }
 
@@ -101,16 +103,13 @@ final class MonitoringService: Sendable {
         text.addPool(pool, withEachVM: withEachVM)
     }
 
-    private func answer(_ path: String, accept: String) -> HTTPServer.Reply {
-        guard path == "/metrics" else {
-            return HTTPServer.Reply(status: 404, "Holdfast's metrics are at /metrics.\n")
-        }
-        var text = MetricsText(isOpenMetrics: MetricsText.prefersOpenMetrics(accept: accept))
+    private func metrics(isOpenMetrics: Bool) -> String {
+        var text = MetricsText(isOpenMetrics: isOpenMetrics)
         let daemon = AdminClient(path: settings.paths.daemonSocket, timeout: .seconds(2))
         let status = try? daemon.call(StatusCommand())
         text.addSources(isDaemonUp: status != nil, isManagerUp: true, wallSeconds: WallClock.secondsSince1970)
         if let status { text.addDaemon(status, try? daemon.call(FiguresCommand())) }
         addOwnMetrics(to: &text)
-        return HTTPServer.Reply(type: text.contentType, text.complete)
+        return text.complete
     }
 }

@@ -1,5 +1,6 @@
 import LivesetEngine
 import ManagerAPI
+import PoolChange
 import PoolModel
 
 /// A part of Holdfast, or a kind of outage, that a swarm must bring together with the others.
@@ -13,6 +14,7 @@ package enum Feature: String, CaseIterable, Sendable {
     case portal
     case change
     case rehearsal
+    case recovery
 }
 
 /// Two features that were at work at the same instant; a feature that was at work at all meets itself.
@@ -61,6 +63,7 @@ extension World {
         case .array: hosts.allSatisfy { $0.path != .healthy }
         case .portal: hosts.contains { $0.isUp && $0.portals.dead != 0 }
         case .change: isChanging
+        case .recovery: pool?.run != nil || pool?.newest.recovery?.isOpen == true
         case .rehearsal: hosts.contains { $0.rehearsal != nil }
         }
     }

@@ -134,8 +134,8 @@ final class SharedDisk {
         write(codec.geometry.slot(of: slot.owner)) { codec.encode(slot, into: &$0, authenticator: &$1) }
     }
 
-    func write(_ ballot: BallotRecord, subBlock: Int) {
-        write(codec.geometry.ballot(of: ballot.owner, subBlock: subBlock)) {
+    func write(_ ballot: BallotRecord, subBlock: Int, key: UInt64 = World.keyAtStart) {
+        write(codec.geometry.ballot(of: ballot.owner, subBlock: subBlock), key: key) {
             codec.encode(ballot, subBlock: subBlock, into: &$0, authenticator: &$1)
         }
         ballotChanged(of: ballot.owner, subBlock: subBlock)
@@ -143,9 +143,10 @@ final class SharedDisk {
 
     private func write(
         _ place: Range<Int>,
+        key: UInt64 = World.keyAtStart,
         _ encode: (inout MutableSpan<UInt8>, inout SumAuthenticator) -> Void
     ) {
-        var writer = SumAuthenticator(key: World.keyAtStart)
+        var writer = SumAuthenticator(key: key)
         medium.withMutableBytes(in: place) { encode(&$0, &writer) }
     }
 

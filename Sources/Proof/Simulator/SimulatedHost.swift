@@ -114,6 +114,7 @@ final class SimulatedHost {
     var manager: ManagerRun?
     /// What its managers' services have saved, by name.
     var serviceFiles: [String: ServiceFile] = [:]
+    let localCopy = SimulatedCopyFile()
     /// Counts the runs of the manager, so that the events of an earlier run are dropped.
     var managerRun: UInt32 = 0
     /// By the instant at which they land; a path that answers with errors leaves thousands.

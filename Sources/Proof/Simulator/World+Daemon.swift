@@ -7,7 +7,14 @@ extension World {
     /// A new run of the daemon.
     func daemonStarts(_ host: SimulatedHost) {
         guard host.isUp, !host.daemonRuns, host.rehearsal == nil, isInstalled(host) else { return }
-        host.changes?.begin()
+        guard host.changes?.begin() != false else {
+            return queue.schedule(
+                .daemonStarts,
+                at: time + 1_000_000_000,
+                host: host.place,
+                run: host.runNumber
+            )
+        }
         if startsRehearsing(host) { return }
         host.runNumber &+= 1
         note(.daemonStarted, on: host)

@@ -46,7 +46,7 @@ extension World {
     /// The state of a host's path changes.
     func setPath(_ host: SimulatedHost, _ cable: PathState) {
         host.cable = cable
-        let state = reachesPortal(host) ? cable : .stalled
+        let state = pool?.isStatefileLost == true ? .erroring : reachesPortal(host) ? cable : .stalled
         guard host.path != state else { return }
         host.path = state
         let word: FaultWord =

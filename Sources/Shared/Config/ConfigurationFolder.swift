@@ -39,6 +39,24 @@ package struct ConfigurationFolder: Sendable {
         for name in proposalNames { try SmallFile.remove("\(directory)/\(name)") }
     }
 
+    private struct Memory: Codable {
+        /// The public key of the host, which is new in each pool that it joins.
+        var hostKey: String
+        var memory: StatefileMemory
+    }
+
+    /// What the host with this key remembers of its statefile; nothing if the file is missing or damaged.
+    package func memory(of hostKey: String) -> StatefileMemory {
+        let found = try? Memory(jsonBytes: SmallFile.read(directory + "/statefile.json"))
+        return found.flatMap { $0.hostKey == hostKey ? $0.memory : nil } ?? StatefileMemory()
+    }
+
+    /// Stores that durably.
+    package func remember(_ memory: StatefileMemory, of hostKey: String) throws(SystemError) {
+        let bytes = (try? Memory(hostKey: hostKey, memory: memory).jsonBytes()) ?? []
+        try WholeFile.write([bytes], as: "statefile.json", in: directory)
+    }
+
     /// The proposals' files, oldest first.
     private var proposalNames: [String] {
         let names = ((try? Folder.names(in: directory)) ?? []).filter { $0.first?.isNumber == true }

@@ -11,6 +11,12 @@ extension DaemonSettings {
     /// This host's copies of the pool configuration.
     package var configurations: ConfigurationFolder { ConfigurationFolder(paths.stateDirectory) }
 
+    /// The public key of this host, which is new in each pool that it joins; empty without a pool.
+    package var publicKey: String { pool?.host(named: host.name)?.publicKey ?? "" }
+
+    /// Where this host's root puts fence agents of its own.
+    package var agentFolder: String { file[..<(file.lastIndex(of: "/") ?? file.startIndex)] + "/agents" }
+
     /// The section `[alerts]` that an earlier version has left in the pool configuration, as TOML.
     package var formerAlerts: String {
         (try? ConfigTree(toml: pool?.settings.other ?? "", file: ""))?.part { $0 == "alerts" }.toml ?? ""

@@ -35,7 +35,14 @@ extension FenceAgent {
             ?? timeout
         powersOn = table.truth("power-on", default: false)
         let (plain, secret) = (table.table("options"), table.table("secret-files"))
-        for key in plain.allKeys { options[key] = FenceAgent.option(key, in: plain) }
+        for key in plain.allKeys {
+            guard let value = FenceAgent.option(key, in: plain) else { continue }
+            if case .truth(false)? = plain.value(key) {
+                falseOptions.insert(key)
+            } else {
+                options[key] = value
+            }
+        }
         for key in secret.allKeys where FenceAgent.isAllowed(key, in: secret) {
             if case .text(let path)? = secret.value(key), path.hasPrefix("/") {
                 secretFiles[key] = path
@@ -86,21 +93,27 @@ extension FenceAgent {
 
     /// Reads the secret files, and refuses a file or a program that another user than root could misuse.
     ///
-    /// Blocks on the disk; ordinary threads only.
-    package func readSecrets() throws(ConfigError) -> [String: String] {
+    /// `folder` is this host's `agentFolder`. Blocks on the disk; ordinary threads only.
+    package func readSecrets(folder: String) throws(ConfigError) -> [String: String] {
         let user = Int(geteuid())
         var secrets: [String: String] = [:]
         var path = program
         func refusal(_ problem: String) -> ConfigError {
             ConfigError(file: path, mistakes: [ConfigMistake(key: "", value: nil, problem: problem)])
         }
-        guard let code = try? FileStatus.of(program) else {
+        if let objection = placeObjection(folder: folder) { throw refusal(objection) }
+        guard SmallFile.exists(program) else {
             throw refusal("there is no such program; Debian's agents are in the package fence-agents")
         }
-        guard [0, user].contains(Int(code.owner)), code.permissions & 0o022 == 0 else {
-            throw refusal(
-                "only root may be able to change a fence agent; run 'chown root' and 'chmod go-w' on it"
-            )
+        for place in [program, String(program.dropLast(name.count + 1))] {
+            path = place
+            guard let code = try? FileStatus.of(place), [0, user].contains(Int(code.owner)),
+                code.permissions & 0o022 == 0
+            else {
+                throw refusal(
+                    "only root may be able to change a fence agent; run 'chown root' and 'chmod go-w' on it"
+                )
+            }
         }
         for (key, file) in secretFiles.sorted(by: { $0.key < $1.key }) {
             path = file
@@ -115,6 +128,13 @@ extension FenceAgent {
             }
             guard let secret = SmallFile.firstLine(of: file), !secret.isEmpty else {
                 throw refusal("the first line must hold the secret")
+            }
+            guard secret.last?.isWhitespace != true,
+                !(secret.count > 1 && secret.first == "\"" && secret.last == "\"")
+            else {
+                throw refusal(
+                    "the secret ends in a blank or stands in double quotes, which agents drop; choose another"
+                )
             }
             secrets[key] = secret
         }

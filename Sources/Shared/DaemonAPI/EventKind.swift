@@ -132,6 +132,12 @@ package enum EventKind: String, Sendable, CaseIterable {
     case planDropped = "plan-dropped"
     /// Another host is master.
     case masterChanged = "master-changed"
+    /// The pool would not restart the VMs of a host that fails.
+    case cannotFailOver = "cannot-fail-over"
+    /// It would again.
+    case canFailOver = "can-fail-over"
+    /// Fence agents were seen to switch their host off, or did not pass that test.
+    case fenceAgentVerified = "fence-agent-verified"
 
     /// The journal's MESSAGE_ID: 32 hex digits.
     package var messageID: String {
@@ -201,6 +207,9 @@ package enum EventKind: String, Sendable, CaseIterable {
         case .statefileBack: "a39e3f0c50be4cc98ef1fd6c4073c2cb"
         case .planDropped: "7f45e1dd1edd41a5b8bf0bf0691c753e"
         case .masterChanged: "364c12a7d08c4cad842f18b3932d296f"
+        case .cannotFailOver: "6b0f3d92a7c14e58b1e4c07d95a2f836"
+        case .canFailOver: "c3a97e1045bd4f62a8d05e7b19f6c24d"
+        case .fenceAgentVerified: "91d84f2be6a0473c85f9b3a1d07e6c52"
         }
     }
 }

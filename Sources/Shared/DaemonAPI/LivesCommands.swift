@@ -33,6 +33,9 @@ package struct IncarnationsReport: Codable, Sendable, Equatable {
         package var isHeard = false
         /// When a heartbeat or a change of its slot was last seen; nil if this daemon run saw none.
         package var lastSignNanoseconds: Int64?
+        /// The boot id of its newest life, and its self-fences in a row; nil from an earlier version.
+        package var boot: String?
+        package var selfFences: Int?
 
         package init(name: String, row: Int) { (self.name, self.row) = (name, row) }
     }
@@ -51,6 +54,8 @@ package struct IncarnationsReport: Codable, Sendable, Equatable {
     package var networkTimeoutMilliseconds = 0
     /// Ts.
     package var storageTimeoutMilliseconds = 0
+    /// D; nil from an earlier version.
+    package var certainlyDeadMilliseconds: Int?
 
     /// Creates an empty value.
     package init() {}

@@ -42,6 +42,10 @@ package struct LivesetReport: Codable, Sendable, Equatable {
     package var statefilePath = ""
     /// The pool generation's UUID.
     package var generation = ""
+    /// How often `pool recover` has given the pool a new statefile; nil for never.
+    package var recoveries: Int?
+    /// A service that restarts now would wait for a portal of the statefile; nil if it would not.
+    package var isPortalDown: Bool?
     /// This host is stopping itself: every guest here must be stopped at once, and `guests` reported.
     package var isFencing = false
     /// Peers that reach the statefile keep this host alive without it ([LEASE-M]).

@@ -140,3 +140,8 @@ package struct RehearsalTally: Codable, Sendable, Equatable {
 
     package func count(_ kind: RehearsalDecision.Kind) -> Int { counts[kind.rawValue] ?? 0 }
 }
+
+extension StatusReport {
+    /// Whether this is the status of a rehearsal, in which nothing is armed.
+    package var isRehearsing: Bool { warnings.contains { $0.code == RehearsalReport.warningCode } }
+}

@@ -60,6 +60,10 @@ package struct StatusReport: Codable, Sendable, Equatable {
     package var managerFaults: [String]?
     /// True if XAPI restarts the VMs, so that there is no manager; absent otherwise.
     package var isUnderXAPI: Bool?
+    /// The armed hosts with a statefile that have answered this daemon while it had none; nil if it has one.
+    package var workingHosts: [String]?
+    /// `pool recover` has made a new statefile, and the pool has not been active since.
+    package var isRecovering: Bool?
 
     /// Creates an empty value.
     package init() {}
@@ -122,6 +126,8 @@ package struct StatefileReport: Codable, Sendable, Equatable {
     package var activityAgeMilliseconds: Int?
     /// The activity has exceeded the pool's I/O deadline: a kernel call or a server hangs.
     package var isHanging = false
+    /// What keeps this run of the daemon from taking part in decisions; nil if nothing does.
+    package var quarantine: String?
 
     /// Creates an empty value.
     package init() {}

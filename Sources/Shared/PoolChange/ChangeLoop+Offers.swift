@@ -60,6 +60,14 @@ extension ChangeLoop {
             return
         }
         let waiting = Array(standing.waiting)
+        if current.recovery?.isOpen == true, status.isMember {
+            // The pool is active without the hosts that were off, so they may return now.
+            guard standing.leader == own, waiting.isEmpty, now >= nextStepAt else { return }
+            var next = current.successor
+            next.work = current.work
+            next.recovery?.isOpen = false
+            return propose(next, request: nil, isUndo: false, now: now)
+        }
         if current.work != nil, standing.missing.isEmpty {
             if standing.leader == own, now >= nextStepAt { continueWork(waitingFor: waiting, now: now) }
             return

@@ -11,6 +11,7 @@ package final class ChangeLoop {
     package private(set) var current: PoolConfiguration
     let own: HostIndex
     let port: any ChangePort
+    package var mutation = Mutation()
 
     /// Whether `current` is fully in force in this run.
     private var isInForce = true
@@ -67,7 +68,9 @@ package final class ChangeLoop {
         makeOffer(status, now: now)
         if isBusy || offer != nil { return now + .milliseconds(max(50, 8 * current.hosts.count)) }
         if !status.isMember { return now + .milliseconds(queue.isEmpty && current.work == nil ? 1000 : 250) }
-        let isOpen = isBehind || !isPublished || current.work != nil || !status.peers[own].hasSettled
+        let isOpen =
+            isBehind || !isPublished || current.work != nil || current.recovery?.isOpen == true
+            || !status.peers[own].hasSettled
         if isOpen || !queue.isEmpty { return now + .milliseconds(250) }
         let expiry = sealedTo?.map(\.expiresAt).min()
         return expiry.map { now + .seconds(Double(min(max($0 - port.wallSeconds, 1), 3600))) }
@@ -122,7 +125,10 @@ package final class ChangeLoop {
             return
         }
         let earlier = status.view.members.filter { $0 < own }
-        if status.view.configuration == current.id, status.isCalm,
+        // A new daemon knows only the certificates that a view carries ([CONF-6]).
+        guard !port.isPortalDown || mutation.restartIntoQuarantine else { return }
+        let keepsCertificates = status.view.removed.isEmpty || mutation.restartForgetsCertificate
+        if status.view.configuration == current.id, status.isCalm, keepsCertificates,
             earlier.allSatisfy({ status.peers[$0].hasSettled })
         {
             port.restart()

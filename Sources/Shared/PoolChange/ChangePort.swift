@@ -14,6 +14,8 @@ package struct ChangeNote: Codable, Equatable, Sendable {
     package var refusals: [String: String] = [:]
     /// In a vacant row: the request of a host that wants to join.
     package var join: ChangeRequest?
+    /// By row: the proof to that host that the request comes from the owner of its token.
+    package var proofs: [String]?
     /// Counts the writes of that request; only a request that is being repeated is taken.
     package var beat = 0
 
@@ -90,6 +92,8 @@ package protocol ChangePort: AnyObject {
     ///
     /// It returns whether all of it is in force now. If not, the daemon has to restart.
     func apply(_ configuration: PoolConfiguration) throws(ChangeRefusal) -> Bool
+    /// Whether a daemon that restarts now would wait for a portal of the statefile that is down.
+    var isPortalDown: Bool { get }
     /// Asks for a graceful restart of the daemon.
     func restart()
     /// Ends this run, because the host is no longer in the pool.

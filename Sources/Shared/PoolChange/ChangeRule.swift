@@ -43,11 +43,13 @@ package struct HostSigns: Sendable {
     package var running = HostSet()
     /// The boot id of each host of the liveset, as a UUID.
     package var boots: [Int: String] = [:]
+    /// The feature level that the pool uses.
+    package var featureLevel: UInt16 = 1
 
     package init() {}
 
     package init(_ status: EngineStatus) {
-        liveset = status.unproved
+        (liveset, featureLevel) = (status.unproved, status.view.featureLevel)
         running = status.peers.hosts { ($0.isHeard || $0.isStorageLive) && !$0.phase.isTombstone }
         for host in liveset.union(running) { boots[host.row] = status.peers[host].incarnation.boot.uuid }
     }
@@ -161,6 +163,12 @@ package enum ChangeRule {
         _ signs: HostSigns,
         _ now: Int64
     ) throws(ChangeRefusal) {
+        guard join.featureLevel ?? 1 >= signs.featureLevel else {
+            throw ChangeRefusal("this host's version of Holdfast is too old for the pool; upgrade it first")
+        }
+        guard next.recovery?.isOpen != true else {
+            throw ChangeRefusal("the pool is being recovered; join when high availability is on again")
+        }
         try useToken(of: join, in: &next, now)
         var host = join.host
         if let row = try replacedRow(of: join, in: next, signs) {

@@ -58,6 +58,8 @@ package struct JoinRequest: Codable, Equatable, Sendable {
     package var token: String
     /// It takes the place of the host that has its name.
     package var replaces: Bool
+    /// The newest feature level that it supports; nil if it does not say.
+    package var featureLevel: UInt16?
 
     package init(host: PoolHost, boot: String, addresses: [String: String], token: String, replaces: Bool) {
         (self.host, self.boot, self.addresses) = (host, boot, addresses)

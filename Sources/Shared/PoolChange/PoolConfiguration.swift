@@ -29,6 +29,8 @@ package struct PoolConfiguration: Codable, Equatable, Sendable {
     package var history: [ChangeEntry] = []
     /// The settings before their last change.
     package var formerSettings: PoolSettings?
+    /// Nil if the pool was never recovered.
+    package var recovery: PoolRecovery?
 
     /// The first configuration of a pool.
     package init(id: UInt32, settings: PoolSettings, room: Int, founder: PoolHost, key: String) {
@@ -44,9 +46,12 @@ package struct PoolConfiguration: Codable, Equatable, Sendable {
         max(settings.majorityLease, TimeSpan(nanoseconds: changingMajorityLeaseNanoseconds ?? 0))
     }
 
-    /// The rows that no host has.
+    /// The rows that no host has, and those that an open recovery goes on without.
     package var vacant: HostSet {
-        hosts.reduce(HostSet(first: room)) { $0.without(HostIndex($1.row)) }
+        let off = recovery?.isOpen == true ? recovery?.off ?? [] : []
+        return hosts.filter { !off.contains($0.row) }.reduce(HostSet(first: room)) {
+            $0.without(HostIndex($1.row))
+        }
     }
 
     /// The names by row, up to the last row that was ever used; a vacant row has an empty name.
@@ -77,7 +82,8 @@ package struct PoolConfiguration: Codable, Equatable, Sendable {
     package var isWellFormed: Bool {
         (1...HostIndex.limit).contains(room) && (1...room).contains(rowsUsed) && id != 0
             && hosts.allSatisfy { (0..<rowsUsed).contains($0.row) } && largestDNanoseconds > 0
-            && Set(hosts.map(\.row)).count == hosts.count
+            && Set(hosts.map(\.row)).count == hosts.count && (1...Int(Int32.max)).contains(epoch)
+            && (0...Int(Int32.max)).contains(recoveryCount)
     }
 }
 

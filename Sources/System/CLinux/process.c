@@ -3,6 +3,8 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <grp.h>
+#include <pwd.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,6 +14,7 @@
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <linux/close_range.h>
+#include <sys/prctl.h>
 #include <unistd.h>
 
 static int open_pidfd(int32_t pid) {
@@ -85,25 +88,45 @@ static int close_others_on_exec(void) {
     return 0;
 }
 
+int hf_become(uint32_t user, uint32_t group) {
+    bool failed = setgroups(0, NULL) < 0 || setresgid(group, group, group) < 0 ||
+                  setresuid(user, user, user) < 0 || prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) < 0;
+    return failed ? -errno : 0;
+}
+
+bool hf_find_user(const char *name, uint32_t *user, uint32_t *group) {
+    struct passwd entry, *found = NULL;
+    char texts[4096];
+    if (getpwnam_r(name, &entry, texts, sizeof texts, &found) != 0 || !found) return false;
+    *user = entry.pw_uid;
+    *group = entry.pw_gid;
+    return true;
+}
+
 /* Runs in the forked child of a threaded program, so only async-signal-safe calls are allowed. */
 static void run_child(const struct hf_spawn *spawn, int report) {
     int error = 0;
     int null = open("/dev/null", O_RDWR | O_CLOEXEC);
-    int wanted[3] = {spawn->standard_input, spawn->standard_output, spawn->standard_error};
+    int wanted[5] = {spawn->standard_input, spawn->standard_output, spawn->standard_error, spawn->extra[0],
+                     spawn->extra[1]};
+    int count = spawn->extra[1] >= 0 ? 5 : spawn->extra[0] >= 0 ? 4 : 3;
     if (spawn->new_session) setsid();
     if (spawn->cgroup >= 0) {
         int processes = openat(spawn->cgroup, "cgroup.procs", O_WRONLY | O_CLOEXEC);
         if (processes < 0 || write(processes, "0", 1) < 0) error = errno;
     }
-    /* Move the descriptors above 2 first, then into place. */
-    for (int index = 0; index < 3 && !error; index++) {
-        wanted[index] = fcntl(wanted[index] < 0 ? null : wanted[index], F_DUPFD_CLOEXEC, 3);
+    /* Move the descriptors above 4 first, then into place. */
+    int moved = fcntl(report, F_DUPFD_CLOEXEC, 5);
+    if (moved >= 0) report = moved;
+    for (int index = 0; index < count && !error; index++) {
+        wanted[index] = fcntl(wanted[index] < 0 ? null : wanted[index], F_DUPFD_CLOEXEC, 5);
         if (wanted[index] < 0) error = errno;
     }
-    for (int index = 0; index < 3 && !error; index++) {
+    if (!error) error = close_others_on_exec();
+    for (int index = 0; index < count && !error; index++) {
         if (dup2(wanted[index], index) < 0) error = errno;
     }
-    if (!error) error = close_others_on_exec();
+    if (!error && spawn->changes_user) error = -hf_become(spawn->user, spawn->group);
     if (!error) {
         sigset_t none;
         sigemptyset(&none);

@@ -15,7 +15,8 @@ package struct ChildProcess: ~Copyable, Sendable {
 
     /// Starts a program; nil for a stream means /dev/null, nil for `environment` the parent's.
     ///
-    /// `cgroup` is the cgroup v2 directory to start it in. All other descriptors are closed in the child.
+    /// `cgroup` is the cgroup v2 directory to start it in. Up to two `extras` become the descriptors 3 and 4;
+    /// all others are closed in the child.
     /// Throws if the program cannot be executed. The corresponding C functions are `fork` and `execve`.
     package static func start(
         _ path: String,
@@ -25,7 +26,9 @@ package struct ChildProcess: ~Copyable, Sendable {
         output: Int32? = nil,
         errors: Int32? = nil,
         cgroup: String? = nil,
-        inNewSession: Bool = true
+        inNewSession: Bool = true,
+        extras: [Int32] = [],
+        as account: Account? = nil
     ) throws(SystemError) -> ChildProcess {
         let group: Int32
         if let cgroup {
@@ -47,7 +50,11 @@ package struct ChildProcess: ~Copyable, Sendable {
                 standard_output: output ?? -1,
                 standard_error: errors ?? -1,
                 cgroup: group,
-                new_session: inNewSession
+                new_session: inNewSession,
+                extra: (extras.first ?? -1, extras.dropFirst().first ?? -1),
+                changes_user: account != nil,
+                user: account?.user ?? 0,
+                group: account?.group ?? 0
             )
             return unsafe hf_spawn_process(&spawn, &pidfd)
         }

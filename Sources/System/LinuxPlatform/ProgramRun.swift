@@ -10,30 +10,40 @@ package struct ProgramRun: Sendable {
     package let output: String
 
     /// The program's writes fail beyond this many bytes.
-    private static let outputLimit = 1 << 18
+    private static let outputLimit = 1 << 22
 
     /// Runs the program and blocks until it ends, `deadline` passes or `isWanted` turns false.
     ///
     /// In the last two cases it kills the program's process group.
+    /// The program finds up to two `files` as /dev/fd/3 and /dev/fd/4.
     package init(
         _ path: String,
-        input: String,
-        environment: [String],
+        _ arguments: [String] = [],
+        input: String = "",
+        files: [[UInt8]] = [],
+        environment: [String] = [],
+        as account: Account? = nil,
         deadline: MonotonicInstant,
-        isWanted: () -> Bool
+        isWanted: () -> Bool = { true }
     ) throws(SystemError) {
-        let bytes = Array(input.utf8)
-        let source = try ProgramRun.memoryFile(bytes.count)
+        var sources: [Int32] = []
+        defer { for number in sources { _ = hf_close(number) } }
+        for bytes in [Array(input.utf8)] + files {
+            let number = try ProgramRun.memoryFile(bytes.count).release()
+            sources.append(number)
+            try SmallFile.writeAll(bytes, to: number, path: "the input of \(path)")
+            _ = lseek(number, 0, SEEK_SET)
+        }
         let sink = try ProgramRun.memoryFile(ProgramRun.outputLimit)
-        try SmallFile.writeAll(bytes, to: source.number, path: "the input of \(path)")
-        _ = lseek(source.number, 0, SEEK_SET)
         let child = try ChildProcess.start(
             path,
-            [],
+            arguments,
             environment: environment,
-            input: source.number,
+            input: sources[0],
             output: sink.number,
-            errors: sink.number
+            errors: sink.number,
+            extras: Array(sources.dropFirst()),
+            as: account
         )
         let clock = BootClock()
         var ending: ChildProcess.Ending?

@@ -1,3 +1,4 @@
+import ByteFormat
 import CCrypto
 
 /// A private X25519 key (RFC 7748), with which a host or a join token opens the pool configuration.
@@ -27,6 +28,24 @@ package struct SealingKey: Sendable {
     /// The name of a public key; it does not reveal the key.
     package static func name(of publicKey: [UInt8]) -> String {
         HexDigits.text(Array(HMACAuthenticator.hash(publicKey).prefix(8)))
+    }
+
+    /// Signs `message` for the owner of `other`, or recomputes that owner's signature for this key.
+    ///
+    /// It is the HMAC-SHA256 under the hash of the secret that the two keys share, cut to 96 bits, in hex
+    /// digits. Only the two can make it, so each knows that the other did. It is nil if `other` is invalid.
+    package func signature(of message: [UInt8], sharedWith other: [UInt8]) -> String? {
+        guard let shared = secret(sharedWith: other),
+            let key = PoolKey(HMACAuthenticator.hash(Array("holdfast signature".utf8) + shared))
+        else { return nil }
+        var authenticator = HMACAuthenticator(current: key)
+        let code = authenticator.code(of: message.span)
+        return HexDigits.text((0..<12).map { code[$0] })
+    }
+
+    /// 128 bits of the hash of a public key, in hex digits; a token names its maker by it.
+    package static func fingerprint(of publicKey: [UInt8]) -> String {
+        HexDigits.text(Array(HMACAuthenticator.hash(publicKey).prefix(16)))
     }
 
     /// The secret that this key shares with the owner of `other`.

@@ -52,3 +52,21 @@ extension StatefileSource {
         }
     }
 }
+
+extension StatefileSource {
+    /// Why this host could not use a statefile that is made here; nil if it could.
+    ///
+    /// If the file does not exist yet, its folder is enough. It writes nothing, and may hang.
+    package func obstacleToFormatting() -> String? {
+        do throws(StatefileError) {
+            var device = try device(for: StatefileUse(.readWrite, .tool))
+            _ = try device.open(until: ToolTimeouts.deadline)
+            return nil
+        } catch {
+            guard case .cannotOpen(let cause) = error, cause.code == 2 else { return error.description }
+            if case .nfs = address { return nil }
+            let folder = (address.path ?? "").split(separator: "/").dropLast().joined(separator: "/")
+            return address.path != nil && SmallFile.exists("/" + folder) ? nil : error.description
+        }
+    }
+}

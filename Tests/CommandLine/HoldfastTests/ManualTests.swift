@@ -17,7 +17,9 @@ struct ManualTests {
         guard !children.isEmpty else {
             return [Command(words: words.joined(separator: " "), discussion: configuration.discussion)]
         }
-        return children.flatMap { commands(of: $0, words + [$0._commandName]) }
+        return children.filter { $0.configuration.shouldDisplay }.flatMap {
+            commands(of: $0, words + [$0._commandName])
+        }
     }
 
     @Test("the manual page has every command, by the words that are typed")

@@ -10,6 +10,7 @@ struct RecoveryOutlookTests {
         _ state: FenceListReport.Level.State?,
         priority: String = "restart",
         answer: Int = 400,
+        isVerified: Bool = true,
         change: (inout VMReport) -> Void = { _ in }
     )
         -> RecoveryOutlook.Row?
@@ -22,7 +23,7 @@ struct RecoveryOutlookTests {
         change(&vm)
         let levels = [state].compactMap { $0 }.map { state in
             var level = FenceListReport.Level(host: "lab2", level: 1, agents: ["fence_ipmilan"])
-            (level.state, level.answerMilliseconds) = (state, answer)
+            (level.state, level.answerMilliseconds, level.isVerified) = (state, answer, isVerified)
             return level
         }
         let agents = FenceListReport(levels: levels)
@@ -53,5 +54,7 @@ struct RecoveryOutlookTests {
         #expect(row(nil)?.advice == "add a fence agent for lab2; a faster profile")
         #expect(row(.failing)?.advice.contains("holdfast fence test lab2") == true)
         #expect(row(.working, priority: "")?.milliseconds == nil)
+        let unverified = row(.working, isVerified: false)
+        #expect(unverified?.proof == "time" && unverified?.advice.contains("fence verify lab2") == true)
     }
 }

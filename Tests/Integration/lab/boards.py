@@ -11,6 +11,8 @@ from lab import run, within
 ADDRESS = "10.77.0.254"
 SECRET = "open-sesame-71"
 POWER = Path(__file__).resolve().with_name("power.py")
+# The one system of sushy's fake driver.
+SYSTEM = "27946b59-9e44-4fa7-8e91-f3527a1ef094"
 
 
 def toml(value):
@@ -73,7 +75,7 @@ class IPMI(Board):
 
 class Redfish(Board):
     """The emulator of sushy-tools, which does not check the password here."""
-    program, options = "fence_redfish", {"ssl_insecure": True}
+    program, options = "fence_redfish", {"ssl_insecure": True, "systems_uri": "/redfish/v1/Systems/" + SYSTEM}
 
     def command(self):
         key, certificate = self.folder / "key.pem", self.folder / "certificate.pem"

@@ -29,7 +29,7 @@ def pack(pool, name, modules, programs, packages):
 class Machine:
     """A machine on the bridge br-mgmt of the lab's switch."""
 
-    def __init__(self, pool, name, number, initrd):
+    def __init__(self, pool, name, number, initrd, *options):
         self.pool, self.name, self.address, self.tap = pool, name, f"{NETWORK}{number}", f"tap{number}"
         self.log, self.numbers, self.is_ready = pool.work / f"{name}.shell", itertools.count(), False
         self.log.write_text("")
@@ -41,7 +41,7 @@ class Machine:
             "-append", "console=ttyS0 quiet panic=-1 cryptomgr.notests", "-serial", f"file:{pool.work}/{name}.console",
             "-chardev", f"stdio,id=line,logfile={self.log}", "-serial", "chardev:line",
             "-nic", f"tap,ifname={self.tap},script=no,downscript=no,model=virtio,mac=02:77:00:00:01:{number:02x}",
-            stdin=subprocess.PIPE, bufsize=0)
+            *options, stdin=subprocess.PIPE, bufsize=0)
 
     def text(self):
         return self.log.read_text(errors="replace")

@@ -48,6 +48,12 @@ class RecoveryPool(Pool):
         self.set(f"fencing.agent={toml(list(agents))}", *settings)
         self.wait_until_whole()
 
+    def verify(self, *hosts):
+        """Proves that the agents of these hosts switch them off."""
+        for host in hosts:
+            self.holdfast("fence", "verify", host, "--yes", on=self.other(host), timeout=900)
+            self.wait_until_whole()
+
     def restart_managers(self):
         self.fault("kill-manager", "all")
         time.sleep(1)

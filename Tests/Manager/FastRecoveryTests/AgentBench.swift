@@ -23,8 +23,11 @@ struct AgentBench {
         return agent
     }
 
-    init(_ agents: [FenceAgent]) {
+    init(_ agents: [FenceAgent], isVerified: Bool = true) {
         decider = FenceAgentDecider(agents: agents, checkInterval: .seconds(3600))
+        var trust = AgentTrust()
+        for level in FenceLevel.all(of: agents) { trust.set(level.proofID, isVerified: isVerified) }
+        decider.step(.trustSeen(trust), now: now, into: &orders)
         (lives.own, lives.master, lives.isActive) = ("lab1", "lab1", true)
         (lives.networkTimeoutMilliseconds, lives.storageTimeoutMilliseconds) = (5000, 3000)
         lives.hosts = (0..<3).map { row in

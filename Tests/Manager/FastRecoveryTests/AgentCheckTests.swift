@@ -89,4 +89,16 @@ struct AgentCheckTests {
         #expect(answer(.metadata, 0, known + #"<parameter name="password"/>"#) == .done)
         #expect(answer(.metadata, 0, known) == .failed("it has no option password; see 'man ipmi'"))
     }
+
+    @Test("an option that is false is sent only to overrule a true default")
+    func falseOptions() {
+        var agent = AgentBench.agent("ipmi")
+        agent.falseOptions = ["lanplus", "ssl-secure"]
+        let metadata = """
+            <parameter name="lanplus"><content type="boolean" default="0"/></parameter>
+            <parameter name="ssl_secure"><content type="boolean" default="1"/></parameter>
+            """
+        let input = AgentCall(id: 1, agent: agent, action: .off).input(secrets: [:], metadata: metadata)
+        #expect(input == "action=off\nssl-secure=0\n")
+    }
 }

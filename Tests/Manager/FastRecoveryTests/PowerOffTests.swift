@@ -150,4 +150,26 @@ struct PowerOffTests {
         bench.pass(2)
         #expect(!bench.proofs.isEmpty && !bench.notices.contains(.fenceAgentLied))
     }
+
+    @Test("an agent that is not verified is run, and proves nothing [DEAD-6]")
+    func unverified() {
+        var bench = AgentBench([AgentBench.agent("ipmi")], isVerified: false)
+        bench.lose()
+        bench.pass()
+        #expect(bench.open == ["off ipmi"])
+        bench.confirmOff()
+        bench.pass(5)
+        #expect(bench.proofs.isEmpty)
+    }
+
+    @Test("a verification holds for exactly these options and this machine [DEAD-6]")
+    func verificationScope() {
+        let agent = AgentBench.agent("ipmi")
+        var (moved, switched) = (agent, agent)
+        (moved.options["plug"], switched.falseOptions) = ("2", ["lanplus"])
+        let levels =
+            [agent, moved, switched].flatMap { FenceLevel.all(of: [$0]) }
+            + FenceLevel.all(of: [agent], machines: ["lab2": "new"])
+        #expect(Set(levels.map(\.proofID)).count == 4)
+    }
 }

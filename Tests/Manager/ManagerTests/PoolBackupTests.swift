@@ -72,4 +72,30 @@ struct PoolBackupTests {
         let matched = PoolBackup(pool.record).matched(to: ["lab1", "lab2"])
         #expect(matched.vms.map(\.host) == [0, nil])
     }
+
+    @Test("an import starts nothing until each host of the export has reported or is confirmed off")
+    func awaitedHosts() {
+        var former = PoolFixture()
+        var decider = RestartDecider()
+        former.register("db", with: &decider)
+        var pool = PoolFixture(hostCount: 2)
+        decider = RestartDecider()
+        let backup = PoolBackup(former.record, hosts: former.liveset.hosts).matched(to: pool.liveset.hosts)
+        func settle() {
+            for _ in 0..<4 {
+                let version = pool.record.version
+                for host in 0..<2 { pool.reports[host]?.seen = version }
+                pool.seconds += 100
+                pool.decide(&decider)
+            }
+        }
+        pool.ask(.restore(backup), with: &decider)
+        settle()
+        #expect(pool.place("db") == nil && pool.record.vm("db")?.note.contains("waits for lab3") == true)
+        var word = backup
+        (word.vms, word.awaitedHosts, word.hostsOff) = ([], nil, ["lab3"])
+        pool.ask(.restore(word), with: &decider)
+        settle()
+        #expect(pool.place("db") != nil)
+    }
 }

@@ -21,7 +21,12 @@ struct ServiceLoopTests {
 
     @Test("a fence agent and an alert wait neither for a manager's loop that hangs nor for other jobs")
     func hungLoop() throws {
-        let bench = ServiceBench(agents: [FenceAgent(host: "lab2", program: "/switch")])
+        let agents = [FenceAgent(host: "lab2", program: "/switch")]
+        let bench = ServiceBench(agents: agents)
+        var facts = HostFacts(daemonError: "")
+        facts.agentTrust = AgentTrust()
+        facts.agentTrust?.set(FenceLevel.all(of: agents)[0].proofID, isVerified: true)
+        bench.pool.reports[2]?.facts = facts
         bench.pool.reports[2]?.tasks = [
             request("t", .trial(StatefileTrial(address: "/hangs", generation: nil)))
         ]

@@ -99,8 +99,7 @@ struct AlertMessageTests {
             attributes: [.posixPermissions: 0o644]
         )
         let transfer = CurlTransfer(
-            receiver: try receiver("type = 'webhook'\nurl-file = '\(path)'"),
-            directory: "/"
+            receiver: try receiver("type = 'webhook'\nurl-file = '\(path)'")
         )
         let error = try #require(throws: DeliveryError.self) { try transfer.check() }
         #expect(error.description.contains("chmod 600"))

@@ -42,17 +42,58 @@ struct FenceAgentTests {
         #expect(text.contains(phrase) && !text.contains("hunter2"), "\(text)")
     }
 
-    @Test("a secret is read only from a file that no other user can read")
+    @Test("an option that is false has no value")
+    func falseOptions() throws {
+        let agent = try #require(try agents("options = { lanplus = false }").first)
+        #expect(agent.options.isEmpty && agent.falseOptions == ["lanplus"])
+    }
+
+    @Test(
+        "a set-up that would call a running host off is refused",
+        arguments: [
+            ("/usr/sbin/fence_apc_snmp", ["plug": "1,2"], "only the first outlet"),
+            ("/usr/sbin/fence_redfish", ["ip": "b"], "without systems_uri"),
+            ("/usr/sbin/fence_sbd", [:], "cuts no power"),
+            ("/usr/sbin/fence_ipmilan", ["ip": "a"], "lab3 has the same options"),
+            ("/bin/true", [:], "a host runs only"),
+            ("/usr/sbin/fence_ipmilan", ["password_script": "/bin/true"], "name only a program in"),
+            ("/usr/sbin/fence_ipmilan", ["ipmitool-path": "/etc/holdfast/agents/tool"], nil),
+            ("/usr/sbin/fence_x/../nologin", [:], "a host runs only"),
+            ("/etc/holdfast/agents/../key", [:], "a host runs only"),
+            ("/usr/sbin/fence_ipmilan", ["ip": "b"], nil), ("/etc/holdfast/agents/pdu", [:], nil),
+        ] as [(String, [String: String], String?)]
+    )
+    func objections(program: String, options: [String: String], phrase: String?) {
+        var agent = FenceAgent(host: "lab2", program: program)
+        var other = FenceAgent(host: "lab3", program: "/usr/sbin/fence_ipmilan")
+        (agent.options, other.options) = (options, ["ip": "a"])
+        let said = agent.objection(among: [agent, other], folder: "/etc/holdfast/agents")
+        #expect(phrase.map { said?.contains($0) == true } ?? (said == nil), "\(said ?? "none")")
+    }
+
+    @Test("a secret is read only from a file that no other user can read, for a program that none can change")
     func secrets() throws {
-        let path = "/tmp/holdfast-secret-\(UUID())"
-        defer { try? FileManager.default.removeItem(atPath: path) }
-        var agent = FenceAgent(host: "lab2", program: "/bin/true")
-        agent.secretFiles = ["password": path]
-        #expect(throws: ConfigError.self) { try agent.readSecrets() }
-        try Data("hunter2\n".utf8).write(to: URL(filePath: path))
-        try FileManager.default.setAttributes([.posixPermissions: 0o640], ofItemAtPath: path)
-        #expect(throws: ConfigError.self) { try agent.readSecrets() }
-        try FileManager.default.setAttributes([.posixPermissions: 0o600], ofItemAtPath: path)
-        #expect(try agent.readSecrets() == ["password": "hunter2"])
+        let folder = "/tmp/holdfast-agents-\(UUID())"
+        try FileManager.default.createDirectory(atPath: folder, withIntermediateDirectories: false)
+        defer { try? FileManager.default.removeItem(atPath: folder) }
+        func put(_ text: String, _ name: String, _ permissions: Int) throws {
+            try Data(text.utf8).write(to: URL(filePath: folder + name))
+            try FileManager.default.setAttributes(
+                [.posixPermissions: permissions],
+                ofItemAtPath: folder + name
+            )
+        }
+        var agent = FenceAgent(host: "lab2", program: folder + "/pdu")
+        agent.secretFiles = ["password": folder + "/secret"]
+        try put("", "/pdu", 0o755)
+        #expect(throws: ConfigError.self) { try agent.readSecrets(folder: folder) }
+        for (text, permissions) in [("hunter2\n", 0o640), ("\"hunter2\"\n", 0o600)] {
+            try put(text, "/secret", permissions)
+            #expect(throws: ConfigError.self) { try agent.readSecrets(folder: folder) }
+        }
+        try put("hunter2\n", "/secret", 0o600)
+        #expect(try agent.readSecrets(folder: folder) == ["password": "hunter2"])
+        try put("", "/pdu", 0o775)
+        #expect(throws: ConfigError.self) { try agent.readSecrets(folder: folder) }
     }
 }

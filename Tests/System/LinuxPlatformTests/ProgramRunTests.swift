@@ -31,6 +31,6 @@ struct ProgramRunTests {
     @Test("endless output does not fill the memory")
     func flood() throws {
         let run = try shell("yes\n")
-        #expect(run.ending == .exited(status: 1) && run.output.utf8.count <= 1 << 18)
+        #expect(run.ending == .exited(status: 1) && run.output.utf8.count <= 1 << 22)
     }
 }

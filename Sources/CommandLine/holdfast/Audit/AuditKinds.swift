@@ -79,6 +79,12 @@ extension AuditFinding.Kind {
         "These hosts depend on their other heartbeat networks.",
         remedy: "Check cables, addresses, and the firewall for the heartbeat's UDP port."
     )
+    static let agentNotVerified = Self(
+        "agent-not-verified",
+        .warning,
+        "Its word is no proof that the host is off, so no restart comes sooner.",
+        remedy: "Run 'holdfast fence verify HOST' on another host."
+    )
     static let oneNetwork = Self(
         "one-network",
         .warning,

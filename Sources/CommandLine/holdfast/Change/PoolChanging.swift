@@ -42,14 +42,19 @@ struct PoolChanging: ParsableArguments {
         try finish(.settings(settings), lines.summary, basis: present.id)
     }
 
-    /// What a change of the settings means for protection.
-    static func effect(of settings: PoolSettings, on present: PoolConfiguration) -> String {
+    /// Whether new settings restart services on every host.
+    private static func restarts(for settings: PoolSettings, on present: PoolConfiguration) -> Bool {
         let former = present.settings
         let isSameLinks =
             former.networks.map { [$0.name, $0.pingTarget] }
             == settings.networks.map { [$0.name, $0.pingTarget] }
         let isSameTimes = former.choice == settings.choice && former.majorityLease == settings.majorityLease
-        if isSameTimes, former.other == settings.other, isSameLinks {
+        return !isSameTimes || former.other != settings.other || !isSameLinks
+    }
+
+    /// What a change of the settings means for protection.
+    static func effect(of settings: PoolSettings, on present: PoolConfiguration) -> String {
+        guard restarts(for: settings, on: present) else {
             return
                 "Every member tests this first. Protection stays on. A daemon restarts only if its ports change or"
                 + " it has a ping target."
@@ -71,10 +76,27 @@ struct PoolChanging: ParsableArguments {
         }
     }
 
+    /// Holds a change back while the restarts that it needs would wait without end.
+    private func waitUntilRestartsAreSafe(for goal: PoolSettings) throws(CommandFailure) {
+        let clock = BootClock()
+        let deadline = clock.now() + PoolChanging.timeout
+        var progress = ProgressBar(output)
+        while case let report = try report(), let obstacle = report.restartObstacle,
+            PoolChanging.restarts(for: goal, on: report.configuration)
+        {
+            guard clock.now() < deadline else {
+                throw CommandFailure(.timedOut, "nothing was changed: \(obstacle)")
+            }
+            progress.show("the change has not begun, and waits: \(obstacle)")
+            clock.sleep(until: clock.now() + .seconds(1))
+        }
+    }
+
     /// Hands the change to the daemon, and follows it until every member has it in force.
     func make(_ requested: PoolChangeKind, _ text: String, basis: UInt32? = nil) throws(CommandFailure)
         -> ConfigurationReport
     {
+        if case .settings(let goal) = requested { try waitUntilRestartsAreSafe(for: goal) }
         let request = ChangeRequest(requested, by: asker, text: text)
         _ = try connection.ask(.daemon, ChangeCommand(request, basis: basis))
         let clock = BootClock()

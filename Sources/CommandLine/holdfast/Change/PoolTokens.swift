@@ -1,5 +1,6 @@
 import ArgumentParser
 import Config
+import DaemonAPI
 import LinuxPlatform
 import MessageAuthentication
 import PoolChange
@@ -28,6 +29,8 @@ struct PoolTokens: ParsableCommand {
             var state: JoinToken.State
             var expiresAtUnixSeconds: Int64
             var usedBy: [String]
+            /// Nil for any number.
+            var uses: Int?
         }
 
         func run() throws {
@@ -37,13 +40,17 @@ struct PoolTokens: ParsableCommand {
                     id: $0.id,
                     state: $0.state(at: now),
                     expiresAtUnixSeconds: $0.expiresAt,
-                    usedBy: $0.usedBy
+                    usedBy: $0.usedBy,
+                    uses: $0.limit
                 )
             }
             try output.show(["tokens": entries]) { ink in
-                var table = TextTable(["ID", "STATE", "EXPIRES (UTC)", "USED BY"])
+                var table = TextTable(["ID", "STATE", "EXPIRES (UTC)", "USES", "USED BY"])
                 for entry in entries {
-                    let cells = [entry.id, entry.state.rawValue, TimeText.minute(entry.expiresAtUnixSeconds)]
+                    let cells = [
+                        entry.id, entry.state.rawValue, TimeText.minute(entry.expiresAtUnixSeconds),
+                        "\(entry.usedBy.count) of \(entry.uses.map { "\($0)" } ?? "any")",
+                    ]
                     table.add((cells + [entry.usedBy.joined(separator: ", ")]).map { TextTable.Cell($0) })
                 }
                 return table.text(ink)
@@ -55,17 +62,16 @@ struct PoolTokens: ParsableCommand {
         static let configuration = CommandConfiguration(
             abstract: "Make a token, and print the command that a new host runs.",
             discussion: """
-                Whoever has the token and reaches the statefile can read the pool's key. Each host can use it once.
+                Whoever has the token and reaches the statefile can read the pool's key. It is valid for one join.
 
-                EXAMPLE: holdfast pool tokens new --uses 1 --expires 30min
+                EXAMPLE: holdfast pool tokens new --uses 3 --expires 30min
                 """
         )
 
         @Option(help: ArgumentHelp("How long it is valid, from 1s to 168h.", valueName: "time"))
         var expires = "4h"
 
-        @Option(help: ArgumentHelp("How many hosts may use it. (default: any number)", valueName: "count"))
-        var uses: Int?
+        @OptionGroup var uses: TokenUses
 
         @OptionGroup var changing: PoolChanging
 
@@ -78,8 +84,9 @@ struct PoolTokens: ParsableCommand {
                     "--expires \(expires) is not a time from 1s to 168h, such as 30min"
                 )
             }
-            guard uses ?? 1 >= 1 else { throw CommandFailure(.usage, "--uses must be at least 1") }
-            let token = try NewToken(lasting: life, limit: uses)
+            let own = try changing.connection.ask(.daemon, StatusCommand()).host
+            let maker = try changing.report().configuration.host(named: own)?.publicKey ?? ""
+            let token = try NewToken(lasting: life, limit: uses.count, maker: maker)
             let report = try changing.make(.addToken(token.record), "make the token \(token.record.id)")
             try token.show(statefile: report.statefile, changing.output)
         }
@@ -104,6 +111,19 @@ struct PoolTokens: ParsableCommand {
     }
 }
 
+/// How many joins a new token is valid for.
+struct TokenUses: ParsableArguments {
+    @Option(
+        name: .customLong("uses"),
+        help: ArgumentHelp("How many hosts may join with the token.", valueName: "count")
+    )
+    var count = 1
+
+    func validate() throws {
+        guard count >= 1 else { throw ValidationError("--uses must be at least 1") }
+    }
+}
+
 /// A token that was just made; this is the only place where it is known.
 struct NewToken {
     static let usualLife = TimeSpan.seconds(4 * 3600)
@@ -111,8 +131,11 @@ struct NewToken {
     private let text: String
     let record: JoinToken
 
-    init(lasting life: TimeSpan, limit: Int?) throws(CommandFailure) {
-        text = HexDigits.text(Array(HexDigits.randomKey().prefix(16)))
+    /// `maker` is the public key of this host; by its fingerprint a new host knows the true configuration.
+    init(lasting life: TimeSpan, limit: Int, maker: String) throws(CommandFailure) {
+        text =
+            HexDigits.text(Array(HexDigits.randomKey().prefix(16)))
+            + SealingKey.fingerprint(of: HexDigits.bytes(maker) ?? [])
         guard let key = SealingKey(token: text) else {
             throw CommandFailure(.refused, "libcrypto cannot make an X25519 key")
         }
@@ -136,7 +159,9 @@ struct NewToken {
         try output.show(
             Shown(id: record.id, token: text, expiresAtUnixSeconds: record.expiresAt, joinCommand: command)
         ) { _ in
-            "\nRun this on each further host, before \(TimeText.minute(record.expiresAt)) UTC:\n\(command)"
+            let hosts = record.limit == 1 ? "the next host" : "up to \(record.limit ?? 0) further hosts"
+            return "\n'holdfast pool tokens new' makes another token. Run this on \(hosts), before"
+                + " \(TimeText.minute(record.expiresAt)) UTC:\n\(command)"
         }
     }
 }

@@ -6,13 +6,13 @@ import ManagerAPI
 struct FenceCommands: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "fence",
-        abstract: "List and test the fence agents, which switch a failed host off.",
+        abstract: "List, test and verify the fence agents, which switch a failed host off.",
         discussion: """
             To have the pool stop a host, use 'holdfast host fence'.
 
             EXAMPLE: holdfast fence list
             """,
-        subcommands: [FenceList.self, FenceTest.self]
+        subcommands: [FenceList.self, FenceTest.self, FenceVerify.self]
     )
 }
 
@@ -43,7 +43,7 @@ struct FenceTest: ParsableCommand {
         discussion: """
             This host's manager runs each agent with the actions metadata, monitor and status. The test finds \
             unknown options, wrong secrets, unreachable devices and agents that call a running host off. It cannot \
-            tell two running hosts apart; docs/RECOVERY.md describes a test that can. The exit status is 3 if an \
+            tell two running hosts apart; 'holdfast fence verify' can. The exit status is 3 if an \
             agent fails or is distrusted.
 
             EXAMPLE: holdfast fence test lab2
@@ -81,7 +81,7 @@ struct FenceTest: ParsableCommand {
 }
 
 extension FenceListReport {
-    fileprivate func show(_ output: Output) throws {
+    func show(_ output: Output) throws {
         try output.show(self) { text($0) }
         guard levels.contains(where: { $0.state == .failing || $0.state == .distrusted }) else { return }
         throw ExitCode(ExitStatus.reduced.rawValue)
@@ -93,7 +93,9 @@ extension FenceListReport {
             return
                 "no fence agents are configured, so only time proves a silent host dead; see holdfast.toml(5)"
         }
-        var table = TextTable(["HOST", "LEVEL", "AGENTS", "STATE", "POWER", "ANSWERS IN", "CHECKED"])
+        var table = TextTable([
+            "HOST", "LEVEL", "AGENTS", "STATE", "VERIFIED", "POWER", "ANSWERS IN", "CHECKED",
+        ])
         var notes: [String] = []
         for level in levels {
             let state = TextTable.Cell(level.state.rawValue) { ink in
@@ -106,16 +108,21 @@ extension FenceListReport {
             let (answer, age) = (level.answerMilliseconds, level.checkAgeMilliseconds)
             let before: [String] = [level.host, "\(level.level)", level.agents.joined(separator: " + ")]
             let after: [String] = [
-                level.power ?? "-", answer == nil ? "-" : TimeText.span(answer),
+                level.isVerified ? "yes" : "no", level.power ?? "-",
+                answer == nil ? "-" : TimeText.span(answer),
                 age == nil ? "-" : "\(TimeText.span(age)) ago",
             ]
             table.add(before.map { TextTable.Cell($0) } + [state] + after.map { TextTable.Cell($0) })
             let distrust =
                 "they said off while the host ran, and are not used. Correct their settings, or repair the device"
                 + " and run 'holdfast fence test \(level.host) --trust' while the host is a member"
-            notes += [level.error, level.state == .distrusted ? distrust : nil].compactMap { $0 }.map {
-                ink.warning("! ") + "\(level.host), level \(level.level): \($0)"
-            }
+            let unproved =
+                level.verificationStep.map { "being verified: \($0)" }
+                ?? "not verified, so no restart comes sooner; run 'holdfast fence verify \(level.host)'"
+            notes += [level.error, level.state == .distrusted ? distrust : level.isVerified ? nil : unproved]
+                .compactMap { $0 }.map {
+                    ink.warning("! ") + "\(level.host), level \(level.level): \($0)"
+                }
         }
         return ([table.text(ink)] + notes).joined(separator: "\n")
     }

@@ -3,7 +3,7 @@ import DaemonAPI
 import ManagerAPI
 
 /// `holdfast host confirm-off` ([DEAD-4]).
-struct HostConfirmOff: DaemonOrder {
+struct HostConfirmOff: DaemonOrder, VMRequest {
     static let configuration = CommandConfiguration(
         commandName: "confirm-off",
         abstract:
@@ -12,6 +12,8 @@ struct HostConfirmOff: DaemonOrder {
             This command is for scripts that control a power switch, a management board or a storage target. \
             It only shortens the wait for the death certificate. Report only what the device confirmed, never \
             what it was asked to do.
+
+            After 'pool import', it also tells the pool that a host of the export runs none of its VMs.
 
             EXAMPLE: holdfast host confirm-off lab3 --by ipmi --yes
             """
@@ -22,6 +24,7 @@ struct HostConfirmOff: DaemonOrder {
 
     @OptionGroup var asker: Operator
     @OptionGroup var confirmation: Confirmation
+    @OptionGroup var waiting: Waiting
     @OptionGroup var connection: Connection
     @OptionGroup var output: Output
 
@@ -29,6 +32,15 @@ struct HostConfirmOff: DaemonOrder {
         try confirmation.ask(
             "You confirm that \(host) is off. Its VMs will be restarted at once."
         )
+        if (try? connection.ask(.manager, VMListCommand()))?.awaitedHosts?.contains(host) == true {
+            var backup = PoolBackup(settings: nil, vms: [], hosts: nil)
+            backup.hostsOff = [host]
+            var command = PoolImportCommand(backup)
+            command.by = asker.name
+            try request(command)
+            // Only a host of this pool has more to confirm.
+            guard try connection.ask(.daemon, StatusCommand()).liveset.contains(host) else { return }
+        }
         let outcome = Result { try order(ConfirmOffCommand(host: host, by: asker.name)) }
         // First starts of VMs wait for a host in maintenance, even if the liveset has forgotten it.
         let report = try? connection.ask(.manager, HostEvacuationCommand(host: host))

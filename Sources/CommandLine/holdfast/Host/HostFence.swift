@@ -1,5 +1,7 @@
 import ArgumentParser
 import DaemonAPI
+import LinuxPlatform
+import PoolModel
 
 /// `holdfast host fence` ([FAULT-6]).
 struct HostFence: DaemonOrder {
@@ -8,7 +10,9 @@ struct HostFence: DaemonOrder {
         abstract: "Have the pool stop a host and restart its protected VMs elsewhere.",
         discussion: """
             The pool decides a view without the host. The host resets itself when it reads that view, or when \
-            its lease runs out; its VMs are restarted only after it is certified dead. To take a host out \
+            its lease runs out. The command returns with 0 once the host is certified dead, also if it was dead \
+            before. It refuses a host that has left, which is not \
+            armed. For this host itself it returns at once. To take a host out \
             without stopping its VMs, use 'holdfast host maintenance on' instead.
 
             EXAMPLE: holdfast host fence lab2
@@ -18,6 +22,12 @@ struct HostFence: DaemonOrder {
     @Argument(help: "The host, by its name in the pool.")
     var host: String
 
+    @Option(help: ArgumentHelp("How many seconds to wait for the certificate.", valueName: "seconds"))
+    var wait: UInt16 = 600
+
+    @Flag(help: "Return once the order is given; the host may still run then.")
+    var noWait = false
+
     @OptionGroup var asker: Operator
     @OptionGroup var confirmation: Confirmation
     @OptionGroup var connection: Connection
@@ -25,6 +35,45 @@ struct HostFence: DaemonOrder {
 
     func run() throws {
         try confirmation.ask("\(host) will be reset. Every guest on it will be killed.")
-        try order(FenceCommand(host: host, by: asker.name))
+        let command = FenceCommand(host: host, by: asker.name)
+        let lives = try connection.ask(.daemon, LivesCommand())
+        // The daemon refuses what this host cannot do, and a host does not see its own certificate.
+        guard lives.isActive, lives.own != host, let life = lives.hosts.first(where: { $0.name == host }),
+            !noWait || !life.isMember
+        else { return try order(command) }
+        guard life.reason != .left || life.isMember, life.phase != .unguarded || life.isCertified else {
+            throw CommandFailure(
+                .refused,
+                "\(host) has no armed watchdog, so the pool cannot stop it; switch it off"
+            )
+        }
+        if life.isMember { _ = try connection.ask(.daemon, command) }
+        if noWait, !life.isCertified {
+            let reply = Accepted(message: "\(host) is removed already, and may still run")
+            return try output.show(reply) { _ in reply.message }
+        }
+        let clock = BootClock()
+        let deadline = clock.now() + .seconds(Double(wait))
+        var progress = ProgressBar(output)
+        repeat {
+            let present = (try? connection.ask(.daemon, LivesCommand())).flatMap { report in
+                report.isActive ? report.hosts.first { $0.name == host } : nil
+            }
+            if let present, present.isCertified || present.number > life.number {
+                let reply = Accepted(
+                    message: "\(host) is certified dead; 'holdfast why \(host)' shows the proof"
+                )
+                return try output.show(reply) { _ in reply.message }
+            }
+            if present?.isMember == true, present?.phase == .member {
+                progress.show("waiting for a view without \(host)")
+            }
+            if present?.isMember == false { progress.show("waiting for the certificate of \(host)") }
+            clock.sleep(until: clock.now() + .milliseconds(100))
+        } while clock.now() < deadline
+        throw CommandFailure(
+            .timedOut,
+            "\(host) is not certified dead after \(wait) s, and may still run; see 'holdfast why \(host)'"
+        )
     }
 }

@@ -31,8 +31,10 @@ struct AlertsStatus: ParsableCommand {
 
     static func text(_ report: AlertsReport, _ ink: Ink) -> String {
         var lines = report.incident.map { [ink.bad("incident \($0) is open")] } ?? []
-        lines +=
-            report.problems.isEmpty ? ["this host sees no problem"] : report.problems.map { "problem: \($0)" }
+        let calm =
+            report.isUnknown == true
+            ? "this host cannot judge the pool now; 'holdfast status' says why" : "this host sees no problem"
+        lines += report.problems.isEmpty ? [calm] : report.problems.map { "problem: \($0)" }
         guard !report.receivers.isEmpty else {
             return (lines + [ink.warning("no receiver is configured; see [alerts] in holdfast.toml(5)")])
                 .joined(separator: "\n")

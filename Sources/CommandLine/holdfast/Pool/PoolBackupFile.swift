@@ -12,8 +12,8 @@ struct PoolExport: ParsableCommand {
         commandName: "export",
         abstract: "Write the pool's VMs, their definitions and all settings to a text file.",
         discussion: """
-            The pool record is stored on the statefile, with one copy per host. You need this backup if the \
-            statefile is lost or reformatted. The backup does not say where VMs run; the hosts report that.
+            Every host keeps a copy of the pool record, so 'pool recover' needs no backup. You need one if all \
+            hosts are lost, or for a new pool. The backup does not say where VMs run; the hosts report that.
 
             Only you can read the file, because definitions and receivers' URLs can hold secrets. It does not \
             hold the pool's keys, its tokens, or the files with secrets that settings name.
@@ -48,7 +48,8 @@ struct PoolImport: VMRequest {
         abstract: "Import the VMs and settings that 'pool export' wrote.",
         discussion: """
             VMs that the pool already has are not changed, so it is safe to repeat this command. An imported \
-            VM that should run is started once every host has reported that it does not run it. An affinity \
+            VM that should run is started once every host of the export has joined and reported that it does \
+            not run it, or is confirmed off with 'holdfast host confirm-off'. An affinity \
             for a host that is no longer in the pool is dropped.
 
             The pool keeps its own heartbeat networks and addresses. If other settings of the daemons differ, the \

@@ -52,6 +52,11 @@ struct PoolCheck: ParsableCommand {
         if let hosts {
             report.unanswered = hosts.unanswered
             report.findings += hosts.findings
+            for level in try connection.ask(.manager, FenceListCommand()).levels where !level.isVerified {
+                let text =
+                    "\(level.agents.joined(separator: " + ")) (level \(level.level)) was never seen to switch it off"
+                report.findings.append(AuditFinding(.agentNotVerified, hosts: [level.host], text))
+            }
             // A manager that has just started has no plan yet.
             if let plan = try? connection.ask(.manager, PoolPlanCommand()) {
                 report.findings += AuditFinding.of(plan, vmCount: check.checkedCount)

@@ -11,7 +11,7 @@ struct PoolCommands: ParsableCommand {
             PoolAddress.self,
             PoolNetwork.self, PoolVersions.self,
             PoolStatus.self, PoolCheck.self, PoolComputeMax.self, PoolExport.self,
-            PoolImport.self, PoolRehearsal.self,
+            PoolImport.self, PoolRecover.self, PoolRehearsal.self,
             PoolDisable.self, PoolEnable.self, PoolSetMaster.self, PoolForceForm.self, PoolKeyCommands.self,
         ]
     )

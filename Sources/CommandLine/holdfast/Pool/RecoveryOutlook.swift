@@ -34,7 +34,9 @@ struct RecoveryOutlook: Encodable {
                 return Row(vm: vm.name, host: host, milliseconds: nil, proof: nil, advice: doubt)
             }
             let levels = agents.levels.filter { $0.host == host }
-            let usable = levels.first { $0.state == .working || $0.state == .untested && host == own }
+            let usable = levels.first {
+                $0.isVerified && ($0.state == .working || $0.state == .untested && host == own)
+            }
             // Tn and a round until the view, the calls *off* and *status*, and the round that follows them.
             let byPower = usable.map {
                 timing.networkTimeoutMilliseconds + 2 * round + 2 * ($0.answerMilliseconds ?? 500)
@@ -42,6 +44,8 @@ struct RecoveryOutlook: Encodable {
             var advice: [String] = []
             if levels.isEmpty {
                 advice.append("add a fence agent for \(host)")
+            } else if !levels.contains(where: \.isVerified) {
+                advice.append("verify the agents: holdfast fence verify \(host)")
             } else if usable == nil || usable != levels.first {
                 advice.append("check the agents: holdfast fence test \(host)")
             }

@@ -68,7 +68,3 @@ struct RehearsalSwitch {
         }
     }
 }
-
-extension StatusReport {
-    var isRehearsing: Bool { warnings.contains { $0.code == RehearsalReport.warningCode } }
-}

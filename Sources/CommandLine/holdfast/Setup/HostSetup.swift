@@ -45,7 +45,8 @@ struct HostSetup {
             throw CommandFailure(
                 .refused,
                 "this host is armed or runs VMs of a pool; nothing was changed. Take it out of that pool with"
-                    + " 'holdfast pool remove', or stop its VMs and run 'holdfast pool ha-disable'"
+                    + " 'holdfast pool remove',  or stop its VMs and run 'holdfast pool ha-disable'. If only its"
+                    + " statefile is lost, run 'holdfast pool recover'"
             )
         }
         let existing = sequence(first: options.folder) { path in

@@ -17,28 +17,51 @@ final class JoinSession {
     private(set) var isArmed = true
 
     /// Reads the configuration; the host key opens it if an interrupted command has added this host already.
-    init(_ source: StatefileSource, token: SealingKey, hostKey: SealingKey) throws(ChangeRefusal) {
+    ///
+    /// At first it trusts only the host that has made the token, whose key has the fingerprint `maker`.
+    init(_ source: StatefileSource, token: SealingKey, maker: String, hostKey: SealingKey)
+        throws(ChangeRefusal)
+    {
         directory = try PoolDirectory(source, .readWrite, keys: nil)
         (self.token, self.hostKey) = (token, hostKey)
-        guard let found = try JoinSession.newest(in: directory, after: 0, token, hostKey) else {
+        let first = try JoinSession.newest(in: directory, after: 0, token, hostKey) {
+            SealingKey.fingerprint(of: HexDigits.bytes($0) ?? []) == maker
+        }
+        guard let first else {
             throw ChangeRefusal(
-                "the statefile holds no pool configuration yet; is holdfastd running on the first host?"
+                "the statefile holds no pool configuration from the host that made the token; start holdfastd there,"
+                    + " or make a token on another host"
             )
         }
-        pool = found
+        pool = first
+        try catchUp()
+    }
+
+    /// Takes a newer configuration that a host of the present one has signed.
+    private func catchUp() throws(ChangeRefusal) {
+        let trusted = pool.hosts.map(\.publicKey)
+        pool =
+            try JoinSession.newest(
+                in: directory,
+                after: pool.epoch,
+                token,
+                hostKey,
+                signedBy: trusted.contains
+            ) ?? pool
     }
 
     private static func newest(
         in directory: PoolDirectory,
         after epoch: Int,
         _ token: SealingKey,
-        _ hostKey: SealingKey
+        _ hostKey: SealingKey,
+        signedBy isTrusted: (String) -> Bool
     ) throws(ChangeRefusal) -> PoolConfiguration? {
         let notes = try directory.notes()
         let fetched = notes.newest(after: epoch) { row in
-            let own = directory.fetch(row: row, isDecided: true, with: hostKey)
+            let own = directory.fetch(row: row, isDecided: true, with: hostKey, signedBy: isTrusted)
             return if case .found = own { own } else {
-                directory.fetch(row: row, isDecided: true, with: token)
+                directory.fetch(row: row, isDecided: true, with: token, signedBy: isTrusted)
             }
         }
         switch fetched {
@@ -67,6 +90,7 @@ final class JoinSession {
         let look = try directory.look()
         isArmed = look.newest.state != .disabled
         var signs = HostSigns()
+        signs.featureLevel = look.newest.featureLevel
         // In a disabled pool only its hosts know who is dead. All but a replaced one must answer.
         let all = HostSet(first: pool.room).subtracting(pool.vacant)
         (members, signs.liveset) = isArmed ? (look.newest.members, look.newest.members) : (all, HostSet())
@@ -108,6 +132,7 @@ final class JoinSession {
         var failure = ""
         while clock.now() < deadline {
             note.beat += 1
+            note.sign(with: token, for: pool)
             do throws(ChangeRefusal) { try repeatRequest(note) } catch { failure = " (\(error.text))" }
             clock.sleep(until: clock.now() + .milliseconds(100))
             guard let notes = try? directory.notes() else { continue }
@@ -117,7 +142,7 @@ final class JoinSession {
                 throw ChangeRefusal(refusal)
             }
             guard notes.values.contains(where: { $0.note.epoch > pool.epoch }) else { continue }
-            pool = try JoinSession.newest(in: directory, after: pool.epoch, token, hostKey) ?? pool
+            try catchUp()
             if ownEntry != nil { return }
         }
         throw ChangeRefusal(

@@ -55,6 +55,7 @@ struct PoolCreate: ParsableCommand {
     @Flag(help: "Overwrite whatever the target holds, such as a file system or a partition table.")
     var wipe = false
 
+    @OptionGroup var uses: TokenUses
     @OptionGroup var record: RecordSize
     @OptionGroup var host: HostOptions
     @OptionGroup var confirmation: Confirmation
@@ -62,7 +63,7 @@ struct PoolCreate: ParsableCommand {
     @OptionGroup var output: Output
 
     /// The size of a new file.
-    private static let newFileBytes = 128 << 20
+    static let newFileBytes = 128 << 20
 
     func validate() throws {
         guard (2...HostIndex.limit).contains(hosts ?? 2) else {
@@ -75,7 +76,7 @@ struct PoolCreate: ParsableCommand {
             try statefile
             ?? confirmation.answer("Where is the statefile (\(StatefileAddress.forms))?", "--statefile")
         var setup = try HostSetup(host, statefile: place)
-        let token = try NewToken(lasting: NewToken.usualLife, limit: nil)
+        let token = try NewToken(lasting: NewToken.usualLife, limit: uses.count, maker: setup.host.publicKey)
         var pool = PoolConfiguration(
             id: UInt32.random(in: 1 ... .max),
             settings: try poolSettings(of: setup.host.name),
@@ -169,7 +170,8 @@ struct PoolCreate: ParsableCommand {
             throw CommandFailure(
                 .notWritten,
                 "\(source) already holds a statefile; nothing was written. To add this host to that pool, run"
-                    + " 'holdfast pool tokens new' on one of its hosts. To destroy the pool, pass --force"
+                    + " 'holdfast pool tokens new' on one of its hosts. To destroy the pool, pass --force. To keep"
+                    + " a pool whose statefile is damaged or restored, run 'holdfast pool recover'"
             )
         }
         return isOccupied

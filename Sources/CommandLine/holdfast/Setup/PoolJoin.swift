@@ -1,6 +1,7 @@
 import ArgumentParser
 import Config
 import LinuxPlatform
+import LivesetEngine
 import MessageAuthentication
 import PoolChange
 import PoolModel
@@ -31,6 +32,15 @@ struct PoolJoin: ParsableCommand {
     var token: String?
 
     @Option(
+        help: ArgumentHelp(
+            "A file that holds the token, which other users cannot read as they can an argument.",
+            valueName: "file"
+        ),
+        completion: .file()
+    )
+    var tokenFile: String?
+
+    @Option(
         help: "This host's address on each of the pool's networks, in their order. (default: the nearest)"
     )
     var address: [String] = []
@@ -44,6 +54,9 @@ struct PoolJoin: ParsableCommand {
     @OptionGroup var output: Output
 
     func validate() throws {
+        guard token == nil || tokenFile == nil else {
+            throw ValidationError("give either --token or --token-file")
+        }
         if let shared = host.set.first(where: { ConfigTree.belongsToPool($0.key) }) {
             throw ValidationError("\(shared.key) belongs to the whole pool; use 'holdfast pool set'")
         }
@@ -57,14 +70,20 @@ struct PoolJoin: ParsableCommand {
 
     func run() throws {
         var setup = try HostSetup(host, statefile: statefile)
-        let text =
-            try token == "-"
-            ? TextFile.read("-") : token ?? confirmation.answer("What is the token?", "--token")
-        let token = try PoolJoin.key(ofToken: text.filter { !$0.isWhitespace })
+        let file = tokenFile ?? (token == "-" ? "-" : nil)
+        let text = try
+            (file.map(TextFile.read) ?? token ?? confirmation.answer("What is the token?", "--token")).filter
+        { !$0.isWhitespace }
+        let token = try PoolJoin.key(ofToken: text)
         var progress = ProgressBar(output)
         let pool: PoolConfiguration
         do {
-            let session = try JoinSession(setup.settings.statefile.source, token: token, hostKey: setup.key)
+            let session = try JoinSession(
+                setup.settings.statefile.source,
+                token: token,
+                maker: String(text.suffix(32)),
+                hostKey: setup.key
+            )
             if let added = session.ownEntry {
                 guard added.name == setup.host.name, added.machine == setup.host.machine else {
                     throw ChangeRefusal(
@@ -148,13 +167,14 @@ struct PoolJoin: ParsableCommand {
             addresses[network.name] = "\(own.address)"
             free.removeAll { $0.address == own.address }
         }
-        let join = JoinRequest(
+        var join = JoinRequest(
             host: setup.host,
             boot: BootID(readingFrom: setup.settings.host.bootIDFile)?.uuid ?? "",
             addresses: addresses,
             token: session.tokenKey,
             replaces: replace
         )
+        join.featureLevel = EngineSettings.newestFeatureLevel
         let text = "\(replace ? "replace" : "add") the host \(setup.host.name)"
         return ChangeRequest(.join(join), by: asker, text: text)
     }

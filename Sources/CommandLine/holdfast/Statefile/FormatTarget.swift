@@ -12,6 +12,8 @@ struct FormatTarget {
     /// Whether unknown data may be overwritten; nil for a command without --wipe.
     var wipes: Bool?
     let confirmation: Confirmation
+    /// A statefile of this very pool may be replaced, even while it is in use.
+    var isForRecovery = false
 
     /// The size of the file to create; nil if the target exists or can only be a device.
     func sizeOfNewFile(
@@ -53,6 +55,14 @@ struct FormatTarget {
         case .empty:
             return false
         case .ready(let header):
+            if isForRecovery {
+                guard
+                    (try? device.readHeader(authenticator: &authenticator, until: ToolTimeouts.deadline))
+                        == nil
+                else { return true }
+                // Unlike the pool's own, the statefile of another pool may hold the only record of its VMs.
+                if wipes != true { try refuse("the statefile of another pool") }
+            }
             guard header.generation != generation else {
                 throw CommandFailure(
                     .usage,
@@ -76,7 +86,8 @@ struct FormatTarget {
                 throw CommandFailure(
                     .notWritten,
                     "\(path) is \(name), and a host writes to it now. A new format would fence every host of that "
-                        + "pool. Run 'holdfast pool ha-disable' there, stop its daemons, then try again"
+                        + "pool. Run 'holdfast pool ha-disable' there, stop its daemons, then try again. 'holdfast pool"
+                        + " recover' gives a running pool a new statefile"
                 )
             }
             try confirmation.ask("\(path) is \(name). Its liveset, VMs and ledger will be gone.")
@@ -88,10 +99,19 @@ struct FormatTarget {
             )
         case .newerFormat:
             try refuse("a statefile of a newer Holdfast")
+        case .foreign where try isForRecovery && hasOnlyLostItsHeader(&device): break
         case .foreign:
             try refuse("data that is not a statefile, such as a file system or a partition table")
         }
         return true
+    }
+
+    /// Whether the header is zeros, and is followed by a slot that a running host has written since.
+    private func hasOnlyLostItsHeader(_ device: inout TransportDevice) throws(StatefileError) -> Bool {
+        let count = min(StatefileRecognition.bytesToRead, device.facts.byteCount / 4096 * 4096)
+        var first = AlignedBuffer(minimumByteCount: count)
+        try device.read(offsetBytes: 0, byteCount: count, into: &first, until: ToolTimeouts.deadline)
+        return first.withBytes(in: 0..<count) { StatefileRecognition.isWipedStatefile($0) }
     }
 
     private func refuse(_ content: String) throws(CommandFailure) {

@@ -56,7 +56,7 @@ extension ExitStatus {
         switch code {
         case .forbidden: self = .forbidden
         case .unknownHost, .unknownVM, .unknownRequest: self = .missing
-        case .timedOut: self = .timedOut
+        case .timedOut, .notReady: self = .timedOut
         case .notConfirmed: self = .usage
         case .malformedRequest: self = .badData
         default: self = .refused

@@ -97,16 +97,44 @@ final class DaemonChangePort: ChangePort {
     }
 
     // The rounds report a statefile that fails, and the loop tries again.
-    func readNotes(rowCount: Int) -> [Int: FoundNote]? { try? opened().notes(rowCount: rowCount) }
+    func readNotes(rowCount: Int) -> [Int: FoundNote]? {
+        try? opened().notes(rowCount: rowCount).mapValues { found in
+            var found = found
+            if found.note.join != nil, !found.note.isSigned(forRow: row, key: hostKey) {
+                found.note.join = nil
+            }
+            return found
+        }
+    }
+
     func write(_ note: ChangeNote) { try? opened().write(note, row: row) }
     func recordsUnderOtherKeys() -> [String]? { try? opened().recordsUnderOtherKeys(store.keys) }
 
     func publish(_ configuration: PoolConfiguration, isDecided: Bool) throws(ChangeRefusal) {
-        try opened().publish(configuration, row: row, isDecided: isDecided)
+        try opened().publish(configuration, row: row, isDecided: isDecided, signer: hostKey)
     }
 
     func fetch(row: Int, isDecided: Bool) -> Fetched {
-        (try? opened())?.fetch(row: row, isDecided: isDecided, with: hostKey) ?? .nothing
+        guard let directory = try? opened() else { return .nothing }
+        let (trusted, known) = (
+            store.state.withLock { $0.applied.hosts.map(\.publicKey) }, directory.untrustedRows
+        )
+        let fetched = directory.fetch(
+            row: row,
+            isDecided: isDecided,
+            with: hostKey,
+            signedBy: trusted.contains
+        )
+        if directory.untrustedRows.count > known.count {
+            log.note(
+                .configuration,
+                .error,
+                "the pool configuration in row \(row) of the statefile is ignored, because no host of the pool has"
+                    + " signed it; upgrade that host, or find out who else can write to the statefile",
+                ["REASON": "untrusted-configuration"]
+            )
+        }
+        return fetched
     }
 
     func knock() {
@@ -157,6 +185,14 @@ final class DaemonChangePort: ChangePort {
         if final.fencing.watchdog != present.fencing.watchdog {
             mistakes.append("an armed host cannot change its watchdog; set fencing.watchdog in its own file")
         }
+        if final.fencing.agents != present.fencing.agents {
+            mistakes += FenceAgent.objections(to: final.fencing.agents, folder: present.agentFolder)
+        }
+        let restarts = present.needsRestart(for: final) || last.settings.other != present.pool?.settings.other
+        // A change that is under way goes on, and its restarts wait.
+        if restarts, present.pool?.work == nil, let obstacle = shared.facts().restartObstacle {
+            mistakes.append(obstacle)
+        }
         // An agent of a former machine would say that the new one is off.
         for host in configuration.hosts
         where present.pool?.hosts.contains(host) == false
@@ -203,6 +239,8 @@ final class DaemonChangePort: ChangePort {
     func apply(_ configuration: PoolConfiguration) throws(ChangeRefusal) -> Bool {
         try store.apply(configuration)
     }
+    var isPortalDown: Bool { shared.facts().restartObstacle != nil }
+
     func restart() { store.state.withLock { $0.wantsRestart = true } }
 
     func retire() {

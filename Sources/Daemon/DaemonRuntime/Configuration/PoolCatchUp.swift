@@ -12,29 +12,34 @@ enum PoolCatchUp {
             + " disable --now holdfastd holdfast-manager', or 'holdfast pool join --force' with a new token"
     )
 
-    /// Stores and returns a newer configuration from the statefile; nil if there is none.
-    static func fetch(
-        _ settings: DaemonSettings,
-        from source: StatefileSource
-    ) throws(ChangeRefusal) -> PoolConfiguration? {
+    /// A newer configuration that a host of this host's configuration has signed; nil if there is none.
+    ///
+    /// A host that has lost its copy trusts only what it has signed itself ([CONF-7]).
+    static func newer(than settings: DaemonSettings, at source: StatefileSource) throws(ChangeRefusal)
+        -> PoolConfiguration?
+    {
         let key: SealingKey
         do throws(ConfigError) { key = try settings.hostKey() } catch {
             throw ChangeRefusal(error.description)
         }
         let directory = try PoolDirectory(source, .read, keys: nil)
-        switch try directory.newest(after: settings.pool?.epoch ?? 0, with: key) {
+        let trusted = settings.pool?.hosts.map(\.publicKey) ?? [HexDigits.text(key.publicKey)]
+        switch try directory.newest(after: settings.pool?.epoch ?? 0, with: key, signedBy: trusted.contains) {
         case .nothing: return nil
         case .excluded: throw removal
-        case .found(let newer):
-            do throws(SystemError) {
-                try settings.configurations.use(newer)
-            } catch {
-                throw ChangeRefusal(
-                    "the pool configuration cannot be stored: \(error); repair that file system"
-                )
-            }
-            return newer
+        case .found(let newer): return newer
         }
+    }
+
+    /// Stores and returns such a configuration.
+    static func fetch(_ settings: DaemonSettings, from source: StatefileSource) throws(ChangeRefusal)
+        -> PoolConfiguration?
+    {
+        guard let newer = try newer(than: settings, at: source) else { return nil }
+        do throws(SystemError) { try settings.configurations.use(newer) } catch {
+            throw ChangeRefusal("the pool configuration cannot be stored: \(error); repair that file system")
+        }
+        return newer
     }
 
     /// Waits for the pool configuration if this host has lost its copy; without it, it has no key.
@@ -45,7 +50,9 @@ enum PoolCatchUp {
         let source = ((try? settings.followingMoves()) ?? settings).statefile.source
         var reported = ""
         while true {
-            var failure = "no host has written it to \(source) yet"
+            var failure =
+                "\(source) has no copy that this host has signed; run 'holdfast pool join --replace --force'"
+                + " with a new token"
             var found: PoolConfiguration?
             do throws(ChangeRefusal) { found = try fetch(settings, from: source) } catch {
                 failure = error.text

@@ -30,7 +30,7 @@ struct Assembly {
     let bridgeWaker: Waker
 
     /// Builds everything and starts the threads.
-    func start(_ found: HeaderFound, run: RunStart) throws(StartFailure) {
+    func start(_ found: HeaderFound, run: RunStart, _ mailbox: RecoveryMailbox?) throws(StartFailure) {
         let engineSettings = try engineSettings(found)
         let device = try device(engineSettings)
         var hostKey: SealingKey?
@@ -40,7 +40,7 @@ struct Assembly {
             throw StartFailure(.configuration, error.description)
         }
         do throws(SystemError) {
-            try start(found, device, engineSettings, run)
+            try start(found, device, engineSettings, run, mailbox)
             if let hostKey, let parts = shared.parts {
                 try DaemonChangePort.start(shared, parts, log: log, hostKey: hostKey, own: engineSettings.own)
             }
@@ -97,14 +97,15 @@ struct Assembly {
         _ found: HeaderFound,
         _ device: consuming sending TransportDevice,
         _ engineSettings: EngineSettings,
-        _ run: RunStart
+        _ run: RunStart,
+        _ mailbox: RecoveryMailbox?
     ) throws(SystemError) {
         let wakers = try Wakers()
         let rows = engineSettings.hostCount
         let exchange = RoundExchange(hostCount: rows, storage: wakers.storage, engine: wakers.engine)
         let endpoints = LiveValue(shared.settings.endpoints(found.header.hostNames))
         let store = try ConfigurationService(shared, keys: keys, endpoints: endpoints)
-        let transport = try LiveTransport(endpoints, keys: keys) { store?.knock() }
+        let transport = try LiveTransport(endpoints, keys: keys, mailbox: mailbox) { store?.knock() }
         var parts = try makeParts(
             found.header,
             wakers,

@@ -3,6 +3,7 @@ import Control
 import DaemonAPI
 import LinuxPlatform
 import LivesetEngine
+import PoolChange
 import PoolModel
 
 // What a run takes over from earlier runs and boots.
@@ -14,14 +15,18 @@ extension Daemon {
         _ returns: ReturnStore,
         _ disarmed: DisarmedWatchdog
     ) -> RunStart {
+        // A host's key stays the same when its pool gets another statefile.
         let binding = IncarnationBinding(
             host: settings.host.name,
-            pool: pool,
+            pool: settings.pool == nil ? pool : settings.publicKey,
             hardware: MachineIdentity.hardware(settings.host.hardwareIDFile)
         )
+        // Earlier versions have named the statefile's generation.
+        var expected = binding
+        if former.found?.binding?.pool == pool { expected.pool = pool }
         let proof =
             former.isReadable
-            ? FormerLifeProof.of(former.found, present: binding, boot: boot) : FormerLifeProof.unreadable
+            ? FormerLifeProof.of(former.found, present: expected, boot: boot) : FormerLifeProof.unreadable
         var engine = EngineStart(boot: boot, nonce: RunNonce(KernelRandom.bits64()), persisted: proof.record)
         engine.isPersistedReadable = proof.isReadable
         engine.isPersistedHere = proof.isOfThisMachine

@@ -149,6 +149,13 @@ struct HostCheck {
             "statefile \(proof.statefile.path) of the hosts \(header.hostList)"
         )
         lookAtPeers(proof.header, own)
+        // The running daemon watches the portals. One that the file no longer names does not count.
+        let down = running?.statefile.paths.filter { $0.state != "active" && $0.state != "standby" }.map(
+            \.name
+        )
+        if isArmed, let problem = proof.statefile.source.restartObstacle(down: down ?? []) {
+            mistakes.append(ConfigMistake(key: "", value: nil, problem: problem))
+        }
         if isArmed, let running, !isWritten(proof, own, by: running) {
             let problem =
                 "\(proof.statefile.path) is not the statefile that the running daemon writes to,"

@@ -32,6 +32,7 @@ struct StatefileSearch {
     private var paths: PathSettings { settings.paths }
     private let log: DaemonLog
     private let keys: LiveKeys
+    private let memory: @Sendable () -> StatefileMemory
     /// The configured statefile, until this host's record of a move has been verified.
     private var configured: StatefileSettings?
     /// The announced move for which this host waits, and since when.
@@ -45,12 +46,18 @@ struct StatefileSearch {
     ///
     /// If that record is unreadable, the search starts at the configured location. The old statefile points
     /// to the new one as long as it exists.
-    init(_ settings: DaemonSettings, log: DaemonLog, keys: LiveKeys) {
-        (self.settings, self.log, self.keys) = (settings, log, keys)
+    init(
+        _ settings: DaemonSettings,
+        log: DaemonLog,
+        keys: LiveKeys,
+        memory: @escaping @Sendable () -> StatefileMemory = { StatefileMemory() }
+    ) {
+        (self.settings, self.log, self.keys, self.memory) = (settings, log, keys, memory)
         do throws(OwnFileError) {
             statefile = try settings.followingMoves().statefile
             // A member's restarted daemon skips the verification: its record is current and time is short.
-            if statefile.movedFrom != nil, !settings.holdsNumber {
+            // After a recovery, a former statefile that is back has no note.
+            if statefile.movedFrom != nil, !settings.holdsNumber, settings.pool?.recovery == nil {
                 configured = settings.statefile
             }
         } catch {
@@ -64,6 +71,7 @@ struct StatefileSearch {
 
     /// Makes one attempt; call it again until the statefile is found.
     mutating func look(_ authenticator: inout HMACAuthenticator) throws(StatefileError) -> Finding {
+        if let pool = settings.pool, let order = memory().pending(for: pool) { return follow(order) }
         if let configured = configured.take(), FollowedMove.isPool(at: configured.source, keys) {
             stay(at: configured)
         }
@@ -77,11 +85,7 @@ struct StatefileSearch {
             do throws(ChangeRefusal) {
                 if try PoolCatchUp.fetch(settings, from: statefile.source) != nil { return .reconfigured }
             } catch {
-                if error.text != reported {
-                    log.note(.waitingToJoin, .error, error.text, ["REASON": "pool-configuration"])
-                }
-                reported = error.text
-                return .stopped(error.text)
+                return refuse(error.text, reason: "pool-configuration")
             }
         }
         let reading = try device.readMoveNote(
@@ -93,10 +97,14 @@ struct StatefileSearch {
             header: header,
             facts: device.facts,
             statefile: statefile,
-            switchesOn: switchesOn
+            switchesOn: switchesOn || settings.pool?.recovery?.isOpen == true
         )
-        if reading == .none { return .found(found) }
+        let isChecked = settings.pool != nil && !settings.holdsNumber
+        if reading == .none, !isChecked { return .found(found) }
         let look = try MoveLook.read(&device, header, authenticator: &authenticator)
+        if isChecked, look.standing == .stay, let refusal = refusal(of: look.newest, header) {
+            return refusal
+        }
         if case .damaged = look.reading, look.newest.state == .disabled {
             // Safe to ignore: neither statefile can decide anything without every host.
             log.note(
@@ -117,6 +125,47 @@ struct StatefileSearch {
             try follow(note, place: device.place)
             return .followed
         }
+    }
+
+    private mutating func refuse(_ text: String, reason: String) -> Finding {
+        if text != reported { log.note(.waitingToJoin, .error, text, ["REASON": reason]) }
+        reported = text
+        return .stopped(text)
+    }
+
+    /// Why this host must not start from a statefile with this newest view.
+    private mutating func refusal(of newest: View, _ header: StatefileHeader) -> Finding? {
+        if let own = header.host(named: settings.host.name), settings.pool?.vacant.contains(own) == true {
+            return .stopped(
+                "the pool is being recovered without this host, which joins once the pool is armed"
+            )
+        }
+        guard memory().isAhead(of: newest) else { return nil }
+        return refuse(
+            "the statefile \(statefile.path) is older than what this host knows (view \(newest.epoch), not"
+                + " \(memory().epoch)), so it was restored from a snapshot or a replica. It is not used;"
+                + " run 'holdfast pool"
+                + " recover --statefile \(statefile.path)'",
+            reason: "statefile-restored"
+        )
+    }
+
+    /// Waits until the new statefile of a recovery has its configuration, which is the point of no return.
+    private mutating func follow(_ order: RecoveryOrder) -> Finding {
+        var next = statefile
+        if let address = try? StatefileAddress(order.address) { next.follow(to: address) }
+        // If the address is not recorded, the next run would look at the former statefile.
+        if let found = try? PoolCatchUp.newer(than: settings, at: next.source),
+            RecoveryRule.completes(order, found),
+            keep(next.source.address), (try? settings.configurations.use(found)) != nil
+        {
+            return .reconfigured
+        }
+        return refuse(
+            "this host has abandoned its statefile, and waits for a new one at \(order.address); if 'holdfast pool"
+                + " recover' was interrupted, run it again",
+            reason: "recovery"
+        )
     }
 
     private mutating func stop(
@@ -235,7 +284,8 @@ struct StatefileSearch {
     }
 
     /// Records the pool's location; the configured location is equivalent to no record.
-    private func keep(_ address: StatefileAddress) {
+    @discardableResult
+    private func keep(_ address: StatefileAddress) -> Bool {
         let record = CurrentStatefile(
             configured: statefile.configured,
             address: address,
@@ -243,6 +293,7 @@ struct StatefileSearch {
         )
         do throws(OwnFileError) {
             try record.write(in: paths.stateDirectory)
+            return true
         } catch {
             log.note(
                 .statefileMove,
@@ -250,6 +301,7 @@ struct StatefileSearch {
                 "\(error): until it can be written, a restart of this daemon looks for the pool at"
                     + " \(statefile.configured) first"
             )
+            return false
         }
     }
 }

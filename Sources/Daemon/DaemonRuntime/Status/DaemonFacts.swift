@@ -65,6 +65,10 @@ struct DaemonFacts: Sendable {
     @Boxed var storage: StatefileStatistics?
     /// What went wrong with the statefile last.
     var statefileError: String?
+    /// The writes of earlier runs that this run still waits for.
+    var quarantine: String?
+    /// The peers that have said that they are armed and have the statefile.
+    var workingHosts: [String]?
     /// What is known of the statefile's device; nil before it was opened.
     var device: DeviceFacts?
     /// The paths to the statefile.
@@ -102,4 +106,13 @@ struct DaemonFacts: Sendable {
 
     /// The pool generation's UUID, empty before the header was read.
     var generation: String { header?.generation.uuid ?? "" }
+}
+
+extension DaemonFacts {
+    /// Why a daemon or manager that restarts now could not use the statefile; nil if it could.
+    var restartObstacle: String? {
+        settings.statefile.source.restartObstacle(
+            down: paths.filter { $0.state != .active && $0.state != .standby }.map(\.name)
+        )
+    }
 }

@@ -6,6 +6,7 @@ import HeartbeatWire
 import LinuxPlatform
 import LivesetEngine
 import NodeRuntime
+import PoolChange
 import PoolModel
 import StatefileLayout
 
@@ -31,8 +32,9 @@ extension StatusReport {
         rejections = RejectionReport.all(facts)
         warnings = facts.warnings
         if facts.settings.xapi != nil { isUnderXAPI = true }
+        if facts.settings.pool?.recovery?.isOpen == true { isRecovering = true }
         guard let engine = facts.engine else {
-            phase = .joining
+            (phase, workingHosts) = (.joining, facts.workingHosts)
             joinObstacle = JoinObstacleReport(
                 obstacle: .noStatefile,
                 hosts: [],
@@ -235,6 +237,7 @@ extension LivesetReport {
         else { return nil }
         self.init(engine, hosts: facts.hosts, isFencing: isFencing)
         (statefilePath, generation) = (facts.settings.statefile.path, facts.generation)
-        losses = LossReport.all(facts)
+        if facts.restartObstacle != nil { isPortalDown = true }
+        (losses, recoveries) = (LossReport.all(facts), facts.settings.pool?.recovery?.count)
     }
 }

@@ -50,6 +50,7 @@ package final class DaemonSharedState: Sendable {
         var settings: DaemonSettings
         var parts: RunningParts?
         var statefileError: String?
+        var workingHosts: [String]?
         var carriers: [[String: Bool]]
         var pingTargetAnswers: [Bool?]
         var warnings: [WarningReport]
@@ -120,6 +121,9 @@ package final class DaemonSharedState: Sendable {
         }
     }
 
+    /// The peers that have said that they are armed and have the statefile.
+    func note(workingHosts: [String]) { state.withLock { $0.workingHosts = workingHosts } }
+
     /// What keeps the header from being read; nil when nothing does.
     func note(statefileError: String?) { state.withLock { $0.statefileError = statefileError } }
 
@@ -171,7 +175,7 @@ package final class DaemonSharedState: Sendable {
     func facts(now: MonotonicInstant = BootClock().now()) -> DaemonFacts {
         let copy = state.withLock { $0 }
         var facts = DaemonFacts(settings: copy.settings, now: now, startedAt: startedAt)
-        facts.statefileError = copy.statefileError
+        (facts.statefileError, facts.workingHosts) = (copy.statefileError, copy.workingHosts)
         facts.hasGuests = copy.guests.mayRun
         facts.warnings = copy.allWarnings
         facts.networks = copy.settings.heartbeat.networks.indices.map { index in
@@ -196,6 +200,7 @@ extension DaemonFacts {
         device = statefile.facts
         paths = parts.statefile.paths
         activity = parts.statefile.activity
+        quarantine = statefile.quarantine?.description
         statefileError =
             statefile.error?.description ?? statefile.quarantine?.description ?? statefile.openPath
         for (index, counters) in parts.counters.enumerated() where index < networks.count {

@@ -1,6 +1,7 @@
 import LinuxPlatform
 package import ManagerAPI
 package import PoolModel
+import Synchronization
 
 /// Live migration, from libvirtd to libvirtd.
 ///
@@ -17,6 +18,7 @@ extension LibvirtDriver {
             }
             return
         }
+        try awaitVolumes(of: definition, order)
         let now = clock.now()
         let record = DomainRecord(
             order,
@@ -31,6 +33,30 @@ extension LibvirtDriver {
         files.remove(definition.uuid)
         try files.write(record)
         runs[definition.uuid] = run
+    }
+
+    /// Throws `preparing` until this host's logical volumes of an incoming VM are current.
+    private func awaitVolumes(of definition: DomainXML, _ order: GuestSpec) throws(HypervisorError) {
+        let mayHaveVolumes = definition.disks.contains {
+            $0.volume != nil || $0.format == "qcow2" || $0.path?.hasPrefix("/dev/") == true
+                || $0.tree.attributes["type"] == "block"
+        }
+        guard mayHaveVolumes, SmallFile.exists("/sbin/lvm") else { return }
+        if let result = refreshes.results.withLock({ $0.removeValue(forKey: order.orderID) }) {
+            refreshes.begun.withLock { _ = $0.remove(order.orderID) }
+            return try result.get()
+        }
+        if let connection = watch.connection, refreshes.begun.withLock({ $0.insert(order.orderID).inserted })
+        {
+            let refreshes = refreshes
+            queue.add {
+                let result = Result { () throws(HypervisorError) in
+                    try StartChecks(domain: definition, connection: connection).refreshVolumes(of: order.name)
+                }
+                refreshes.results.withLock { $0[order.orderID] = result }
+            }
+        }
+        throw .preparing(name: order.name, reason: "its logical volumes are being refreshed")
     }
 
     /// Asks libvirt to migrate the domain; returns at once.

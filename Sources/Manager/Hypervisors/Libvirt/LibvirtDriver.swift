@@ -46,6 +46,7 @@ package final class LibvirtDriver: HypervisorDriver {
     var looking = (since: MonotonicInstant.distantPast, spent: TimeSpan.zero)
     /// What libvirt answered since the last turn.
     let answers = Answers()
+    let refreshes = VolumeRefreshes()
 
     /// How long a start waits for libvirt to resume a domain; it never waits for the creation.
     static let releaseLimit = TimeSpan.seconds(3)

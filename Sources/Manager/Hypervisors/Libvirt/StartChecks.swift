@@ -15,7 +15,10 @@ struct StartChecks {
         var paths = domain.storages.filter { !listed.contains($0) }
         for disk in domain.disks where !disk.isOptional {
             do throws(LibvirtError) {
-                if let path = try path(of: disk), disk.format == "qcow2" {
+                // Until a start, this host's device of a logical volume may show other data.
+                if let path = try path(of: disk), disk.format == "qcow2",
+                    runsHere || !StartChecks.isVolume(path)
+                {
                     guard !DiskImages.isSurelyNotQCOW2(path) else {
                         return "finds no qcow2 image in \(path), although the definition says so"
                     }
@@ -23,7 +26,9 @@ struct StartChecks {
                 }
             } catch { return "does not have \(disk.identity ?? ""): \(error)" }
         }
-        if let path = paths.first(where: DiskImages.isMissing) { return "does not reach \(path)" }
+        if let path = paths.first(where: { DiskImages.isMissing($0) && !StartChecks.isVolume($0) }) {
+            return "does not reach \(path)"
+        }
         if let wrong = wrongDisk(knowledge) { return wrong }
         guard !runsHere else { return nil }
         if let firmwareRival { return firmwareRival }
@@ -55,6 +60,7 @@ struct StartChecks {
         throws(HypervisorError)
         -> String
     {
+        try refreshVolumes(of: order.name)
         if !order.overrides.trustsRecord {
             if let wrong = wrongDisk(knowledge) {
                 throw .failed(name: order.name, reason: "this host \(wrong)")
@@ -112,7 +118,15 @@ struct StartChecks {
 
     func path(of disk: DomainDisk) throws(LibvirtError) -> String? {
         guard let volume = disk.volume else { return disk.path }
-        let path = try connection.path(ofVolume: volume.name, in: volume.pool)
+        let path: String
+        do throws(LibvirtError) { path = try connection.path(ofVolume: volume.name, in: volume.pool) } catch {
+            // libvirt lists only the active volumes of a group.
+            guard let pool = connection.text(ofPool: volume.pool).flatMap({ try? XMLTree(parsing: $0) }),
+                pool.attributes["type"] == "logical", let group = pool["source"]?["name"]?.text,
+                StartChecks.isVolume("/dev/\(group)/\(volume.name)")
+            else { throw error }
+            path = "/dev/\(group)/\(volume.name)"
+        }
         return path.hasPrefix("/") ? path : nil
     }
 

@@ -1,4 +1,4 @@
-import DaemonAPI
+package import DaemonAPI
 
 /// `fence-list`: the fence agents, and the result of their last check from this host.
 package struct FenceListCommand: AdminQuestion {
@@ -23,6 +23,16 @@ package struct FenceTestCommand: AdminCommand {
     package init(host: String, trustsAgain: Bool) { (self.host, self.trustsAgain) = (host, trustsAgain) }
 }
 
+/// `fence-verify`: switches an empty host off and on with one level of its agents, and watches it.
+package struct FenceVerifyCommand: AdminCommand, Equatable {
+    package typealias Reply = Accepted
+    package static let name = "fence-verify"
+    package var host: String
+    package var level: Int
+
+    package init(host: String, level: Int) { (self.host, self.level) = (host, level) }
+}
+
 /// The fence agents, without their options.
 package struct FenceListReport: Codable, Sendable, Equatable {
     /// The agents of one host that must all confirm *off*.
@@ -38,6 +48,12 @@ package struct FenceListReport: Codable, Sendable, Equatable {
         /// The names of the programs.
         package var agents: [String]
         package var state = State.untested
+        /// Whether they were seen to switch this very host off; only then is their word a proof of death.
+        package var isVerified = false
+        /// What a verification by this host waits for; nil if none runs.
+        package var verificationStep: String?
+        /// Why this host's last verification failed; nil if it did not.
+        package var verificationError: String?
         /// Whether a check runs, or was requested.
         package var isBeingChecked = false
         /// `on`, `off` or `mixed`, as the last check found it.
@@ -59,9 +75,10 @@ package struct FenceListReport: Codable, Sendable, Equatable {
     package init(levels: [Level]) { self.levels = levels }
 }
 
-/// Which fence agents are distrusted, in a form that hosts can merge in any order.
+/// Which fence agents are distrusted and which are verified, in a form that hosts can merge in any order.
 ///
-/// Each level of agents has a counter that only grows: odd means distrusted. The highest counter wins.
+/// Each level of agents has a counter that only grows: odd means distrusted. A second one, under
+/// another id, is odd while the level is verified. The highest counter wins.
 package struct AgentTrust: Codable, Hashable, Sendable {
     /// The counters, by the hash of a level's settings.
     package private(set) var counters: [String: Int]
@@ -73,6 +90,10 @@ package struct AgentTrust: Codable, Hashable, Sendable {
     package mutating func set(_ id: String, isTrusted: Bool) {
         if trusts(id) != isTrusted { counters[id, default: 0] &+= 1 }
     }
+
+    package func isVerified(_ proofID: String) -> Bool { !trusts(proofID) }
+
+    package mutating func set(_ proofID: String, isVerified: Bool) { set(proofID, isTrusted: !isVerified) }
 
     /// Takes over what another host knows about the levels `ids`.
     package mutating func merge(_ other: AgentTrust, about ids: [String]) {

@@ -28,6 +28,8 @@ package struct HostFacts: Codable, Hashable, Sendable {
     package var incident: IncidentMark?
     /// What it knows about fence agents that lied; nil if none ever did.
     package var agentTrust: AgentTrust?
+    /// Its daemon cannot take part in decisions yet; nil if it can.
+    package var isInQuarantine: Bool?
     /// Its NFS mounts; nil if it has none.
     package var nfsMounts: [NFSMount]?
 
@@ -39,6 +41,7 @@ package struct HostFacts: Codable, Hashable, Sendable {
         (version, phase, statefile) = (status.version, status.phase.rawValue, status.statefile.path)
         unheard = status.hosts.filter { !$0.isOwn && !$0.isHeard }.map(\.name)
         warnings = status.warnings.map(\.code)
+        if status.statefile.quarantine != nil { isInQuarantine = true }
         if !status.fencing.isArmed {
             watchdogError = status.fencing.error
             obstacles = watchdogObstacles

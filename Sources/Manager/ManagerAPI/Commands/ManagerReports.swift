@@ -55,6 +55,8 @@ package struct VMListReport: Codable, Sendable, Equatable {
     package var warnings: [String] = []
     /// How long a guest that is asked to stop may take, in seconds; nil where the record is not known.
     package var stopGraceSeconds: Int?
+    /// The hosts for which imported VMs may still wait; nil if there are none.
+    package var awaitedHosts: [String]?
 
     /// Creates an empty value.
     package init() {}

@@ -44,6 +44,8 @@ package struct AlertsReport: Codable, Sendable, Equatable {
     package var incident: String?
     /// What is wrong now, as this host sees it.
     package var problems: [String] = []
+    /// This host cannot judge the pool now, so `problems` may be incomplete.
+    package var isUnknown: Bool?
     package var receivers: [ReceiverReport] = []
 
     package init() {}

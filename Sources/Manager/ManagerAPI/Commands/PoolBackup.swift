@@ -14,6 +14,10 @@ package struct PoolBackup: Codable, Hashable, Sendable {
     ///
     /// It is nil in a backup from an earlier version, and after the rows were matched to the importing pool.
     package var hosts: [String]?
+    /// The names of all hosts that may still run its VMs; `matched` fills it in.
+    package var awaitedHosts: [String]?
+    /// Hosts of an earlier import that an operator has confirmed off.
+    package var hostsOff: [String]?
 
     /// Adapts the backup to a pool with these hosts, which may be fewer or in another order.
     ///
@@ -23,7 +27,7 @@ package struct PoolBackup: Codable, Hashable, Sendable {
         guard !names.isEmpty else { return self }
         let former = hosts ?? names
         var matched = self
-        matched.hosts = nil
+        (matched.hosts, matched.awaitedHosts) = (nil, hosts?.filter { !$0.isEmpty })
         func newRow(_ row: Int) -> Int? {
             former.indices.contains(row) ? names.firstIndex(of: former[row]) : nil
         }

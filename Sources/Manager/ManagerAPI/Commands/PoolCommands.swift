@@ -119,6 +119,8 @@ package struct HostMaintenanceCommand: AdminCommand {
     package var isShutdown: Bool?
     /// Only notes that the host, if it is in maintenance, is switched off.
     package var confirmsOff: Bool?
+    /// For `fence verify`: the host is emptied, and stays a member.
+    package var staysMember: Bool?
     /// The operator, for the ledger.
     package var by: String?
 

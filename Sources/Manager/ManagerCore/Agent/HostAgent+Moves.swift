@@ -54,6 +54,7 @@ extension HostAgent {
             return hasAskedToLeave && liveset.phase == "left" ? .rejoin : nil
         }
         guard !entry.isOver else { return liveset.phase == "left" ? .rejoin : nil }
+        guard entry.staysMember != true else { return liveset.phase == "left" ? .rejoin : nil }
         guard liveset.phase == "member", running.isEmpty, record.version.epoch == epoch else { return nil }
         let isNamed = record.vms.contains { vm in vm.startOrders.contains { $0.host == host } }
         guard !isNamed else { return nil }

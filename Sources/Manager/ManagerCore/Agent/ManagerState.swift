@@ -68,6 +68,8 @@ package struct ManagerState: Sendable {
     var budget: RecordBudget
     private var decider = RestartDecider()
     private var part: PoolRecord?
+    /// The record of this host's local copy, until it is a member.
+    private var kept: PoolRecord?
     private var acknowledged: RecordPayload?
     private var inFlight: RecordPayload?
     private var sequences: [Int: UInt64] = [:]
@@ -129,6 +131,12 @@ package struct ManagerState: Sendable {
     package mutating func learn(_ snapshot: LivesetSnapshot) {
         liveset = snapshot
         agent.learn(snapshot)
+        // The area gets it in the same write as the first report of this epoch ([REC-2]).
+        if snapshot.isMember, let kept = kept.take(), kept.version.epoch <= snapshot.epoch,
+            kept.version > part?.version ?? .zero
+        {
+            part = kept
+        }
         guard snapshot.isActingMaster else {
             // A newer epoch ends the role. Within the same epoch no other host can be master, so keep it.
             if let epoch = role.epoch, epoch < snapshot.epoch { role = .none }
@@ -178,15 +186,6 @@ package struct ManagerState: Sendable {
         takeOverEarly(now)
     }
 
-    /// The newest record in any area, as far as it was read.
-    package var newestRecord: PoolRecord? {
-        // A manager of an earlier version drops the fields that it does not know from its copy.
-        func rank(_ payload: RecordPayload) -> (RecordVersion, Int) {
-            (payload.master?.version ?? .zero, payload.report.hypervisor == nil ? 0 : 1)
-        }
-        return payloads.values.lazy.filter { $0.master != nil }.max { rank($0) < rank($1) }?.master
-    }
-
     /// Queues an operator's request; false if the queue is full.
     package mutating func ask(_ request: HostRequest) -> Bool {
         guard request.addressee != .master || changes.count < ManagerState.requestLimit else { return false }
@@ -194,21 +193,17 @@ package struct ManagerState: Sendable {
         return true
     }
 
-    /// The master's answer to a request; nil while it has not answered.
-    package func answer(to id: String) -> HostAnswer? { newestRecord?.answers.first { $0.id == id } }
-
     /// Withdraws a request, because it was answered or nobody waits any more.
     ///
     /// One that the master has read already may still be carried out.
     package mutating func forget(_ id: String) { requests.removeAll { $0.id == id } }
 
-    var changes: [HostRequest] { requests.filter { $0.addressee == .master } }
-    var tasks: [HostRequest] { requests.filter { $0.addressee != .master } }
-
     /// Switches to the record areas of a moved statefile (docs/decisions/0055).
     ///
-    /// This host keeps its state and writes it there. It reads the other hosts' areas again.
-    package mutating func areasChanged() {
+    /// This host keeps its state and writes it there, with the record of its local copy if that is newer. It
+    /// reads the other hosts' areas again.
+    package mutating func areasChanged(keeping record: PoolRecord? = nil) {
+        kept = record
         (inFlight, acknowledged) = (nil, nil)
         (payloads, sequences) = ([:], [:])
         role = .none
@@ -360,7 +355,7 @@ package struct ManagerState: Sendable {
     /// Takes the record over before this host acts, so that VMs can start early ([ACT-5]).
     private mutating func takeOverEarly(_ now: MonotonicInstant) {
         guard role == .none, let liveset, !liveset.failed.isEmpty, damaged.isEmpty, !distrustsOwnArea,
-            let record = newestRecord,
+            let record = newestRecord, !isRecovering,
             Evidence(liveset: liveset, reports: payloads.mapValues(\.report)).mayTakeOverEarly(record)
         else { return }
         takeOver(liveset.epoch, now)
@@ -369,7 +364,8 @@ package struct ManagerState: Sendable {
 
     private mutating func takeOver(_ epoch: UInt64, _ now: MonotonicInstant) {
         guard let liveset, liveset.epoch == epoch else { return }
-        isRecordComplete = damaged.isEmpty && !distrustsOwnArea
+        guard awaitedCopies.isEmpty || agent.mutation.copiesNotAwaited else { return }
+        isRecordComplete = damaged.isEmpty && !distrustsOwnArea && !isRecovering
         // Include a record that this run composed, even if its write is unconfirmed.
         let known = [newestRecord, newestKnown].compactMap { $0 }.max { $0.version < $1.version }
         var taken =
@@ -383,6 +379,7 @@ package struct ManagerState: Sendable {
             taken.version.sequence = max(taken.version.sequence, UInt64(max(now.nanoseconds, 0) / 1000))
         }
         (taken.master, taken.masterNumber) = (agent.host, liveset.masterNumber)
+        taken.recoveries = liveset.recoveries > 0 ? liveset.recoveries : nil
         takenOver = taken.version
         part = taken
         let shutOuts = decider.shutOuts

@@ -19,6 +19,7 @@ package struct PoolAlert: Hashable, Sendable {
 
     private static let levels: [EventKind: EventLevel] = [
         .statefileLost: .critical, .vmTwice: .critical, .fenceAgentLied: .critical,
+        .cannotFailOver: .critical,
         .hostLost: .error, .hostFenced: .error, .hostStorageLost: .error, .vmDown: .error,
         .managerSilent: .error,
         .vmAtRisk: .warning, .overcommitted: .warning, .fenceAgentFailed: .warning, .locksKept: .warning,

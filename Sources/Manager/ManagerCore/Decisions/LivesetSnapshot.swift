@@ -41,6 +41,10 @@ package struct LivesetSnapshot: Hashable, Sendable {
     package var generation = ""
     /// Where that statefile is.
     package var statefile = ""
+    /// How often `pool recover` has given the pool a new statefile.
+    package var recoveries = 0
+    /// No host waits for its certificate, and a new manager could open the statefile at once.
+    package var mayRestart = true
     /// Peers that reach the statefile keep this host alive without it.
     package var isVouched = false
     /// When the daemon saw each step of the newest loss of each host; only the ledger uses it.
@@ -98,8 +102,9 @@ extension LivesetSnapshot {
         isActingMaster = report.isActingMaster
         isFencing = report.isFencing
         isVouched = report.isVouched == true
+        mayRestart = report.isPortalDown != true && report.liveset.count == report.members.count
         (generation, statefile) = (report.generation, report.statefilePath)
         (certificates, losses) = (report.certificates, report.losses ?? [])
-        failed = report.failed ?? []
+        (failed, recoveries) = (report.failed ?? [], report.recoveries ?? 0)
     }
 }

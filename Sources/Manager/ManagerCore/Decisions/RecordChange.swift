@@ -91,8 +91,7 @@ extension PoolRecord {
             maintenance = maintenance?.map {
                 $0.host == host ? Maintenance(host: host, by: $0.by, wallSeconds: $0.wallSeconds) : $0
             }
-        case .restored:
-            restoredIn = nil
+        case .restored: (restoredIn, awaitedHosts) = (nil, nil)
         case .note(let vm, let text):
             update(vm) { $0.note = text }
         case .answer(let request, let answer):

@@ -15,6 +15,7 @@ extension RecordTransaction {
                 if let doubt = follow(edit, for: vm) { amend(vm.name) { $0.doubt = doubt } }
             }
         }
+        endHolds()
         let drifts = reports.flatMap { host, report in (report.hypervisor?.drifts ?? []).map { (host, $0) } }
         guard !drifts.isEmpty else { return }
         let byOrder = Dictionary(grouping: drifts, by: \.1.orderID)
@@ -42,7 +43,7 @@ extension RecordTransaction {
     }
 
     /// Applies a live definition; returns why that is impossible.
-    private mutating func follow(_ live: NewDefinition, for vm: VMEntry) -> String? {
+    mutating func follow(_ live: NewDefinition, for vm: VMEntry) -> String? {
         guard record.definitions[vm.definitionHash] != live.text else { return nil }
         guard vm.uuid == nil || vm.uuid == live.needs?.uuid else {
             return "its host reports another VM's definition"

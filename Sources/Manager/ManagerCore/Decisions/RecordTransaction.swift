@@ -81,6 +81,19 @@ struct RecordTransaction {
             + " \(mute.sorted().map(name).joined(separator: ", "))"
     }
 
+    /// The hosts of a backup may run its VMs without being members of this pool.
+    func doubtAboutImport() -> String? {
+        guard let since = record.restoredIn else { return nil }
+        let missing = (record.awaitedHosts ?? []).filter { name in
+            let report = input.liveset.hosts.firstIndex(of: name).flatMap { input.reports[$0] }
+            return report?.seen ?? .zero < since
+        }
+        guard !missing.isEmpty else { return nil }
+        return
+            "waits for \(missing.joined(separator: ", ")), where the imported VMs may still run; let each join"
+            + " the pool, or switch it off and run 'holdfast host confirm-off HOST'"
+    }
+
     /// Why no VM can go to a host at the moment; nil for a target.
     func targetObjection(_ host: Int) -> String? {
         let liveset = input.liveset

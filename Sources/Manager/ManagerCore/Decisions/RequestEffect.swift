@@ -114,6 +114,7 @@ extension PoolRecord {
         entries.removeAll { $0.host == request.host }
         entries.append(Maintenance(host: request.host, by: by, wallSeconds: wallSeconds))
         entries[entries.count - 1].endingBoot = request.endingBoot
+        entries[entries.count - 1].staysMember = request.staysMember
         maintenance = entries
     }
 
@@ -123,7 +124,9 @@ extension PoolRecord {
         for request in backup.vms where !has(request) && vm(request.name) == nil {
             register(request)
             restoredIn = version
+            awaitedHosts = Set((awaitedHosts ?? []) + (backup.awaitedHosts ?? [])).sorted()
         }
+        awaitedHosts?.removeAll { backup.hostsOff?.contains($0) == true }
     }
 }
 
@@ -147,7 +150,9 @@ extension HostRequest {
         case .task: "a task for hosts"
         case .maintenance(let request):
             request.isOn ? "take a host into maintenance" : "end a host's maintenance"
-        case .restore(let backup): "import \(backup.vms.count) VMs from a backup"
+        case .restore(let backup):
+            backup.hostsOff.map { "note that \($0.joined(separator: ", ")) is switched off" }
+                ?? "import \(backup.vms.count) VMs from a backup"
         }
     }
 }

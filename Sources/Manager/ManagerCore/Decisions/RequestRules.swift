@@ -47,6 +47,8 @@ package enum RequestRules {
             refusal = MoveRules.refusal(requested, transaction)
             accepted = MoveRules.acceptance(requested, transaction)
         case .note: accepted = "noted"
+        case .restore(let backup) where backup.hostsOff != nil:
+            accepted = "imported VMs no longer wait for that host"
         case .task: (refusal, accepted) = ("hosts answer this request themselves", "")
         case .restore(let backup):
             refusal = refusalOf(backup, on: record, liveset: liveset, budget: budget)

@@ -19,11 +19,13 @@ extension RestartDecider {
         var ordering = Ordering()
         var (waiting, later) = candidates(transaction, &ordering)
         guard transaction.isActive, !waiting.isEmpty else { return ordering }
-        let doubt = transaction.doubtAboutRecord()
+        let (doubt, absent) = (transaction.doubtAboutRecord(), transaction.doubtAboutImport())
         for vm in waiting {
             // An import casts no doubt on VMs that the pool has run itself.
             let isDoubted = transaction.input.doubtedBefore != nil || vm.release == nil
-            ordering.reasons[vm.name] = (isDoubted ? doubt : nil) ?? transaction.startObstacle(vm)
+            ordering.reasons[vm.name] =
+                (isDoubted ? doubt : nil) ?? (vm.release == nil ? absent : nil)
+                ?? transaction.startObstacle(vm)
         }
         waiting.removeAll { ordering.reasons[$0.name] != nil }
         guard !waiting.isEmpty else { return ordering }

@@ -37,6 +37,11 @@ extension RestartDecider {
             // Outside *active* nothing is restarted, so nothing needs to be known dead ([JOIN-3], [LEAVE-2]).
             // After an early takeover another failed host may run it, so no links may come up ([ACT-5]).
             guard transaction.isActive, transaction.record.awaitedLives == nil else { return }
+            if transaction.awaitsKeptChanges(of: vm, startOrder, proof),
+                pacing.mayWaitForReport(on: startOrder.orderID, now: transaction.input.now)
+            {
+                return
+            }
             hostLost(vm, startOrder, proof, &transaction)
         case .running(let guest):
             guard !startOrder.isRunning, guest.isExecuting, guest.state != .stopping else { return }
@@ -73,6 +78,11 @@ extension RestartDecider {
         )
         transaction.add(.release(vm: vm.name, startOrder.orderID, release, .hostLost, failures: 0))
         transaction.noteUnwatched(vm, lost: startOrder)
+        if vm.doubt == nil, let doubt = transaction.doubt(about: vm, lost: startOrder) {
+            transaction.amend(vm.name, "it is not restarted without the operator: \(doubt)") {
+                ($0.doubt, $0.unreportedOrder) = (doubt, startOrder)
+            }
+        }
         if startOrder.isShutOut == true { completeEarlyStart(vm.name, proof, &transaction) }
         guard vm.spec.priority == .unprotected || transaction.input.mutation.protectedLeftOff,
             startOrder.isRunning || startOrder.arrival != nil

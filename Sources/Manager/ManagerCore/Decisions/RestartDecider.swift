@@ -74,7 +74,9 @@ package struct RestartDecider: Sendable {
         transaction.endEarlyTakeover()
         settleStartOrders(&transaction)
         followFacts(&transaction)
-        if transaction.record.restoredIn != nil, transaction.doubtAboutRecord() == nil {
+        if transaction.record.restoredIn != nil, transaction.doubtAboutRecord() == nil,
+            transaction.doubtAboutImport() == nil
+        {
             transaction.add(.restored)
         }
         let unproved = shutOutFailedHosts(&transaction)

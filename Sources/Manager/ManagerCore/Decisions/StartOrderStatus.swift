@@ -97,8 +97,10 @@ struct Evidence {
 
     /// Whether the order's host has confirmed the migration; this stays valid after the host dies.
     func hasMigratedOut(_ startOrder: StartOrder) -> Bool {
-        guard let report = reports[startOrder.host], report.number == startOrder.number else { return false }
-        return report.result(of: startOrder.orderID)?.outcome == .migratedOut || mutation.sourceFreedEarly
+        // An empty source takes a new number when the pool is enabled again.
+        guard let report = reports[startOrder.host] else { return false }
+        return report.result(of: startOrder.orderID)?.outcome == .migratedOut
+            || report.number == startOrder.number && mutation.sourceFreedEarly
     }
 
     /// The failure that the source host reports for the migration to `successor`; nil if there is none.

@@ -10,6 +10,7 @@ struct StartPacing: Sendable {
     private var bars: [String: [Int: MonotonicInstant]] = [:]
     private var settledAt: [String: MonotonicInstant] = [:]
     private var orderedAt: [StartOrderID: MonotonicInstant] = [:]
+    private var awaitedSince: [StartOrderID: MonotonicInstant] = [:]
     private var failedMoves: [String: Int] = [:]
     private var stayUntil: [String: MonotonicInstant] = [:]
 
@@ -106,6 +107,13 @@ struct StartPacing: Sendable {
         return now - since
     }
 
+    /// Whether the end of an order may still wait for its host's manager, which has just booted.
+    mutating func mayWaitForReport(on orderID: StartOrderID, now: MonotonicInstant) -> Bool {
+        let since = awaitedSince[orderID] ?? now
+        awaitedSince[orderID] = since
+        return now - since < ManagerState.silence
+    }
+
     /// Drops the state of VMs and orders that no longer exist.
     mutating func keep(vms: Set<String>, orderIDs: Set<StartOrderID>) {
         notBefore = notBefore.filter { vms.contains($0.key) }
@@ -114,5 +122,6 @@ struct StartPacing: Sendable {
         stayUntil = stayUntil.filter { vms.contains($0.key) }
         settledAt = settledAt.filter { vms.contains($0.key) }
         orderedAt = orderedAt.filter { orderIDs.contains($0.key) }
+        awaitedSince = awaitedSince.filter { orderIDs.contains($0.key) }
     }
 }

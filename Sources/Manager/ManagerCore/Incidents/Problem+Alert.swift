@@ -42,5 +42,6 @@ extension Problem {
         .vmAtRisk: ("HoldfastVMAtRisk", "would not be restarted"),
         .managerSilent: ("HoldfastManagerSilent", "has a silent manager"),
         .overcommitted: ("HoldfastOvercommitted", "The pool is over-committed"),
+        .cannotFailOver: ("HoldfastCannotFailOver", "This pool cannot fail over"),
     ]
 }

@@ -49,9 +49,13 @@ extension LivesetSnapshot {
     ///
     /// Each of `hosts` is watched by the next member in the order of rows whose manager is not `late`.
     func wards(among hosts: Set<Int>, late: Set<Int>) -> [Int] {
-        guard canReport(own) else { return [] }
+        // While no host can report, each watches its neighbour, and reports when the statefile is back.
+        let isOutage = storageLive.isEmpty && isMember
+        guard canReport(own) || isOutage else { return [] }
         let before = rows.filter { $0 < own }.reversed() + rows.filter { $0 > own }.reversed()
-        let last = before.firstIndex { canReport($0) && !late.contains($0) } ?? before.count
+        let last =
+            before.firstIndex { isOutage ? members[$0] != nil : canReport($0) && !late.contains($0) }
+            ?? before.count
         // An outage of the storage makes all managers late, and must not connect each host with all others.
         return Array(before.prefix(last + 1).filter(hosts.contains).prefix(4))
     }

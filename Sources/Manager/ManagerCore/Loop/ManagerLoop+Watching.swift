@@ -15,8 +15,12 @@ extension ManagerLoop {
         settle("hypervisor", driver.error)
         hypervisor.isDown = errors["hypervisor"] != nil
         if shutOuts != nil { hypervisor.canStartEarly = true }
-        guard let agent = core?.agent, let record = agent.record else { return }
-        if digest.version != record.version { take(record, host: agent.host) }
+        // Guests change while the statefile is away, too.
+        guard let record = newestKnownRecord,
+            let own = core?.agent.host ?? view.copy?.own
+        else { return }
+        if digest.version != record.version { take(record, host: own) }
+        hypervisor.hasRecalled = true
         for text in driver.disableAutostart(digest.ids) { log.warning(text) }
         guard let tracker else { return hypervisor.checked = digest.checkedFrom }
         if checking == nil, hypervisor.checked < digest.checkedFrom { checking = (digest.checkedFrom, now) }
@@ -29,25 +33,24 @@ extension ManagerLoop {
         hypervisor.edits = tracker.edits.sorted { $0.key < $1.key }.compactMap { former, edit in
             edit.text.map { NewDefinition(text: $0, basedOn: ContentHash.of(former), needs: edit.needs) }
         }
-        hypervisor.drifts = digest.own.compactMap { vm, order in
+        let drifts = digest.own.compactMap { vm, order -> HypervisorReport.Drift? in
             guard let recorded = record.definitions[vm.definitionHash],
                 let live = tracker.liveDefinition(orderID: "\(order.orderID)", recorded: recorded)
-            else {
-                // This run of the manager does not know yet, so the former run's report stands.
-                return core?.payloads[agent.host]?.report.hypervisor?.drifts.first {
-                    $0.orderID == order.orderID
-                }
-            }
+            else { return formerDrift(of: vm, order) }
+            watchedOrders.insert(order.orderID)
             guard live.text != nil || live.doubt != vm.doubt else { return nil }
             return HypervisorReport.Drift(live, of: vm, order)
         }
-        hypervisor.drifts += standIn(tracker)
+        hypervisor.drifts =
+            drifts + digest.unreported.compactMap(formerDrift) + withInherited(standIn(tracker), record)
         followProcessors(tracker)
     }
 
     private func take(_ record: PoolRecord, host: Int) {
         digest = RecordDigest(record, host: host)
         let orderIDs = Set(digest.own.map(\.order.orderID))
+        reportLateDrifts(record)
+        watchedOrders.formIntersection(orderIDs.union(digest.unreported.map(\.order.orderID)))
         supervisor.keep(orderIDs)
         starts.keep(orderIDs)
         tracker?.track(

@@ -38,6 +38,11 @@ package final class ManagerLoop {
     let tracker: (any GuestTracker)?
     /// Nil where no VM starts early.
     let shutOuts: (any ShutOutPort)?
+    let copies: (any LocalCopyPort)?
+    /// The orders of whose runs this host would have kept every change.
+    var watchedOrders: Set<StartOrderID> = []
+    /// What the previous run has seen of the guests of hosts that could not report.
+    var inheritedStandIns: [HypervisorReport.Drift] = []
     var digest = RecordDigest()
     var supervisor = GuestSupervisor()
     var starts = StartWatch()
@@ -77,6 +82,7 @@ package final class ManagerLoop {
         host: any HostPort,
         operators: any OperatorPort,
         shutOuts: (any ShutOutPort)? = nil,
+        copies: (any LocalCopyPort)? = nil,
         log: LoopLog
     ) {
         self.settings = settings
@@ -84,12 +90,13 @@ package final class ManagerLoop {
         self.driver = driver
         tracker = driver as? any GuestTracker
         self.shutOuts = driver is any EarlyStarter ? shutOuts : nil
-        self.store = store
+        (self.store, self.copies) = (store, copies)
         self.host = host
         self.operators = operators
         self.log = log
         view = ManagerView(host: settings.host)
         errors["record-opening"] = "the daemon has not begun to join the pool; 'holdfast status' says why"
+        recall()
     }
 
     /// Finds the guests that run already.
@@ -112,6 +119,7 @@ package final class ManagerLoop {
         takeRequests(now)
         takeEnds()
         followHypervisor(now)
+        keepCopy()
         let missing = digest.needs.missing(places: tracker?.volumes ?? [:], probe: host.missingStorages)
         supervise(missing, now)
         watchMaster(now)
@@ -158,6 +166,9 @@ package final class ManagerLoop {
         return liveset.failed.contains { digest.earlyHosts.contains($0.row) }
     }
 
+    /// What the daemon said last.
+    package var liveset: LivesetSnapshot? { view.liveset }
+
     /// How many guests run here, or may.
     package var guestCount: Int { driver.guests().count }
 
@@ -199,8 +210,11 @@ package final class ManagerLoop {
 
     private func open(_ opened: OpenedAreas) {
         settle("record-opening", nil)
-        // A move copies the areas. A blank one means a new format, in which no old epoch or order counts.
-        if generation != opened.generation, opened.areas[opened.own] == .blank {
+        // A move copies the areas, and after a recovery the hosts fill them. Otherwise a blank area means a
+        // new format, in which no old epoch or order counts.
+        if generation != nil, generation != opened.generation, opened.areas[opened.own] == .blank,
+            view.liveset?.recoveries == 0
+        {
             let text =
                 "the statefile was formatted again, so this request and the pool record are gone;"
                 + " run 'holdfast pool import', then repeat the command"
@@ -208,6 +222,10 @@ package final class ManagerLoop {
                 operators.settle(HostAnswer(id: request.id, isAccepted: false, text: text))
             }
             (core, digest, hypervisor, checking) = (nil, RecordDigest(), HypervisorReport(), nil)
+            view.copy = nil
+        }
+        if core == nil, view.copy == nil, case .payload(_, let former) = opened.areas[opened.own] {
+            hypervisor.drifts = former.report.hypervisor?.drifts ?? []
         }
         (generation, view.hosts) = (opened.generation, opened.hostNames)
         (isReading, isMoving, readingAt) = (false, false, .distantPast)
@@ -224,7 +242,7 @@ package final class ManagerLoop {
                 budget: budget,
                 mutation: settings.mutation
             )
-        core.areasChanged()
+        core.areasChanged(keeping: view.copy?.record)
         core.budget = budget
         if let liveset = view.liveset, isOfOpenAreas(liveset) { core.learn(liveset) }
         self.core = core
@@ -279,6 +297,10 @@ package final class ManagerLoop {
                 || liveset.isActingMaster != view.liveset?.isActingMaster
             {
                 readingAt = .distantPast
+            }
+            // The areas may still be sought on a statefile that the pool has left.
+            if generation == nil, liveset.statefile != view.liveset?.statefile {
+                _ = store.move(to: liveset.statefile)
             }
             view.liveset = liveset
             guard isOfOpenAreas(liveset) else { return follow(liveset) }
@@ -341,7 +363,8 @@ package final class ManagerLoop {
         return facts
     }
 
-    func publish() {
+    /// Hands the present view to the other threads.
+    package func publish() {
         (view.core, view.errors, view.turnedAt) = (core, errors, host.now())
         (view.guests, view.totalMiB) = (driver.guests().map { RunningGuest($0) }, driver.totalMiB)
         operators.publish(view)

@@ -7,6 +7,8 @@ package struct ManagerView: Sendable {
     package var host: String
     /// Everything that was decided and read; nil before the record areas are open.
     package var core: ManagerState?
+    /// What this host keeps on its own disk; nil before it has adopted a record.
+    package var copy: LocalCopy?
     /// The names of the hosts, by row.
     package var hosts: [String] = []
     /// The newest liveset; nil before the daemon's first answer.
@@ -32,4 +34,23 @@ package struct ManagerView: Sendable {
 
     /// The view of a host that knows nothing yet.
     package init(host: String) { self.host = host }
+}
+
+extension ManagerView {
+    /// Whether the record areas were read since they were opened.
+    var hasReadAreas: Bool { core != nil && readAt != nil }
+
+    /// The newest record that this host knows, from the statefile or from its own disk.
+    package var record: PoolRecord? {
+        [core?.newestRecord, copy?.record].compactMap { $0 }.max { $0.version < $1.version }
+    }
+
+    /// Why this host cannot say which VMs the pool has; nil if it can.
+    package var whyRecordIsUnknown: String? {
+        guard record == nil else { return nil }
+        // A pool that was never enabled has no record.
+        if hasReadAreas, core?.damaged.isEmpty == true, liveset?.recoveries == 0 { return nil }
+        let error = ["record-opening", "record-reading", "record-damage"].compactMap { errors[$0] }.first
+        return error ?? "the manager has not read it yet"
+    }
 }

@@ -41,6 +41,8 @@ struct RecordDigest {
     private(set) var ids: Set<String> = []
     /// The VMs with an order for this host.
     private(set) var own: [(vm: VMEntry, order: StartOrder)] = []
+    /// The VMs that are held until this host has reported about their last run.
+    private(set) var unreported: [(vm: VMEntry, order: StartOrder)] = []
     private(set) var checkedFrom = RecordVersion.zero
     /// The hosts of the VMs that start early.
     private(set) var earlyHosts: Set<Int> = []
@@ -54,6 +56,9 @@ struct RecordDigest {
     init(_ record: PoolRecord, host: Int) {
         (version, needs, ids) = (record.version, PoolNeeds(record), Set(record.vms.map(\.id)))
         own = record.vms.flatMap { vm in vm.startOrders.filter { $0.host == host }.map { (vm, $0) } }
+        unreported = record.vms.compactMap { vm in
+            vm.unreportedOrder.flatMap { $0.host == host ? (vm, $0) : nil }
+        }
         checkedFrom = record.vms.compactMap(\.checkedFrom).max() ?? .zero
         earlyHosts = Set(record.vms.filter(\.startsEarly).compactMap(\.startOrders.first?.host))
         busyHosts = Set(record.vms.compactMap(\.startOrders.first?.host))

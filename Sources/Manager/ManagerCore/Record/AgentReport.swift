@@ -133,6 +133,8 @@ package struct HypervisorReport: Codable, Hashable, Sendable {
     package var edits: [NewDefinition] = []
     /// Its manager knows early starts, and its driver can make them.
     package var canStartEarly: Bool?
+    /// `drifts` includes what this host has kept from its earlier boots.
+    package var hasRecalled: Bool?
 
     package init() {}
 }

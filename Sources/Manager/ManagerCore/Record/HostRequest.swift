@@ -112,6 +112,8 @@ package struct MaintenanceRequest: Codable, Hashable, Sendable {
     package var endingBoot: String?
     /// Only notes that the host is switched off.
     package var confirmsOff: Bool?
+    /// For a verification of its fence agents: it is emptied, and stays a member.
+    package var staysMember: Bool?
 
     /// Creates a request for `host`.
     package init(host: Int, isOn: Bool) {

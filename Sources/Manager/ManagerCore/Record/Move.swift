@@ -62,6 +62,9 @@ package struct Maintenance: Codable, Hashable, Sendable {
     /// An operator has confirmed that the host is switched off.
     package var isConfirmedOff: Bool?
 
+    /// Its fence agents are verified, so it stays a member.
+    package var staysMember: Bool?
+
     /// The maintenance of `host`.
     package init(host: Int, by: String, wallSeconds: Int64) {
         self.host = host

@@ -27,6 +27,10 @@ package struct PoolRecord: Codable, Hashable, Sendable {
     ///
     /// Nothing is started before every host that may be alive has acted on it and said what it runs.
     package var restoredIn: RecordVersion?
+    /// The hosts of that backup that have neither reported nor been confirmed off, by name.
+    package var awaitedHosts: [String]?
+    /// How often the pool had been recovered when a master last took this record over; nil for never.
+    package var recoveries: Int?
     /// The failed hosts that were not certified dead when a master took this record over ([ACT-5]).
     ///
     /// They may run VMs by orders that this record does not know. So only early starts are made meanwhile.

@@ -6,7 +6,7 @@ extension VMEntry: Codable {
         case name, definitionHash, isWantedOn, wantedSince, isStopForced, homeHost
         case startOrders, release, failures, note, needs, moveTo
         case movedFrom, doubt, overrides, search, checkedFrom, firmwareSerials
-        case heartbeatRestarts, diskHistory, diskHomes
+        case heartbeatRestarts, diskHistory, diskHomes, unreportedOrder
     }
 
     package init(from decoder: any Decoder) throws {
@@ -26,6 +26,7 @@ extension VMEntry: Codable {
         moveTo = try fields.decodeIfPresent(MoveRequest.self, forKey: .moveTo)
         movedFrom = try fields.decodeIfPresent(Int.self, forKey: .movedFrom)
         doubt = try fields.decodeIfPresent(String.self, forKey: .doubt)
+        unreportedOrder = try fields.decodeIfPresent(StartOrder.self, forKey: .unreportedOrder)
         overrides = try fields.decodeIfPresent(StartOverrides.self, forKey: .overrides)
         search = try fields.decodeIfPresent(Search.self, forKey: .search)
         checkedFrom = try fields.decodeIfPresent(RecordVersion.self, forKey: .checkedFrom)
@@ -52,6 +53,7 @@ extension VMEntry: Codable {
         try fields.encodeIfPresent(moveTo, forKey: .moveTo)
         try fields.encodeIfPresent(movedFrom, forKey: .movedFrom)
         try fields.encodeIfPresent(doubt, forKey: .doubt)
+        try fields.encodeIfPresent(unreportedOrder, forKey: .unreportedOrder)
         try fields.encodeIfPresent(overrides, forKey: .overrides)
         try fields.encodeIfPresent(search, forKey: .search)
         try fields.encodeIfPresent(checkedFrom, forKey: .checkedFrom)

@@ -37,6 +37,8 @@ package struct VMEntry: Hashable, Sendable {
     ///
     /// It is not started until the operator decides.
     package var doubt: String?
+    /// The lost order about which `doubt` is, until its host has reported what it kept of that run ([REC-3]).
+    package var unreportedOrder: StartOrder?
     /// They apply until it runs.
     package var overrides: StartOverrides?
     /// Which hosts must report that they do not run it, before its next start.

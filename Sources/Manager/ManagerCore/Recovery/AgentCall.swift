@@ -16,9 +16,22 @@ package struct AgentCall: Hashable, Sendable {
         (self.id, self.agent, self.action) = (id, agent, action)
     }
 
+    /// Whether `input` needs the agent's metadata.
+    package var needsMetadata: Bool { action != .metadata && !agent.falseOptions.isEmpty }
+
     /// The program's standard input; `secrets` holds the contents of the agent's secret files.
-    package func input(secrets: [String: String]) -> String {
-        let pairs = agent.options.merging(secrets) { $1 }.sorted { $0.key < $1.key }
+    ///
+    /// An option that is false is left out, unless `metadata` gives it a true default.
+    package func input(secrets: [String: String], metadata: String = "") -> String {
+        var options = agent.options
+        let parameters = AgentCall.parameters(in: metadata)
+        for key in agent.falseOptions {
+            let text = parameters[AgentCall.spelled(key)]?.lowercased() ?? ""
+            if ["1", "true", "yes", "on"].contains(where: { text.contains("default=\"\($0)\"") }) {
+                options[key] = "0"
+            }
+        }
+        let pairs = options.merging(secrets) { $1 }.sorted { $0.key < $1.key }
         return (["action=\(action.rawValue)"] + pairs.map { "\($0)=\($1)" }).joined(separator: "\n") + "\n"
     }
 
@@ -43,16 +56,27 @@ package struct AgentCall: Hashable, Sendable {
         }
     }
 
+    private static func spelled(_ name: some StringProtocol) -> String {
+        String(name.map { $0 == "-" ? "_" : $0 })
+    }
+
+    /// The text of each parameter in an agent's metadata, by its name.
+    private static func parameters(in metadata: String) -> [String: Substring] {
+        let texts = metadata.split(separator: "<parameter name=\"").dropFirst()
+        return Dictionary(texts.map { (spelled($0.prefix { $0 != "\"" }), $0) }) { first, _ in first }
+    }
+
     /// Agents ignore an option that they do not know, so a typing mistake would go unnoticed.
     private func check(metadata: String) -> AgentAnswer {
-        func spelled(_ name: some StringProtocol) -> String { String(name.map { $0 == "-" ? "_" : $0 }) }
-        let known = Set(
-            metadata.split(separator: "<parameter name=\"").dropFirst().map {
-                spelled($0.prefix { $0 != "\"" })
-            }
-        )
-        let given = Array(agent.options.keys) + agent.secretFiles.keys
-        let unknown = given.filter { !known.contains(spelled($0)) }.sorted()
+        // Agents that close a port or remove a key want to be told *on* at each boot.
+        let actions = metadata.split(separator: "<action ").dropFirst().map { $0.prefix { $0 != ">" } }
+        guard !actions.contains(where: { $0.contains("name=\"on\"") && $0.contains("automatic=\"1\"") })
+        else {
+            return .failed("it cuts no power, so a host that it calls off can still run")
+        }
+        let known = AgentCall.parameters(in: metadata)
+        let given = Array(agent.options.keys) + agent.secretFiles.keys + agent.falseOptions
+        let unknown = given.filter { known[AgentCall.spelled($0)] == nil }.sorted()
         guard !unknown.isEmpty else { return .done }
         return .failed("it has no option \(unknown.joined(separator: ", ")); see 'man \(agent.name)'")
     }

@@ -17,6 +17,7 @@ struct LevelHealth: Sendable {
     var isAlerted = false
     /// The agents said *off* about a member, whose next signs or removal will show whether that is true.
     var awaitsVerdict = false
+    var verificationError: String?
 }
 
 /// The check that runs; there is one at a time.
@@ -58,7 +59,7 @@ extension FenceAgentDecider {
             health[level.id, default: LevelHealth()].dueAt = first
         }
         return levels.first { level in
-            level.host != lives.own && trust.trusts(level.id)
+            level.host != lives.own && trust.trusts(level.id) && !spared.contains(level.host)
                 && lives.host(named: level.host)?.isMember != false && now >= health[level.id]?.dueAt ?? now
         }
     }

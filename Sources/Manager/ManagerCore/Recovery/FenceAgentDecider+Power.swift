@@ -52,7 +52,7 @@ extension FenceAgentDecider {
     }
 
     private func needsProof(_ host: IncarnationsReport.Host, _ lives: IncarnationsReport) -> Bool {
-        guard host.name != lives.own, !host.isCertified else { return false }
+        guard host.name != lives.own, !host.isCertified, !spared.contains(host.name) else { return false }
         return (host.hasFailed || mutation.agentBeforeView && !host.isHeard)
             && levels.contains { $0.host == host.name }
     }
@@ -122,8 +122,15 @@ extension FenceAgentDecider {
             return
         case .done(let stillOn, _) where stillOn.isEmpty:
             claims[level.id] = OffClaim(number: job.number, saidAt: now)
-            job.stage = .watching(level, saidAt: now, nextProof: now)
-            let sentence = "\(level.words) confirmed after \(now - job.begunAt) that \(level.host) is off"
+            var sentence = "\(level.words) confirmed after \(now - job.begunAt) that \(level.host) is off"
+            if trust.isVerified(level.proofID) || mutation.unverifiedAgentBelieved {
+                job.stage = .watching(level, saidAt: now, nextProof: now)
+            } else {
+                // A later level may be verified.
+                let own = levels.filter { $0.host == level.host }
+                job.stage = own.contains { trust.isVerified($0.proofID) } ? .waiting(until: now) : .idle
+                sentence += "; that is no proof, because 'holdfast fence verify \(level.host)' has not passed"
+            }
             return book.log(.powerSwitched, level.host, sentence)
         case .done(let stillOn, _): error = "\(stillOn[0].name) says that the power is still on"
         case .failed(let why): error = why

@@ -15,6 +15,10 @@ package struct FenceAgentDecider: Sendable {
         case trustSeen(AgentTrust)
         /// The operator asked for a check.
         case testAsked(host: String, trustsAgain: Bool)
+        /// The operator asked for a verification.
+        case verificationAsked(FenceVerifyCommand)
+        /// The hosts that are emptied for a verification, by any host; the master leaves their power alone.
+        case sparing(Set<String>)
     }
 
     let levels: [FenceLevel]
@@ -29,9 +33,17 @@ package struct FenceAgentDecider: Sendable {
     var health: [String: LevelHealth] = [:]
     var claims: [String: OffClaim] = [:]
     var check: LevelCheck?
+    var verification: Verification?
+    var spared: Set<String> = []
 
-    package init(agents: [FenceAgent], checkInterval: TimeSpan, mutation: Mutation = Mutation()) {
-        (levels, self.checkInterval, self.mutation) = (FenceLevel.all(of: agents), checkInterval, mutation)
+    package init(
+        agents: [FenceAgent],
+        machines: [String: String] = [:],
+        checkInterval: TimeSpan,
+        mutation: Mutation = Mutation()
+    ) {
+        levels = FenceLevel.all(of: agents, machines: machines)
+        (self.checkInterval, self.mutation) = (checkInterval, mutation)
     }
 
     package mutating func step(_ event: Event, now: MonotonicInstant, into orders: inout [AgentOrder]) {
@@ -40,8 +52,16 @@ package struct FenceAgentDecider: Sendable {
             judgeClaims(lives)
             switchPower(lives, now: now)
             checkAgents(lives, now: now)
+            verify(lives, now: now)
         case .callEnded(let id, let answer): book.ended(id, answer, now: now)
-        case .trustSeen(let other): trust.merge(other, about: levels.map(\.id))
+        case .trustSeen(let other): trust.merge(other, about: levels.flatMap { [$0.id, $0.proofID] })
+        case .verificationAsked(let asked):
+            guard verification == nil,
+                let level = levels.first(where: { $0.host == asked.host && $0.number == asked.level })
+            else { break }
+            verification = Verification(level)
+            health[level.id, default: LevelHealth()].verificationError = nil
+        case .sparing(let hosts): spared = hosts
         case .testAsked(let host, let trustsAgain):
             for level in levels where level.host == host {
                 health[level.id, default: LevelHealth()].request = trustsAgain ? .checkAndTrust : .check
@@ -54,6 +74,7 @@ package struct FenceAgentDecider: Sendable {
     /// Whether it waits for the daemon's next answers, so that the shell should ask often.
     package var isBusy: Bool {
         powerOffs.values.contains { !$0.isOver } || health.values.contains { $0.awaitsVerdict }
+            || verification != nil
     }
 
     package func report(now: MonotonicInstant) -> FenceListReport {
@@ -69,6 +90,10 @@ package struct FenceAgentDecider: Sendable {
                 row.state = health.error != nil ? .failing : health.checkedAt == nil ? .untested : .working
                 if !trust.trusts(level.id) { row.state = .distrusted }
                 row.isBeingChecked = health.request != nil || check?.level == level || health.awaitsVerdict
+                (row.isVerified, row.verificationError) = (
+                    trust.isVerified(level.proofID), health.verificationError
+                )
+                if verification?.level == level { row.verificationStep = verification?.words }
                 row.checkAgeMilliseconds = health.checkedAt.map { (now - $0).inMilliseconds }
                 row.answerMilliseconds = health.answerTime?.inMilliseconds
                 return row
@@ -85,6 +110,7 @@ package struct FenceAgentDecider: Sendable {
             if verdict != .stands { claims[level.id] = nil }
             guard verdict == .refuted else { continue }
             trust.set(level.id, isTrusted: false)
+            trust.set(level.proofID, isVerified: false)
             let harm =
                 powerOffs[level.host]?.provedBy == level.id
                 ? "The pool believed it, so the VMs of \(level.host) may have run twice: check their disks. "

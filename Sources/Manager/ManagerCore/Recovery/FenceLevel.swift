@@ -8,17 +8,25 @@ package struct FenceLevel: Hashable, Sendable {
     package let agents: [FenceAgent]
     /// A hash of the settings that choose the devices, so that corrected settings are trusted afresh.
     package let id: String
+    /// The same with the host's machine, so that no verification passes to a machine that replaces it.
+    package let proofID: String
 
     /// Groups `agents`, by host and then in the order in which the levels are tried.
-    package static func all(of agents: [FenceAgent]) -> [FenceLevel] {
-        Dictionary(grouping: agents) { "\($0.host)\n\($0.level)" }.values.map { FenceLevel($0) }
-            .sorted { ($0.host, $0.number) < ($1.host, $1.number) }
+    ///
+    /// `machines` has the public key of each host, by name.
+    package static func all(of agents: [FenceAgent], machines: [String: String] = [:]) -> [FenceLevel] {
+        Dictionary(grouping: agents) { "\($0.host)\n\($0.level)" }.values.map {
+            FenceLevel($0, machines[$0[0].host] ?? "")
+        }
+        .sorted { ($0.host, $0.number) < ($1.host, $1.number) }
     }
 
-    private init(_ agents: [FenceAgent]) {
+    private init(_ agents: [FenceAgent], _ machine: String) {
         (host, number, self.agents) = (agents[0].host, agents[0].level, agents)
         let devices = agents.map { "\($0.program) \($0.options.map { "\($0)=\($1)" }.sorted())" }
         id = String(ContentHash.of(([host] + devices.sorted()).joined(separator: "\n")).prefix(16))
+        let switches = agents.flatMap(\.falseOptions).sorted().joined(separator: " ")
+        proofID = "verified-" + ContentHash.of("\(id) \(switches) \(machine)").prefix(16)
     }
 
     /// The level as messages name it: `fence_apc + fence_apc (level 2 of lab3)`.

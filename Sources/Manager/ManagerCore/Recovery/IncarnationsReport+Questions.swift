@@ -4,6 +4,7 @@ package import PoolModel
 extension IncarnationsReport {
     var networkTimeout: TimeSpan { .milliseconds(networkTimeoutMilliseconds) }
     var storageTimeout: TimeSpan { .milliseconds(storageTimeoutMilliseconds) }
+    var certainlyDead: TimeSpan { certainlyDeadMilliseconds.map { .milliseconds($0) } ?? .seconds(600) }
     var lastRound: MonotonicInstant { lastRoundNanoseconds.map { .init(nanoseconds: $0) } ?? .distantPast }
 
     func host(named name: String) -> Host? { hosts.first { $0.name == name } }

@@ -51,7 +51,9 @@ extension ReportBuilder {
 
     /// What keeps this manager or another member's from restarting VMs.
     func faults(now: MonotonicInstant) -> [String] {
-        var faults = ["record-opening", "record-writing", "hypervisor"].compactMap { view.errors[$0] }
+        var faults = ["record-opening", "record-writing", "local-copy", "hypervisor"].compactMap {
+            view.errors[$0]
+        }
         if let turnedAt = view.turnedAt, now - turnedAt > ManagerState.silence {
             faults.append(ReportBuilder.silence(of: view.host))
         }

@@ -16,7 +16,7 @@ package struct ReportBuilder {
             view.liveset ?? LivesetSnapshot(hosts: view.hosts, own: view.core?.agent.host ?? 0, boot: "")
         if liveset.hosts.isEmpty { liveset.hosts = view.hosts }
         self.liveset = liveset
-        record = view.core?.newestRecord
+        record = view.record
         let reports = view.core?.payloads.mapValues(\.report) ?? [:]
         evidence = Evidence(liveset: liveset, reports: reports)
     }
@@ -35,10 +35,17 @@ package struct ReportBuilder {
         report.settings = entry.spec.changedTexts
         report.settings?[VMSpec.affinityKey] = report.affinity
         guard let startOrder = entry.startOrders.first else {
-            report.state = entry.isWantedOn ? "waiting" : "off"
+            report.state = !view.hasReadAreas ? "unknown" : entry.isWantedOn ? "waiting" : "off"
             return report
         }
         (report.host, report.orderID) = (name(startOrder.host), "\(startOrder.orderID)")
+        // Without a view, a host that is not in the liveset is not known to be dead.
+        guard view.hasReadAreas, liveset.epoch > 0 else {
+            let own = view.guests.first { $0.isRun(of: entry) }
+            (report.state, report.detail) = (own?.state.rawValue ?? "unknown", own?.detail)
+            if own == nil { report.note = "was last known on \(name(startOrder.host))" }
+            return report
+        }
         do throws(EarlyStartObstacle) {
             if entry.startsEarly { _ = try evidence.fences(of: startOrder, on: entry) }
         } catch { report.earlyStartObstacle = error.description }
@@ -62,8 +69,27 @@ package struct ReportBuilder {
         report.record = record?.version ?? .zero
         report.master = liveset.master.map(name)
         report.warnings = warnings()
-        report.stopGraceSeconds = record?.settings.stopGraceSeconds
+        (report.stopGraceSeconds, report.awaitedHosts) = (
+            record?.settings.stopGraceSeconds, record?.awaitedHosts
+        )
         return report
+    }
+
+    /// The record with the changes that hosts have reported; no master takes them over while HA is off.
+    package var followedRecord: PoolRecord? {
+        guard let record else { return nil }
+        var input = transaction(record).input
+        if let copy = view.copy {
+            var own = input.reports[copy.own] ?? AgentReport(host: copy.own, boot: copy.boot)
+            let others = (own.hypervisor?.drifts ?? []).filter { $0.ownersBeat != nil }
+            own.hypervisor = own.hypervisor ?? HypervisorReport()
+            own.hypervisor?.drifts = copy.drifts + others
+            input.reports[copy.own] = own
+        }
+        input.budget = RecordBudget(bytes: .max)
+        var followed = RecordTransaction(input)
+        followed.followDefinitions()
+        return followed.record
     }
 
     /// The settings in the pool record; nil unless the record areas were read a moment ago.
@@ -224,6 +250,9 @@ package struct ReportBuilder {
     /// Why the record may be stale or VMs cannot start.
     func warnings() -> [String] {
         var warnings = view.errors.sorted { $0.key < $1.key }.map(\.value)
+        if !view.hasReadAreas, record != nil {
+            warnings.append("this is the copy on this host's disk; the pool's present state is unknown")
+        }
         guard view.liveset != nil else { return warnings }
         switch liveset.poolState {
         case .active: break

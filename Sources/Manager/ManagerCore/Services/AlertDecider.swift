@@ -5,6 +5,7 @@ import PoolModel
 /// Turns what this host sees into alerts, the pool's problems and incidents.
 struct AlertDecider {
     private var alerts = PoolAlerts()
+    private var failover = FailoverWatch()
     private(set) var book: IncidentBook
     /// Nil while this host cannot judge the pool.
     private(set) var problems: [Problem]?
@@ -17,11 +18,16 @@ struct AlertDecider {
 
     /// Returns the alerts that are new.
     mutating func step(_ seen: ServiceSnapshot, agents: FenceListReport) -> [PoolAlert] {
-        let news = alerts.look(seen.view, seen.outlook, seen.status, now: seen.now)
+        let news =
+            alerts.look(seen.view, seen.outlook, seen.status, now: seen.now)
+            + failover.look(seen.view, seen.status, now: seen.now)
         (speaks, problems) = (false, nil)
         if let liveset = seen.view.liveset, let status = seen.status {
             speaks = liveset.isActingMaster || liveset.master == liveset.own && !status.statefile.isLive
             problems = alerts.standing.map { $0.compactMap { Problem($0) } + Problem.liars(in: agents) }
+        }
+        if let problem = failover.standing.flatMap({ Problem($0) }), let status = seen.status {
+            (speaks, problems) = (speaks || failover.speaks(status), [problem] + (problems ?? []))
         }
         guard seen.hasReceivers || book.mark != nil else {
             ledgerCount = nil

@@ -12,6 +12,7 @@ extension ServiceLoop {
         let awaitsLocks = locks.hasRetries || isAnyOut && !seen.view.isIdle
         guard !settings.agents.isEmpty || isAnyOut || locks.hasRetries else { return awaitsLocks }
         for trust in reports.values.compactMap(\.facts?.agentTrust) { step(.trustSeen(trust)) }
+        step(.sparing(Set(seen.view.hostsUnderTest)))
         let lives: IncarnationsReport
         do throws(DaemonFailure) { lives = try daemon.lives() } catch {
             livesError = error.description
@@ -49,6 +50,16 @@ extension ServiceLoop {
 }
 
 extension ManagerView {
+    /// The hosts that are empty, and in maintenance for a verification of their fence agents.
+    package var hostsUnderTest: [String] {
+        guard let record = core?.newestRecord else { return [] }
+        return (record.maintenance ?? []).filter { entry in
+            entry.staysMember == true && !entry.isOver && hosts.indices.contains(entry.host)
+                && !record.vms.contains { $0.startOrders.contains { $0.host == entry.host } }
+                && core?.payloads[entry.host]?.report.running.isEmpty == true
+        }.map { hosts[$0.host] }
+    }
+
     /// The last report of each host, by row.
     package var reports: [Int: AgentReport] { core?.payloads.mapValues(\.report) ?? [:] }
 }

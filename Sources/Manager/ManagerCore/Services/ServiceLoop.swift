@@ -12,6 +12,8 @@ package final class ServiceLoop {
         /// This host's name in the host table.
         package var host: String
         package var agents: [FenceAgent] = []
+        /// The public key of each host, by name.
+        package var machines: [String: String] = [:]
         package var agentCheckInterval = TimeSpan.seconds(3600)
         /// Where other hosts reach this one's libvirtd; nil with another driver.
         package var migrationURI: String?
@@ -25,11 +27,12 @@ package final class ServiceLoop {
         package func makeAgents() -> FenceAgentDecider {
             var decider = FenceAgentDecider(
                 agents: agents,
+                machines: machines,
                 checkInterval: agentCheckInterval,
                 mutation: mutation
             )
             for case .trust(let trust) in files {
-                decider.trust.merge(trust, about: decider.levels.map(\.id))
+                decider.trust.merge(trust, about: decider.levels.flatMap { [$0.id, $0.proofID] })
             }
             return decider
         }
@@ -92,6 +95,7 @@ package final class ServiceLoop {
             switch command {
             case .testAgents(let host, let trustsAgain):
                 step(.testAsked(host: host, trustsAgain: trustsAgain))
+            case .verifyAgents(let asked): step(.verificationAsked(asked))
             case .rearm(let plan):
                 (rearming.plan, lookedAt) = (plan, .distantPast)
                 // The control socket writes that file too.

@@ -64,6 +64,7 @@ package protocol ServiceSharedPort: AnyObject {
 /// What an operator asks of this host's services.
 package enum ServiceCommand: Sendable {
     case testAgents(host: String, trustsAgain: Bool)
+    case verifyAgents(FenceVerifyCommand)
     /// Nil cancels the plan.
     case rearm(RearmingPlan?)
 }

@@ -37,12 +37,12 @@ package final class AlertSender: Sendable {
 
     private let state = Mutex(State())
     private let host: String
-    private let directory: String
+
     private let log: Logger
 
-    /// A courier without receivers; `directory` is the run directory.
-    package init(host: String, directory: String, log: Logger) {
-        (self.host, self.directory, self.log) = (host, directory, log)
+    /// A sender without receivers.
+    package init(host: String, log: Logger) {
+        (self.host, self.log) = (host, log)
     }
 
     package var settings: AlertSettings { state.withLock { $0.settings } }
@@ -135,11 +135,11 @@ package final class AlertSender: Sendable {
             switch job {
             case .wait(let instant): _ = waker.wait(until: instant)
             case .check(let receiver):
-                let error = attempt(CurlTransfer(receiver: receiver, directory: directory).check)
+                let error = attempt(CurlTransfer(receiver: receiver).check)
                 if let error { log.error("this host cannot send alerts to '\(name)': \(error)") }
                 state.withLock { $0.routes[name]?.report.error = error }
             case .send(let text, let receiver, let isFirst):
-                let transfer = CurlTransfer(receiver: receiver, directory: directory)
+                let transfer = CurlTransfer(receiver: receiver)
                 let error = attempt { () throws(DeliveryError) in
                     try transfer.send(text, isFirst: isFirst)
                 }

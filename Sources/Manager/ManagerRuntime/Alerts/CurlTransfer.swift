@@ -17,23 +17,18 @@ struct DeliveryError: Error, CustomStringConvertible {
 
 /// Sends one message with curl(1), so that TLS, DNS and a hanging server stay outside the manager's process.
 ///
-/// Secrets reach curl on its standard input, never in its arguments or environment.
+/// curl runs without privileges. Secrets reach it on standard input, never as arguments or environment.
 struct CurlTransfer {
     let receiver: ReceiverSettings
-    /// A directory in memory for the transfer's files.
-    let directory: String
 
     private static let limitSeconds = 20
     private static let programs = ["/usr/bin/curl", "/usr/local/bin/curl"]
 
     /// Blocks for at most half a minute.
     func send(_ text: IncidentText, isFirst: Bool) throws(DeliveryError) {
-        let stem = "\(directory)/alert-\(receiver.name)"
-        defer { for suffix in [".body", ".options", ".output"] { try? SmallFile.remove(stem + suffix) } }
-        let (program, options) = (
-            try CurlTransfer.program(), try options(host: text.host, bodyFile: stem + ".body")
-        )
-        let ending: ChildProcess.Ending?
+        let (program, options) = (try CurlTransfer.program(), try options(host: text.host))
+        let authorities = try authorities()
+        let run: ProgramRun
         do {
             let body: Data =
                 switch receiver.kind {
@@ -41,16 +36,19 @@ struct CurlTransfer {
                 case .webhook: try text.webhook()
                 case .alertmanager: try text.alertmanager(level: receiver.pace.level)
                 }
-            try write(Array(body), to: stem + ".body")
-            try write(Array(options.utf8), to: stem + ".options")
-            ending = try run(program, stem)
+            run = try ProgramRun(
+                program,
+                ["--disable", "--config", "-"],
+                input: options,
+                files: [Array(body)] + authorities,
+                as: .network,
+                deadline: BootClock().now() + .milliseconds((CurlTransfer.limitSeconds + 5) * 1000)
+            )
         } catch {
             throw DeliveryError("curl cannot be started: \(error)")
         }
-        let lines = String(decoding: (try? SmallFile.read(stem + ".output")) ?? [], as: UTF8.self).split(
-            whereSeparator: \.isNewline
-        )
-        guard ending == .exited(status: 0) else {
+        let lines = run.output.split(whereSeparator: \.isNewline)
+        guard run.ending == .exited(status: 0) else {
             let said = lines.first { $0.hasPrefix("curl: ") }.map { String($0.prefix(300)) }
             throw DeliveryError(said ?? "curl did not finish within \(CurlTransfer.limitSeconds) s")
         }
@@ -62,7 +60,7 @@ struct CurlTransfer {
 
     /// Checks what can be checked without sending: the program and the files.
     func check() throws(DeliveryError) {
-        _ = (try options(host: "", bodyFile: ""), try CurlTransfer.program())
+        _ = (try options(host: ""), try authorities(), try CurlTransfer.program())
     }
 
     private static func program() throws(DeliveryError) -> String {
@@ -72,40 +70,23 @@ struct CurlTransfer {
         return found
     }
 
-    private func write(_ bytes: [UInt8], to path: String) throws(SystemError) {
-        let file = try Descriptor.open(path, [.write, .create, .truncate])
-        try SmallFile.writeAll(bytes, to: file.number, path: path)
-    }
-
-    private func run(_ program: String, _ stem: String) throws(SystemError) -> ChildProcess.Ending? {
-        let input = try Descriptor.open(stem + ".options", .read)
-        try SmallFile.remove(stem + ".options")
-        let output = try Descriptor.open(stem + ".output", [.write, .create, .truncate, .append])
-        let child = try ChildProcess.start(
-            program,
-            ["--disable", "--config", "-"],
-            environment: [],
-            input: input.number,
-            output: output.number,
-            errors: output.number
-        )
-        // The descriptors must stay open until the child has its copies.
-        _ = consume input
-        _ = consume output
-        let limit = TimeSpan.milliseconds((CurlTransfer.limitSeconds + 5) * 1000)
-        if let ending = child.ending(deadline: BootClock().now() + limit) { return ending }
-        child.signal(SIGKILL)
-        _ = child.ending(deadline: BootClock().now() + .seconds(5))
-        return nil
+    /// The content of the receiver's `ca-file`, if it has one; curl's user may not be able to read that file.
+    private func authorities() throws(DeliveryError) -> [[UInt8]] {
+        guard let path = receiver.caFile else { return [] }
+        do throws(SystemError) { return [try SmallFile.read(path, limit: 1 << 22)] } catch {
+            throw DeliveryError("\(error); every host needs this file")
+        }
     }
 
     /// The configuration for curl's `--config`.
-    private func options(host: String, bodyFile: String) throws(DeliveryError) -> String {
+    private func options(host: String) throws(DeliveryError) -> String {
+        let bodyFile = "/dev/fd/3"
         var flags = ["silent", "show-error", "globoff"]
         var values: [(String, String?)] = [
             ("max-time", "\(CurlTransfer.limitSeconds)"),
             ("proto", "=" + receiver.schemes.joined(separator: ",")),
-            ("output", "/dev/null"), ("write-out", "\n%{response_code}\n"), ("cacert", receiver.caFile),
+            ("output", "/dev/null"), ("write-out", "\n%{response_code}\n"),
+            ("cacert", receiver.caFile.map { _ in "/dev/fd/4" }),
             ("proxy", receiver.proxy),
         ]
         if let user = receiver.user, let file = receiver.passwordFile {

@@ -19,15 +19,16 @@ package final class HTTPServer: Sendable {
         self.answer = answer
     }
 
-    /// Serves at `address` until the process ends.
+    /// Serves at `address` until the process ends; `bound` is called before the first request is read.
     ///
     /// The corresponding C function is `MHD_start_daemon`.
-    package func start(at address: SocketAddress) throws(SystemError) {
+    package func start(at address: SocketAddress, bound: () throws(SystemError) -> Void) throws(SystemError) {
         // Both strings live during the call.
         let socket = unsafe hf_http_listen(address.host, "\(address.port)")
         guard socket >= 0 else {
             throw SystemError(call: "bind", subject: address.description, code: -socket)
         }
+        try bound()
         // The retain is never released, so the context outlives every request.
         let context = unsafe Unmanaged.passRetained(self).toOpaque()
         let isStarted = unsafe hf_http_serve(

@@ -21,14 +21,14 @@ package enum ManagerRouter {
         addRequests(&router, shared)
         addPool(&router, shared)
         addSettings(&router, shared, formerAlerts: formerAlerts)
-        router.on(VMListCommand.self) { _, _ in ReportBuilder(shared.view).list() }
+        router.on(VMListCommand.self) { _, _ throws(AdminFailure) in try reports(shared).list() }
         router.on(HostListCommand.self) { _, _ throws(AdminFailure) in
             let view = shared.view
-            guard view.core != nil else { throw notOpen(view) }
-            return ReportBuilder(view).hosts(now: BootClock().now(), wallSeconds: WallClock.secondsSince1970)
+            guard view.readAt != nil else { throw notOpen(view) }
+            return try reports(shared).hosts(now: BootClock().now(), wallSeconds: WallClock.secondsSince1970)
         }
         router.on(VMWhyCommand.self) { command, _ throws(AdminFailure) in
-            guard let report = ReportBuilder(shared.view).why(command.vm, time: timeText) else {
+            guard let report = try reports(shared).why(command.vm, time: timeText) else {
                 throw unknown(command.vm)
             }
             return report
@@ -40,7 +40,7 @@ package enum ManagerRouter {
             return ReportBuilder(view).check(command.vm)
         }
         router.on(VMDefinitionCommand.self) { command, _ throws(AdminFailure) in
-            guard let record = shared.view.core?.newestRecord, let vm = record.vm(command.vm) else {
+            guard let record = try reports(shared).followedRecord, let vm = record.vm(command.vm) else {
                 throw unknown(command.vm)
             }
             return NewDefinition(
@@ -49,11 +49,10 @@ package enum ManagerRouter {
             )
         }
         router.on(HostWhyCommand.self) { command, _ throws(AdminFailure) in
-            let view = shared.view
-            return ReportBuilder(view).host(try row(command.host, view))
+            try reports(shared).host(try row(command.host, shared.view))
         }
-        router.on(LedgerCommand.self) { command, _ in
-            ReportBuilder(shared.view).ledger(vm: command.vm, since: command.since ?? 0)
+        router.on(LedgerCommand.self) { command, _ throws(AdminFailure) in
+            try reports(shared).ledger(vm: command.vm, since: command.since ?? 0)
         }
         router.on(ManagerStatusCommand.self) { _, _ in
             ReportBuilder(shared.view).status(now: BootClock().now())
@@ -91,6 +90,13 @@ package enum ManagerRouter {
         router.on(VMRemoveCommand.self) { command, peer throws(AdminFailure) in
             try ask(.remove(name: command.vm), command.by, peer, shared)
         }
+    }
+
+    /// Refuses to answer while it is unknown which VMs the pool has.
+    static func reports(_ shared: ManagerSharedState) throws(AdminFailure) -> ReportBuilder {
+        let view = shared.view
+        guard let why = view.whyRecordIsUnknown else { return ReportBuilder(view) }
+        throw AdminFailure(.notReady, "the pool's VMs are not known on this host: \(why)")
     }
 
     private static func timeText(_ wallSeconds: Int64) -> String {
@@ -173,6 +179,7 @@ package enum ManagerRouter {
 
     static func row(_ name: String, _ view: ManagerView) throws(AdminFailure) -> Int {
         if let row = view.hosts.firstIndex(of: name), !name.isEmpty { return row }
+        guard !view.hosts.isEmpty else { throw notOpen(view) }
         let table = view.hosts.filter { !$0.isEmpty }.joined(separator: ", ")
         throw AdminFailure(.unknownHost, "there is no host '\(name)' in the pool's host table (\(table))")
     }

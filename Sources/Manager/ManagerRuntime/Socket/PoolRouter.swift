@@ -25,7 +25,7 @@ extension ManagerRouter {
         }
         router.on(PoolExportCommand.self) { _, _ throws(AdminFailure) in
             let view = shared.view
-            guard let record = view.core?.newestRecord else {
+            guard let record = try reports(shared).followedRecord else {
                 throw AdminFailure(.notReady, "the pool record was not read yet")
             }
             var backup = PoolBackup(record, hosts: view.hosts)
@@ -56,14 +56,17 @@ extension ManagerRouter {
         }
         router.on(HostEvacuationCommand.self) { command, _ throws(AdminFailure) in
             let view = shared.view
-            guard let report = ReportBuilder(view).evacuation(of: try row(command.host, view)) else {
+            guard view.readAt != nil,
+                let report = ReportBuilder(view).evacuation(of: try row(command.host, view))
+            else {
                 throw AdminFailure(.notReady, "the pool record was not read yet")
             }
             return report
         }
         router.on(HostLossCommand.self) { command, _ throws(AdminFailure) in
             let view = shared.view
-            guard let report = ReportBuilder(view).loss(of: try row(command.host, view)) else {
+            guard view.readAt != nil, let report = ReportBuilder(view).loss(of: try row(command.host, view))
+            else {
                 throw AdminFailure(.notReady, "the pool record was not read yet")
             }
             return report
@@ -82,7 +85,7 @@ extension ManagerRouter {
         router.on(HostMaintenanceCommand.self) { command, peer throws(AdminFailure) in
             var request = MaintenanceRequest(host: try row(command.host, shared.view), isOn: command.isOn)
             request.movesBack = command.movesBack ?? false
-            request.confirmsOff = command.confirmsOff
+            (request.confirmsOff, request.staysMember) = (command.confirmsOff, command.staysMember)
             if command.isShutdown == true {
                 guard command.host == shared.view.host else {
                     throw AdminFailure(.malformedRequest, "a host announces only its own shutdown")

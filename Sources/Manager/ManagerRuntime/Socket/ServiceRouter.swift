@@ -14,6 +14,20 @@ extension ManagerRouter {
     ) {
         router.on(FenceListCommand.self) { _, _ in shared.agents }
         router.on(FenceTestCommand.self) { command, _ throws(AdminFailure) in try test(command, shared) }
+        router.on(FenceVerifyCommand.self) { command, _ throws(AdminFailure) in
+            try mustReach(command.host, shared)
+            guard shared.view.hostsUnderTest.contains(command.host) else {
+                throw AdminFailure(.guestsRun, "\(command.host) is not emptied for a verification")
+            }
+            guard shared.agents.levels.allSatisfy({ $0.verificationStep == nil }) else {
+                throw AdminFailure(
+                    .wrongPhase,
+                    "this host verifies other agents now; see 'holdfast fence list'"
+                )
+            }
+            shared.send(.verifyAgents(command))
+            return Accepted(message: "the verification begins")
+        }
         router.on(RearmCommand.self) { command, peer throws(AdminFailure) in
             guard let seconds = command.afterSeconds else {
                 shared.send(.rearm(nil))
@@ -35,13 +49,20 @@ extension ManagerRouter {
     private static func test(_ command: FenceTestCommand, _ shared: ManagerSharedState) throws(AdminFailure)
         -> FenceListReport
     {
-        guard shared.agents.levels.contains(where: { $0.host == command.host }) else {
+        try mustReach(command.host, shared)
+        shared.send(.testAgents(host: command.host, trustsAgain: command.trustsAgain))
+        return FenceListReport(levels: shared.agents.levels.filter { $0.host == command.host })
+    }
+
+    /// Throws unless this host can run the agents of `host`.
+    private static func mustReach(_ host: String, _ shared: ManagerSharedState) throws(AdminFailure) {
+        guard shared.agents.levels.contains(where: { $0.host == host }) else {
             throw AdminFailure(
                 .unknownHost,
-                "no [[fencing.agent]] has host = \"\(command.host)\"; 'holdfast fence list' shows the agents"
+                "no [[fencing.agent]] has host = \"\(host)\"; 'holdfast fence list' shows the agents"
             )
         }
-        guard command.host != shared.view.host else {
+        guard host != shared.view.host else {
             throw AdminFailure(
                 .wrongHost,
                 "a host never runs its own fence agents; run the test on another host"
@@ -53,7 +74,5 @@ extension ManagerRouter {
                 "no agent runs unless the daemon reports the pool's hosts: \(error)"
             )
         }
-        shared.send(.testAgents(host: command.host, trustsAgain: command.trustsAgain))
-        return FenceListReport(levels: shared.agents.levels.filter { $0.host == command.host })
     }
 }

@@ -40,9 +40,9 @@ package final class RecordStore: RecordPort, Sendable {
         _ = try PlatformThread.start(name: "hf-record", stackByteCount: 4 << 20) {
             var source = source
             while true {
+                if let place = self.jobs.withLock({ $0.place.take() }) { source.address = place }
                 // Release the medium before opening the next, because it holds this host's lock.
                 if let medium = self.open(source, hostName, keys, lockPath) { self.work(over: medium) }
-                if let place = self.jobs.withLock({ $0.place.take() }) { source.address = place }
             }
         }
     }

@@ -25,8 +25,8 @@ package struct StatefileProbe: Sendable {
             return "the address '\(trial.address)' \(error)"
         }
         do throws(StatefileError) {
+            guard let wanted = trial.generation else { return source.obstacleToFormatting() }
             var device = try source.device(for: StatefileUse(.readWrite, .tool))
-            guard let wanted = trial.generation else { return try reach(&device) }
             _ = try device.open(until: ToolTimeouts.deadline)
             _ = keys.refresh()
             var authenticator = HMACAuthenticator(following: keys.live)
@@ -41,17 +41,4 @@ package struct StatefileProbe: Sendable {
         }
     }
 
-    /// Opens the statefile; if the file does not exist yet, its folder is enough.
-    private func reach(_ device: inout TransportDevice) throws(StatefileError) -> String? {
-        do throws(StatefileError) {
-            _ = try device.open(until: ToolTimeouts.deadline)
-            return nil
-        } catch {
-            guard case .cannotOpen(let cause) = error, cause.code == 2 else { throw error }
-            if device.facts.kind == .nfs { return nil }
-            let folder = device.place.split(separator: "/").dropLast().joined(separator: "/")
-            guard (try? FileStatus.of("/" + folder)) == nil else { return nil }
-            throw error
-        }
-    }
 }

@@ -40,6 +40,10 @@ package final class CreatedPool {
     package var flaw: Flaw?
     /// The hosts whose daemon finds an obstacle to each graceful restart.
     package var cannotRestart = HostSet()
+    var isStatefileLost = false
+    /// The `pool recover` that runs, and how many have made a new statefile.
+    var run: RecoveryRun?
+    var formatCount = 0
     /// The note of a machine that asks to join.
     var joining: ChangeNote?
     /// Until then the operator who created the pool keeps asking to enable it.

@@ -7,13 +7,14 @@ import PoolModel
 ///
 /// It reaches the statefile in no time while its path works. Every proposal passes its examination.
 final class SimulatedChangePort: ChangePort {
-    private unowned let world: World
-    private unowned let host: SimulatedHost
+    unowned let world: World
+    unowned let host: SimulatedHost
     private let pool: CreatedPool
     private var row: Int { host.index.row }
 
     // On its disk
-    private var publicKey: String
+    let publicKey: String
+    var memory = StatefileMemory()
     private(set) var inUse: PoolConfiguration
     private var proposals: [UInt32: PoolConfiguration] = [:]
 
@@ -26,6 +27,10 @@ final class SimulatedChangePort: ChangePort {
     /// When the next turn is due, in nanoseconds of the world.
     var dueAt = Int64.max
     var hasKnock = false
+    /// The daemon runs without an engine, and looks for its statefile.
+    private(set) var isWaiting = false
+    /// Its statefile is abandoned, or older than what it knows.
+    private(set) var needsRecovery = false
     private var wantsRestart = false
     private var isRetired = false
 
@@ -36,18 +41,36 @@ final class SimulatedChangePort: ChangePort {
         (inUse, running, addressed) = (configuration, configuration, configuration)
     }
 
-    /// Prepares a run of the daemon.
+    /// Prepares a run of the daemon, and returns whether it may start an engine.
     ///
     /// A host that was removed starts all the same, which tests the engine's own guard ([CONF-2]).
-    func begin() {
+    func begin() -> Bool {
         let holdsNumber = host.file.map { $0.boot == host.boot && $0.mark == .held } ?? false
         let fetched = readNotes(rowCount: .max)?.newest(after: inUse.epoch) {
             fetch(row: $0, isDecided: true)
         }
-        if !holdsNumber, case .found(let newer) = fetched { (inUse, proposals) = (newer, [:]) }
+        let mutation = host.settings.mutation
+        if mutation.abandonmentForgotten, !holdsNumber { memory.order = nil }
+        if let order = memory.pending(for: inUse) {
+            // On one address, a host that has missed a later attempt needs no word from its peers.
+            if case .found(let newer) = fetched, newer.recoveryCount >= order.count {
+                (inUse, proposals, host.savedRehearsal) = (newer, [:], nil)
+            }
+        } else if !holdsNumber, case .found(let newer) = fetched {
+            (inUse, proposals) = (newer, [:])
+        }
+        let newest = world.disk(of: host).newest.map(\.newest.decided).max { $0.epoch < $1.epoch } ?? .zero
+        needsRecovery =
+            memory.pending(for: inUse) != nil
+            || !holdsNumber && memory.isAhead(of: newest) && !mutation.restoredStatefileUsed
+        let isLeftOut = inUse.recovery?.isOpen == true && inUse.vacant.contains(host.index)
+        isWaiting = needsRecovery || isLeftOut || pool.isStatefileLost && !holdsNumber
+        guard !isWaiting else { return false }
         (running, addressed, dueAt) = (inUse, inUse, .max)
         loop = ChangeLoop(inUse, own: host.index, port: self)
+        loop?.mutation = mutation
         use(inUse)
+        return true
     }
 
     /// The daemon has ended.
@@ -56,6 +79,11 @@ final class SimulatedChangePort: ChangePort {
     /// Runs one turn of the loop, and returns when the next is due.
     func turn() -> MonotonicInstant {
         wantsRestart = false
+        if let status = status() { memory.note(epoch: status.newestEpoch, status.view, rows: inUse.rowsUsed) }
+        guard memory.pending(for: inUse) == nil else {
+            pursueOrder()
+            return host.now + .milliseconds(200)
+        }
         let next = loop?.turn(now: host.now) ?? .distantFuture
         if isRetired {
             world.retire(host)
@@ -159,6 +187,7 @@ final class SimulatedChangePort: ChangePort {
             && running.largestMajorityLease == inUse.largestMajorityLease
     }
 
+    var isPortalDown: Bool { host.portals.dead != 0 }
     func restart() { wantsRestart = true }
     func retire() { isRetired = true }
 }

@@ -57,7 +57,8 @@ extension World {
     /// Whether a host asks for a change, or has not put the newest one in force.
     var isChanging: Bool {
         guard let pool else { return false }
-        return pool.newest.work != nil || pool.joining != nil
+        return pool.newest.work != nil || pool.newest.recovery?.isOpen == true || pool.run != nil
+            || needsRecovery || pool.joining != nil
             || hosts.contains { host in
                 guard let loop = host.changes?.loop, poolHosts.contains(host.index) else { return false }
                 return !loop.openTickets.isEmpty || loop.current.id != pool.newest.id
@@ -117,13 +118,14 @@ extension World {
         guard pool.joining == nil else { return }
         let key = "\(pool.random.next())"
         let host = PoolHost(row: 0, name: name, publicKey: key, machine: 0)
-        let join = JoinRequest(
+        var join = JoinRequest(
             host: host,
             boot: key,
             addresses: ["net1": key],
             token: "token",
             replaces: replaces
         )
+        join.featureLevel = hostNames.firstIndex(of: name).map { hosts[$0].settings.featureLevel }
         pool.joining = ChangeNote()
         pool.joining?.join = ChangeRequest(.join(join), ticket: key, by: "operator", text: "join of \(name)")
         pursueJoin()
@@ -156,6 +158,7 @@ extension World {
     /// Puts a new machine in the place of whatever had this row.
     private func install(_ configuration: PoolConfiguration, on host: SimulatedHost, _ pool: CreatedPool) {
         losePower(host)
+        host.localCopy.inherited = nil
         (host.file, host.isFileSpoilt, host.selfFencesInRow, host.savedRehearsal) = (nil, false, 0, nil)
         host.changes = SimulatedChangePort(of: host, configuration, pool, in: self)
         givePower(host)
@@ -195,7 +198,12 @@ extension World {
             return scheduleChanges(host, at: max(time + 1_000_000, run.engine.frozenUntil + 1))
         }
         if host.view.state == .active, host.phase == .member { pool.hasBeenActive = true }
-        if !pool.hasBeenActive, host.waitsFor?.0 == .poolDisabled { _ = request(.enable, of: host) }
+        let isOff = host.waitsFor?.0 == .poolDisabled
+        if !pool.hasBeenActive && isOff
+            || port.inUse.recovery?.isOpen == true && (isOff || host.phase == .disabled)
+        {
+            _ = request(.enable, of: host)
+        }
         checkTimes(pool)
         // The real daemon also wakes the loop for a view that it knows and has not adopted.
         let next = min(port.turn(), host.now + .seconds(5))

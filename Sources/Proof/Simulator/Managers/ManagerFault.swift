@@ -20,6 +20,8 @@ package enum ManagerFault: String, CaseIterable, Sendable {
     case hangAgent = "hang fence agent of"
     case slowAgent = "slow fence agent of"
     case breakAgent = "break fence agent of"
+    /// Its first level gets new options, with which it switches nothing and says *off*.
+    case miswireAgent = "miswire fence agent of"
     case repairAgent = "repair fence agent of"
 
     package static let repairs: [ManagerFault] = [
@@ -34,10 +36,7 @@ extension World {
         let host = hosts[row]
         let names = newestRecord?.vms.filter { $0.startOrders.first?.host == row }.map(\.name) ?? []
         switch fault {
-        case .crashManager:
-            endManager(host)
-            let pause = managerRandom.span(.milliseconds(100), .seconds(2))
-            queue.schedule(.managerTurn, at: time + pause.nanoseconds, host: host.place, run: host.managerRun)
+        case .crashManager: restartManager(host)
         case .stopManager, .continueManager: host.manager?.isStopped = fault == .stopManager
         case .stopHypervisor, .startHypervisor: host.hypervisor?.isDown = fault == .stopHypervisor
         case .failStart: host.hypervisor?.failsNextStart = true
@@ -51,6 +50,7 @@ extension World {
         case .hangAgent: setAgents(of: row, .hangs)
         case .slowAgent: setAgents(of: row, .slow)
         case .breakAgent: setAgents(of: row, .fails)
+        case .miswireAgent: rewireAgent(of: row, .lies)
         case .repairAgent: setAgents(of: row, .honest)
         case .spoilRecord:
             if hosts.indices.contains(where: { $0 != row && record(in: $0)?.vms.count == vmNames.count }) {
@@ -58,6 +58,12 @@ extension World {
             }
         }
         wakeManagers()
+    }
+
+    func restartManager(_ host: SimulatedHost) {
+        endManager(host)
+        let pause = managerRandom.span(.milliseconds(100), .seconds(2))
+        queue.schedule(.managerTurn, at: time + pause.nanoseconds, host: host.place, run: host.managerRun)
     }
 
     func repairManagers() {

@@ -4,6 +4,7 @@ import LivesetEngine
 import ManagerAPI
 import ManagerCore
 import NodeRuntime
+import PoolChange
 import PoolModel
 
 /// The control socket of a simulated daemon.
@@ -39,9 +40,14 @@ final class SimulatedDaemonSocket: DaemonPort {
         let run = try answeringRun()
         let status = run.engineLoop.status()
         host.changes?.follow(status)
-        let liveset = LivesetSnapshot(
+        var liveset = LivesetSnapshot(
             LivesetReport(status, hosts: world.hostNames(on: host), isFencing: run.isFencing)
         )
+        if let count = host.changes?.inUse.recovery?.count {
+            (liveset.recoveries, liveset.generation) = (
+                count, PoolGeneration(UInt128(1 + (world.pool?.formatCount ?? 0))).uuid
+            )
+        }
         published = (host.runNumber, world.time, liveset)
         return liveset
     }

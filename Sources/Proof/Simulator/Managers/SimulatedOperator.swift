@@ -85,9 +85,12 @@ final class SimulatedOperator: OperatorPort {
             kinds.append(.start(name: vm.name, host: nil))
         }
         for host in world.poolHosts {
-            let isWanted = world.requests.maintenance.contains(host)
+            let isVerified = world.recovery.verifying.contains(host)
+            let isWanted = world.requests.maintenance.contains(host) || isVerified
             guard isWanted != record.isInMaintenance(host.row) else { continue }
-            kinds.append(.maintenance(MaintenanceRequest(host: host.row, isOn: isWanted)))
+            var request = MaintenanceRequest(host: host.row, isOn: isWanted)
+            if isVerified { request.staysMember = true }
+            kinds.append(.maintenance(request))
         }
         return kinds
     }

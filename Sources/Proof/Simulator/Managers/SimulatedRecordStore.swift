@@ -31,6 +31,9 @@ final class SimulatedRecordStore: RecordPort {
     private var events: [RecordEvent] = []
     private var sequence: UInt64 = 0
     private var isStarted = false
+    /// The `formatCount` of the statefile whose areas it has opened; nil before that.
+    private var opened: Int?
+    private var formatCount: Int { world.pool?.formatCount ?? 0 }
     /// The portals at which it has logged in.
     private var logins: UInt8 = 0
 
@@ -54,8 +57,13 @@ final class SimulatedRecordStore: RecordPort {
         beginNext()
     }
 
-    /// A world has only one statefile address.
-    func move(to address: String) -> Bool { false }
+    /// A world has only one statefile address, at which a recovery makes a new statefile.
+    func move(to address: String) -> Bool {
+        guard let opened, opened != formatCount else { return false }
+        (nextWrite, nextReading, self.opened) = (nil, nil, nil)
+        begin(.open)
+        return true
+    }
 
     func takeEvents() -> [RecordEvent] {
         defer { events = [] }
@@ -66,7 +74,7 @@ final class SimulatedRecordStore: RecordPort {
     ///
     /// A write either tears, or lands later.
     func abandon() {
-        guard case .write(let write) = job.take(),
+        guard case .write(let write) = job.take(), opened == formatCount,
             world.managerRandom.oneIn(world.settings.storage.lateWriteLandsOneIn)
         else { return }
         let at =
@@ -91,9 +99,12 @@ final class SimulatedRecordStore: RecordPort {
             schedule(after: .milliseconds(500))
             return false
         }
-        let fails = host.path != .healthy || world.managerRandom.oneIn(manners.failsOneIn)
+        let fails =
+            host.path != .healthy || opened != nil && opened != formatCount
+            || world.managerRandom.oneIn(manners.failsOneIn)
         switch job {
         case .open:
+            (opened, nextWrite, nextReading) = (formatCount, nil, nil)
             events.append(
                 .opened(
                     OpenedAreas(
@@ -101,7 +112,7 @@ final class SimulatedRecordStore: RecordPort {
                         own: host.index.row,
                         areas: areas(),
                         payloadLimit: 1 << 20,
-                        generation: PoolGeneration(1)
+                        generation: PoolGeneration(UInt128(1 + formatCount))
                     )
                 )
             )

@@ -11,6 +11,7 @@ final class SimulatedServices: WorkPort, AlertPort, ServiceSharedPort {
     /// The jobs that run, each with its last step and its end in nanoseconds of the world.
     private var jobs: [(callID: Int?, endsAt: Int64, end: () -> ServiceJob.Result)] = []
     var managerView: ManagerView
+    var commands: [ServiceCommand] = []
     private(set) var published = ServiceView()
 
     let outlook: PoolOutlook? = nil
@@ -85,7 +86,7 @@ final class SimulatedServices: WorkPort, AlertPort, ServiceSharedPort {
         return view
     }
 
-    func takeCommands() -> [ServiceCommand] { [] }
+    func takeCommands() -> [ServiceCommand] { exchange(&commands, with: []) }
 
     func publish(_ view: ServiceView) {
         if view.facts != published.facts { world.wakeManagers() }

@@ -1,5 +1,6 @@
 import DaemonAPI
 import LivesetEngine
+import ManagerAPI
 import ManagerCore
 import PoolModel
 
@@ -16,6 +17,8 @@ package enum AgentManner: CaseIterable, Sendable {
     case lies
     /// The first level switches the next host, and tells the truth about that one.
     case wrongHost
+    /// The first level cuts the host's cables, and calls that *off*.
+    case cutsCables
 }
 
 /// The power switches and the NFS server of a world, and what the managers have said about them.
@@ -25,6 +28,10 @@ struct RecoveryDevices {
     /// Since when an agent keeps a host off, by row.
     var switchedOff: [Int: Int64] = [:]
     var offs: [(host: Int, level: Int)] = []
+    /// The hosts whose first level has got new options, which nobody has verified.
+    var rewired = HostSet()
+    /// The hosts that an operator empties for a verification.
+    var verifying = HostSet()
     /// The proofs that have not reached their daemons; nil while none is held back.
     var heldProofs: [(request: OperatorRequest, place: UInt8)]?
     /// The locks that a dead host has left on the disk of a VM, and when its lease ends.
@@ -38,16 +45,41 @@ extension World {
 
     var fenceAgents: [FenceAgent] {
         guard settings.hosts.hasFenceAgents else { return [] }
-        return hostNames.flatMap { name in
+        return hostNames.enumerated().flatMap { row, name in
             (1...2).map { level in
                 var agent = FenceAgent(host: name, program: "/switch\(level)")
                 (agent.level, agent.powersOn) = (level, settings.hosts.agentsPowerOn)
+                if level == 1, recovery.rewired.contains(HostIndex(row)) { agent.options = ["plug": "new"] }
                 return agent
             }
         }
     }
 
     package func setAgents(of host: Int, _ manner: AgentManner) { recovery.manners[host] = manner }
+
+    /// An operator gives the first level of a host new options, and every manager restarts.
+    package func rewireAgent(of row: Int, _ manner: AgentManner) {
+        guard settings.hosts.hasFenceAgents else { return }
+        recovery.rewired.insert(HostIndex(row))
+        for host in hosts + clones where host.manager != nil { restartManager(host) }
+        setAgents(of: row, manner)
+    }
+
+    /// A model of `holdfast fence verify` for the first level, on `asker`; returns whether it passed.
+    package func verifyAgent(of row: Int, on asker: Int) -> Bool {
+        recovery.verifying.insert(HostIndex(row))
+        defer { recovery.verifying.remove(HostIndex(row)) }
+        wakeManagers()
+        guard let services = hosts[asker].manager?.services?.ports else { return false }
+        func level() -> FenceListReport.Level? {
+            services.published.agents.report(now: .distantPast).levels.first { $0.host == hostNames[row] }
+        }
+        run(atMost: .seconds(60)) { _ in services.view.hostsUnderTest.contains(hostNames[row]) }
+        services.commands.append(.verifyAgents(FenceVerifyCommand(host: hostNames[row], level: 1)))
+        run(for: .seconds(2))
+        run(atMost: convergenceBound * 2) { _ in level()?.verificationStep == nil }
+        return level()?.isVerified == true
+    }
 
     /// The hosts that an agent was told to switch off, with that agent's level.
     package var agentOffs: [(host: Int, level: Int)] { recovery.offs }
@@ -73,12 +105,18 @@ extension World {
         case .off:
             recovery.offs.append((named, call.agent.level))
             mark(.fenceAgent)
-            if !caller.view.removed.contains(HostIndex(named)) {
+            if manner == .cutsCables { at(now) { $0.setCables(of: named, areCut: true) } }
+            if !caller.view.removed.union(recovery.verifying).contains(HostIndex(named)) {
                 broken("DEAD-4", "\(caller.index) switches host \(named) off, which no view has removed")
             }
             // Not within this turn: the switch may be the caller's own.
             if switches { at(now) { $0.switchOff(target) } }
+        case .on where manner == .cutsCables: at(now) { $0.setCables(of: named, areCut: false) }
         case .on: if switches { at(now) { $0.switchOn(target) } }
+        case .status where manner == .cutsCables: answer = .power(isOn: hosts[named].cable == .healthy)
+        case .status where manner == .lies && recovery.verifying.contains(HostIndex(named)):
+            // It has the outlet of a machine outside the pool.
+            answer = .power(isOn: !recovery.offs.contains { $0.host == named })
         case .status: answer = .power(isOn: manner != .lies && (hasPower(target) || hasClone(target)))
         case .monitor, .metadata: break
         }
@@ -86,8 +124,13 @@ extension World {
         case .hangs: (.failed("no answer"), World.agentTimeout)
         case .slow: (answer, World.agentTimeout)
         case .fails: (.failed("its device cannot be reached"), .milliseconds(50))
-        case .honest, .lies, .wrongHost: (answer, .milliseconds(50))
+        case .honest, .lies, .wrongHost, .cutsCables: (answer, .milliseconds(50))
         }
+    }
+
+    private func setCables(of row: Int, areCut: Bool) {
+        if areCut { cutStorage(of: row) } else { healStorage(of: row) }
+        if areCut { silenceNetwork(of: row) } else { healNetwork(of: row) }
     }
 
     /// An agent that spared the machine which has the host's life would lie, so it ends the clones too.
@@ -99,7 +142,9 @@ extension World {
         recovery.switchedOff[row] = since
         // A person switches on what the agents leave off.
         at(now + settings.timing.certainlyDead) {
-            if $0.recovery.switchedOff[row] == since { $0.switchOn(row) }
+            if $0.recovery.switchedOff[row] == since, !$0.recovery.verifying.contains(HostIndex(row)) {
+                $0.switchOn(row)
+            }
         }
     }
 

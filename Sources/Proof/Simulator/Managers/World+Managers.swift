@@ -46,6 +46,7 @@ final class ManagerRun {
             host: Clocks(clock: host.bootClock, time: world.course),
             operators: SimulatedOperator(of: host, in: world, services: services?.ports),
             shutOuts: world.settings.hosts.guestsStartEarly ? SimulatedDiskServer(of: host, in: world) : nil,
+            copies: world.pool == nil ? nil : host.localCopy,
             log: log
         )
     }
@@ -56,6 +57,12 @@ final class ManagerRun {
         var settings = ServiceLoop.Settings(host: world.hostNames[host.index.row])
         (settings.agents, settings.files) = (world.fenceAgents, Array(host.serviceFiles.values))
         settings.mutation = host.settings.mutation
+        // The operator has verified the agents with which the world began.
+        var trust = AgentTrust()
+        for level in FenceLevel.all(of: settings.agents) where level.agents[0].options.isEmpty {
+            trust.set(level.proofID, isVerified: true)
+        }
+        settings.files.append(.trust(trust))
         let (ports, daemon) = (
             SimulatedServices(of: host, in: world), SimulatedDaemonSocket(of: host, in: world)
         )
@@ -69,6 +76,13 @@ final class ManagerRun {
         )
         return (loop, ports)
     }
+}
+
+/// A manager's file in its state directory; a write takes no time.
+final class SimulatedCopyFile: LocalCopyPort {
+    var inherited: LocalCopy?
+    let error: String? = nil
+    func save(_ copy: LocalCopy) { inherited = copy }
 }
 
 /// The managers of a world that has VMs.

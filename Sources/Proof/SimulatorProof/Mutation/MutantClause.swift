@@ -10,6 +10,12 @@
             case .oldReportTrusted, .pendingOrderLapses: "ACT-3"
             case .shutOutBeforeView, .shutOutOfWrongLife, .shutOutUnawaited, .linksUpEarly: "ACT-4"
             case .awaitedLivesForgotten: "ACT-5"
+            case .unverifiedAgentBelieved, .livingHostVerifies, .selfFenceVerifies: "DEAD-6"
+            case .restartForgetsCertificate, .restartIntoQuarantine: "CONF-6"
+            case .localCopyIgnored, .copiesNotAwaited: "REC-2"
+            case .abandonmentForgotten: "RECOVER-1"
+            case .recoveryForgetsGuests: "RECOVER-2"
+            case .restoredStatefileUsed: "RECOVER-3"
             case .unguardedReplaced: "DEAD-3"
             case .silenceUnwitnessed, .hearingForgotten: "INC-2"
             case .voidOrderKept, .resultsIgnored, .failedMigrationIgnored, .withdrawnGuestKept,

@@ -73,6 +73,30 @@ extension Template {
             stage.expect(!world.agentOffs.isEmpty, "the agent was asked", in: world)
             stage.mend(world)
         },
+        Template("unverified-liar", "an agent that was never verified says off about a frozen host") {
+            stage in
+            guard let world = pool(stage, .standard), let master = world.actingMaster else { return }
+            let victim = (master + 1) % 3
+            world.cutStorage(of: victim)
+            world.silenceNetwork(of: victim)
+            world.rewireAgent(of: victim, .lies)
+            world.run(for: world.settings.timing.certainlyDead * 2)
+            stage.expect(!world.agentOffs.isEmpty, "the agent is still run", in: world)
+            stage.mend(world)
+        },
+        Template("verification", "only an agent that cuts this very host's power is verified") { stage in
+            guard let world = pool(stage, powersOn: true) else { return }
+            let (victim, manner) = (
+                stage.chance.below(3), [AgentManner.honest, .lies, .cutsCables][Int(stage.seed % 3)]
+            )
+            world.rewireAgent(of: victim, .honest)
+            world.run(for: .seconds(20))
+            world.setAgents(of: victim, manner)
+            let isVerified = world.verifyAgent(of: victim, on: (victim + 1) % 3)
+            stage.expect(isVerified == (manner == .honest), "only an honest agent passes", in: world)
+            stage.expect(world.areGuestsPlaced, "every VM runs", in: world)
+            stage.mend(world)
+        },
         Template("liar-found-by-check", "an agent that calls a member off is not asked again") { stage in
             guard let world = pool(stage, powersOn: true), let master = world.actingMaster else { return }
             let victim = (master + 1) % 3
@@ -95,7 +119,9 @@ extension Template {
             world.changeStorage { $0.lateWriteLandsOneIn = 0 }
             for _ in 0..<4 {
                 let victim = Int(stage.chance.below(4))
-                let manner = AgentManner.allCases[stage.chance.below(AgentManner.allCases.count)]
+                let manner = [AgentManner.honest, .hangs, .slow, .fails, .lies, .wrongHost][
+                    stage.chance.below(6)
+                ]
                 world.setAgents(of: victim, manner)
                 // Nothing can refute a false *off* about a host that is cut off from everything.
                 let isFalse = manner == .lies || manner == .wrongHost

@@ -52,6 +52,23 @@ extension FaultSource {
         }
     }
 
+    mutating func lostStatefile(_ host: HostSet) {
+        var delay = span(.zero, timing.certainlyDead)
+        if chance.oneIn(3) {
+            act(.copyStatefile)
+            act(.changePool(request: .rotateKey, on: host))
+            act(.statefile(.restoreCold), after: delay)
+            fault(.powerOn, HostNames.all, after: delay + timing.roundInterval)
+        } else {
+            act(.statefile(.lose))
+            if chance.oneIn(4) { act(.statefile(.find), after: length() * 2) }
+        }
+        for _ in 0..<chance.below(3) {
+            delay = delay + span(timing.roundInterval, timing.certainlyDead)
+            act(.statefile(chance.oneIn(4) ? .recoverHalf : .recover), after: delay)
+        }
+    }
+
     mutating func portal(_ host: HostSet) {
         let (number, struck) = (
             1 + chance.below(settings.storage.portals), chance.oneIn(2) ? HostNames.all : host

@@ -19,7 +19,8 @@ struct FaultSource {
         self.settings = settings
         self.chance = chance
         // The features of a mixed world are drawn more often than the others, so that they meet.
-        let features = SwarmFault.ofMixedWorlds
+        // But a lost statefile ends most of them.
+        let features = SwarmFault.ofMixedWorlds.filter { $0 != .recovery }
         kinds = (SwarmFault.allCases + features + features).filter { !without.contains($0) }
     }
 
@@ -132,12 +133,17 @@ struct FaultSource {
         case .migration: migration(host)
         case .maintenance: manager(host, .beginMaintenance, then: .endMaintenance)
         case .recordArea: act(.manager(.spoilRecord, host))
+        case .fenceAgent where chance.oneIn(4):
+            act(.manager(.miswireAgent, host))
+            strike(host, .cutStorage, thenMend: .plugStorage)
+            strike(host, .silenceNetwork, thenMend: .plugNetwork)
         case .fenceAgent: agentFault(host)
         case .nfsLocks: deathWithLocks(host)
         case .wholeArray: wholeArray()
         case .change: change(host)
         case .portal: portal(host)
         case .rehearsal: rehearsal(host)
+        case .recovery: lostStatefile(host)
         }
     }
 

@@ -90,6 +90,8 @@ package enum SwarmFault: String, CaseIterable, Sendable {
     case portal
     /// The pool is disabled, rehearses, and goes live again.
     case rehearsal
+    /// The statefile is lost or restored, and often `pool recover` runs among other faults.
+    case recovery
 
     package static let ofManagers: [SwarmFault] = [
         .manager, .hypervisor, .vm, .migration, .maintenance, .recordArea,
@@ -99,6 +101,6 @@ package enum SwarmFault: String, CaseIterable, Sendable {
     ///
     /// A run that leaves them all out draws what it always drew, so the seeds that catch mutants stay valid.
     package static let ofMixedWorlds: [SwarmFault] = [
-        .wholeArray, .fenceAgent, .nfsLocks, .change, .portal, .rehearsal,
+        .wholeArray, .fenceAgent, .nfsLocks, .change, .portal, .rehearsal, .recovery,
     ]
 }

@@ -55,7 +55,7 @@ extension Scenario {
             // A pool of two has no majority.
             return hosts.intersection(everybody).count == 1 && everybody.count > 2 ? .single : .several
         case .change: return .several
-        case .restoreStatefile: return .array
+        case .restoreStatefile, .statefile: return .array
         case .copyStatefile, .uniteStatefile, .ask, .keys, .configure, .mendEverything, .startLeft,
             .rebootUnguarded, .enableDisabled, .changePool, .lookAfter:
             return .none

@@ -50,6 +50,7 @@ extension Act {
         case .spoilSlots(let hosts, let verdict): world.each(hosts) { world.spoilSlot(of: $0, verdict) }
         case .copyStatefile: world.copyStatefile()
         case .restoreStatefile: world.restoreStatefile()
+        case .statefile(let fault): world.strike(fault)
         case .divideStatefile(let hosts): world.divideStatefile(hosts)
         case .uniteStatefile(let hosts): world.uniteStatefile(hosts)
         case .interrupt(let hosts, let interruption):
@@ -101,6 +102,7 @@ extension World {
 
     /// Does every 20 s what only an operator can do for a pool.
     fileprivate func lookAfter(until end: TimeSpan) {
+        if needsRecovery { strike(.recover) }
         for act in [Act.startLeft, .rebootUnguarded, .enableDisabled] { act.carryOut(in: self) }
         if now + .seconds(20) < end { at(now + .seconds(20)) { $0.lookAfter(until: end) } }
     }

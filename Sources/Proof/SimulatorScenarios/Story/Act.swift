@@ -44,6 +44,8 @@ package enum Act: Equatable, Sendable {
     case copyStatefile
     /// Somebody restores the newest snapshot.
     case restoreStatefile
+    /// The statefile of a created pool is lost, restored or recovered.
+    case statefile(StatefileFault)
     /// The paths of these hosts lead to a copy of the statefile, the same for all of them.
     case divideStatefile(HostSet)
     /// The paths of these hosts lead to the statefile again.
@@ -80,6 +82,7 @@ package enum Act: Equatable, Sendable {
         case .watchdogResets(_, let lateness): lateness != .full
         case .ask(_, let request): request == .stay || request == .clearHoldOut || request == .enable
         case .copyStatefile, .uniteStatefile, .changePool, .lookAfter: true
+        case .statefile(let fault): fault == .find || fault == .recover
         case .corrupt, .forge, .replay, .change, .freeze, .sleep, .clockRuns, .spoilSlots, .interrupt,
             .restoreStatefile, .divideStatefile, .stallingDeath:
             false

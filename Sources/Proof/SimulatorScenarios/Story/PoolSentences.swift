@@ -3,7 +3,8 @@ import Simulator
 
 /// The sentences for changes of a created pool, for its portals, and for its operator.
 enum PoolSentences {
-    static let all = changes + [portal("cut", isCut: true), portal("plug", isCut: false), lookAfter]
+    static let all =
+        changes + statefileFaults + [portal("cut", isCut: true), portal("plug", isCut: false), lookAfter]
 
     private static let changes: [Sentence<Act>] = [
         Sentence(
@@ -30,6 +31,14 @@ enum PoolSentences {
         },
         change("rotate the key", { _ in .rotateKey }) { $0 == .rotateKey ? [] : nil },
     ]
+
+    private static let statefileFaults = StatefileFault.allCases.map { fault in
+        Sentence<Act>(
+            fault.rawValue,
+            read: { _ in .statefile(fault) },
+            write: { $0 == .statefile(fault) ? [] : nil }
+        )
+    }
 
     private static func change(
         _ template: String,

@@ -7,12 +7,15 @@ package import PoolModel
 /// A datagram that asks a host for an answer, or is that answer.
 ///
 ///     offset  size  field
-///     0       4     magic: HFpq for a question, HFpa for an answer
+///     0       4     magic: HFpq for a question, HFpa for an answer; HFrq and HFra for `pool recover`
 ///     4       8     a number that the answer repeats
-///     12      32    message code over the bytes before it
+///     12      n     only for `pool recover`: a `RecoveryOrder` or nothing, or a `RecoveryAnswer`, in JSON
+///     12 + n  32    message code over the bytes before it
 enum Probe: UInt32 {
     case question = 0x7170_4648
     case answer = 0x6170_4648
+    case recoveryQuestion = 0x7172_4648
+    case recoveryAnswer = 0x6172_4648
 
     static let signedBytes = 12
     static let byteCount = signedBytes + MessageCode.byteCount
@@ -20,22 +23,30 @@ enum Probe: UInt32 {
     /// The kind and the number of an authentic probe.
     static func read(_ bytes: Span<UInt8>, _ authenticator: inout HMACAuthenticator) -> (Probe, UInt64)? {
         var reader = ByteReader(0..<bytes.count)
-        guard bytes.count == byteCount, let kind = Probe(rawValue: reader.readUInt32(from: bytes)) else {
+        guard bytes.count >= byteCount, let kind = Probe(rawValue: reader.readUInt32(from: bytes)) else {
             return nil
         }
         let number = reader.readUInt64(from: bytes)
+        let end = bytes.count - MessageCode.byteCount
+        reader = ByteReader(end..<bytes.count)
         let code = reader.readMessageCode(from: bytes)
-        return authenticator.key(making: code, of: bytes.extracting(0..<signedBytes)) == nil
+        return authenticator.key(making: code, of: bytes.extracting(0..<end)) == nil
             ? nil : (kind, number)
     }
 
-    /// Writes the probe to the start of `bytes`.
-    func write(_ number: UInt64, to bytes: inout MutableSpan<UInt8>, _ authenticator: inout HMACAuthenticator)
-    {
+    /// Writes the probe to the start of `bytes`, around the payload that is there already.
+    func write(
+        _ number: UInt64,
+        payloadBytes: Int = 0,
+        to bytes: inout MutableSpan<UInt8>,
+        _ authenticator: inout HMACAuthenticator
+    ) {
         var writer = ByteWriter()
         writer.write(rawValue, to: &bytes)
         writer.write(number, to: &bytes)
-        writer.write(authenticator.code(of: bytes.span.extracting(0..<Probe.signedBytes)), to: &bytes)
+        let end = Probe.signedBytes + payloadBytes
+        let code = authenticator.code(of: bytes.span.extracting(0..<end))
+        for index in 0..<MessageCode.byteCount { bytes[end + index] = code[index] }
     }
 }
 
@@ -49,16 +60,18 @@ package struct LiveTransport: HeartbeatTransport, ~Copyable {
     private var seen = 0
     private var authenticator: HMACAuthenticator
     private let knocked: @Sendable () -> Void
+    private let mailbox: RecoveryMailbox?
 
     /// Opens the sockets; `knocked` is called on the engine's thread for each probe.
     package init(
         _ endpoints: LiveValue<[NetworkEndpoint]>,
         keys: LiveValue<KeySet>,
+        mailbox: RecoveryMailbox? = nil,
         knocked: @escaping @Sendable () -> Void
     ) throws(SystemError) {
         sockets = try UDPTransport(endpoints.value, room: 4)
         authenticator = HMACAuthenticator(following: keys)
-        (self.endpoints, self.knocked) = (endpoints, knocked)
+        (self.endpoints, self.mailbox, self.knocked) = (endpoints, mailbox, knocked)
     }
 
     package var descriptor: Int32 { sockets.descriptor }
@@ -77,15 +90,19 @@ package struct LiveTransport: HeartbeatTransport, ~Copyable {
         // After this many probes the engine gets its turn; the socket stays readable.
         for _ in 0..<16 {
             guard let received = sockets.receive(into: &bytes) else { return nil }
-            guard received.byteCount == Probe.byteCount,
-                case (.question, let number)? = Probe.read(
-                    bytes.span.extracting(0..<Probe.byteCount),
-                    &authenticator
-                )
-            else { return received }
-            Probe.answer.write(number, to: &bytes, &authenticator)
-            sockets.reply(bytes.span.extracting(0..<Probe.byteCount), over: received.network)
-            knocked()
+            let count = min(received.byteCount, bytes.count)
+            switch Probe.read(bytes.span.extracting(0..<count), &authenticator) {
+            case (.question, let number)?:
+                Probe.answer.write(number, to: &bytes, &authenticator)
+                sockets.reply(bytes.span.extracting(0..<Probe.byteCount), over: received.network)
+                knocked()
+            case (.recoveryQuestion, let number)?:
+                guard let size = mailbox?.swap(Probe.signedBytes..<count - MessageCode.byteCount, in: &bytes)
+                else { continue }
+                Probe.recoveryAnswer.write(number, payloadBytes: size, to: &bytes, &authenticator)
+                sockets.reply(bytes.span.extracting(0..<Probe.byteCount + size), over: received.network)
+            default: return received
+            }
         }
         return nil
     }

@@ -16,9 +16,12 @@ package final class PoolDirectory {
     package let header: StatefileHeader
     /// Why the last copy that was read is not sealed to the reader, if the reader is a known token.
     package private(set) var closedToken: JoinToken.State?
+    /// The rows whose copies were ignored, because no trusted host has signed them.
+    package private(set) var untrustedRows: Set<Int> = []
     private var device: TransportDevice
     private var authenticator: HMACAuthenticator
     private var buffer: AlignedBuffer
+    private let hasKeys: Bool
 
     private static let timeout = TimeSpan.seconds(5)
     private var deadline: MonotonicInstant { BootClock().now() + PoolDirectory.timeout }
@@ -46,6 +49,7 @@ package final class PoolDirectory {
                     + " made by 'holdfast pool create' can be joined"
             )
         }
+        hasKeys = keys != nil
         guard let keys = keys ?? KeySet(current: HexDigits.randomKey(), previous: nil).map({ LiveValue($0) })
         else {
             preconditionFailure("a random key is valid")
@@ -130,19 +134,26 @@ package final class PoolDirectory {
     }
 
     /// Seals a configuration and writes it as the copy of `row`; tokens can open only a decided one.
-    package func publish(_ configuration: PoolConfiguration, row: Int, isDecided: Bool) throws(ChangeRefusal)
+    package func publish(_ configuration: PoolConfiguration, row: Int, isDecided: Bool, signer: SealingKey)
+        throws(ChangeRefusal)
     {
         guard
-            let sealed = SealedConfiguration(configuration, now: isDecided ? WallClock.secondsSince1970 : nil)
+            let sealed = SealedConfiguration(
+                configuration,
+                now: isDecided ? WallClock.secondsSince1970 : nil,
+                signer: signer
+            )
         else {
             throw ChangeRefusal("the key of a host or a token is not valid")
         }
-        if !isDecided { try checkRoom(forStepsOf: configuration) }
+        if !isDecided { try checkRoom(forStepsOf: configuration, signer) }
         try write(sealed.bytes, row: row, isDecided ? .decided : .proposed)
     }
 
     /// Refuses larger settings unless every later step fits too; a step holds them up to four times.
-    private func checkRoom(forStepsOf configuration: PoolConfiguration) throws(ChangeRefusal) {
+    private func checkRoom(forStepsOf configuration: PoolConfiguration, _ signer: SealingKey)
+        throws(ChangeRefusal)
+    {
         guard case .settings(let goal, let former?) = configuration.work,
             goal.other.utf8.count > former.other.utf8.count
         else { return }
@@ -150,7 +161,7 @@ package final class PoolDirectory {
         (largest.settings, largest.formerSettings) = (goal, goal)
         largest.work = .settings(goal: goal, former: goal)
         // The reserve is for tokens, the history and the records that a rotation keeps.
-        let needed = (SealedConfiguration(largest, now: nil)?.bytes.count ?? 0) + 8192
+        let needed = (SealedConfiguration(largest, now: nil, signer: signer)?.bytes.count ?? 0) + 8192
         guard needed <= header.geometry.configurationBytes else {
             throw ChangeRefusal(
                 "with these settings the pool configuration needs up to \(needed) bytes, and the statefile has"
@@ -160,7 +171,11 @@ package final class PoolDirectory {
     }
 
     /// Reads and opens the copy of `row`; a proposed one must be authentic.
-    package func fetch(row: Int, isDecided: Bool, with key: SealingKey) -> Fetched {
+    ///
+    /// It counts only if a host whose public key `isTrusted` accepts has signed it ([CONF-7]).
+    package func fetch(row: Int, isDecided: Bool, with key: SealingKey, signedBy isTrusted: (String) -> Bool)
+        -> Fetched
+    {
         let place = isDecided ? ParcelPlace.decided : .proposed
         let area = header.geometry.parcel(of: HostIndex(row), place)
         guard (try? read(area.lowerBound, area.count)) != nil,
@@ -168,14 +183,22 @@ package final class PoolDirectory {
             isDecided || parcel.isAuthentic, let sealed = SealedConfiguration(bytes: parcel.payload)
         else { return .nothing }
         closedToken = sealed.heading.closed[SealingKey.name(of: key.publicKey)]
-        let fetched = sealed.open(with: key)
+        guard let fetched = sealed.open(with: key, isDecided: isDecided, signedBy: isTrusted) else {
+            untrustedRows.insert(row)
+            return .nothing
+        }
+        untrustedRows.remove(row)
+        // No signature is meant for a host that is left out, and a running daemon then forgets its keys.
+        if case .excluded = fetched, hasKeys, !parcel.isAuthentic { return .nothing }
         if case .found(let found) = fetched, found.room != header.geometry.hostCount { return .nothing }
         return fetched
     }
 
     /// The newest decided configuration after `epoch`.
-    package func newest(after epoch: Int, with key: SealingKey) throws(ChangeRefusal) -> Fetched {
-        try notes().newest(after: epoch) { fetch(row: $0, isDecided: true, with: key) }
+    package func newest(after epoch: Int, with key: SealingKey, signedBy isTrusted: (String) -> Bool)
+        throws(ChangeRefusal) -> Fetched
+    {
+        try notes().newest(after: epoch) { fetch(row: $0, isDecided: true, with: key, signedBy: isTrusted) }
     }
 
     /// The newest view, the slots and the note about a move; it also proves that the keys fit the header.

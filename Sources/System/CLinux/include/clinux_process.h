@@ -33,7 +33,15 @@ struct hf_spawn {
     int32_t standard_error;
     int32_t cgroup;           /* descriptor of a cgroup v2 directory to start in, -1 for the parent's */
     bool new_session;
+    int32_t extra[2];         /* descriptors that become 3 and 4; -1 for none */
+    bool changes_user;        /* become `user` and `group`, without any other group or privilege */
+    uint32_t user, group;
 };
+/* Makes the process this user, with no other group and no way back; returns 0 or -errno. */
+int hf_become(uint32_t user, uint32_t group);
+/* Looks an account up; the corresponding C function is getpwnam_r. */
+bool hf_find_user(const char *name, uint32_t *user, uint32_t *group);
+
 /* Replaces this program; it returns only -errno. */
 int hf_exec(const char *path, char **arguments);
 

@@ -32,6 +32,18 @@ package struct StatefileSource: Sendable, Equatable, CustomStringConvertible {
         return facts.kind == .block || facts.mayRepeatWrites ? .seconds(60) : .zero
     }
 
+    /// Why a process that starts now would wait without end for writes of its former run ([VIEW-3]).
+    ///
+    /// `down` names the portals that the running process does not reach. It is nil if there is no such wait.
+    package func restartObstacle(down: [String]) -> String? {
+        guard case .iscsi(let target) = address, lateWriteWait == nil, target.portals.count > 1,
+            let portal = target.portals.map({ "\($0)" }).first(where: down.contains)
+        else { return nil }
+        return
+            "the portal \(portal) does not answer, and a restarted service could not use the statefile before it"
+            + " does; repair it, or see 'A portal that is gone for good' in OPERATING"
+    }
+
     /// What bounds the writes of this host's former lives on a device with these facts.
     package func formerWritesBound(_ facts: DeviceFacts) -> FormerWritesBound {
         switch facts.kind {

@@ -1,0 +1,187 @@
+import Config
+import LinuxPlatform
+import MessageAuthentication
+import PoolChange
+import PoolModel
+import Statefile
+import StatefileLayout
+
+/// Performs the steps of `pool recover` ([RECOVER-1]).
+struct Recovering: ~Copyable {
+    private let pool: PoolConfiguration
+    private let own: Int
+    private let target: StatefileSource
+    private let off: [Int]
+    private let keys: LiveValue<KeySet>
+    private let hostKey: SealingKey
+    private let endpoints: [NetworkEndpoint]
+    private var order: RecoveryOrder
+    private var answers: [Int: RecoveryAnswer] = [:]
+    private var plan: StatefilePlan
+    private let clock = BootClock()
+
+    /// The `PoolRecovery.count` that it leads to.
+    var count: Int { order.count }
+
+    /// Checks the names of the hosts that are `off`; nothing is sent.
+    init(_ settings: DaemonSettings, to target: StatefileSource, off names: [String]) throws(CommandFailure) {
+        guard let pool = settings.pool, let own = pool.host(named: settings.host.name)?.row else {
+            throw CommandFailure(.refused, "XAPI controls this pool; use 'xe'")
+        }
+        let rows = Set(names).sorted().map { ($0, pool.host(named: $0)?.row) }
+        if let (name, _) = rows.first(where: { $1 == nil || $1 == own }) {
+            let others = pool.list(pool.hosts.map { HostIndex($0.row) }.filter { $0.row != own })
+            throw CommandFailure(.missing, "--off \(name): the other hosts of the pool are \(others)")
+        }
+        guard "\(target)".utf8.count <= MoveNote.addressLimit else {
+            throw CommandFailure(.usage, "the address is longer than \(MoveNote.addressLimit) bytes")
+        }
+        let found: (keys: KeySet, host: SealingKey)
+        do throws(ConfigError) { found = (try settings.keys(), try settings.hostKey()) } catch {
+            throw CommandFailure(.badData, "\(error)")
+        }
+        (self.pool, self.own, self.target, off) = (pool, own, target, rows.compactMap(\.1))
+        (keys, hostKey) = (LiveValue(found.keys), found.host)
+        // This host's daemon is asked like any other.
+        endpoints = settings.endpoints(pool.names).map { network in
+            var network = network
+            network.peers[HostIndex(own)] = network.bind
+            return network
+        }
+        order = RecoveryOrder(
+            count: pool.recoveryCount + 1,
+            attempt: .random(in: 1 ... .max),
+            address: "\(target)"
+        )
+        var plan = StatefilePlan(
+            hostNames: Array(repeating: "", count: pool.room),
+            timing: pool.settings.choice
+        )
+        plan.hasConfiguration = true
+        self.plan = plan
+    }
+
+    /// Repeats the order until every host that is not off has completed `step`; returns those that have not.
+    private mutating func ask(_ step: RecoveryOrder.Step, for limit: TimeSpan) throws(CommandFailure) -> [Int]
+    {
+        var call: RecoveryCall
+        do throws(SystemError) { call = try RecoveryCall(endpoints, keys: keys) } catch {
+            throw CommandFailure(.refused, "the hosts cannot be asked: \(error)")
+        }
+        order.step = step
+        let (begun, attempt) = (clock.now(), order.attempt)
+        while true {
+            call.ask(order)
+            answers = call.answers
+            let missing = pool.hosts.map(\.row).filter { row in
+                !off.contains(row)
+                    && (answers[row]?.attempt != attempt || answers[row]?.done.map { $0 >= step } != true)
+            }
+            let waited = clock.now() - begun
+            // A host that is said to be off gets time to contradict. One that is silent does not get more.
+            let isSurveyed =
+                step == .survey && waited >= .seconds(4) && missing.allSatisfy { answers[$0] == nil }
+            if missing.isEmpty && (step != .survey || off.isEmpty) || isSurveyed || waited >= limit {
+                return missing
+            }
+        }
+    }
+
+    /// Throws unless every host can take part or is off; nothing is changed.
+    mutating func survey() throws(CommandFailure) {
+        for row in try ask(.survey, for: .seconds(40)) where answers[row] != nil {
+            answers[row]?.obstacle = "it gets no answer from \(target)"
+        }
+        guard let refusal = RecoveryRule.refusal(answers, off: off, pool) else { return }
+        throw CommandFailure(.refused, "nothing was changed: \(refusal.text)")
+    }
+
+    /// Checks that the target may be overwritten and is large enough; without `confirmation` it asks nothing.
+    mutating func inspect(wipes: Bool, recordBytes: Int?, _ confirmation: Confirmation?) throws {
+        var agreed = Confirmation()
+        agreed.yes = true
+        let former = answers.values.compactMap(\.recordBytes).filter(
+            StatefileGeometry.poolCopyLimits.contains
+        )
+        plan.poolCopyLimit = recordBytes ?? former.max() ?? plan.poolCopyLimit
+        var formatting = FormatTarget(path: "\(target)", wipes: wipes, confirmation: confirmation ?? agreed)
+        formatting.isForRecovery = true
+        var authenticator = HMACAuthenticator(following: keys)
+        do {
+            plan.mayDestroyContent = try formatting.mayDestroyContent(target, authenticator: &authenticator)
+            guard try formatting.sizeOfNewFile(target, plan, wanted: nil) == nil else { return }
+            var device = try target.device(for: StatefileUse(.read, .tool))
+            _ = try device.open(until: ToolTimeouts.deadline)
+            guard StatefileGeometry.room(deviceBytes: device.facts.byteCount) ?? 0 < pool.room else { return }
+            throw CommandFailure(
+                .notWritten,
+                "\(target) has \(device.facts.byteCount >> 10) KiB, too little for a room of \(pool.room) hosts;"
+                    + " nothing was changed. A statefile needs 3 MiB for 4 hosts, 11 MiB for 16 and 50 MiB for 64"
+            )
+        } catch let error as StatefileError {
+            throw CommandFailure(error)
+        }
+    }
+
+    /// Has every host abandon the former statefile, and then end its engine.
+    mutating func release() throws(CommandFailure) {
+        for step in [RecoveryOrder.Step.abandon, .release] {
+            let missing = try ask(step, for: .seconds(40))
+            guard missing.isEmpty else {
+                let reasons = missing.compactMap { answers[$0]?.obstacle }.map { " (\($0))" }.joined()
+                throw CommandFailure(
+                    .timedOut,
+                    "\(pool.list(missing.map { HostIndex($0) })) has not abandoned the former statefile"
+                        + "\(reasons). VMs keep"
+                        + " running, but the pool cannot fail over. Run this command again, if need be with --off"
+                )
+            }
+        }
+        guard let refusal = RecoveryRule.refusal(answers, off: off, pool) else { return }
+        throw CommandFailure(.refused, "the pool has no statefile now, and cannot fail over: \(refusal.text)")
+    }
+
+    /// Formats the new statefile, and puts the configuration there for which the hosts wait.
+    mutating func format(by: String) throws(CommandFailure) {
+        let without = off.isEmpty ? "" : ", with \(pool.list(off.map { HostIndex($0) })) confirmed off"
+        let entry = ChangeEntry(
+            epoch: 0,
+            ticket: String(order.attempt, radix: 16),
+            text: String("recover the pool on \(target)\(without)".prefix(200)),
+            by: String(by.prefix(64)),
+            at: WallClock.secondsSince1970
+        )
+        let (configuration, view) = RecoveryRule.outcome(of: order, answers, off: off, pool, entry: entry)
+        var authenticator = HMACAuthenticator(following: keys)
+        let failure = "; the pool cannot fail over until this command has succeeded"
+        do throws(StatefileError) {
+            // The hosts may have written to their former statefile since it was inspected.
+            let isOwn = answers.values.contains { $0.statefile == "\(target)" }
+            (plan.firstView, plan.mayDestroyContent) = (view, plan.mayDestroyContent || isOwn)
+            let size = try FormatTarget(path: "\(target)", confirmation: Confirmation()).sizeOfNewFile(
+                target,
+                plan,
+                wanted: nil
+            )
+            let use = StatefileUse(
+                .exclusive,
+                .tool,
+                createByteCount: size.map { max($0, PoolCreate.newFileBytes) }
+            )
+            var device = try target.device(for: use)
+            _ = try StatefileFormatter.format(plan, on: &device, authenticator: &authenticator)
+            device.close()
+        } catch {
+            throw CommandFailure(.notWritten, "\(error)\(failure)")
+        }
+        do throws(ChangeRefusal) {
+            let directory = try PoolDirectory(target, .readWrite, keys: keys)
+            try directory.publish(configuration, row: own, isDecided: true, signer: hostKey)
+            var note = ChangeNote()
+            note.epoch = configuration.epoch
+            try directory.write(note, row: own)
+        } catch {
+            throw CommandFailure(.notWritten, error.text + failure)
+        }
+    }
+}

@@ -1,0 +1,212 @@
+import Config
+import Control
+import DaemonAPI
+import DaemonRules
+import Glibc
+import LinuxPlatform
+import LivesetEngine
+import MessageAuthentication
+import NodeRuntime
+import PoolChange
+import PoolModel
+import Statefile
+import StatefileLayout
+import Synchronization
+
+/// This host's part in `pool recover`, on a thread that never touches the pool's statefile.
+///
+/// It also remembers the newest view, and asks the peers for the pool while this host is no member.
+final class RecoveryService: Sendable {
+    private struct State {
+        var memory: StatefileMemory
+        /// From the moment that this run may start an engine.
+        var hasEngine = false
+        /// The newest order, and the result of its trial: nil while that runs, empty after a success.
+        var order: RecoveryOrder?
+        var trial: String?
+        /// Since when the trial waits for a system call on the former statefile.
+        var hangsSince: MonotonicInstant?
+        var askedAt = MonotonicInstant.distantPast
+    }
+
+    let mailbox: RecoveryMailbox
+    private let shared: DaemonSharedState
+    private let log: DaemonLog
+    private let keys: LiveKeys
+    private let returns: ReturnStore
+    private let boot: BootID
+    private let state: Mutex<State>
+
+    /// Starts the thread, which lives as long as the process; nil under XAPI.
+    init?(_ shared: DaemonSharedState, log: DaemonLog, keys: LiveKeys, returns: ReturnStore, boot: BootID)
+        throws(SystemError)
+    {
+        let settings = shared.settings
+        guard settings.pool != nil else { return nil }
+        mailbox = try RecoveryMailbox()
+        (self.shared, self.log, self.keys, self.returns, self.boot) = (shared, log, keys, returns, boot)
+        state = Mutex(State(memory: settings.configurations.memory(of: settings.publicKey)))
+        _ = try PlatformThread.start(name: "hf-recovery", stackByteCount: 2 << 20) { [self] in
+            while true { _ = mailbox.waker.wait(until: BootClock().now() + turn()) }
+        }
+    }
+
+    var memory: StatefileMemory { state.withLock { $0.memory } }
+
+    /// Whether this run may start an engine: it has not abandoned the statefile that it found.
+    func permitsEngine() -> Bool {
+        guard let pool = shared.settings.pool else { return true }
+        return state.withLock { state in
+            state.hasEngine = state.memory.pending(for: pool) == nil
+            return state.hasEngine
+        }
+    }
+
+    /// Returns how long the thread may sleep.
+    private func turn() -> TimeSpan {
+        guard let pool = shared.settings.pool else { return .seconds(3600) }
+        let status = shared.parts?.engine.status.read()
+        var answer = RecoveryAnswer()
+        answer.isWorking = status?.isMember == true && status?.isStorageLive == true
+        if let order = mailbox.takeOrder(), order.count > pool.recoveryCount { take(order) }
+        if status?.isMember != true || status?.view.members.count != pool.hosts.count { askPeers(pool) }
+        var next = memory
+        next.recordBytes = shared.parts?.header.geometry.poolCopyBytes ?? next.recordBytes
+        if let status { next.note(epoch: status.newestEpoch, status.view, rows: pool.rowsUsed) }
+        let (order, trial) = state.withLock { state in
+            let hangs = state.hangsSince.map { BootClock().now() - $0 > .seconds(3) } == true
+            return (state.order, state.trial ?? (hangs ? RecoveryService.hang : nil))
+        }
+        if let order, order.step >= .abandon { next.order = order }
+        let failure = remember(next)
+        if let pending = memory.pending(for: pool) {
+            (answer.attempt, answer.done, answer.hasAbandoned) = (
+                pending.attempt, act(on: pending, status), true
+            )
+        }
+        if let order, order.step == .survey {
+            (answer.attempt, answer.done) = (order.attempt, trial == nil ? nil : .survey)
+        }
+        (answer.recoveryCount, answer.configurationEpoch) = (pool.recoveryCount, pool.epoch)
+        (answer.epoch, answer.numbers, answer.recordBytes) = (next.epoch, next.numbers, next.recordBytes)
+        answer.statefile = shared.settings.statefile.path
+        if answer.attempt != nil || order != nil {
+            answer.heldNumber = heldNumber
+            answer.obstacle = failure ?? obstacle(trial, holdsNumber: answer.heldNumber > 0)
+        }
+        mailbox.publish(answer)
+        if answer.hasAbandoned || order != nil && trial == nil { return .milliseconds(200) }
+        return .seconds(answer.isWorking ? 5 : 1)
+    }
+
+    private var heldNumber: UInt32 {
+        let record = try? IncarnationFile(directory: shared.settings.paths.stateDirectory).readBound()?.record
+        return record.flatMap { $0.boot == boot && $0.mark == .held ? $0.number.rawValue : nil } ?? 0
+    }
+
+    private func obstacle(_ trial: String?, holdsNumber: Bool) -> String? {
+        if let trial, !trial.isEmpty { return String(trial.prefix(300)) }
+        return shared.guests.mayRun && !holdsNumber
+            ? "it runs VMs that the pool has not started in this membership; stop them" : nil
+    }
+
+    private func take(_ order: RecoveryOrder) {
+        let isNew = state.withLock { state in
+            guard let known = state.order, known.attempt == order.attempt else {
+                (state.order, state.trial) = (order, nil)
+                return true
+            }
+            state.order?.step = max(known.step, order.step)
+            return false
+        }
+        guard isNew, order.step == .survey else { return }
+        // The new place may hang, and a later command may name another one.
+        _ = try? PlatformThread.start(name: "hf-trial", stackByteCount: 2 << 20) { [self] in
+            var source = shared.settings.statefile.source
+            if source.address.path != nil {
+                state.withLock { $0.hangsSince = BootClock().now() }
+                RecoveryService.touch(source)
+                state.withLock { $0.hangsSince = nil }
+            }
+            var result = "this version does not know the address"
+            if let address = try? StatefileAddress(order.address) {
+                source.address = address
+                result = source.obstacleToFormatting() ?? ""
+            }
+            state.withLock { [result] in if $0.order?.attempt == order.attempt { $0.trial = result } }
+            mailbox.waker.wake()
+        }
+    }
+
+    /// Reads from a statefile; it does not matter whether that fails, as long as it returns.
+    private static func touch(_ source: StatefileSource) {
+        guard var device = try? source.device(for: StatefileUse(.read, .tool)) else { return }
+        _ = try? device.open(until: ToolTimeouts.deadline)
+        _ = try? device.recognise(until: ToolTimeouts.deadline)
+    }
+
+    /// A process cannot end while one of its system calls hangs, and the daemon has to restart.
+    private static let hang =
+        "requests to its former statefile hang; make them fail, with"
+        + " 'multipathd disablequeueing map MAP' or"
+        + " 'umount -f'"
+
+    /// Makes `next` durable, and returns why that is impossible.
+    private func remember(_ next: StatefileMemory) -> String? {
+        let (former, settings) = (memory, shared.settings)
+        guard next != former else { return nil }
+        do throws(SystemError) { try settings.configurations.remember(next, of: settings.publicKey) } catch {
+            return "\(error); repair that file system"
+        }
+        state.withLock { $0.memory = next }
+        guard let order = next.order, order.attempt != former.order?.attempt else { return nil }
+        // The lost statefile has caused the resets that were counted.
+        returns.clear()
+        let text =
+            "the pool is recovered on \(order.address): this host never uses its former statefile again"
+        log.note(.statefileMove, .warning, text)
+        return nil
+    }
+
+    /// Returns the step that is complete.
+    private func act(on order: RecoveryOrder, _ status: EngineStatus?) -> RecoveryOrder.Step? {
+        let (parts, hasEngine) = (shared.parts, state.withLock { $0.hasEngine })
+        if hasEngine, status == nil {
+            // An engine that has just started has no status yet, and that of a rehearsal never has one here.
+            if shared.rehearsal.isRehearsing { kill(getpid(), SIGTERM) }
+            return nil
+        }
+        if order.attempt == 0, let parts, let status, status.isMember {
+            // It has formed a pool of its own on the former statefile, and the others run its VMs.
+            _ = parts.engineClient.request(.fence(status.own))
+            return nil
+        }
+        switch RecoveryRule.action(at: order.step, status, isArmed: parts?.fence.phase.isDisarmed == false) {
+        case .ask(let requests): for request in requests { _ = parts?.engineClient.request(request) }
+        case .restart: kill(getpid(), SIGTERM)
+        case .done(let step): return step
+        }
+        return nil
+    }
+
+    /// Asks the peers whether the pool was recovered without this host, or this host without the pool.
+    private func askPeers(_ pool: PoolConfiguration) {
+        let now = BootClock().now()
+        let isDue = state.withLock { state in
+            guard now - state.askedAt >= .seconds(2),
+                state.order?.attempt ?? 0 == 0 || state.order?.step == .survey
+            else { return false }
+            state.askedAt = now
+            return true
+        }
+        guard isDue, var call = try? RecoveryCall(shared.settings.endpoints(pool.names), keys: keys) else {
+            return
+        }
+        call.ask(nil)
+        let answers = call.answers.sorted { $0.key < $1.key }
+        shared.note(workingHosts: answers.filter(\.value.isWorking).map { pool.list([HostIndex($0.key)]) })
+        let order = answers.lazy.compactMap { RecoveryRule.order(following: $0.value, pool, self.memory) }
+            .first
+        if let order { state.withLock { $0.order = order } }
+    }
+}

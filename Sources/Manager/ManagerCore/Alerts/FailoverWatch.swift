@@ -1,0 +1,112 @@
+import DaemonAPI
+import ManagerAPI
+import PoolModel
+
+/// Finds out when the pool would not restart the VMs of a host that fails, whatever the cause.
+///
+/// Unlike the other alerts it needs neither a view nor the pool record, because their lack is such a cause.
+struct FailoverWatch: Sendable {
+    /// The alert, while it lasts.
+    private(set) var standing: PoolAlert?
+    private var since: MonotonicInstant?
+
+    /// Returns the alert when it begins, and its counterpart when it ends.
+    mutating func look(_ view: ManagerView, _ status: StatusReport?, now: MonotonicInstant) -> [PoolAlert] {
+        guard let status else { return [] }
+        guard let cause = FailoverWatch.cause(view, status) else {
+            since = nil
+            guard standing.take() != nil, status.phase == .member, status.poolState == .active else {
+                return []
+            }
+            return [PoolAlert(.canFailOver, "", "the pool can fail over again")]
+        }
+        since = since ?? now
+        let isNews = standing == nil
+        guard !isNews || now - (since ?? now) >= cause.after else { return [] }
+        let alert = PoolAlert(.cannotFailOver, "", "this pool cannot fail over: \(cause.text)")
+        standing = alert
+        return isNews ? [alert] : []
+    }
+
+    /// Whether this host has to send the alert, because the pool has no acting master to do that.
+    func speaks(_ status: StatusReport) -> Bool {
+        let master = status.hosts.first { $0.name == status.master && $0.standing == .member }
+        guard standing != nil, master?.isOwn != false || master?.isHeard == false else { return false }
+        return master?.isOwn == true || !status.hosts.contains { $0.isHeard && $0.index < status.index }
+    }
+
+    /// What is wrong, and how long it may last in a healthy pool.
+    private static func cause(_ view: ManagerView, _ status: StatusReport) -> (text: String, after: TimeSpan)?
+    {
+        let isOff = status.poolState == .disabled || status.joinObstacle?.obstacle == .poolDisabled
+        guard !isOff || status.isRecovering == true, !status.isRehearsing else { return nil }
+        // A certificate, and so a cold start, can take this long.
+        let proof = PoolAlerts.timeout + .milliseconds(status.timing.certainlyDeadMilliseconds)
+        guard status.phase == .member || status.phase == .leaving, status.poolState == .active else {
+            let isWorking = status.hosts.contains {
+                !$0.isOwn && $0.phase == .member && ($0.isHeard || $0.isStorageLive)
+            }
+            let isJoining = status.phase != .member
+            guard status.phase != .left, !isJoining || !isWorking, !status.isPoolWorking else { return nil }
+            return (whyNoPool(status), proof)
+        }
+        if let text = unproved(status) { return (text, proof) }
+        return (ownFault(view, status) ?? noRefuge(view, status)).map { ($0, PoolAlerts.timeout) }
+    }
+
+    private static func whyNoPool(_ status: StatusReport) -> String {
+        if status.phase == .unguarded { return "\(status.host) runs unguarded; see 'holdfast status' there" }
+        guard status.generation.isEmpty || !status.statefile.isLive else {
+            let why = status.joinObstacle?.sentence ?? "it is still enabling; see 'holdfast status'"
+            return "no host is armed: \(why)"
+        }
+        return
+            "\(status.host) cannot use the statefile (\(status.statefile.error ?? "it does not answer")), and"
+            + " knows of no host that can; if it is lost, run 'holdfast pool recover'"
+    }
+
+    /// A removed host whose VMs wait for a certificate that does not come by itself.
+    private static func unproved(_ status: StatusReport) -> String? {
+        let hosts = status.hosts.filter {
+            $0.isInLiveset && $0.standing != .member && $0.majorityWaitMilliseconds == nil
+        }
+        guard let host = hosts.first, status.statefile.isLive else { return nil }
+        return
+            "nothing proves that \(host.name) is dead, so its VMs wait; switch it off, then run 'holdfast host"
+            + " confirm-dead \(host.name)'"
+    }
+
+    /// What keeps the master from deciding, as it sees it itself.
+    private static func ownFault(_ view: ManagerView, _ status: StatusReport) -> String? {
+        guard status.master == status.host else { return nil }
+        if !status.statefile.isLive {
+            return "the master has no statefile; repair it, or run 'holdfast pool recover' if it is lost"
+        }
+        let error = ["record-opening", "record-reading", "record-writing"].compactMap { view.errors[$0] }
+            .first
+        if let why = status.statefile.quarantine ?? error { return "on \(status.host), the master: \(why)" }
+        guard let row = view.core?.awaitedCopies.first else { return nil }
+        return "the master waits for the pool record of \(view.hosts[row]); start holdfast-manager there"
+    }
+
+    /// Protected VMs run, and no second host could take over.
+    private static func noRefuge(_ view: ManagerView, _ status: StatusReport) -> String? {
+        guard let record = view.core?.newestRecord, status.statefile.isLive,
+            record.vms.contains(where: { $0.isWantedOn && $0.spec.priority == .restart })
+        else { return nil }
+        let silent = view.core?.silentHosts ?? []
+        // Maintenance is how an operator says that a host may stay away.
+        let others = status.hosts.filter { !$0.isOwn && record.maintenance(of: $0.index) == nil }
+        let fit = others.filter {
+            $0.standing == .member && $0.isStorageLive && !silent.contains($0.index)
+                && view.core?.payloads[$0.index]?.report.facts?.isInQuarantine != true
+        }
+        guard !others.isEmpty, fit.isEmpty else { return nil }
+        return "no host but \(status.host) can restart VMs; 'holdfast host list' says why"
+    }
+}
+
+extension StatusReport {
+    /// Whether a daemon without a statefile has learnt that other hosts are armed and have theirs.
+    fileprivate var isPoolWorking: Bool { generation.isEmpty && workingHosts?.isEmpty == false }
+}

@@ -1,0 +1,45 @@
+import DaemonAPI
+import ManagerAPI
+
+/// Whether the record has the definition with which a VM last ran on a host that is lost ([REC-3]).
+extension RecordTransaction {
+    /// How every doubt of this kind begins.
+    static let unknownDefinition = "its disks may have changed without the pool's knowledge"
+
+    /// Whether the host has booted again, and is about to report what it has kept of the run.
+    func awaitsKeptChanges(of vm: VMEntry, _ order: StartOrder, _ proof: CertificateReport) -> Bool {
+        guard vm.uuid != nil, order.isRunning, order.isShutOut != true, !hasRecalled(order) else {
+            return false
+        }
+        return proof.clause == .newBoot || input.liveset.members[order.host] ?? 0 > order.number
+    }
+
+    /// Why the last definition of the run is unknown; nil if the pool has it, as far as it can tell.
+    func doubt(about vm: VMEntry, lost order: StartOrder) -> String? {
+        guard vm.uuid != nil, order.isRunning, !hasRecalled(order) else { return nil }
+        let host = name(order.host)
+        guard let report = input.reports[order.host] else {
+            return "\(Self.unknownDefinition): the last report of \(host) is lost"
+        }
+        let wasOff = [PhaseWord.disabled, .unguarded].contains { $0.rawValue == report.facts?.phase }
+        guard wasOff, report.number == order.number else { return nil }
+        return "\(Self.unknownDefinition): \(host) went down while high availability was off"
+    }
+
+    /// Takes what a host that is back has kept of the runs for which VMs are held.
+    mutating func endHolds() {
+        for vm in record.vms {
+            guard let order = vm.unreportedOrder, vm.doubt == nil || hasRecalled(order) else { continue }
+            let drift = input.reports[order.host]?.hypervisor?.drifts.first { $0.orderID == order.orderID }
+            // The operator may have decided meanwhile.
+            let doubt =
+                vm.doubt == nil ? nil : drift?.definition.flatMap { follow($0, for: vm) } ?? drift?.doubt
+            amend(vm.name) { ($0.doubt, $0.unreportedOrder) = (doubt, nil) }
+        }
+    }
+
+    private func hasRecalled(_ order: StartOrder) -> Bool {
+        guard let report = input.reports[order.host], report.number != order.number else { return false }
+        return report.hypervisor?.hasRecalled == true
+    }
+}

@@ -1,0 +1,102 @@
+package import PoolModel
+
+/// The last time that `pool recover` gave the pool a new statefile.
+package struct PoolRecovery: Codable, Equatable, Sendable {
+    /// How many recoveries the pool has had, this one included.
+    package var count: Int
+    /// The random number of the command that made it.
+    package var attempt: UInt32
+    /// The rows of the hosts that the operator confirmed off.
+    package var off: [Int]
+    /// The pool has not been active since. Until then every daemon asks to enable it, and `off` is vacant.
+    package var isOpen = true
+}
+
+/// What `pool recover` asks of one host ([RECOVER-1]); each step includes those before it.
+package struct RecoveryOrder: Codable, Equatable, Sendable {
+    package enum Step: Int, Codable, Comparable, Sendable {
+        /// Try the new place, and change nothing.
+        case survey
+        /// Record that the former statefile is never used again, and become unguarded.
+        case abandon
+        /// Every host has done that: disarm, end the engine and wait for the new statefile.
+        case release
+
+        package static func < (left: Step, right: Step) -> Bool { left.rawValue < right.rawValue }
+    }
+
+    /// The `PoolRecovery.count` that it leads to.
+    package var count: Int
+    /// The random number of the command.
+    package var attempt: UInt32
+    /// Where the new statefile is.
+    package var address: String
+    package var step = Step.survey
+
+    package init(count: Int, attempt: UInt32, address: String) {
+        (self.count, self.attempt, self.address) = (count, attempt, address)
+    }
+}
+
+/// What a host remembers of its statefile across boots.
+package struct StatefileMemory: Codable, Equatable, Sendable {
+    /// The epoch of the newest view that it has known.
+    package var epoch: UInt64 = 0
+    /// The highest admitted incarnation number of each row in that view.
+    package var numbers: [UInt32] = []
+    /// The last recovery for which it has abandoned a statefile.
+    package var order: RecoveryOrder?
+    /// The room for one copy of the pool record, in bytes.
+    package var recordBytes: Int?
+
+    package init() {}
+
+    /// Notes a decided view, unless it knows a later one.
+    package mutating func note(epoch: Epoch, _ view: View, rows: Int) {
+        self.epoch = max(self.epoch, epoch.rawValue)
+        numbers = (0..<max(rows, numbers.count)).map { row in
+            max(
+                view.entries[HostIndex(row)].number.rawValue,
+                numbers.indices.contains(row) ? numbers[row] : 0
+            )
+        }
+    }
+
+    /// The recovery whose statefile a host with this configuration waits for; it starts no engine meanwhile.
+    package func pending(for configuration: PoolConfiguration) -> RecoveryOrder? {
+        order.flatMap { $0.count > configuration.recoveryCount ? $0 : nil }
+    }
+
+    /// Whether a statefile with this newest view is older than what this host knows ([RECOVER-3]).
+    package func isAhead(of newest: View) -> Bool { epoch > newest.epoch.rawValue }
+}
+
+/// What a daemon answers to `pool recover`, and to a peer that looks for the pool.
+package struct RecoveryAnswer: Codable, Equatable, Sendable {
+    /// The command that this host works for, and the step that it has completed; nil before its first.
+    package var attempt: UInt32?
+    package var done: RecoveryOrder.Step?
+    /// Why it cannot take part.
+    package var obstacle: String?
+    package var recoveryCount = 0
+    package var configurationEpoch = 0
+    /// Where its statefile is.
+    package var statefile = ""
+    /// It is an armed member of an active pool, and has the statefile.
+    package var isWorking = false
+    /// It has abandoned its statefile, for any command.
+    package var hasAbandoned = false
+    /// The incarnation number that it holds in this boot; 0 for none.
+    package var heldNumber: UInt32 = 0
+    /// As in its `StatefileMemory`.
+    package var epoch: UInt64 = 0
+    package var numbers: [UInt32] = []
+    package var recordBytes: Int?
+
+    package init() {}
+}
+
+extension PoolConfiguration {
+    /// How often the pool was recovered.
+    package var recoveryCount: Int { recovery?.count ?? 0 }
+}

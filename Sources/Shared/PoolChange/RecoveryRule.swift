@@ -1,0 +1,116 @@
+package import LivesetEngine
+package import PoolModel
+
+/// How a pool gets a new statefile from what its hosts know (docs/decisions/0180).
+package enum RecoveryRule {
+    /// What a daemon does next for an order that it has recorded.
+    package enum Action: Equatable, Sendable {
+        /// Pass these requests to the engine.
+        case ask([OperatorRequest])
+        /// End this run; the next one starts no engine.
+        case restart
+        /// This step is complete.
+        case done(RecoveryOrder.Step)
+    }
+
+    /// A host that is off may know later views and configurations than all that answer, but not this many.
+    private static let (epochLeap, configurationLeap): (UInt64, Int) = (10_000, 100)
+
+    /// The next action of a host whose engine has this status; nil for a daemon without an engine.
+    ///
+    /// An unguarded engine acts as no master and permits no start. It still echoes, so the others keep their
+    /// leases until all have abandoned the statefile.
+    package static func action(at step: RecoveryOrder.Step, _ status: EngineStatus?, isArmed: Bool) -> Action
+    {
+        guard let status else { return .done(.release) }
+        guard status.phase == .unguarded else { return isArmed ? .ask([.emergencyDisable]) : .restart }
+        guard step == .release else { return .done(.abandon) }
+        // No host can certify this one any more, so it need not wait for an echo.
+        let peers = status.liveset.without(status.own)
+        return isArmed ? .ask(peers.map { .confirmDead($0) }) : .restart
+    }
+
+    /// The order that a peer's answer implies for a host that has missed a recovery; nil if it has not.
+    package static func order(
+        following answer: RecoveryAnswer,
+        _ configuration: PoolConfiguration,
+        _ memory: StatefileMemory
+    ) -> RecoveryOrder? {
+        guard !answer.hasAbandoned, answer.recoveryCount > configuration.recoveryCount,
+            answer.recoveryCount >= memory.order?.count ?? 0
+        else { return nil }
+        var order = RecoveryOrder(count: answer.recoveryCount, attempt: 0, address: answer.statefile)
+        order.step = .release
+        return order
+    }
+
+    /// Whether `found`, a configuration at the address of `order`, completes that order.
+    package static func completes(_ order: RecoveryOrder, _ found: PoolConfiguration) -> Bool {
+        found.recoveryCount > order.count
+            || found.recoveryCount == order.count
+                && (order.attempt == 0 || found.recovery?.attempt == order.attempt)
+    }
+
+    /// Why the recovery must not go beyond its survey; nil if it may.
+    ///
+    /// `answers` are by row, and `off` are the rows that the operator has confirmed off.
+    package static func refusal(
+        _ answers: [Int: RecoveryAnswer],
+        off: [Int],
+        _ pool: PoolConfiguration
+    ) -> ChangeRefusal? {
+        func names(_ rows: [Int]) -> String { pool.list(rows.sorted().map { HostIndex($0) }) }
+        func rows(_ test: (RecoveryAnswer) -> Bool) -> [Int] { answers.filter { test($1) }.map(\.key) }
+        if case let living = off.filter({ answers[$0] != nil }), !living.isEmpty {
+            return ChangeRefusal("\(names(living)) answers, so it is not off; leave it out of --off")
+        }
+        if let newer = rows({ $0.configurationEpoch > pool.epoch }).min() {
+            return ChangeRefusal("\(names([newer])) has a newer pool configuration; run the command there")
+        }
+        if case let working = rows(\.isWorking), !working.isEmpty, rows(\.hasAbandoned).isEmpty {
+            return ChangeRefusal(
+                "the statefile works on \(names(working)); repair the paths of the other hosts, or use 'holdfast"
+                    + " statefile move'"
+            )
+        }
+        let silent = pool.hosts.map(\.row).filter { answers[$0] == nil && !off.contains($0) }
+        guard silent.isEmpty else {
+            return ChangeRefusal(
+                "\(names(silent)) does not answer, and may still use the former statefile. Start holdfastd there;"
+                    + " or switch the host off, and name it with --off"
+            )
+        }
+        let obstacles = answers.sorted { $0.key < $1.key }.compactMap { row, answer in
+            answer.obstacle.map { "\(names([row])): \($0)" }
+        }
+        return obstacles.isEmpty ? nil : ChangeRefusal(obstacles.joined(separator: "; "))
+    }
+
+    /// The configuration and the first view of the new statefile, once every host is released or off.
+    ///
+    /// The view is that of a disabled pool. It has each host that holds a number as a member, because that
+    /// host may run VMs. So the usual enabling follows ([JOIN-3]).
+    package static func outcome(
+        of order: RecoveryOrder,
+        _ answers: [Int: RecoveryAnswer],
+        off: [Int],
+        _ pool: PoolConfiguration,
+        entry: ChangeEntry,
+        mutation: Mutation = Mutation()
+    ) -> (configuration: PoolConfiguration, view: View) {
+        var next = pool
+        (next.id, next.parent, next.epoch) = (order.attempt, pool.id, pool.epoch + configurationLeap)
+        next.recovery = PoolRecovery(count: order.count, attempt: order.attempt, off: off)
+        next.history = (pool.history + [entry]).suffix(ChangeRule.historyLimit)
+        next.history[next.history.count - 1].epoch = next.epoch
+        var view = View.first(configuration: next.id, vacant: next.vacant)
+        view.epoch = Epoch((answers.values.map(\.epoch).max() ?? 0) &+ epochLeap)
+        for row in 0..<pool.rowsUsed {
+            let known = answers.values.filter { $0.numbers.count > row }.map { $0.numbers[row] }.max() ?? 0
+            let held = mutation.recoveryForgetsGuests ? 0 : answers[row]?.heldNumber ?? 0
+            view.entries[HostIndex(row)].number = IncarnationNumber(held > 0 ? held : known)
+            if held > 0 { view.entries[HostIndex(row)].standing = .member }
+        }
+        return (next, view)
+    }
+}

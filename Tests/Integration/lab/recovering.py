@@ -1,0 +1,56 @@
+"""A pool whose statefile is lost or restored, and the commands of an operator who recovers it."""
+import json
+import subprocess
+
+from lab import Pool, expect, run, within
+
+
+class RecoveringPool(Pool):
+    def after_boot(self):
+        self.wait_until_whole()
+        self.first = self.status("lab1")["statefile"]["path"]
+        kind = self.options.get("statefile", "file")
+        if kind == "nfs":
+            self.second = self.first.replace("statefile?", "statefile/second?")
+        elif kind == "iscsi":
+            self.second = self.first.removesuffix("/1") + "/2"
+        else:
+            self.second = f"{self.root}/disks/second-statefile"
+        self.definitions = self.known()
+
+    def known(self, on=None):
+        """The definition of each VM, as a host has it."""
+        return {vm["name"]: vm["definition"] for vm in self.ask_plain("pool", "export", "-", on=on)["vms"]}
+
+    def ask_plain(self, *words, on=None):
+        return json.loads(self.holdfast(*words, on=on, stderr=subprocess.DEVNULL).stdout)
+
+    def overwrite(self, source="/dev/zero"):
+        """Overwrites the lab's file; without `source`, it is wiped."""
+        target = self.root / "disks/statefile"
+        run("dd", f"if={source}", f"of={target}", "bs=64K", f"count={target.stat().st_size >> 16}", "conv=notrunc,fsync")
+
+    def recover_command(self, *words, place=None, on="lab1"):
+        return self.command(on, "pool", "recover", "--statefile", place or self.second, *words, "--yes", "--by", "me",
+                            "--config", self.configuration(on))
+
+    def recover(self, *words, check=True, **options):
+        return run(*self.recover_command(*words, **options), check=check)
+
+    def refuses_recovery(self, phrase, *words, **options):
+        result = self.recover(*words, check=False, **options)
+        expect(result.returncode and phrase in result.stdout, f"the recovery is refused with '{phrase}': {result.stdout}")
+
+    def wait_for_daemons(self, hosts=None):
+        for host in hosts or self.hosts:
+            within(60, f"the daemon of {host} answers", lambda: self.status(host))
+
+    def wait_for_alert(self, phrase, on="lab1", seconds=120):
+        def stands():
+            return any("cannot fail over" in text and phrase in text for text in self.ask("alerts", "status", on=on, check=False)["problems"])
+        within(seconds, f"{on} alerts that the pool cannot fail over: {phrase}", stands)
+
+    def expect_recovered(self):
+        self.wait_until_whole()
+        assert self.known() == self.definitions, "no definition is lost"
+        expect(len(self.guests()) == len(self.definitions), "every VM has a process")

@@ -1,0 +1,82 @@
+"""The manager's code for logical volumes, on two emulated machines that share real LVM disks (docs/LIBVIRT.md)."""
+import pytest
+
+from lab import run, within
+from lab.machines import Bench, Machine, pack
+
+
+class LVMBench(Bench):
+    needs = ("qemu-system-x86_64", "qemu-img")
+
+
+pytestmark = [pytest.mark.kernel, pytest.mark.pool(kind=LVMBench)]
+
+
+class Host(Machine):
+    def __init__(self, pool, name, number, is_locked):
+        self.probe = pool.programs / "holdfast-storage-probe"
+        programs = ["/sbin/lvm", "/sbin/lvmlockd", "/usr/sbin/sanlock", "/usr/bin/qemu-img", self.probe]
+        initrd = pack(pool, "lvm", "virtio_blk dm-mod dm-mirror", programs,
+                      "lvm2 lvm2-lockd sanlock libsanlock1 libsanlock-client1 libdevmapper-event1.02.1 libdlm3")
+        drives = [word for disk in "ab" for word in
+                  ("-drive", f"file={pool.work}/{disk}.img,format=raw,if=virtio,cache=none,file.locking=off")]
+        super().__init__(pool, name, number, initrd, *drives)
+        settings = (f"activation {{ udev_sync=0 udev_rules=0 monitoring=0 }} devices {{ obtain_device_list_from_udev=0 }}"
+                    f" global {{ use_lvmlockd={int(is_locked)} }} local {{ host_id={number} }}")
+        self.shell(f"mkdir -p /etc/lvm /run/lvm /run/lock /run/sanlock /var/log; echo '{settings}' >/etc/lvm/lvm.conf; rm -f /etc/lvm/lvmlocal.conf")
+        if is_locked:
+            self.shell("sanlock daemon -w 0 -U root -G root; sleep 2; lvmlockd -g sanlock -o 1; sleep 2")
+
+    def refresh(self, path, kind="raw"):
+        return self.shell(f"{self.probe} refresh {path} {kind}")
+
+    def first_word(self, path):
+        return self.shell(f"dd if={path} bs=4096 count=1 iflag=direct 2>/dev/null | head -c 4")
+
+    def write(self, path, word):
+        self.shell(f"printf {word} | dd of={path} bs=4096 conv=sync,fsync")
+
+
+def two_hosts(pool, is_locked=False):
+    for disk in "ab":
+        run("truncate", "-s", "1G", pool.work / f"{disk}.img")
+    return Host(pool, "a", 1, is_locked), Host(pool, "b", 2, is_locked)
+
+
+@pytest.mark.ci
+def test_stale_volumes(pool):
+    """One host makes, grows and moves volumes. The other one sees each change only after a refresh."""
+    a, b = two_hosts(pool)
+    a.shell("lvm vgcreate vg /dev/vda /dev/vdb && lvm lvcreate -y -n data -L 8M vg /dev/vda")
+    a.write("/dev/vg/data", "mine")
+    b.shell("test ! -e /dev/vg/data")
+    b.refresh("/dev/vg/data")
+    assert b.first_word("/dev/vg/data") == "mine"
+
+    a.shell("lvm pvmove -i 1 /dev/vda /dev/vdb && lvm lvcreate -y -n other -L 8M vg /dev/vda")
+    a.write("/dev/vg/other", "else")
+    assert b.first_word("/dev/vg/data") == "else", "without a refresh, the device shows another volume"
+    a.shell("lvm lvextend -L 16M vg/data")
+    b.refresh("/dev/mapper/vg-data")
+    assert (b.first_word("/dev/vg/data"), b.shell("blockdev --getsize64 /dev/vg/data")) == ("mine", str(16 << 20))
+
+    a.shell("lvm lvcreate -y -n base -L 8M vg && lvm lvcreate -y -n top -L 8M vg")
+    a.shell("qemu-img create -f qcow2 -F raw -b /dev/vg/base /dev/vg/top && sync")
+    assert b.refresh("/dev/vg/top", "qcow2") == "/dev/vg/top /dev/vg/base"
+    b.shell("test -e /dev/vg/base")
+    assert b.refresh("/dev/vda") == "/dev/vda"
+
+
+def test_under_lvmlockd(pool):
+    """Both hosts can hold a volume, as a migration needs. One that another host holds alone is refused with the reason."""
+    a, b = two_hosts(pool, is_locked=True)
+    a.shell("lvm vgcreate --shared vg /dev/vda /dev/vdb && lvm lvcreate -y -an -Zn -n data -L 8M vg", seconds=400)
+    b.shell("lvm vgchange --lock-start", seconds=400)
+    a.refresh("/dev/vg/data")
+    a.write("/dev/vg/data", "mine")
+    b.refresh("/dev/vg/data")
+    assert b.first_word("/dev/vg/data") == "mine"
+    a.shell("lvm lvcreate -y -n alone -L 8M vg")
+    assert "locked by other host" in b.shell(f"{b.probe} refresh /dev/vg/alone raw", check=False) and b.status
+    a.shell("lvm lvchange -an vg/alone")
+    within(60, "it is free", lambda: b.refresh("/dev/vg/alone"))

@@ -1,0 +1,102 @@
+import DaemonAPI
+import FoundationEssentials
+import LinuxPlatform
+import ManagerAPI
+import ManagerRuntime
+import PoolModel
+
+@testable import Config
+@testable import Control
+@testable import Hypervisors
+@testable import ManagerCore
+@testable import Statefile
+@testable import StorageAccess
+
+// What the manager and the sockets read.
+extension FuzzTarget {
+    static let record = FuzzTarget(description: "record") {
+        try [1, 100].map { count in
+            var record = PoolRecord(version: RecordVersion(epoch: 7, sequence: 1), master: 0, masterNumber: 1)
+            for name in (0..<count).map({ "vm\($0)" }) {
+                record.add(
+                    VMEntry(name: name, memoryMiB: 1, definitionHash: ContentHash.of(name)),
+                    definition: name
+                )
+            }
+            return try RecordPayload(report: AgentReport(host: 0, boot: "b"), master: record).encoded()
+        }
+    } run: {
+        (try? RecordPayload(decoding: $0, of: 0, hostCount: 3).encoded()) != nil
+    }
+
+    /// Knows every command that has fields, and refuses each with `failed`.
+    private static let router: AdminRouter = {
+        var router = AdminRouter()
+        func add<Command: AdminCommand>(_ type: Command.Type) {
+            router.on(type) { _, _ throws(AdminFailure) in throw AdminFailure(.failed, "decoded") }
+        }
+        let types: [any AdminCommand.Type] = [
+            ChangeCommand.self, ConfirmDeadCommand.self, ConfirmOffCommand.self,
+            ConfirmRemovedOffCommand.self,
+            DrillNoteCommand.self, DrillOrder.self, DrillSendCommand.self, EventsCommand.self,
+            FenceCommand.self,
+            FenceTestCommand.self, FenceVerifyCommand.self, GuestsCommand.self, HostEvacuationCommand.self,
+            HostLossCommand.self, HostMaintenanceCommand.self, HostWhyCommand.self, LedgerCommand.self,
+            LivesetCommand.self,
+            MoveMasterCommand.self, PermitStartCommand.self, PoolImportCommand.self, PoolPlanCommand.self,
+            PoolSetCommand.self, RearmCommand.self, RehearsalBeginCommand.self,
+            StatefileTrialCommand.self,
+            VMDefinitionCommand.self, VMMoveCommand.self, VMRegisterCommand.self, VMRemoveCommand.self,
+            VMSetCommand.self,
+            VMStartCommand.self, VMStopCommand.self, VMWhyCommand.self,
+        ]
+        for type in types { add(type) }
+        return router
+    }()
+
+    static let socket = FuzzTarget(description: "socket") {
+        func line<Command: AdminCommand>(_ command: Command) throws -> [UInt8] {
+            try AdminFraming.line(
+                AdminFraming.OutgoingRequest(head: .init(id: 1, command: Command.name), command: command)
+            )
+        }
+        var backup = PoolBackup(PoolRecord(version: .zero, master: 0, masterNumber: 1))
+        backup.vms = [Registration(name: "db", memoryMiB: 1, definition: "sleep 1")]
+        return [try line(PoolImportCommand(backup)), try line(FenceVerifyCommand(host: "lab2", level: 1))]
+    } run: { input in
+        var (buffer, isDecoded) = (LineBuffer(limitBytes: AdminFraming.requestLimitBytes), false)
+        buffer.append(input)
+        while let line = buffer.nextLine() {
+            let reply = router.answer(line: line, peer: AdminPeer(processID: 1, userID: 0))
+            isDecoded = (try? AdminFraming.ReplyHead(jsonBytes: reply))?.error?.code == .failed
+            _ = (try? StatusReport(jsonBytes: line), try? LivesetReport(jsonBytes: line))
+        }
+        return isDecoded
+    }
+
+    static let images = FuzzTarget(description: "images") {
+        [XDR.bytes([0x5146_49FB, 3, 0, 32, 4, 16, 0, 1 << 30]) + Array("base".utf8)]
+    } run: { input in
+        let path = FileManager.default.temporaryDirectory.path + "/holdfast-fuzz-\(KernelRandom.bits64())"
+        defer { try? SmallFile.remove(path) }
+        guard (try? Data(input).write(to: URL(filePath: path))) != nil else { return false }
+        _ = (DiskImages.virtualSize(of: path), DiskImages.isSurelyNotQCOW2(path))
+        return DiskImages.backing(of: path) != nil
+    }
+
+    // libnfs decodes the replies to the statefile's calls, and hands us the names in a listing.
+    static let nfs = FuzzTarget(description: "nfs") {
+        let replies = ([42, 43, 44, 57] as [UInt32]).map {
+            XDR.record([$0, 1, 0, 0, 0, 0, 0, 0, 1, $0, 0, 1, 2, 3, 4])
+        }
+        return [replies.flatMap { $0 }, XDR.record([1, 1, 0, 0, 0, 0, 662]), Array("0.7".utf8)]
+    } run: { input in
+        var (talk, rest) = (NFSTakeOver(client: "lab2", minorVersion: 1, verifier: 0), input)
+        while let step = talk.step, NFSTakeOver.isWhole(rest), (try? talk.take(rest)) != nil {
+            _ = talk.request(step)
+            rest = Array(rest.dropFirst(4 + Int(XDR.words(rest.prefix(4))[0] & 0xFFFF)))
+        }
+        let listing = RunFileListing([String(decoding: input, as: UTF8.self)], hostCount: 3)
+        return talk.hasReleased || (try? RestartNotice.port(inReply: input)) != nil || !listing.files.isEmpty
+    }
+}
