@@ -49,6 +49,46 @@ def test_changes_outlast_a_reset(pool, how):
     assert str(added) in plugged.virsh("domblklist")
 
 
+def pivot(guest):
+    new = guest.new_path()
+    guest.pool.virsh("lab3", "blockcopy", guest.uuid, "vdb", new, "--format", "raw", "--transient-job", "--wait", "--pivot")
+    guest.disk = new
+    time.sleep(8)
+
+
+def test_a_neighbour_keeps_what_it_saw_in_an_outage(pool):
+    """A disk moves while the statefile is away. All hosts lose power, and the VM's own host stays off."""
+    guest = Guest(pool, "db").start("lab3")
+    guest.counts_on()
+    switch_off(pool, "outage")
+    pivot(guest)
+    pool.fault("power-off", "all")
+    pool.away.add("lab3")
+    pool.fault("restore-storage", "all")
+    for host in "lab1", "lab2":
+        pool.power_on(host)
+    within(300, "it runs elsewhere", lambda: guest.emulators() and guest.entry["state"] == "running")
+    guest.check_disk()
+    guest.counts_on()
+
+
+def test_a_host_that_missed_a_recovery_brings_its_changes(pool):
+    """A disk moves while the statefile is lost. Its host is off during the recovery, so the VM waits until it is back."""
+    guest = Guest(pool, "db").start("lab3")
+    guest.counts_on()
+    run("dd", "if=/dev/zero", f"of={pool.root}/disks/statefile", "bs=64K", "count=16", "conv=notrunc,fsync")
+    time.sleep(8)
+    pivot(guest)
+    pool.power_off("lab3")
+    run(*pool.command("lab1", "pool", "recover", "--statefile", pool.root / "disks/second", "--off", "lab3", "--yes", "--by", "me",
+                      "--config", pool.configuration("lab1")))
+    within(60, "it is held", lambda: "may have changed" in guest.entry["note"])
+    pool.power_on("lab3")
+    within(200, "it runs again", lambda: guest.emulators() and guest.entry["state"] == "running")
+    guest.check_disk()
+    guest.counts_on()
+
+
 def test_a_vm_is_held_if_its_host_does_not_return(pool):
     """Nobody knows what happened to the VM on a host that went down for good while high availability was off."""
     guest = Guest(pool, "db").start("lab3")

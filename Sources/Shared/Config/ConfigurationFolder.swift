@@ -57,6 +57,15 @@ package struct ConfigurationFolder: Sendable {
         try WholeFile.write([bytes], as: "statefile.json", in: directory)
     }
 
+    /// Removes that memory, and sets the manager's copy of the pool record aside as `record.json.old`.
+    package func forgetFormerPool() throws(SystemError) {
+        let (memory, state) = (directory + "/statefile.json", String(directory.dropLast("/pool".count)))
+        if SmallFile.exists(memory) { try SmallFile.remove(memory) }
+        guard let copy = try? SmallFile.read(state + "/record.json", limit: 256 << 20) else { return }
+        try WholeFile.write([copy], as: "record.json.old", in: state)
+        try SmallFile.remove(state + "/record.json")
+    }
+
     /// The proposals' files, oldest first.
     private var proposalNames: [String] {
         let names = ((try? Folder.names(in: directory)) ?? []).filter { $0.first?.isNumber == true }

@@ -142,6 +142,8 @@ struct HostSetup {
                 )
                 try SmallFile.remove(options.config)
             }
+            // A key that was left over must not bring what the host knew of another pool.
+            try settings.configurations.forgetFormerPool()
         } catch {
             throw CommandFailure(.notWritten, "\(error)")
         }
