@@ -205,7 +205,7 @@ def test_new_pool(pool):
         operator.join(host, token)
     pool.wait_until_whole()
     expect(not pool.vms(), "the old record is gone")
-    pool.holdfast("pool", "import", pool.work / "backup.json")
+    pool.holdfast("pool", "import", pool.work / "backup.json", "--yes")
     for guest in guests:
         guest.wait_until_running()
         guest.counts_on()

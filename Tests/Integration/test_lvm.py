@@ -71,7 +71,8 @@ def test_under_lvmlockd(pool):
     """Both hosts can hold a volume, as a migration needs. One that another host holds alone is refused with the reason."""
     a, b = two_hosts(pool, is_locked=True)
     a.shell("lvm vgcreate --shared vg /dev/vda /dev/vdb && lvm lvcreate -y -an -Zn -n data -L 8M vg", seconds=400)
-    b.shell("lvm vgchange --lock-start", seconds=400)
+    # Without udev, LVM makes this node only after lvmlockd has looked for it.
+    b.shell("mkdir -p /dev/mapper; ln -s /dev/dm-0 /dev/mapper/vg-lvmlock; lvm vgchange --lock-start", seconds=400)
     a.refresh("/dev/vg/data")
     a.write("/dev/vg/data", "mine")
     b.refresh("/dev/vg/data")

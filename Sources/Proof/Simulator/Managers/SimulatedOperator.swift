@@ -1,6 +1,7 @@
 import DaemonAPI
 import ManagerAPI
 import ManagerCore
+import PoolChange
 import PoolModel
 
 /// What the operator of a world wants.
@@ -83,6 +84,13 @@ final class SimulatedOperator: OperatorPort {
         }
         for vm in record.vms where !vm.isWantedOn && world.requests.stopped.contains(vm.name) {
             kinds.append(.start(name: vm.name, host: nil))
+        }
+        // A host that was removed never says with which disks its VMs ran last ([REC-3]).
+        for vm in record.vms {
+            guard let row = vm.unreportedOrder?.host, let pool = world.pool,
+                pool.newest.host(inRow: row) == nil
+            else { continue }
+            kinds.append(.start(name: vm.name, host: nil, overrides: StartOverrides(trustsRecord: true)))
         }
         for host in world.poolHosts {
             let isVerified = world.recovery.verifying.contains(host)
