@@ -8,7 +8,9 @@ package struct FenceAgent: Hashable, Sendable {
     package var level = 1
     /// What the program reads on standard input, besides the action and the secrets.
     package var options: [String: String] = [:]
-    /// The options that are false. Agents take any value as *set*, so these only overrule a default.
+    /// The options that are false.
+    ///
+    /// Agents take any value as *set*, so these only overrule a default.
     package var falseOptions: Set<String> = []
     /// Options whose value is the content of a file that only root can read.
     package var secretFiles: [String: String] = [:]

@@ -8,7 +8,9 @@ package struct PoolRecovery: Codable, Equatable, Sendable {
     package var attempt: UInt32
     /// The rows of the hosts that the operator confirmed off.
     package var off: [Int]
-    /// The pool has not been active since. Until then every daemon asks to enable it, and `off` is vacant.
+    /// The pool has not been active since.
+    ///
+    /// Until then every daemon asks to enable it, and `off` is vacant.
     package var isOpen = true
 }
 

@@ -10,30 +10,35 @@ extension StartChecks {
     /// Activates and refreshes every logical volume in the chains of the domain's disks.
     func refreshVolumes(of name: String) throws(HypervisorError) {
         for disk in domain.disks {
-guard let top = try? path(of: disk) else { continue }
-do throws(LogicalVolume.Failure) { try DiskVolumes.refresh(top, isQCOW2: disk.format == "qcow2") } catch {
-throw .failed(name: name, reason: "this host cannot refresh \(top), which may be stale: \(error)")
-}
-// This makes libvirt list a volume that was inactive.
-_ = try? path(of: disk)
-}
-}
+            guard let top = try? path(of: disk) else { continue }
+            do throws(LogicalVolume.Failure) {
+                try DiskVolumes.refresh(top, isQCOW2: disk.format == "qcow2")
+            } catch {
+                throw .failed(
+                    name: name,
+                    reason: "this host cannot refresh \(top), which may be stale: \(error)"
+                )
+            }
+            // This makes libvirt list a volume that was inactive.
+            _ = try? path(of: disk)
+        }
+    }
 }
 
 /// The logical volumes below one disk.
 package enum DiskVolumes {
-/// Makes each volume in the chain that begins at `top` current, and returns the chain; it may block.
-@discardableResult
-package static func refresh(_ top: String, isQCOW2: Bool) throws(LogicalVolume.Failure) -> [String] {
-var chain = [top]
-while let path = chain.last, chain.count < 200 {
-// A header can be read only when its volume is current.
-try LogicalVolume.at(path, age: .zero)?.makeCurrent()
-guard isQCOW2, let below = DiskImages.backing(of: path) else { break }
-chain.append(below)
-}
-return chain
-}
+    /// Makes each volume in the chain that begins at `top` current, and returns the chain; it may block.
+    @discardableResult
+    package static func refresh(_ top: String, isQCOW2: Bool) throws(LogicalVolume.Failure) -> [String] {
+        var chain = [top]
+        while let path = chain.last, chain.count < 200 {
+            // A header can be read only when its volume is current.
+            try LogicalVolume.at(path, age: .zero)?.makeCurrent()
+            guard isQCOW2, let below = DiskImages.backing(of: path) else { break }
+            chain.append(below)
+        }
+        return chain
+    }
 }
 
 /// The refreshes for incoming VMs, by order.
