@@ -4,6 +4,7 @@ import LinuxPlatform
 import ManagerAPI
 import PoolChange
 import PoolModel
+import Statefile
 
 /// The options and the course of every command that changes the pool configuration.
 struct PoolChanging: ParsableArguments {
@@ -42,19 +43,14 @@ struct PoolChanging: ParsableArguments {
         try finish(.settings(settings), lines.summary, basis: present.id)
     }
 
-    /// Whether new settings restart services on every host.
-    private static func restarts(for settings: PoolSettings, on present: PoolConfiguration) -> Bool {
+    /// What a change of the settings means for protection.
+    static func effect(of settings: PoolSettings, on present: PoolConfiguration) -> String {
         let former = present.settings
         let isSameLinks =
             former.networks.map { [$0.name, $0.pingTarget] }
             == settings.networks.map { [$0.name, $0.pingTarget] }
         let isSameTimes = former.choice == settings.choice && former.majorityLease == settings.majorityLease
-        return !isSameTimes || former.other != settings.other || !isSameLinks
-    }
-
-    /// What a change of the settings means for protection.
-    static func effect(of settings: PoolSettings, on present: PoolConfiguration) -> String {
-        guard restarts(for: settings, on: present) else {
+        guard !isSameTimes || former.other != settings.other || !isSameLinks else {
             return
                 "Every member tests this first. Protection stays on. A daemon restarts only if its ports change or"
                 + " it has a ping target."
@@ -76,29 +72,19 @@ struct PoolChanging: ParsableArguments {
         }
     }
 
-    /// Holds a change back while the restarts that it needs would wait without end.
-    private func waitUntilRestartsAreSafe(for goal: PoolSettings) throws(CommandFailure) {
-        let clock = BootClock()
-        let deadline = clock.now() + PoolChanging.timeout
-        var progress = ProgressBar(output)
-        while case let report = try report(), let obstacle = report.restartObstacle,
-            PoolChanging.restarts(for: goal, on: report.configuration)
-        {
-            guard clock.now() < deadline else {
-                throw CommandFailure(.timedOut, "nothing was changed: \(obstacle)")
-            }
-            progress.show("the change has not begun, and waits: \(obstacle)")
-            clock.sleep(until: clock.now() + .seconds(1))
-        }
-    }
-
     /// Hands the change to the daemon, and follows it until every member has it in force.
+    ///
+    /// While a member misses a portal, and so must not restart, it asks again and again.
     func make(_ requested: PoolChangeKind, _ text: String, basis: UInt32? = nil) throws(CommandFailure)
         -> ConfigurationReport
     {
-        if case .settings(let goal) = requested { try waitUntilRestartsAreSafe(for: goal) }
-        let request = ChangeRequest(requested, by: asker, text: text)
-        _ = try connection.ask(.daemon, ChangeCommand(request, basis: basis))
+        func ask() throws(CommandFailure) -> ChangeRequest {
+            let request = ChangeRequest(requested, by: asker, text: text)
+            _ = try connection.ask(.daemon, ChangeCommand(request, basis: basis))
+            return request
+        }
+        var request = try ask()
+        var isHeldBack = false
         let clock = BootClock()
         let deadline = clock.now() + PoolChanging.timeout
         var progress = ProgressBar(output)
@@ -124,9 +110,15 @@ struct PoolChanging: ParsableArguments {
                 let names = report.waitingFor.joined(separator: ", ")
                 if !names.isEmpty { progress.show("\(step): waiting for \(names)") }
             } else if let reason = report.refusals[request.ticket] {
-                throw CommandFailure(.refused, "nothing was changed: \(reason)")
+                let again = clock.now() + .seconds(3)
+                guard reason.contains(StatefileSource.portalIsDown), again + .seconds(30) < deadline else {
+                    throw CommandFailure(.refused, "nothing was changed: \(reason)")
+                }
+                progress.show("the change has not begun, and waits: \(reason)")
+                clock.sleep(until: again)
+                (request, isHeldBack) = (try ask(), true)
             } else if report.openTickets.contains(request.ticket) {
-                progress.show("asking the members")
+                if !isHeldBack { progress.show("asking the members") }
             } else {
                 continue
             }

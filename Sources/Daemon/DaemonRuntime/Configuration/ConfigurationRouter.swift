@@ -61,7 +61,7 @@ enum ConfigurationRouter {
             \.name
         )
         (report.takesPart, report.statefile) = (standing != nil, requests.shared.settings.statefile.path)
-        report.restartObstacle = requests.shared.facts().restartObstacle
+
         return report
     }
 

@@ -188,11 +188,7 @@ final class DaemonChangePort: ChangePort {
         if final.fencing.agents != present.fencing.agents {
             mistakes += FenceAgent.objections(to: final.fencing.agents, folder: present.agentFolder)
         }
-        let restarts = present.needsRestart(for: final) || last.settings.other != present.pool?.settings.other
-        // A change that is under way goes on, and its restarts wait.
-        if restarts, present.pool?.work == nil, let obstacle = shared.facts().restartObstacle {
-            mistakes.append(obstacle)
-        }
+
         // An agent of a former machine would say that the new one is off.
         for host in configuration.hosts
         where present.pool?.hosts.contains(host) == false
@@ -204,6 +200,11 @@ final class DaemonChangePort: ChangePort {
             )
         }
         guard mistakes.isEmpty else { throw ChangeRefusal(mistakes.joined(separator: "; ")) }
+        let restarts = present.needsRestart(for: final) || last.settings.other != present.pool?.settings.other
+        // A change that is under way goes on, and its restarts wait.
+        if restarts, present.pool?.work == nil, let obstacle = shared.facts().restartObstacle {
+            throw ChangeRefusal(obstacle)
+        }
         let paths = newPaths(next.endpoints(configuration.names.map { members.contains($0) ? $0 : "" }))
         do throws(SystemError) {
             try present.configurations.keep(configuration)

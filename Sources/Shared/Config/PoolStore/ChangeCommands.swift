@@ -35,8 +35,7 @@ package struct ConfigurationReport: Codable, Sendable {
     package var waitingFor: [String] = []
     /// Whether this host can propose a change now.
     package var takesPart = false
-    /// Why this host's services cannot restart now; nil if they can.
-    package var restartObstacle: String?
+
     /// Where the statefile is.
     package var statefile = ""
 
