@@ -12,24 +12,25 @@ struct FailoverWatch: Sendable {
 
     /// Returns the alert when it begins, and its counterpart when it ends.
     mutating func look(_ view: ManagerView, _ status: StatusReport?, now: MonotonicInstant) -> [PoolAlert] {
-        guard let status else { return [] }
-        guard let cause = FailoverWatch.cause(view, status) else {
+        let cause = if let status { FailoverWatch.cause(view, status) } else { FailoverWatch.noDaemon(view) }
+        guard let cause else {
             since = nil
-            guard standing.take() != nil, status.phase == .member, status.poolState == .active else {
+            guard standing.take() != nil, status?.phase == .member, status?.poolState == .active else {
                 return []
             }
             return [PoolAlert(.canFailOver, "", "the pool can fail over again")]
         }
-        since = since ?? now
-        let isNews = standing == nil
-        guard !isNews || now - (since ?? now) >= cause.after else { return [] }
+        let (begun, isNews) = (since ?? now, standing == nil)
+        since = begun
+        guard !isNews || now - begun >= cause.after else { return [] }
         let alert = PoolAlert(.cannotFailOver, "", "this pool cannot fail over: \(cause.text)")
         standing = alert
         return isNews ? [alert] : []
     }
 
     /// Whether this host has to send the alert, because the pool has no acting master to do that.
-    func speaks(_ status: StatusReport) -> Bool {
+    func speaks(_ status: StatusReport?) -> Bool {
+        guard let status else { return standing != nil }
         let master = status.hosts.first { $0.name == status.master && $0.standing == .member }
         guard standing != nil, master?.isOwn != false || master?.isHeard == false else { return false }
         return master?.isOwn == true || !status.hosts.contains { $0.isHeard && $0.index < status.index }
@@ -52,6 +53,25 @@ struct FailoverWatch: Sendable {
         }
         if let text = unproved(status) { return (text, proof) }
         return (ownFault(view, status) ?? noRefuge(view, status)).map { ($0, PoolAlerts.timeout) }
+    }
+
+    /// Protected VMs should run, this host's daemon is down, and no other host is known to be a member.
+    private static func noDaemon(_ view: ManagerView) -> (text: String, after: TimeSpan)? {
+        guard let record = view.record, view.liveset?.poolState != .disabled,
+            record.vms.contains(where: { $0.isWantedOn && $0.spec.priority == .restart }),
+            view.copy.flatMap({ record.maintenance(of: $0.own) }) == nil
+        else { return nil }
+        let isWorking = view.core.map { core in
+            core.payloads.contains { row, payload in
+                row != core.agent.host && !core.silentHosts.contains(row)
+                    && payload.report.facts?.phase == PhaseWord.member.rawValue
+            }
+        }
+        guard isWorking != true else { return nil }
+        let text =
+            "holdfastd does not answer on \(view.host), which knows of no host that is armed; see 'systemctl status"
+            + " holdfastd' on each host"
+        return (text, PoolAlerts.timeout * 2)
     }
 
     private static func whyNoPool(_ status: StatusReport) -> String {

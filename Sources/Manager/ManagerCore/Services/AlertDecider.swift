@@ -26,8 +26,8 @@ struct AlertDecider {
             speaks = liveset.isActingMaster || liveset.master == liveset.own && !status.statefile.isLive
             problems = alerts.standing.map { $0.compactMap { Problem($0) } + Problem.liars(in: agents) }
         }
-        if let problem = failover.standing.flatMap({ Problem($0) }), let status = seen.status {
-            (speaks, problems) = (speaks || failover.speaks(status), [problem] + (problems ?? []))
+        if let problem = failover.standing.flatMap({ Problem($0) }) {
+            (speaks, problems) = (speaks || failover.speaks(seen.status), [problem] + (problems ?? []))
         }
         guard seen.hasReceivers || book.mark != nil else {
             ledgerCount = nil
