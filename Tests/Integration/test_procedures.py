@@ -18,7 +18,10 @@ DOCUMENTS = "OPERATING POOL STORAGE WATCHDOGS LIBVIRT RECOVERY REHEARSAL PAGE MO
 
 
 def procedures():
-    """The commands of each section that prints some in a block or in numbered steps, by 'DOCUMENT: heading'."""
+    """The commands of each section that prints some in a block or in numbered steps, by 'DOCUMENT: heading'.
+
+    Each row of the table of changes is a procedure of its own.
+    """
     found = {}
     for name in DOCUMENTS:
         is_block = is_step = False
@@ -30,6 +33,8 @@ def procedures():
                 commands = [line.split(" #")[0].strip().removeprefix("sudo ")]
             elif line.startswith("#"):
                 section = f"{name}: {line.lstrip('#0123456789. ')}"
+            elif name == "POOL" and (row := re.match(r"\| (.*?) \| `(holdfast .*?)`", line)):
+                found[f"POOL: {row[1].replace('`', '')}"] = [row[2]]
             elif is_step := bool(re.match(r"\d+\. ", line) or is_step and line.startswith("   ")):
                 commands = re.findall(r"[Rr]un `(.*?)`", line) + re.findall(r"and then `(.*?)`", line)
             for command in commands:
@@ -77,6 +82,10 @@ PLAYED = {
     "OPERATING: A portal that is gone for good": (lose_portal, {"statefile": "iscsi"}),
     "OPERATING: Move the statefile": (None, {}),
     "OPERATING: After a fence": (None, {}),
+    "POOL: rotate the key": (None, {}),
+    "POOL: change the times": (None, {}),
+    "POOL: change heartbeat.*, policy.* or fencing.*": (None, {}),
+    "PAGE: The support bundle": (None, {}),
     "RECOVERY: Set them up": (wire_board, {}),
     "REHEARSAL: Rehearse": (None, {}),
     "REHEARSAL: Drill": (None, {}),
@@ -85,8 +94,11 @@ PLAYED = {
 ELSEWHERE = {
     "OPERATING: Set up a pool": "test_packages.py", "POOL: Make a pool": "test_packages.py", "STORAGE: Creating it": "test_packages.py",
     "POOL: Make a pool again": "test_guest_uptime.py", "LIBVIRT: Register a VM": "test_guest_hosts.py",
-    "RECOVERY: Early start": "test_early_start.py", "PAGE: The support bundle": "test_support_bundle.py",
+    "RECOVERY: Early start": "test_early_start.py",
     "MONITORING: Alerts by mail, webhook and Alertmanager": "test_monitoring.py",
+    "POOL: change alerts.*, or a key without a section": "test_monitoring.py",
+    **{f"POOL: {row}": "test_changes.py" for row in (
+        "remove a host for good", "replace a dead host", "change an address", "add a network", "drop a network")},
 }
 
 
@@ -99,6 +111,7 @@ def test_no_procedure_is_forgotten():
 def words_of(pool, command, host):
     """The command with the lab's names in place of the examples. It answers questions as an operator would."""
     examples = {"nfs://10.88.0.10/export/pool1": pool.second, "nfs://10.88.0.10/export/pool2": pool.second, "HOST": "lab2",
+                "KEY=VALUE": "policy.removal-limit=9", "holdfast support-bundle": f"holdfast support-bundle --output {pool.work}/bundle.tar.gz",
                 "4GiB": "64MiB", "/usr/local/bin/run-database": "/bin/sleep 100000"}
     for example, ours in examples.items():
         command = command.replace(example, ours)
