@@ -54,13 +54,13 @@ def test_on_a_server(new_pool, kind):
     assert set(pool.guests()) == set(before)
 
 
-@pytest.mark.ci
+@pytest.mark.parametrize("change", [pytest.param("tokens new", marks=pytest.mark.ci), "key rotate --yes"])
 @pytest.mark.pool(profile="fast")
-def test_a_restored_statefile(pool):
-    """All hosts boot on a snapshot that is one token old. They say so, and a recovery at the same address ends it."""
+def test_a_restored_statefile(pool, change):
+    """All hosts boot on a snapshot that is one change old. They say so, and a recovery at the same address ends it."""
     snapshot = pool.work / "snapshot"
     run("cp", pool.root / "disks/statefile", snapshot)
-    pool.holdfast("pool", "tokens", "new")
+    pool.holdfast("pool", *change.split())
     pool.holdfast("vm", "set", "vm-web", "order=7")
     time.sleep(6)
     pool.fault("power-off", "all")
@@ -197,6 +197,22 @@ def test_a_pool_that_waits_for_confirm_dead_alerts(pool):
     pool.holdfast("host", "confirm-dead", "lab3", "--yes", "--by", "me", on="lab2", check=False)
     within(60, "the alert ends", lambda: pool.events("can-fail-over"))
     pool.heal()
+
+
+@pytest.mark.pool(profile="fast")
+def test_a_pool_without_daemons_alerts(pool):
+    """After a cold start no daemon answers. Without storage none has armed its watchdog, so no host resets."""
+    pool.fault("power-off", "all")
+    pool.fault("cut-storage", "all")
+    pool.fault("power-on", "all")
+    within(30, "all services run", lambda: len(pool.services()) == 2 * len(pool.hosts))
+    daemons = [pool.pid(host, "holdfastd") for host in pool.hosts]
+    run("kill", "-STOP", *daemons)
+    pool.wait_for_alert("holdfastd does not answer on lab2", on="lab2")
+    run("kill", "-CONT", *daemons)
+    pool.heal()
+    within(60, "the alert ends", lambda: pool.events("can-fail-over"))
+    pool.expect_recovered()
 
 
 @pytest.mark.pool(profile="fast")

@@ -299,6 +299,8 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case abandonmentForgotten
         /// [RECOVER-2] The first view of a recovered pool omits the hosts that run VMs.
         case recoveryForgetsGuests
+        /// [RECOVER-2] A host that was confirmed off takes itself for removed from the pool.
+        case leftOutHostRetires
         /// [RECOVER-3] A host starts from a statefile that is older than what it knows.
         case restoredStatefileUsed
     }

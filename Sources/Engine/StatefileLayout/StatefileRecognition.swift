@@ -148,7 +148,8 @@ public enum StatefileHeaderError: Error, BitwiseCopyable, Hashable, CustomString
         case .otherGeneration, .wrongOwner, .wrongContent:
             "its content is invalid (\(cause)); check the storage"
         case .wrongCode:
-            "it does not match this host's pool key; check that the path names this pool's statefile"
+            "it does not match this host's pool key; check that the path names this pool's statefile. If it was"
+                + " restored from a snapshot that is older than the key, run 'holdfast pool recover'"
         }
     }
 }

@@ -26,11 +26,13 @@ struct StorageOperation: BitwiseCopyable, Sendable {
     var isDelayed = false
     /// It tears: a part of it reaches the medium, the rest later or never.
     var tears = false
+    /// The array has gone offline for a restore, and forgotten it.
+    var isDropped = false
     var isInUse = true
 
     var isWrite: Bool { kind == .ballotWrite || kind == .slotWrite }
     /// Whether it may still change the medium.
-    var mayLand: Bool { isInUse && isWrite && !hasLanded }
+    var mayLand: Bool { isInUse && isWrite && !hasLanded && !isDropped }
 }
 
 /// All I/O in flight, with the data of the writes.

@@ -169,6 +169,7 @@ extension World {
 
     /// An I/O reaches the disk, if its path still leads there.
     func reachDisk(_ index: Int) {
+        guard !operations[index].isDropped else { return completeOperation(index) }
         let host = machine(operations[index].machine)
         let isLate = operations[index].isAbandoned
         if isLate, !operations[index].isDelayed, operations[index].mayLand, random.oneIn(2) {

@@ -81,7 +81,11 @@ package final class ChangeLoop {
 
     private func follow(_ next: PoolConfiguration) {
         guard next.epoch > current.epoch else { return }
-        guard !next.vacant.contains(own) else { return port.retire() }
+        guard !next.vacant.contains(own) else {
+            // A recovery only leaves this host out until the pool is active; the next run waits for that.
+            let isLeftOut = next.recovery.map { $0.isOpen && $0.off.contains(own.row) } ?? false
+            return isLeftOut && !mutation.leftOutHostRetires ? port.restart() : port.retire()
+        }
         do throws(ChangeRefusal) {
             isInForce = try port.apply(next)
         } catch {

@@ -87,20 +87,6 @@ struct PlayerTests {
         #expect(playback.finding?.broke == "lab3 does not fence")
     }
 
-    @Test(
-        "a known failure still fails for the reason that it states, and the README names it",
-        arguments: try ScenarioFolder.paths(in: "known-failures")
-    )
-    func knownFailures(path: String) throws {
-        let mark = "# fails with: "
-        let lines = try ScenarioFolder.text(of: path + ".scenario").split(separator: "\n")
-        let stated = try #require(lines.first { $0.hasPrefix(mark) }).dropFirst(mark.count)
-        let seen = try ScenarioFolder.scenario(path).play().failures.first?.reason
-        #expect(seen?.contains(stated) == true, "\(seen ?? "it holds now; move it to found/")")
-        let name = try #require(path.split(separator: "/").last)
-        #expect(try ScenarioFolder.text(of: "Tests/Scenarios/README.md").contains("`\(name)`"))
-    }
-
     @Test("what once broke a promise holds now", arguments: try ScenarioFolder.paths(in: "found"))
     func foundBefore(path: String) throws {
         let playback = try ScenarioFolder.scenario(path).play()

@@ -54,16 +54,19 @@ extension World {
         host.changes?.inUse.names.enumerated().map { $1.isEmpty ? "" : hostNames[$0] } ?? hostNames
     }
 
-    /// Whether a host asks for a change, or has not put the newest one in force.
-    var isChanging: Bool {
-        guard let pool else { return false }
-        return pool.newest.work != nil || pool.newest.recovery?.isOpen == true || pool.run != nil
-            || needsRecovery || pool.joining != nil
-            || hosts.contains { host in
-                guard let loop = host.changes?.loop, poolHosts.contains(host.index) else { return false }
-                return !loop.openTickets.isEmpty || loop.current.id != pool.newest.id
-            }
+    /// The change that a host asks for, or has not put in force; nil if there is none.
+    package var openChange: String? {
+        guard let pool else { return nil }
+        if pool.newest.work != nil || pool.newest.recovery?.isOpen == true { return pool.newest.summary }
+        if isRecoveryRunning || needsRecovery { return "a recovery" }
+        if let join = pool.joining?.join { return join.text }
+        return hosts.first { host in
+            guard let loop = host.changes?.loop, poolHosts.contains(host.index) else { return false }
+            return !loop.openTickets.isEmpty || loop.current.id != pool.newest.id
+        }.map { "on \(hostNames[$0.index.row])" }
     }
+
+    var isChanging: Bool { openChange != nil }
 
     /// Whether no change is open, and the watchdog of every host counts with the newest configuration.
     package var areChangesDone: Bool {
@@ -131,7 +134,7 @@ extension World {
         pursueJoin()
     }
 
-    /// A model of `holdfast pool join`, which repeats its request until it has an answer.
+    /// A model of `holdfast pool join`, which repeats its request until it has an answer or gives up.
     func pursueJoin() {
         guard let pool, var note = pool.joining, let request = note.join,
             case .join(let join) = request.request
@@ -146,7 +149,9 @@ extension World {
             return
         }
         if row(in: pool.newest) == nil {
-            guard let free = pool.newest.joinRows(for: request).first else { return }
+            let hasTime =
+                TimeSpan.milliseconds(200 * note.beat) < ChangeLoop.queueLimit + ChangeLoop.answerLimit
+            guard hasTime, let free = pool.newest.joinRows(for: request).first else { return }
             note.beat += 1
             disk.changes.notes[free] = (note, pool.newest.keys.current)
             knock(at: all)

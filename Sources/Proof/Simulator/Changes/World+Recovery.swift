@@ -46,7 +46,14 @@ extension World {
                 hosts.allSatisfy({ $0.changes.map { $0.memory.epoch > epoch.rawValue } ?? true })
             else { return }
             removeClones(of: all)
-            for host in hosts { losePower(host) }
+            for host in hosts {
+                losePower(host)
+                host.lateRecordWrites = [:]
+            }
+            // A restore takes longer than any write stays under way.
+            for index in operations.indices where operations[index].mayLand {
+                operations[index].isDropped = true
+            }
             restoreStatefile()
         case .recover, .recoverHalf: beginRecovery(pool, formats: fault == .recover)
         }
@@ -56,6 +63,9 @@ extension World {
     package var needsRecovery: Bool {
         pool?.isStatefileLost == true || hosts.contains { $0.isUp && $0.changes?.needsRecovery == true }
     }
+
+    /// Whether a `pool recover` has begun and not ended.
+    package var isRecoveryRunning: Bool { pool?.run != nil }
 
     private func beginRecovery(_ pool: CreatedPool, formats: Bool) {
         let running = hosts.filter { $0.isUp && $0.changes != nil }
@@ -89,6 +99,8 @@ extension World {
             run.off.contains($0.row) || answers[$0.row]?.done ?? .survey >= step
         }
         if isDone, step != .abandon, let refusal = RecoveryRule.refusal(answers, off: run.off, run.pool) {
+            // The operator stops the VMs that are in the way, as the refusal says.
+            for host in hosts where answers[host.index.row]?.obstacle != nil { reset(host, .person) }
             return pool.log.append("\(now) pool recover: \(refusal.text)")
         }
         if isDone, step == .release {

@@ -108,6 +108,7 @@
             case .copiesNotAwaited: .template("recovery-from-a-peer", seed: 1)
             case .abandonmentForgotten: .template("recovery-interrupted", seed: 1)
             case .recoveryForgetsGuests: .template("recovery", seed: 1)
+            case .leftOutHostRetires: .template("recovery-with-a-host-off", seed: 1)
             case .restoredStatefileUsed: .template("restored-cold", seed: 1)
             case .silenceUnwitnessed: .template("clone-while-all-lost", seed: 1)
             case .quarantineOnlyOnce: .template("clone-after-hung-ballot", seed: 3)

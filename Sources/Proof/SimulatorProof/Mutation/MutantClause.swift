@@ -14,7 +14,7 @@
             case .restartForgetsCertificate, .restartIntoQuarantine: "CONF-6"
             case .localCopyIgnored, .copiesNotAwaited: "REC-2"
             case .abandonmentForgotten: "RECOVER-1"
-            case .recoveryForgetsGuests: "RECOVER-2"
+            case .recoveryForgetsGuests, .leftOutHostRetires: "RECOVER-2"
             case .restoredStatefileUsed: "RECOVER-3"
             case .unguardedReplaced: "DEAD-3"
             case .silenceUnwitnessed, .hearingForgotten: "INC-2"

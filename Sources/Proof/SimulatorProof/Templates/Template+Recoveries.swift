@@ -59,6 +59,21 @@ extension Template {
             stage.expect(world.actingMaster == nil, "no host uses the former statefile", in: world)
             recover(world, stage)
         },
+        Template("recovery-with-a-host-off", "that host runs again before the pool is active") { stage in
+            guard let world = createdPool(stage) else { return }
+            world.powerOff(2)
+            world.strike(.lose)
+            world.run(for: .seconds(8))
+            world.strike(.recover)
+            world.run(atMost: .seconds(40)) { !$0.isRecoveryRunning }
+            world.cutAllStorage()
+            world.powerOn(2)
+            world.run(for: .seconds(20))
+            world.healStorage(of: 2)
+            world.run(for: .seconds(10))
+            world.healAllStorage()
+            recover(world, stage)
+        },
         Template("restored-cold", "all hosts boot on a snapshot that is one change old") { stage in
             guard let world = createdPool(stage) else { return }
             world.copyStatefile()

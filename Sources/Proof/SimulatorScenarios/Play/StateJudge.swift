@@ -14,7 +14,9 @@ struct StateJudge {
             world.agrees(on: hosts.intersection(world.all)) ? nil : standings(hosts)
         case .whole:
             world.isWhole
-                ? nil : standings(world.poolHosts) + (world.areChangesDone ? "" : "; a change is open")
+                ? nil
+                : standings(world.poolHosts)
+                    + (world.areChangesDone ? "" : "; a change is open: \(world.openChange ?? "not settled")")
         case .inNoLiveset(let hosts):
             first(world.poolHosts) { world.status(of: $0)?.liveset.intersection(hosts).isEmpty ?? true }.map {
                 "\($0) counts \(HostNames.list(hosts)) as alive"
