@@ -7,10 +7,12 @@ import random
 import re
 import shlex
 import time
+from functools import partial
 
 import pytest
 
 from lab import TREE, expect, happens, run, wait_for, within
+from lab.bare import BarePool
 from lab.boards import IPMI, SECRET, toml
 from lab.recovering import RecoveringPool
 
@@ -43,6 +45,39 @@ def procedures():
     return found
 
 
+class MadePool(BarePool, RecoveringPool):
+    """A pool that the case makes itself, so that hosts and addresses can come and go."""
+
+    def after_boot(self):
+        self.form(3)
+        super().after_boot()
+
+
+def expect_removal(pool):
+    pool.hosts.remove("lab3")
+
+
+def bring_new_machine(pool):
+    pool.bury("lab3")
+    token = pool.token()["token"]
+    pool.wipe("lab3")
+    words = [pool.place("lab3"), "--token", token, *pool.setup("lab3")[2:]]
+    return {"operator": "lab3", "...": shlex.join(map(str, words))}
+
+
+def give_address(pool):
+    pool.add_address("lab2", "10.77.0.12")
+    return {"10.0.0.12": "10.77.0.12"}
+
+
+def name_addresses(pool):
+    return {"lab1=10.1.0.1 lab2=10.1.0.2": "lab1=10.77.1.1 lab2=10.77.1.2 lab3=10.77.1.3"}
+
+
+def add_network(pool):
+    pool.holdfast("pool", "network", "add", "backup", *(f"lab{n}=10.77.1.{n}" for n in (1, 2, 3)), "--yes")
+
+
 def lose_statefile(pool):
     pool.overwrite()
     within(60, "the statefile is lost", lambda: not any(pool.status(host)["statefile"]["isLive"] for host in pool.hosts))
@@ -70,7 +105,8 @@ def wire_board(pool):
     pool.wait_until_whole()
 
 
-# What has to be true before the first command, and the options of the lab.
+# What has to be true before the first command, and the options of the lab. The function may return further examples
+# with the words that replace them, and the host on which the operator types.
 PLAYED = {
     "OPERATING: Protect VMs": (None, {}),
     "OPERATING: Reserve room for failures": (None, {}),
@@ -82,29 +118,32 @@ PLAYED = {
     "OPERATING: A portal that is gone for good": (lose_portal, {"statefile": "iscsi"}),
     "OPERATING: Move the statefile": (None, {}),
     "OPERATING: After a fence": (None, {}),
+    "POOL: remove a host for good": (expect_removal, {"kind": MadePool}),
+    "POOL: replace a dead host": (bring_new_machine, {"kind": MadePool}),
+    "POOL: change an address": (give_address, {"kind": MadePool}),
+    "POOL: add a network": (name_addresses, {"kind": MadePool}),
+    "POOL: drop a network": (add_network, {"kind": MadePool}),
     "POOL: rotate the key": (None, {}),
     "POOL: change the times": (None, {}),
     "POOL: change heartbeat.*, policy.* or fencing.*": (None, {}),
+    "POOL: change alerts.*, or a key without a section": (lambda _: {"KEY=VALUE": "parallel-moves=3"}, {}),
     "PAGE: The support bundle": (None, {}),
     "RECOVERY: Set them up": (wire_board, {}),
     "REHEARSAL: Rehearse": (None, {}),
     "REHEARSAL: Drill": (None, {}),
 }
-# These need other hosts or other software. Their cases do not read the documents, and only some pull the plug.
+# These make a pool, so they begin with bare hosts.
+MAKING = ["OPERATING: Set up a pool", "POOL: Make a pool", "STORAGE: Creating it", "POOL: Make a pool again"]
+# These need other software. Their cases do not read the documents, and only some pull the plug.
 ELSEWHERE = {
-    "OPERATING: Set up a pool": "test_packages.py", "POOL: Make a pool": "test_packages.py", "STORAGE: Creating it": "test_packages.py",
-    "POOL: Make a pool again": "test_guest_uptime.py", "LIBVIRT: Register a VM": "test_guest_hosts.py",
-    "RECOVERY: Early start": "test_early_start.py",
+    "LIBVIRT: Register a VM": "test_guest_hosts.py", "RECOVERY: Early start": "test_early_start.py",
     "MONITORING: Alerts by mail, webhook and Alertmanager": "test_monitoring.py",
-    "POOL: change alerts.*, or a key without a section": "test_monitoring.py",
-    **{f"POOL: {row}": "test_changes.py" for row in (
-        "remove a host for good", "replace a dead host", "change an address", "add a network", "drop a network")},
 }
 
 
 @pytest.mark.ci
 def test_no_procedure_is_forgotten():
-    assert sorted(procedures()) == sorted([*PLAYED, *ELSEWHERE])
+    assert sorted(procedures()) == sorted([*PLAYED, *MAKING, *ELSEWHERE])
     assert all((TREE / "Tests/Integration" / file).exists() for file in ELSEWHERE.values())
 
 
@@ -113,11 +152,12 @@ def words_of(pool, command, host):
     examples = {"nfs://10.88.0.10/export/pool1": pool.second, "nfs://10.88.0.10/export/pool2": pool.second, "HOST": "lab2",
                 "KEY=VALUE": "policy.removal-limit=9", "holdfast support-bundle": f"holdfast support-bundle --output {pool.work}/bundle.tar.gz",
                 "4GiB": "64MiB", "/usr/local/bin/run-database": "/bin/sleep 100000"}
-    for example, ours in examples.items():
+    for example, ours in {**examples, **pool.examples}.items():
         command = command.replace(example, ours)
     words = shlex.split(command)[1:]
     usage = run(pool.programs / "holdfast", *words[:words.index("--") if "--" in words else None], "--help", check=False).stdout
     options = ["--yes"] * ("--yes" in usage) + ["--config", pool.configuration(host)] * ("--config" in usage)
+    options *= "--config" not in words
     end = words.index("--") if "--" in words else len(words)
     return pool.command(host, *words[:end], *options, *words[end:])
 
@@ -125,7 +165,7 @@ def words_of(pool, command, host):
 def begin(pool, command):
     """Starts one step; a restart is done on one host after the other."""
     if command.startswith("holdfast"):
-        return pool.begin(words_of(pool, command, next(host for host in ("lab1", "lab3") if host not in pool.away)))
+        return pool.begin(words_of(pool, command, pool.operator))
     program = command.removeprefix("systemctl restart ")
     for host in set(pool.hosts) - pool.away:
         pid = pool.pid(host, program)
@@ -156,9 +196,9 @@ def follow_advice(pool):
                                      for name in PLAYED], ids=lambda name: re.sub(r"\W+", "-", name))
 def test_procedure(new_pool, section, loses_power):
     prepare, options = PLAYED[section]
-    pool = new_pool(kind=RecoveringPool, **options)
-    if prepare:
-        prepare(pool)
+    pool = new_pool(**{"kind": RecoveringPool, **options})
+    pool.examples = prepare and prepare(pool) or {}
+    pool.operator = pool.examples.pop("operator", "lab1")
     seed, commands = int(os.environ.get("HOLDFAST_SEED", 1)), procedures()[section]
     chance = random.Random(f"{seed} {section}")
     fatal = chance.randrange(len(commands)) if loses_power else None
@@ -169,12 +209,13 @@ def test_procedure(new_pool, section, loses_power):
             time.sleep(chance.uniform(0, 2))
             victim = chance.choice(pool.hosts)
             print(f"seed {seed}: {victim} loses power")
-            if victim == "lab1":
+            if victim == pool.operator:
                 job.kill()
             pool.power_off(victim)
             time.sleep(chance.uniform(1, 30))
             pool.power_on(victim)
-            pool.wait_for_daemons([victim])
+            # A machine that has not joined yet has no daemon.
+            happens(60, lambda: pool.status(victim))
         if fatal is None or step < fatal:
             expect(succeeds(job), f"'{command}' succeeds")
         elif not succeeds(job):
@@ -185,3 +226,66 @@ def test_procedure(new_pool, section, loses_power):
     pool.wait_until_whole()
     assert pool.definitions.items() <= pool.known().items(), "no definition is lost"
     assert loses_power or set(pool.resets()) <= ({"lab2"} if "Drill" in section else set()), "no host was reset"
+
+
+def making_steps(pool, command):
+    """The hosts on which a command is typed, each with a function that gives its words there."""
+    force = ["--force"] * ("--force" in command)
+    if "pool create" in command:
+        return [("lab1", partial(pool.create_command, *force))]
+    if "pool join" in command:
+        def join(host):
+            token = wait_for(120, "lab1 makes a token", lambda: pool.ask("pool", "tokens", "new", on="lab1"))["token"]
+            return pool.join_command(host, token, *force)
+        return [(host, partial(join, host)) for host in ("lab2", "lab3")]
+    return [("lab1", partial(words_of, pool, command, "lab1"))]
+
+
+def stop_services(pool):
+    """The lab starts a host's services again for as long as it has a configuration."""
+    for host in pool.machines:
+        within(60, "it is disarmed", lambda: "not armed" in pool.holdfast("status", on=host, check=False).stdout)
+        pool.configuration(host).unlink()
+    for program in "daemon", "manager":
+        pool.fault(f"kill-{program}", "all")
+
+
+@pytest.mark.parametrize("loses_power", [False, True], ids=["plainly", "with-a-power-loss"])
+@pytest.mark.parametrize("section", MAKING, ids=lambda name: re.sub(r"\W+", "-", name))
+def test_making_a_pool(new_pool, section, loses_power):
+    """The host on which a step runs loses power. Its operator types the command again."""
+    is_again, commands = "again" in section, procedures()[section]
+    pool = new_pool(kind=MadePool if is_again else BarePool)
+    pool.second = pool.place("lab1")
+    pool.examples = {"FILE": str(pool.work / "backup.json")}
+    steps = [(command, *step) for command in commands for step in making_steps(pool, command)]
+    chance = random.Random(f"{os.environ.get('HOLDFAST_SEED', 1)} {section}")
+    fatal = chance.choice([step for step in steps if step[0].startswith("holdfast")]) if loses_power else None
+    for step in steps:
+        command, host, words = step
+        print(f"{host}$ {command}")
+        if command.startswith("systemctl stop"):
+            stop_services(pool)
+            continue
+        if "ha-disable" in command:
+            pool.wait_until_whole()
+            for vm in pool.definitions:
+                pool.holdfast("vm", "stop", vm, "--force")
+            within(60, "the VMs are off", lambda: not pool.guests())
+        job = pool.begin(words())
+        if step is fatal:
+            time.sleep(chance.uniform(0, 2))
+            print(f"{host} loses power")
+            job.kill()
+            pool.power_off(host)
+            pool.power_on(host)
+            # The step may be done already, so a refusal is no failure.
+            any(time.sleep(20) or succeeds(pool.begin(words())) for _ in range(3))
+        else:
+            expect(succeeds(job), f"'{command}' succeeds")
+    pool.hosts = sorted({host for _, host, _ in steps})
+    if is_again:
+        pool.expect_recovered()
+    else:
+        pool.wait_until_whole()
+        pool.start_vms()

@@ -35,12 +35,15 @@ class BarePool(Pool):
                     words += ["--set", f"{section}.{key}={json.dumps(value)}"]
         return words
 
-    def create(self, *words):
-        """Makes a pool of lab1, and returns the token for further hosts."""
+    def create_command(self, *words):
         limits = [f"--set=policy.{limit}-limit=0" for limit in ("removal", "self-fence", "crash")]
         words = ["--statefile", self.place("lab1"), "--network", "10.77.0.0/24", "--profile", self.profile,
                  "--uses", 64, *words]
-        text = run(*self.command("lab1", "pool", "create", *self.setup("lab1"), *limits, *words)).stdout
+        return self.command("lab1", "pool", "create", *self.setup("lab1"), *limits, *words)
+
+    def create(self, *words):
+        """Makes a pool of lab1, and returns the token for further hosts."""
+        text = run(*self.create_command(*words)).stdout
         self.hosts = ["lab1"]
         return text.split("--token ")[1].split()[0]
 
