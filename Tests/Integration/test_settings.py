@@ -2,10 +2,11 @@
 
 import json
 import sys
+import time
 
 import pytest
 
-from lab import expect, wait_for, within
+from lab import expect, run, wait_for, within
 
 MAIL = ["alerts.receivers.ops.type=mail", "alerts.receivers.ops.from=pool@lab.example",
         "alerts.receivers.ops.url=smtp://127.0.0.1:2525", "alerts.receivers.ops.to=old@lab.example"]
@@ -65,11 +66,15 @@ def test_a_new_mail_address_restarts_nothing_and_outlasts_the_statefile(pool):
     services, epoch = pool.services(), pool.status()["epoch"]
     pool.holdfast("pool", "set", *MAIL)
     within(60, "lab2 mails to the first address", lambda: mail_reaches("old@lab.example"))
+    within(30, "lab3 has read the receiver", lambda: "old@lab.example" in pool.holdfast("pool", "get", on="lab3").stdout)
     pool.holdfast("pool", "set", "alerts.receivers.ops.to=new@lab.example", on="lab3")
     within(60, "lab2 mails to the new address", lambda: mail_reaches("new@lab.example"))
     expect((pool.services(), pool.status()["epoch"]) == (services, epoch), "no process and no view is new")
 
     manager = pool.pid("lab2", "holdfast-manager")
+    # A process cannot end while one of its reads hangs, so none may be under way at the cut.
+    run("kill", "-STOP", manager)
+    time.sleep(1)
     pool.fault("cut-storage", "lab2")
     pool.fault("kill-manager", "lab2")
     within(60, "the manager has restarted", lambda: pool.pid("lab2", "holdfast-manager") != manager)
