@@ -6,6 +6,7 @@ import os
 import random
 import re
 import shlex
+import sys
 import time
 from functools import partial
 
@@ -14,6 +15,8 @@ import pytest
 from lab import TREE, expect, happens, run, wait_for, within
 from lab.bare import BarePool
 from lab.boards import IPMI, SECRET, toml
+from lab.guest import Guest
+from lab.libvirt import LibvirtPool
 from lab.recovering import RecoveringPool
 
 DOCUMENTS = "OPERATING POOL STORAGE WATCHDOGS LIBVIRT RECOVERY REHEARSAL PAGE MONITORING AUDIT PACKAGES".split()
@@ -51,6 +54,32 @@ class MadePool(BarePool, RecoveringPool):
     def after_boot(self):
         self.form(3)
         super().after_boot()
+
+
+class GuestPool(LibvirtPool, RecoveringPool):
+    """Real libvirt, on which the protected VM db runs and web is only defined."""
+
+    def after_boot(self):
+        super().after_boot()
+        Guest(self, "db").start("lab2")
+        self.virsh("lab1", "define", "/dev/stdin", input=Guest(self, "web").xml)
+        self.second, self.definitions = "", {}
+
+    def is_whole(self):
+        return super().is_whole() and self.all_vms_run()
+
+    def check(self):
+        if not self.has_failed:
+            assert self.vm("db")["state"] == "running"
+        super().check()
+
+
+def name_receiver(pool):
+    pytest.importorskip("aiosmtpd")
+    pool.spawn(*pool.on_network("lab1"), sys.executable, "-m", "aiosmtpd", "-n", "-l", "127.0.0.1:2525")
+    settings = "type=mail", "from=pool@lab.example", "to=ops@lab.example", "url=smtp://127.0.0.1:2525"
+    pool.holdfast("pool", "set", *(f"alerts.receivers.ops.{one}" for one in settings))
+    within(60, "the mail server answers", lambda: pool.holdfast("alerts", "test"))
 
 
 def expect_removal(pool):
@@ -128,23 +157,20 @@ PLAYED = {
     "POOL: change heartbeat.*, policy.* or fencing.*": (None, {}),
     "POOL: change alerts.*, or a key without a section": (lambda _: {"KEY=VALUE": "parallel-moves=3"}, {}),
     "PAGE: The support bundle": (None, {}),
+    "LIBVIRT: Register a VM": (None, {"kind": GuestPool}),
+    "RECOVERY: Early start": (None, {"kind": GuestPool}),
+    "MONITORING: Alerts by mail, webhook and Alertmanager": (name_receiver, {}),
     "RECOVERY: Set them up": (wire_board, {}),
     "REHEARSAL: Rehearse": (None, {}),
     "REHEARSAL: Drill": (None, {}),
 }
 # These make a pool, so they begin with bare hosts.
 MAKING = ["OPERATING: Set up a pool", "POOL: Make a pool", "STORAGE: Creating it", "POOL: Make a pool again"]
-# These need other software. Their cases do not read the documents, and only some pull the plug.
-ELSEWHERE = {
-    "LIBVIRT: Register a VM": "test_guest_hosts.py", "RECOVERY: Early start": "test_early_start.py",
-    "MONITORING: Alerts by mail, webhook and Alertmanager": "test_monitoring.py",
-}
 
 
 @pytest.mark.ci
 def test_no_procedure_is_forgotten():
-    assert sorted(procedures()) == sorted([*PLAYED, *MAKING, *ELSEWHERE])
-    assert all((TREE / "Tests/Integration" / file).exists() for file in ELSEWHERE.values())
+    assert sorted(procedures()) == sorted([*PLAYED, *MAKING])
 
 
 def words_of(pool, command, host):
@@ -166,6 +192,10 @@ def begin(pool, command):
     """Starts one step; a restart is done on one host after the other."""
     if command.startswith("holdfast"):
         return pool.begin(words_of(pool, command, pool.operator))
+    if command.startswith("virsh"):
+        source, command = command.split(" | ")
+        (file := pool.work / "piped").write_text(pool.virsh(pool.operator, *source.split()[1:]))
+        return pool.begin(["sh", "-c", '"$@" < "$0"', file, *words_of(pool, command, pool.operator)])
     program = command.removeprefix("systemctl restart ")
     for host in set(pool.hosts) - pool.away:
         pid = pool.pid(host, program)
