@@ -69,9 +69,10 @@ class GuestPool(LibvirtPool, RecoveringPool):
         return super().is_whole() and self.all_vms_run()
 
     def check(self):
+        """The pool rewrites a libvirt definition as it runs, so only the VM is looked for, and not its text."""
+        super().check()
         if not self.has_failed:
             assert self.vm("db")["state"] == "running"
-        super().check()
 
 
 def name_receiver(pool):
@@ -183,7 +184,8 @@ def words_of(pool, command, host):
     words = shlex.split(command)[1:]
     usage = run(pool.programs / "holdfast", *words[:words.index("--") if "--" in words else None], "--help", check=False).stdout
     options = ["--yes"] * ("--yes" in usage) + ["--config", pool.configuration(host)] * ("--config" in usage)
-    options *= "--config" not in words
+    if "--config" in words:
+        options = []
     end = words.index("--") if "--" in words else len(words)
     return pool.command(host, *words[:end], *options, *words[end:])
 
@@ -245,7 +247,8 @@ def test_procedure(new_pool, section, loses_power):
             time.sleep(chance.uniform(1, 30))
             pool.power_on(victim)
             # A machine that has not joined yet has no daemon.
-            happens(60, lambda: pool.status(victim))
+            if pool.configuration(victim).exists():
+                pool.wait_for_daemons([victim])
         if fatal is None or step < fatal:
             expect(succeeds(job), f"'{command}' succeeds")
         elif not succeeds(job):

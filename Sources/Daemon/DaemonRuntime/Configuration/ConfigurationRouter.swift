@@ -61,7 +61,6 @@ enum ConfigurationRouter {
             \.name
         )
         (report.takesPart, report.statefile) = (standing != nil, requests.shared.settings.statefile.path)
-
         return report
     }
 

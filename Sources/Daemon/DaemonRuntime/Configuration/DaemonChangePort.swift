@@ -188,7 +188,6 @@ final class DaemonChangePort: ChangePort {
         if final.fencing.agents != present.fencing.agents {
             mistakes += FenceAgent.objections(to: final.fencing.agents, folder: present.agentFolder)
         }
-
         // An agent of a former machine would say that the new one is off.
         for host in configuration.hosts
         where present.pool?.hosts.contains(host) == false

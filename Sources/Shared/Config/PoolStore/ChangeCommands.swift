@@ -35,7 +35,6 @@ package struct ConfigurationReport: Codable, Sendable {
     package var waitingFor: [String] = []
     /// Whether this host can propose a change now.
     package var takesPart = false
-
     /// Where the statefile is.
     package var statefile = ""
 
