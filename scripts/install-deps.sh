@@ -5,6 +5,7 @@
 #                                 --gluster] [--check]
 #   --gluster        also a GlusterFS server, for Tests/Integration/test_stalls.py
 #   --monitoring     also Prometheus, Alertmanager, node_exporter and an SMTP server, for the monitoring cases
+#   --tools   also virt-install, virtnbdbackup and Ansible, for Tests/Integration/test_guest_tools.py
 #   --xapi    also the tools for the XAPI lab and the XCP-ng bundle
 #   --page    also Cockpit, Chromium, sos and tgt, for the tests of the page and the support bundle
 #   --servers also the iSCSI and NFS servers, libvirtd and QEMU, for the long tests
@@ -44,6 +45,9 @@ elif [ "${1:-}" = --packages ]; then
     shift
 elif [ "${1:-}" = --package-tests ]; then
     packages+=(lintian rpmlint debootstrap systemd-container tgt)
+    shift
+elif [ "${1:-}" = --tools ]; then
+    packages+=(virtinst virtnbdbackup ansible python3-libvirt python3-lxml)
     shift
 elif [ "${1:-}" = --gluster ]; then
     packages+=(glusterfs-server)

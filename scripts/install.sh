@@ -21,6 +21,8 @@ units_folder=$destdir${UNIT_DIRECTORY:-$prefix/lib/systemd/system}
 install_program=(install -m 755)
 [ -n "${KEEP_SYMBOLS:-}" ] || install_program+=(-s)
 sample=$destdir$sysconfdir/holdfast/holdfast.toml.sample
+# libvirt looks nowhere else, whatever SYSCONFDIR is.
+hook=$destdir/etc/libvirt/hooks/qemu.d/holdfast
 
 completion_path() {  # SHELL PROGRAM
     case $1 in
@@ -78,6 +80,7 @@ install_files() {
     done
     install -D -m 644 -t "$root/share/cockpit/holdfast" integrations/cockpit/holdfast/*
     install -D -m 644 integrations/sos/holdfast.py "$root/share/holdfast/sos/holdfast.py"
+    install -D -m 755 integrations/libvirt/holdfast "$hook"
     install -D -m 755 packaging/package-step "$root/libexec/holdfast/package-step"
     install -D -m 644 systemd/sysusers.d/holdfast.conf "$root/lib/sysusers.d/holdfast.conf"
     # Every alert links to its section of OPERATING.md, wherever a distribution puts the other documents.
@@ -101,7 +104,10 @@ tell_system() {
     if plugin=$(sos_plugin) && [ ! -e "$plugin" ]; then ln -sfn "$root/share/holdfast/sos/holdfast.py" "$plugin" || true; fi
     if command -v systemd-sysusers >/dev/null; then systemd-sysusers "$root/lib/sysusers.d/holdfast.conf" || true; fi
     if command -v journalctl >/dev/null; then journalctl --update-catalog 2>/dev/null || true; fi
-    if [ -d /run/systemd/system ]; then systemctl daemon-reload || true; fi
+    if [ -d /run/systemd/system ]; then
+        systemctl daemon-reload || true
+        "$root/libexec/holdfast/package-step" announce-hook
+    fi
 }
 
 remove_files() {
@@ -126,7 +132,7 @@ remove_files() {
     for file in docs/man/*.[1-8]; do rm -f "$root/share/man/man${file##*.}/$(basename "$file")"; done
     rm -f "$root"/share/holdfast/{holdfast.rules.yml,holdfast.dashboard.json,OPERATING.md}
     rmdir "$root/share/holdfast" 2>/dev/null || true
-    rm -f "$sample"
+    rm -f "$sample" "$hook"
 }
 
 case $verb in

@@ -66,7 +66,7 @@ def test_early_start(pool):
         if first(pool.writes(plain), host, begun) < certified - 0.2:
             raise Broken("a VM without early-start did not wait for the certificate")
         expect(f"dropped the locks of 'Linux NFSv4.2 {host}'" in guest.ask("ledger"), "the ledger has the server's answer")
-        expect("<link" not in guest.ask("definition"), "the pool record keeps the links as the operator defined them")
+        expect("<link" not in guest.recorded(), "the pool record keeps the links as the operator defined them")
         expect(not pool.alerted("machine-twice", guest.name), "the old copy raises no alert")
         pool.heal()
     print("  " + "\n  ".join(guest.ask("ledger").splitlines()[-5:]))
@@ -83,7 +83,7 @@ def test_early_troubles(pool):
         pool.fault("kill-manager", guest.host)
 
     lose(pool, guest, pool.other(), isolate_and_kill_managers)
-    expect("<link" not in guest.ask("definition"), "the pool record keeps the links as the operator defined them")
+    expect("<link" not in guest.recorded(), "the pool record keeps the links as the operator defined them")
     pool.heal()
 
     def stop_server_and_isolate(host):

@@ -38,8 +38,8 @@ def test_changes_outlast_a_reset(pool, how):
     pool.virsh("lab3", "blockcopy", moved.uuid, "vdb", new, "--format", "raw", "--transient-job", "--wait", "--pivot")
     pool.virsh("lab3", "attach-device", plugged.uuid, "/dev/stdin", input=disk_xml(added, "vdc"))
     moved.disk = new
-    for name, disk in (("moved", new), ("plugged", added)):
-        within(30, f"the pool shows {disk}", lambda: str(disk) in pool.holdfast("vm", "definition", name, on="lab3").stdout)
+    for guest, disk in ((moved, new), (plugged, added)):
+        within(30, f"the pool shows {disk}", lambda: str(disk) in guest.recorded(on="lab3"))
     time.sleep(1)
     reset_and_enable(pool, "lab3", how)
     for guest in moved, plugged:

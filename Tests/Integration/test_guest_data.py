@@ -1,7 +1,6 @@
 """Cases in which a guest's data is at stake."""
 
 import hashlib
-import shutil
 import time
 
 import pytest
@@ -62,42 +61,10 @@ def test_unreported_disks(pool):
     pool.refuses("overlay", "vm", "start", "snap")
     if base.read_bytes() != content:
         raise Broken("the base image was written")
-    head, tail = snapshot.ask("definition").split(str(base))
-    snapshot.ask("redefine", "-", input="'qcow2'".join(head.rsplit("'raw'", 1)) + str(snapshot.disk) + tail)
+    snapshot.correct_disk(base, "qcow2")
     snapshot.counts_on()
     copy.ask("start", "--force")
     copy.counts_on()
-
-
-def test_edits(pool):
-    """`vm edit` and `virsh edit` wait for the next start, through a snapshot and a migration."""
-    guest = Guest(pool, "edited").start("lab1")
-    guest.wait_until_recorded("16384")
-    guest.ask("edit", env={"VISUAL": "sed -i s/16384/24576/"})
-    guest.virsh("edit", env={"VISUAL": "sed -i 's/<on_crash>destroy/<on_crash>restart/'", "PATH": "/usr/bin"})
-    guest.wait_until_recorded("<on_crash>restart")
-    guest.snapshot()
-    guest.wait_until_recorded(guest.disk)
-    pool.refuses("stop it first", "vm", "redefine", "edited", "-", input=guest.xml)
-    pool.refuses("your text is in", "vm", "edit", "edited", env={"VISUAL": "sed -i 1d", "TMPDIR": str(pool.work)})
-    guest.ask("migrate", "--host", "lab2")
-    guest.wait_until_running(besides="lab1")
-    guest.copy_disk()
-    guest.wait_until_recorded(guest.disk)
-    guest.stop()
-    # lab1 still has libvirt's own definition, with the old disk.
-    guest.ask("start", "--host", "lab1")
-    live = guest.virsh("dumpxml")
-    expect("24576" in live and "<on_crash>restart" in live and guest.entry["memoryMiB"] == 24, f"the edits apply: {live}")
-    guest.counts_on()
-    within(20, "no edit is pending", lambda: not guest.is_recorded("holdfast:part"))
-    expect(guest.is_recorded(guest.disk), "the old definition is not followed")
-    guest.stop()
-    guest.disk = shutil.copy(guest.disk, guest.new_path())
-    editor = f"sed -i \"/boot.img/!s,source file=.*,source file='{guest.disk}'/>,;s/qcow2/raw/;/<backingStore /,/<.backingStore>/d\""
-    pool.virsh("lab1", "edit", guest.uuid, env={"VISUAL": editor, "PATH": "/usr/bin"})
-    guest.ask("start", "--host", "lab3")
-    guest.counts_on()
 
 
 def endorsement(state):
@@ -208,8 +175,9 @@ def test_second_copies(pool):
     pool.heal()
     guest.wait_until_running()
     guest.ask("set", "affinity=lab1")
+    guest.settles()
     guest.virsh("destroy")
-    guest.create("lab3")
+    pool.virsh("lab3", "start", guest.uuid)
     stays_single(guest, "lab3")
     expect("/guests/" in run("cat", f"/proc/{guest.emulators()[0]}/cgroup").stdout, "a fence would stop the new emulator")
 
@@ -227,9 +195,13 @@ def test_second_copies(pool):
 @pytest.mark.ci
 @pytest.mark.pool(profile="default")
 def test_identity(pool):
-    """A VM is its UUID. Names are labels, and no two VMs share a UUID or a writable disk."""
+    """A VM is its UUID. Its name follows libvirt, and no two VMs share a UUID or a writable disk."""
     guest = Guest(pool, "Büro Süd und Co." + " x" * 92).start("lab1")
-    guest.ask("rename", "web")
+    pool.refuses("virsh domrename", "vm", "rename", guest.name, "web")
+    guest.stop()
+    guest.virsh("domrename", "web")
+    within(20, "the name follows", lambda: guest.entry["name"] == "web")
+    guest.ask("start")
     guest.ask("migrate", "--host", "lab2")
     guest.wait_until_running(besides="lab1")
     unrelated = Guest(pool, "web")
@@ -240,9 +212,8 @@ def test_identity(pool):
     guest.counts_on()
     guest.stop()
     expect(unrelated.emulators() == emulator and not pool.alerted("machine-twice", "web"), "the namesake is left alone")
-    guest.xml = guest.xml.replace(guest.name, "renamed")
-    guest.create("lab1")
-    within(20, "the name follows", lambda: guest.entry["name"] == "renamed")
+    guest.ask("start", "--host", "lab1")
+    expect(guest.settles() == "lab1" and guest.virsh("domname").strip() == guest.entry["name"] == "web", "it has its name back")
     twin = Guest(pool, "twin")
     pool.refuses("has the uuid", "vm", "register", "twin", "--definition", "-", input=twin.xml.replace(twin.uuid, guest.uuid))
     pool.refuses("has the disk", "vm", "register", "twin", "--definition", "-", input=Guest(pool, "twin", disk=guest.disk).xml)

@@ -14,10 +14,7 @@ pytestmark = [pytest.mark.libvirt, pytest.mark.pool(kind=LibvirtPool)]
 
 def name_disk(guest, stale, kind):
     """Does what the message asks for: names the right disk in the definition."""
-    head, tail = guest.ask("definition").split(str(stale))
-    old = "qcow2" if head.rfind("'qcow2'") > head.rfind("'raw'") else "raw"
-    tail = tail[:tail.index("<backingStore")] + tail[tail.index("</backingStore>") + 15:] if old == "qcow2" else tail
-    guest.ask("redefine", "-", input=f"'{kind}'".join(head.rsplit(f"'{old}'", 1)) + str(guest.disk) + tail)
+    guest.correct_disk(stale, kind)
     guest.counts_on()
 
 

@@ -23,30 +23,70 @@ def blockcopy(guest, chance):
     guest.wait_until_recorded(guest.disk)
 
 
+def stop_by_hand(guest, chance):
+    guest.virsh(chance.choice(["destroy", "shutdown"]))
+    guest.is_off()
+
+
+def start_by_hand(guest):
+    """Only its home may start it."""
+    home = guest.settles()
+    for host in sorted(guest.pool.hosts, key=home.__eq__):
+        guest.pool.virsh(host, "start", guest.uuid, check=host == home)
+    guest.wait_until_running()
+
+
 def rename(guest, chance):
-    guest.ask("rename", f"{guest.name} ä{chance.randrange(10**6)}")
+    stop_by_hand(guest, chance)
+    name = f"{guest.name} ä{chance.randrange(10**6)}"
+    guest.virsh("domrename", name)
+    within(20, "the name follows", lambda: guest.entry["name"] == name)
+    start_by_hand(guest)
 
 
 def edit(guest, chance):
-    editor = f"sed -i -e /<title>/d -e s,</uuid>,&<title>{chance.randrange(10**6)}</title>,"
-    guest.ask("edit", env={"VISUAL": editor})
+    guest.title = f"title-{chance.randrange(10**6)}"
+    guest.virsh("desc", "--config", "--title", guest.title)
+    guest.wait_until_recorded(guest.title)
 
 
-def destroy(guest, chance):
+def named_snapshot(guest, chance):
+    name, guest.disk = f"snap-{chance.randrange(10**6)}", guest.new_path()
+    guest.virsh("snapshot-create-as", name, "--disk-only", "--diskspec", f"vdb,file={guest.disk}")
+    guest.snapshots.add(name)
+    guest.wait_until_recorded(name)
+
+
+def stop_and_start(guest, chance):
+    stop_by_hand(guest, chance)
+    start_by_hand(guest)
+
+
+def destroy_and_start(guest, chance):
+    """The pool never sees it off."""
+    host = guest.host
+    guest.virsh("destroy")
+    guest.pool.virsh(host, "start", guest.uuid)
+
+
+def power_off_inside(guest, chance):
     order = guest.entry["orderID"]
-    guest.virsh("destroy")
-    within(60, "it is restarted", lambda: guest.entry.get("orderID", order) != order)
+    guest.power_off_inside()
+    within(120, "it is restarted", lambda: guest.entry.get("orderID", order) != order)
 
 
-def destroy_and_create(guest, chance):
-    host, guest.xml = guest.host, guest.virsh("dumpxml", "--migratable")
-    guest.virsh("destroy")
-    guest.create(host)
+def managed_save(guest, chance):
+    guest.virsh("managedsave")
+    guest.is_off()
+    start_by_hand(guest)
 
 
 def virsh_migrate(guest, chance):
+    if guest.snapshots:
+        return pool_migrate(guest, chance)
     source = guest.host
-    guest.virsh("migrate", "--live", "--p2p", guest.pool.migration_uri(chance.choice([host for host in guest.pool.hosts if host != source])))
+    target = guest.pool.migration_uri(chance.choice([host for host in guest.pool.hosts if host != source]))
+    guest.virsh("migrate", "--live", "--p2p", *chance.choice([(), ("--persistent", "--undefinesource")]), target)
     guest.wait_until_running(besides=source)
 
 
@@ -62,6 +102,10 @@ def check(pool, guests):
         within(120, f"{guest.name} counts on", lambda: guest.count() > count)
         within(30, f"{guest.name} has one emulator", lambda: len(guest.emulators()) == 1)
         within(30, f"{guest.name} shows its disks", lambda: guest.check_disk() or True)
+        guest.settles()
+        within(30, f"{guest.name} has its snapshots", lambda: set(guest.virsh("snapshot-list", "--name").split()) == guest.snapshots)
+        if guest.title not in guest.virsh("dumpxml", "--inactive"):
+            raise Broken(f"{guest.name} has lost an edit")
     # All hosts share one kernel here, so QEMU's locks would stop a second writer. An attempt counts as one.
     for log in pool.root.glob("lab?/state/libvirt/log/qemu/*.log"):
         if "Is another process using the image" in log.read_text():
@@ -70,8 +114,11 @@ def check(pool, guests):
 
 def test_storm(pool, pytestconfig):
     """After each fault every guest counts on, on the disk that it used last, and no number is written twice."""
-    guests = [Guest(pool, f"vm{number}").start(pool.hosts[number % 3]) for number in range(12)]
-    actions = [snapshot, blockcopy, rename, edit, destroy, destroy_and_create, virsh_migrate, pool_migrate]
+    guests = [Guest(pool, f"vm{number}").protect(pool.hosts[number % 3]) for number in range(12)]
+    for guest in guests:
+        guest.title, guest.snapshots = "", set()
+    actions = [snapshot, named_snapshot, blockcopy, rename, edit, stop_and_start, destroy_and_start, power_off_inside, managed_save,
+               virsh_migrate, pool_migrate]
 
     def strike(fault, host, chance):
         for guest in chance.sample(guests, 2):

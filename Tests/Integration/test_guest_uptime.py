@@ -169,8 +169,8 @@ def test_definitions(pool):
 def test_large_requests(pool):
     """An oversized request and an import that brings nothing new hold up no restart."""
     guest = Guest(pool, "db").start("lab2")
-    large = Guest(pool, "large").xml.replace("<vcpu>", f"<description>{os.urandom(490_000).hex()}</description><vcpu>")
-    pool.refuses("at most 65536", "vm", "register", "large", "--definition", "-", input=large)
+    large = Guest(pool, "large").xml.replace("<vcpu>", f"<description>{os.urandom(400_000).hex()}</description><vcpu>")
+    pool.refuses("at most 786432", "vm", "register", "large", "--definition", "-", input=large)
     backup = pool.work / "backup.json"
     pool.holdfast("pool", "export", backup)
     pool.stop_manager("lab3")
@@ -285,8 +285,6 @@ def test_guest_agent(pool):
     guest.register("--no-start")
     guest.ask("set", "ready=agent", "guest-heartbeat=10s", "restart-budget=1")
     expect("not ready yet" in guest.ask("start"), "the start waits for the agent")
-    guest.virsh("setmem", "180M")
-    guest.wait_until_recorded(">184320</currentMemory>")
     within(60, "it is restarted", lambda: "guest agent was silent" in guest.ask("ledger"))
     guest.says("restart-budget is used up", 180)
 
@@ -314,7 +312,7 @@ def test_audit(pool):
         findings = json.loads(pool.holdfast("pool", "check", "--json", check=False).stdout)["findings"]
         return [(each["code"], *each["hosts"], each["text"]) for each in findings if each["code"] in codes]
 
-    codes = ("autostart", "autostart-twice", "no-migration", "no-answer", "libvirt-down", "vm-obstacle")
+    codes = ("no-hook", "autostart", "autostart-twice", "no-migration", "no-answer", "libvirt-down", "vm-obstacle")
     expect(found(*codes) == [], "a sound pool has none of these findings")
     for name, hosts in (("alone", ["lab1"]), ("both", ["lab2", "lab3"])):
         guest = Guest(pool, name)

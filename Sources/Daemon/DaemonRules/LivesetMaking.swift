@@ -11,6 +11,7 @@ extension LivesetReport {
         own = engine.own.row
         phase = PhaseWord(engine.phase)
         poolState = PoolStateWord(view.state)
+        if engine.joinObstacle == .poolDisabled { awaitsEnabling = true }
         epoch = view.epoch.rawValue
         incarnation = IncarnationReport(engine.incarnation)
         liveset = engine.liveset.map(\.row)

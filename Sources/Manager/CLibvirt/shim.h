@@ -1,6 +1,8 @@
 #pragma once
 #include <stdlib.h>
+#include <string.h>
 #include <libvirt/libvirt.h>
+#include <libvirt/libvirt-qemu.h>
 #include <libvirt/virterror.h>
 
 /* Swift cannot cast callbacks or use macros with casts, so these wrappers do. */
@@ -15,7 +17,7 @@ static inline int hf_libvirt_watch(
 }
 
 /* Other events go to the lifecycle callback too, under these event numbers. */
-enum { HF_LIBVIRT_CHANGED = 1000, HF_LIBVIRT_DISK_ERROR = 1001 };
+enum { HF_LIBVIRT_CHANGED = 1000, HF_LIBVIRT_DISK_ERROR, HF_LIBVIRT_POWER_BUTTON, HF_LIBVIRT_RESET };
 
 struct hf_libvirt_relay {
     virConnectDomainEventCallback changed;
@@ -63,6 +65,26 @@ static inline void hf_libvirt_watch_also(
         : id == VIR_DOMAIN_EVENT_ID_BLOCK_JOB_2 ? VIR_DOMAIN_EVENT_CALLBACK(hf_libvirt_on_job)
                                                 : VIR_DOMAIN_EVENT_CALLBACK(hf_libvirt_on_device);
     if (virConnectDomainEventRegisterAny(connection, NULL, id, callback, relay, hf_libvirt_end_relay) < 0)
+        hf_libvirt_end_relay(relay);
+}
+
+static inline void hf_libvirt_on_power(
+    virConnectPtr c, virDomainPtr d, const char *event, long long seconds, unsigned micros, const char *details, void *relay
+) {
+    hf_libvirt_relay(c, d, strcmp(event, "RESET") ? HF_LIBVIRT_POWER_BUTTON : HF_LIBVIRT_RESET, relay);
+}
+
+/* Registers `changed` for QEMU's own events of the power and reset buttons. `release` is called in any case. */
+static inline void hf_libvirt_watch_power(
+    virConnectPtr connection, virConnectDomainEventCallback changed, void *context, virFreeCallback release
+) {
+    struct hf_libvirt_relay *relay = malloc(sizeof *relay);
+    if (!relay) return release(context);
+    *relay = (struct hf_libvirt_relay){changed, context, release};
+    if (virConnectDomainQemuMonitorEventRegister(
+            connection, NULL, "^(POWERDOWN|RESET)$", hf_libvirt_on_power, relay, hf_libvirt_end_relay,
+            VIR_CONNECT_DOMAIN_QEMU_MONITOR_EVENT_REGISTER_REGEX
+        ) < 0)
         hf_libvirt_end_relay(relay);
 }
 

@@ -100,9 +100,12 @@ package final class ManagerSharedState: OperatorPort, ServiceSharedPort, Sendabl
             let id = "\(content.view.host)-\(run)-\(content.count)"
             let request = HostRequest(id: id, by: by, kind: kind, askedAt: now)
             let (count, limit) =
-                request.addressee == .master
+                request.addressee == .master || request.addressee == .hook
                 ? (content.inbox.count, ManagerSharedState.inboxLimit)
-                : (content.waiting.count { $0.addressee != .master }, ManagerState.requestLimit)
+                : (
+                    content.waiting.count { $0.addressee != .master && $0.addressee != .hook },
+                    ManagerState.requestLimit
+                )
             guard count < limit else {
                 let text = "\(limit) requests wait on this host already; try again when they are done"
                 content.settle(HostAnswer(id: id, isAccepted: false, text: text))

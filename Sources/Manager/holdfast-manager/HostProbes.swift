@@ -111,12 +111,13 @@ final class HostProbes: Sendable {
         let silence = LibvirtVisit.failed("no answer within \(HostProbes.libvirtTimeout)")
         var ownUUID: String?
         switch seen[settings.manager.libvirtURI] ?? silence {
-        case .answered(let uuid, let autostarted): (ownUUID, libvirt.autostarted) = (uuid, autostarted)
+        case .answered(let uuid, let autostarted, let hookError):
+            (ownUUID, libvirt.autostarted, libvirt.hookError) = (uuid, autostarted, hookError)
         case .failed(let reason): libvirt.error = reason
         }
         for (peer, uri) in peers {
             switch seen[uri] ?? silence {
-            case .answered(let uuid?, _) where uuid == ownUUID:
+            case .answered(let uuid?, _, _) where uuid == ownUUID:
                 libvirt.unreachable[peer] = "the libvirtd at \(uri) has the same host UUID, \(uuid)"
             case .answered: break
             case .failed(let reason): libvirt.unreachable[peer] = reason
@@ -133,7 +134,7 @@ final class HostProbes: Sendable {
                 former.join()
             }
             let thread = try? PlatformThread.start(name: "hf-visit") { [self] in
-                let visit = LibvirtVisit(uri: uri)
+                let visit = LibvirtVisit(uri: uri, probesHook: uri == settings.manager.libvirtURI)
                 visits.withLock { $0[uri] = visit }
             }
             visitors.withLock { $0[uri] = thread }

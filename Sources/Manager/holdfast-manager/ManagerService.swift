@@ -69,6 +69,13 @@ final class ManagerService {
         settings.manager.guestDirectory + "/manager.lock"
     }
 
+    /// The path of `holdfast`: beside this program in a build folder, else in the `bin` beside its `sbin`.
+    private static var commandLine: String {
+        let folder = URL(fileURLWithPath: Folder.target(ofLink: "/proc/self/exe") ?? "/usr/sbin/")
+            .deletingLastPathComponent().path
+        return SmallFile.exists(folder + "/holdfast") ? folder + "/holdfast" : folder + "/../bin/holdfast"
+    }
+
     /// What `--check-config` prints.
     static func summary(_ settings: DaemonSettings) -> String {
         """
@@ -191,10 +198,14 @@ final class ManagerService {
         switch manager.driver {
         case .process: return ProcessDriver(host: settings.host.name, common)
         case .libvirt:
-            let address = LibvirtAddress(
+            var address = LibvirtAddress(
                 uri: manager.libvirtURI,
                 runDirectory: manager.libvirtRunDirectory,
                 migrationURI: settings.migrationURI
+            )
+            address.folders = LibvirtFolders(
+                program: ManagerService.commandLine,
+                runDirectory: settings.paths.runDirectory
             )
             return try LibvirtDriver(
                 address,

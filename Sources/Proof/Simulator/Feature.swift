@@ -55,7 +55,7 @@ extension World {
         // A view has removed a host, which is not certified dead yet.
         case .failover: hosts.contains { !$0.view.removed.subtracting($0.certified).isEmpty }
         case .migration:
-            hosts.contains { $0.hypervisor?.domains.contains { $0.guest.state == .leaving } == true }
+            hosts.contains { $0.hypervisor?.running.contains { $0.guest.state == .leaving } == true }
         case .disabled: hosts.contains { $0.phase == .disabled }
         case .fenceAgent: !recovery.switchedOff.isEmpty && isAtWork(.failover)
         // Each take-over is marked.

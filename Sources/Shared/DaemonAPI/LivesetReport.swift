@@ -46,6 +46,8 @@ package struct LivesetReport: Codable, Sendable, Equatable {
     package var recoveries: Int?
     /// A service that restarts now would wait for a portal of the statefile; nil if it would not.
     package var isPortalDown: Bool?
+    /// This host has adopted no view since its start, and waits because high availability is off.
+    package var awaitsEnabling: Bool?
     /// This host is stopping itself: every guest here must be stopped at once, and `guests` reported.
     package var isFencing = false
     /// Peers that reach the statefile keep this host alive without it ([LEASE-M]).

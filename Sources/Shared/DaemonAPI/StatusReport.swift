@@ -58,6 +58,8 @@ package struct StatusReport: Codable, Sendable, Equatable {
     ///
     /// The command line adds it; the daemon does not know.
     package var managerFaults: [String]?
+    /// How many VMs are not protected, as a sentence; the command line adds it too.
+    package var unprotected: String?
     /// True if XAPI restarts the VMs, so that there is no manager; absent otherwise.
     package var isUnderXAPI: Bool?
     /// The armed hosts with a statefile that have answered this daemon while it had none; nil if it has one.

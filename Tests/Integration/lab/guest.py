@@ -1,5 +1,6 @@
 """A libvirt guest that writes a rising counter to its disk."""
 
+import json
 import re
 import tempfile
 import uuid
@@ -47,7 +48,48 @@ class Guest:
         self.register("--host", host)
         self.wait_until_running()
         expect(self.host == host, f"{self.name} starts on {host}")
+        self.settles()
         return self
+
+    def define(self, host):
+        self.pool.virsh(host, "define", "/dev/stdin", input=self.xml)
+        return self
+
+    def protect(self, host):
+        """As the README says: an ordinary VM runs, and one command protects it."""
+        self.define(host)
+        self.pool.virsh(host, "start", self.uuid)
+        self.pool.holdfast("vm", "protect", self.name)
+        return self
+
+    def defined_on(self):
+        hosts = [host for host in self.pool.hosts if host not in self.pool.away]
+        return [host for host in hosts if self.uuid in self.pool.virsh(host, "list", "--all", "--persistent", "--uuid")]
+
+    def settles(self, seconds=40):
+        """Waits until its home alone has its definition, and returns that host."""
+        within(seconds, f"{self.name} is defined on its home only", lambda: self.defined_on() == [self.entry.get("home")])
+        return self.entry["home"]
+
+    def migrate(self):
+        host = self.host
+        self.ask("migrate")
+        self.wait_until_running(besides=host)
+
+    def is_off(self):
+        return within(30, f"{self.name} is off", lambda: self.entry["state"] == "off" and not self.emulators())
+
+    def power_off_inside(self):
+        self.virsh("qemu-monitor-command", "--hmp", "o/h 0x604 0x2000", check=False)
+
+    def correct_disk(self, stale, kind):
+        """Names the right disk with `virsh edit`, on the home that the pool has found for it."""
+        within(30, "it has a home that is on", lambda: self.entry["home"] not in self.pool.away)
+        self.settles()
+        text = re.sub(r"<backingStore .*</backingStore>", "", self.virsh("dumpxml"), flags=re.S)
+        head, tail = text.split(str(stale))
+        self.xml = re.sub(r"(.*)'(raw|qcow2)'", rf"\1'{kind}'", head, flags=re.S) + str(self.disk) + tail
+        self.define(self.entry["home"])
 
     def create(self, host):
         self.pool.virsh(host, "create", "/dev/stdin", input=self.xml)
@@ -56,7 +98,7 @@ class Guest:
         return self.pool.holdfast("vm", verb, self.entry["name"], *words, **options).stdout
 
     def virsh(self, verb, *words, **options):
-        return self.pool.virsh(self.host, verb, self.uuid, *words, **options)
+        return self.pool.virsh(self.entry.get("host") or self.entry["home"], verb, self.uuid, *words, **options)
 
     @property
     def entry(self):
@@ -82,8 +124,12 @@ class Guest:
             return entry["state"] == "running" and entry["host"] != besides and entry["note"].startswith("runs")
         return within(seconds, f"{self.name} runs", runs)
 
+    def recorded(self, on=None):
+        vms = json.loads(self.pool.holdfast("pool", "export", "-", on=on).stdout)["vms"]
+        return "".join(vm["definition"] for vm in vms if vm["needs"]["uuid"] == self.uuid)
+
     def is_recorded(self, text):
-        return str(text) in self.ask("definition")
+        return str(text) in self.recorded()
 
     def wait_until_recorded(self, text):
         return within(20, f"the pool record has {text}", lambda: self.is_recorded(text))

@@ -5,8 +5,9 @@ if its disks are on a file system that it knows as shared.
 """
 
 import re
+import shutil
 
-from lab import Pool, expect, run, within
+from lab import TREE, Pool, expect, run, within
 
 
 class LibvirtPool(Pool):
@@ -31,6 +32,13 @@ class LibvirtPool(Pool):
         sector = bytearray((self.root / "lab1/run/boot/vm-db.img").read_bytes())
         sector[509] = self.ticks
         (self.shared / "boot.img").write_bytes(sector)
+        for host in self.hosts:
+            self.hook(host).parent.mkdir(parents=True)
+            shutil.copy(TREE / "integrations/libvirt/holdfast", self.hook(host))
+            run("kill", "-HUP", self.pid(host, "libvirtd"))
+
+    def hook(self, host):
+        return self.root / host / "state/libvirt/etc/hooks/qemu.d/holdfast"
 
     def keep_logs(self):
         if self.away < set(self.hosts):
@@ -45,9 +53,11 @@ class LibvirtPool(Pool):
         expect("objection" not in self.holdfast("host", "list", "--json").stdout, "every host takes VMs")
         return True
 
+    def uri(self, host):
+        return f"qemu+unix:///system?socket={self.root / host}/run/libvirt/libvirt-sock"
+
     def virsh(self, host, *words, **options):
-        socket = self.root / host / "run/libvirt/libvirt-sock"
-        return run("virsh", "-q", "-c", f"qemu+unix:///system?socket={socket}", *words, **options).stdout
+        return run("virsh", "-q", "-c", self.uri(host), *words, **options).stdout
 
     def migration_uri(self, host):
         return self.local_settings(host)["manager"]["migration-uri"]

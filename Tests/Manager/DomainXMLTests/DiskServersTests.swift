@@ -57,8 +57,8 @@ struct DiskServersTests {
             <disk><source pool='p' volume='b'/></disk>
             """
         )
-        var recorded = RecordedDomain(state.tree)
-        recorded.addBackingImages(from: state)
+        var recorded = try #require(RecordedDomain(text: state.tree.document))
+        recorded.follow(state.tree, state: state, isStoredCurrent: true)
         #expect(try DomainXML(recorded.text).disks.map(\.chain) == [["/base"], []])
     }
 }

@@ -202,23 +202,25 @@ extension LibvirtTests {
             #expect(isMet && guest(driver)?.orderID == nil)
         }
 
-        @Test(
-            "a definition that libvirt would start at boot loses its autostart once the pool cares for the VM"
-        )
+        @Test("a definition is listed with its autostart, which can be switched off, and can be removed")
         func autostart() throws {
-            let driver = try makeDriver()
+            let (driver, uuid) = (try makeDriver(), try DomainXML(order.definition).uuid)
             let file = ground.folder(of: 0) + "/defined.xml"
             try FileTree.write(order.definition, to: file)
             #expect(ground.ask(0, "define", file).contains("defined"))
-            defer { _ = ground.ask(0, "undefine", "contract") }
             #expect(ground.ask(0, "autostart", "contract").contains("marked as autostarted"))
-            var sentences: [String] = []
-            let isReported = eventually {
-                sentences += driver.disableAutostart(["contract", "another"])
-                return !sentences.isEmpty
+            func shows(_ autostarts: Bool?, after chore: () -> Void) -> Bool {
+                eventually {
+                    _ = driver.ended()
+                    if driver.domains?[uuid]?.autostarts == autostarts { return true }
+                    chore()
+                    return false
+                }
             }
-            #expect(isReported && sentences.first?.contains("'contract'") == true)
-            #expect(ground.ask(0, "list", "--all", "--autostart").contains("contract") == false)
+            #expect(shows(true) { _ = driver.hasListed(since: .distantFuture) })
+            #expect(shows(false) { driver.setAutostart(uuid, false) })
+            #expect(shows(nil) { driver.undefine(uuid) })
+            #expect(!ground.ask(0, "list", "--all").contains("contract"))
         }
     }
 }

@@ -30,6 +30,14 @@ export async function request(command, names, options = []) {
     return JSON.parse(await spawn(line(command, [...options, ...by], names))).message;
 }
 
+/** Protects a VM outside the pool, and resolves to what stands in the way of its failover. */
+export async function protect(vm) {
+    const by = state.user ? [`--by=${state.user}`] : [];
+    const { refusals, obstacles } = await ask("vm protect", [vm.uuid], [`--host=${vm.home}`, ...by]);
+    if (refusals.length) throw new Error(refusals.join(" "));
+    return obstacles;
+}
+
 /** Follows a feed, and returns the function that ends it. */
 export function follow(kind, take, ended) {
     let rest = "";

@@ -5,7 +5,7 @@ import { h } from "./dom.js";
 import { adminButton, badge, bar, button, card, icon, input, message, unseen } from "./parts.js";
 import { showRehearsal } from "./rehearsal.js";
 import { changed, state } from "./state.js";
-import { isDown, riskOf } from "./verdicts.js";
+import { isDown, riskOf, unprotectedCount } from "./verdicts.js";
 import { count, list, memory, sentence, span } from "./words.js";
 
 export function verdictBanner({ tone, title, text, findings, isRehearsal }) {
@@ -72,7 +72,7 @@ function vmCard(unsure) {
     const priority = word => number(vm => vm.haRestartPriority === word).toLocaleString("en");
     return card("vm-summary", "VMs", h("a", { href: "#/vms" }, "Show all", unseen(" VMs")),
         h("p", { class: "figure" }, `${running.toLocaleString("en")} of ${vms.length.toLocaleString("en")} running`),
-        h("p", null, `${priority("restart")} protected, ${priority("best-effort")} best effort, ${priority("")} not protected.`),
+        h("p", null, `${priority("restart")} protected, ${priority("best-effort")} best effort, ${unprotectedCount(state.vms)} not protected.`),
         h("p", null, odd
             ? badge("warning", `${count(odd, "VM")} down or unknown`)
             : atRisk ? badge("warning", `${count(atRisk, "protected VM")} at risk`)

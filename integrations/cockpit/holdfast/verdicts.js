@@ -137,6 +137,18 @@ export function judgePool(state, hosts) {
     }
     if (report.phase !== "member") return verdict("bad", "This host is not protected");
     if (findings.length) return verdict(down.some(vm => vm.state === "waiting") ? "bad" : "warning", "Protection is reduced");
-    if (away.length) return verdict("good", "Protected", `In maintenance: ${list(away.map(host => host.name))}.`);
-    return verdict("good", "Protected", "Every host is in the liveset, and nothing is missing.");
+    const hostsText = away.length ? `In maintenance: ${list(away.map(host => host.name))}.` : "Every host is in the liveset, and nothing is missing.";
+    return verdict("good", "Protected", report.isUnderXAPI ? hostsText : `${hostsText} ${unprotectedText(state.vms)}`);
+}
+
+/** How many VMs have no restart priority, in the pool or outside. */
+export function unprotectedCount({ vms, outside = [] }) {
+    return vms.filter(vm => !vm.haRestartPriority).length + new Set(outside.map(vm => vm.uuid)).size;
+}
+
+function unprotectedText(report) {
+    if (!report) return "It is not known yet which VMs are protected.";
+    const number = unprotectedCount(report);
+    const unknown = report.unlistedHosts ? `, and the VMs of ${list(report.unlistedHosts)} are not known` : "";
+    return `${count(number, "VM")} ${number === 1 ? "is" : "are"} not protected${unknown}.`;
 }

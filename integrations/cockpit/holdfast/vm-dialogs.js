@@ -1,5 +1,5 @@
 // What an operator can ask about a VM, or do to it.
-import { ask, request } from "./commands.js";
+import { ask, protect, reasonOf, request } from "./commands.js";
 import { open } from "./dialog.js";
 import { h } from "./dom.js";
 import { eventList } from "./events.js";
@@ -23,6 +23,15 @@ export function explainVM(name) {
             wallMilliseconds: entry.wallSeconds * 1000, level: "notice", sentence: entry.text,
         })))],
     ]);
+}
+
+export async function protectVM(vm) {
+    state.notice = `Protecting ${vm.name}…`;
+    changed();
+    state.notice = await protect(vm).then(
+        obstacles => [`${vm.name} is protected.`, ...obstacles.map(sentence)].join(" "),
+        error => `Not done: ${reasonOf(error)}`);
+    changed();
 }
 
 export function editVM(vm) {

@@ -3,7 +3,7 @@ import { h } from "./dom.js";
 import { adminButton, badge, button, card, input, message, select, table } from "./parts.js";
 import { changed, state } from "./state.js";
 import { judgeVM } from "./verdicts.js";
-import { editVM, explainVM, migrateVM, startVM, stopVM } from "./vm-dialogs.js";
+import { editVM, explainVM, migrateVM, protectVM, startVM, stopVM } from "./vm-dialogs.js";
 import { PRIORITIES, count, memory } from "./words.js";
 
 const PAGE_SIZE = 50;
@@ -17,12 +17,12 @@ function filter(change) {
 
 function row({ vm, verdict }) {
     return {
-        key: vm.name,
+        key: vm.isOutside ? `${vm.uuid} ${vm.home}` : vm.name,
         cells: [
-            vm.name, badge(verdict.tone, verdict.word), vm.host ?? "–",
+            vm.name, badge(verdict.tone, verdict.word), vm.host ?? vm.home ?? "–",
             h("span", { class: vm.haRestartPriority ? "whole" : "whole faint" }, PRIORITIES[vm.haRestartPriority]),
             vm.order === -1 ? "last" : vm.order, memory(vm.memoryMiB), h("div", { class: "note" }, message(verdict.note)),
-            [
+            vm.isOutside ? adminButton("Protect", vm.name, () => protectVM(vm)) : [
                 button("Why", vm.name, () => explainVM(vm.name)),
                 adminButton("Edit", vm.name, () => editVM(vm)),
                 vm.state === "running" ? adminButton("Migrate", vm.name, () => migrateVM(vm)) : button("Migrate", vm.name, null, { disabled: true }),
@@ -34,12 +34,18 @@ function row({ vm, verdict }) {
 
 export function vmsCard(unsure) {
     if (!state.vms) return card("vms", "VMs", null, h("p", { class: "faint" }, "The manager has not listed the VMs yet."));
-    const all = state.vms.vms;
-    if (!all.length) return card("vms", "VMs", null, h("p", null, message("No VM is registered. 'holdfast vm register' adds one.")));
-    if (!sorted.has(all)) sorted.set(all, [...all].sort((one, two) => byName(one.name, two.name)));
+    const report = state.vms;
+    if (!sorted.has(report)) {
+        const outside = (report.outside ?? []).map(vm => ({ ...vm, isOutside: true }));
+        sorted.set(report, [...report.vms, ...outside].sort((one, two) => byName(one.name, two.name)));
+    }
+    if (!sorted.get(report).length) {
+        const text = report.outside ? "libvirt has no VM on any host." : "No VM is registered. 'holdfast vm register' adds one.";
+        return card("vms", "VMs", null, h("p", null, message(text)));
+    }
     const { text, show } = state.vmFilter;
     const wanted = text.trim().toLowerCase();
-    const found = sorted.get(all).map(vm => ({ vm, verdict: judgeVM(vm, state.promise, unsure) })).filter(({ vm, verdict }) =>
+    const found = sorted.get(report).map(vm => ({ vm, verdict: judgeVM(vm, state.promise, unsure) })).filter(({ vm, verdict }) =>
         (show === "all" || (show === "odd" ? verdict.isOdd : show === vm.haRestartPriority)) &&
         `${vm.name} ${vm.host ?? ""}`.toLowerCase().includes(wanted));
     const lastPage = Math.max(0, Math.ceil(found.length / PAGE_SIZE) - 1);

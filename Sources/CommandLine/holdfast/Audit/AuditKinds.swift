@@ -154,6 +154,18 @@ extension AuditFinding.Kind {
         "No VM can start on this host.",
         remedy: "See 'systemctl status libvirtd' there."
     )
+    static let noHook = Self(
+        "no-hook",
+        .critical,
+        "A start by hand can boot an old definition, or run a VM twice.",
+        remedy: "Make sure that /etc/libvirt/hooks/qemu.d/holdfast is executable, then reload libvirtd."
+    )
+    static let vmUnprotected = Self(
+        "vm-unprotected",
+        .note,
+        "The VM stays down when its host fails.",
+        remedy: "Run 'holdfast vm protect NAME'."
+    )
     static let autostartTwice = Self(
         "autostart-twice",
         .critical,
@@ -164,7 +176,7 @@ extension AuditFinding.Kind {
         "autostart",
         .warning,
         "The VM starts outside the pool. It is not protected, and it keeps its host from leaving.",
-        remedy: "Register the VM, or run 'virsh autostart --disable NAME'."
+        remedy: "Run 'holdfast vm protect NAME', or 'virsh autostart --disable NAME'."
     )
     static let guestsStartAtBoot = Self(
         "guests-start-at-boot",
@@ -184,7 +196,7 @@ extension AuditFinding.Kind {
         "vm-cannot-start",
         .critical,
         "The VM stays down once it stops.",
-        remedy: "Repair the hosts, or run 'holdfast vm edit'."
+        remedy: "Repair the hosts, or correct the VM with 'virsh edit' on its home."
     )
     static let vmObstacle = Self(
         "vm-obstacle",

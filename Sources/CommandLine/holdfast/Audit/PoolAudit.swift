@@ -144,6 +144,9 @@ struct PoolAudit {
 
     private mutating func judge(_ host: String, _ libvirt: HostAudit.Libvirt, vms: Set<String>) {
         if let error = libvirt.error { add(.libvirtDown, host, "libvirtd cannot be used: \(error)") }
+        if let error = libvirt.hookError {
+            add(.noHook, host, "the libvirt hook has not refused a test start: \(error)")
+        }
         if let file = libvirt.startsGuestsAtBoot {
             add(.guestsStartAtBoot, host, "\(file) has ON_BOOT=start")
         }
@@ -165,6 +168,7 @@ extension AuditFinding {
             let kind: Kind =
                 switch finding.kind {
                 case .doubt: .vmInDoubt
+                case .unprotected: .vmUnprotected
                 case .nfs: .nfsMount
                 case .earlyStart: .noEarlyStart
                 case .migration: .vmCannotMigrate

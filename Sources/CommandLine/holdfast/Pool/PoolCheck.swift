@@ -12,7 +12,7 @@ struct PoolCheck: ParsableCommand {
         abstract: "Audit the pool: what would fail, what follows, and what to do about it.",
         discussion: """
             Every host checks its cables and storage paths for single points of failure. It also checks its \
-            watchdog, clock, MTU, storage latency, libvirt's autostart, and its way to every other host for \
+            watchdog, clock, MTU, storage latency, libvirt's hook and autostart, and its way to every other host for \
             heartbeats and migration. For each VM it checks disks, firmware state and the definition. This \
             changes nothing and is safe while VMs run.
 
@@ -104,7 +104,7 @@ extension PoolCheckReport {
 
 extension Connection {
     /// Gives the hosts five seconds to finish their checks.
-    fileprivate func check(_ vm: String?) throws(CommandFailure) -> PoolCheckReport {
+    func check(_ vm: String?) throws(CommandFailure) -> PoolCheckReport {
         var report = try ask(.manager, PoolCheckCommand(vm: vm))
         for _ in 0..<25 where !report.unanswered.isEmpty {
             usleep(200_000)
@@ -124,7 +124,7 @@ extension VMRequest {
         guard report.unstartable.isEmpty else {
             throw CommandFailure(
                 .reduced,
-                "no host can start '\(vm)'; repair the hosts, or run 'holdfast vm edit'"
+                "no host can start '\(vm)'; repair the hosts, or correct its definition"
             )
         }
     }

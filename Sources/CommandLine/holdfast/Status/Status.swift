@@ -53,7 +53,8 @@ struct Status: ParsableCommand {
         var (report, connection) = (report, connection)
         connection.timeout = min(connection.timeout, 2)
         do throws(CommandFailure) {
-            report.managerFaults = try connection.ask(.manager, ManagerStatusCommand()).faults
+            let status = try connection.ask(.manager, ManagerStatusCommand())
+            (report.managerFaults, report.unprotected) = (status.faults, status.unprotected)
         } catch {
             report.managerFaults = [PoolWatch.managerIsSilent]
         }

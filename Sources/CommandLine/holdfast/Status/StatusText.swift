@@ -180,7 +180,10 @@ struct StatusText {
 
     private var findings: String {
         let protection = Protection(of: report)
-        let head = protection.isFull ? [ink.good("  protected: nothing is missing")] : []
+        let head =
+            protection.isFull
+            ? [ink.good("  protected: nothing is missing") + (report.unprotected.map { "; \($0)" } ?? "")]
+            : []
         let missing = protection.shortcomings.map { ink.bad("  ! ") + $0 }
         let warnings = report.warnings.map { ink.warning("  ~ \($0.code): ") + $0.message }
         return (head + missing + warnings).joined(separator: "\n")

@@ -4,9 +4,10 @@ import ArgumentParser
 struct VM: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "vm",
-        abstract: "List, register, start, stop and migrate VMs, and set how they are protected.",
+        abstract: "List, protect, start, stop and migrate VMs.",
         subcommands: [
-            VMList.self, VMSet.self, VMRegister.self, VMStart.self, VMStop.self, VMMove.self, VMRemove.self,
+            VMList.self, VMProtect.self, VMRelease.self, VMAdmit.self, VMSet.self, VMRegister.self,
+            VMStart.self, VMStop.self, VMMove.self, VMRemove.self,
             VMLedger.self, VMDefinition.self, VMEdit.self, VMRedefine.self, VMRename.self,
         ]
     )

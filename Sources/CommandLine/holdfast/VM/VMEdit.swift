@@ -7,9 +7,9 @@ import PoolModel
 struct VMDefinition: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "definition",
-        abstract: "Print the definition from which a VM starts next.",
+        abstract: "Print the definition of a VM of the process driver.",
         discussion: """
-            EXAMPLE: holdfast vm definition database >database.xml
+            EXAMPLE: holdfast vm definition database >database.json
             """
     )
 
@@ -27,11 +27,11 @@ struct VMDefinition: ParsableCommand {
 struct VMRedefine: VMRequest {
     static let configuration = CommandConfiguration(
         commandName: "redefine",
-        abstract: "Replace a VM's definition; it applies from the next start.",
+        abstract: "Replace the definition of a VM of the process driver, from its next start.",
         discussion: """
-            The UUID must stay the same. While the VM runs, the source of a disk cannot change.
+            Change a libvirt VM with 'virsh' or any other tool, on its home.
 
-            EXAMPLE: holdfast vm redefine database database.xml
+            EXAMPLE: holdfast vm redefine database database.json
             """
     )
 
@@ -56,7 +56,7 @@ struct VMRedefine: VMRequest {
 struct VMEdit: VMRequest {
     static let configuration = CommandConfiguration(
         commandName: "edit",
-        abstract: "Change a VM's definition in an editor; it applies from the next start.",
+        abstract: "Edit the definition of a VM of the process driver, from its next start.",
         discussion: """
             The editor is VISUAL, EDITOR or 'editor'. If the pool refuses the result, your text is kept in a file.
 
@@ -74,7 +74,7 @@ struct VMEdit: VMRequest {
 
     func run() throws {
         let former = try connection.ask(.manager, VMDefinitionCommand(vm: name))
-        let file = FileManager.default.temporaryDirectory.path + "/holdfast-\(UUID().uuidString).xml"
+        let file = FileManager.default.temporaryDirectory.path + "/holdfast-\(UUID().uuidString).json"
         try TextFile.write(former.text, to: file)
         do throws(CommandFailure) {
             let before = try TextFile.read(file)
@@ -95,9 +95,9 @@ struct VMEdit: VMRequest {
 struct VMRename: VMRequest {
     static let configuration = CommandConfiguration(
         commandName: "rename",
-        abstract: "Give a VM another name. Its identity is its UUID.",
+        abstract: "Rename a VM of the process driver; for libvirt, use 'virsh domrename'.",
         discussion: """
-            EXAMPLE: holdfast vm rename database "Customer database"
+            EXAMPLE: holdfast vm rename database customers
             """
     )
 

@@ -23,19 +23,24 @@ struct VMList: ParsableCommand {
 enum VMListText {
     static func of(_ report: VMListReport, _ ink: Ink) -> String {
         var table = TextTable(["MACHINE", "STATE", "HOST", "PRIORITY", "ORDER", "DELAY", "MEMORY", "NOTE"])
-        for vm in report.vms { table.add(row(of: vm)) }
+        for vm in report.vms + (report.outside ?? []) { table.add(row(of: vm)) }
         let warnings = report.warnings.map { ink.warning("! ") + $0 }
-        let body =
-            report.vms.isEmpty
-            ? "no VM is registered; 'holdfast vm register' adds one" : table.text(ink)
-        return ([body] + warnings).joined(separator: "\n")
+        let isEmpty = report.vms.isEmpty && (report.outside ?? []).isEmpty
+        let none =
+            report.outside == nil
+            ? "no VM is registered; 'holdfast vm register' adds one" : "libvirt has no VM on any host"
+        let isIncomplete = report.outside?.isEmpty == false || report.unlistedHosts != nil
+        let count =
+            isIncomplete
+            ? [ink.warning("~ ") + report.unprotectedWords + "; see 'holdfast vm protect --help'"] : []
+        return ([isEmpty ? none : table.text(ink)] + count + warnings).joined(separator: "\n")
     }
 
     private static func row(of vm: VMReport) -> [TextTable.Cell] {
         [
             .init(vm.name) { $0.strong },
             .init(vm.state) { ink in { paint($0, vm, ink) } },
-            .init(vm.host ?? "-"),
+            .init(vm.host ?? vm.home ?? "-"),
             .init(vm.haRestartPriority.isEmpty ? "not protected" : vm.haRestartPriority),
             .init("\(vm.order)"),
             .init("\(vm.startDelaySeconds) s"),

@@ -11,6 +11,8 @@ struct VMMove: VMRequest {
             migration is interrupted, the VM stays on its current host. A busy guest is slowed down until the \
             migration converges. It is cancelled after the pool's migration-limit.
 
+            For a libvirt VM that is off, the command moves its definition.
+
             EXAMPLE: holdfast vm migrate database --host lab2
             """
     )

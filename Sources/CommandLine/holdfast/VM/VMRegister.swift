@@ -10,12 +10,11 @@ struct VMRegister: VMRequest {
             With the process driver, a VM is a program on the host. Give the program and its arguments after \
             '--'. The program must exist at the same path on every host, and its disk must be shared.
 
-            With the libvirt driver, a VM is a domain, and the domain XML is its definition. A domain that is \
-            already running keeps running. Its libvirt autostart is disabled.
+            With the libvirt driver, use 'holdfast vm protect'. --definition is only for a VM that no host has yet.
 
             EXAMPLES:
               holdfast vm register database --memory 4GiB --ha-restart-priority restart -- /usr/bin/db /srv/db
-              virsh dumpxml --inactive --security-info web | holdfast vm register web --definition -
+              holdfast vm register web --ha-restart-priority restart --definition web.xml
             """
     )
 

@@ -7,7 +7,7 @@ struct VMRemove: VMRequest {
         commandName: "remove",
         abstract: "Remove a stopped VM from the pool.",
         discussion: """
-            The pool deletes the VM's definition. Its disks are not touched.
+            Its disks are not touched. A libvirt VM stays defined on its home; see also 'holdfast vm release'.
 
             EXAMPLE: holdfast vm remove scratch
             """

@@ -50,7 +50,12 @@ struct WatchText {
             $0.haRestartPriority == "restart" && Self.needsAttention($0)
         }
         if down > 0 { missing.append("protected VMs that are not known to run: \(down)") }
-        guard !missing.isEmpty else { return [ink.good("Protected: nothing is missing")] }
+        guard !missing.isEmpty else {
+            return [
+                ink.good("Protected: nothing is missing")
+                    + (pool.vms.map { "; \($0.unprotectedWords)" } ?? "")
+            ]
+        }
         return [ink.bad("Protection is reduced")] + missing.flatMap { item("!", $0) }
     }
 

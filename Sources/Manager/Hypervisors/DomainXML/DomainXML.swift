@@ -10,7 +10,8 @@ package struct DomainXML: Hashable, Sendable {
 
     /// Reads a definition.
     package init(_ text: String) throws(DomainXMLError) {
-        let tree = try XMLTree(parsing: text)
+        var tree = try XMLTree(parsing: text)
+        tree[RecordedDomain.extras] = nil
         guard tree.name == "domain" else { throw .malformed("it begins with <\(tree.name)>") }
         func value(_ name: String) throws(DomainXMLError) -> String {
             guard let text = tree[name]?.text.trimmed, !text.isEmpty else { throw .missing(name) }

@@ -34,6 +34,9 @@ struct DomainRecord: Hashable, Sendable {
     /// It was started early, and libvirt has not yet shown its links up.
     var hasLinksDown = false
 
+    /// The files with its UEFI variables and TPM state.
+    var firmware: [String] = []
+
     /// The longest that a live migration may take.
     private static let longestMove = TimeSpan.seconds(3600)
 
@@ -95,6 +98,7 @@ struct DomainFiles {
         }
         if let sentAt = record.sentAt { pairs.append(("sent-ns", "\(sentAt.nanoseconds)")) }
         if record.hasNetworkDisk { pairs.append(("network-disk", "yes")) }
+        pairs += record.firmware.enumerated().map { ("firmware-\($0)", $1) }
         if record.hasLinksDown { pairs.append(("links-down", "yes")) }
         do throws(OwnFileError) {
             try file(record.uuid).write(pairs)
@@ -130,14 +134,11 @@ struct DomainFiles {
             process: process,
             sentAt: pairs["sent-ns"].flatMap { Int64($0) }.map { MonotonicInstant(nanoseconds: $0) },
             hasNetworkDisk: pairs["network-disk"] != nil,
-            hasLinksDown: pairs["links-down"] != nil
+            hasLinksDown: pairs["links-down"] != nil,
+            firmware: pairs.filter { $0.key.hasPrefix("firmware-") }.sorted { $0.key < $1.key }.map(\.value)
         )
     }
 
     /// Removes the file; if it reappears after a crash, it only describes a domain that has ended.
-    func remove(_ name: String) {
-        for path in [file(name).path, "\(directory)/\(name).baseline", "\(directory)/\(name).stored"] {
-            try? FileManager.default.removeItem(atPath: path)
-        }
-    }
+    func remove(_ name: String) { try? FileManager.default.removeItem(atPath: file(name).path) }
 }

@@ -105,6 +105,8 @@ final class DomainRun {
     var migrationBlocker: String?
     /// Why libvirt would refuse to migrate it now, although another host could restart it.
     var hindrance: String?
+    /// What its definition says was taken over at least once.
+    var isDescribed = false
 
     var state: Guest.State {
         if wasStopped || unsent.mayArrive { return .stopping }

@@ -15,7 +15,7 @@ final class Inspector: Sendable {
         var unregistered: Set<String> = []
         var files: [String: [String]] = [:]
         var inspection = Inspection()
-        var edits: [String: LiveDefinition] = [:]
+
         var volumes: [String: VolumePlace] = [:]
         /// By UUID: the processors with which other hosts run the VMs.
         var processors: [String: String] = [:]
@@ -57,7 +57,7 @@ final class Inspector: Sendable {
     }
 
     var inspection: Inspection { shared.withLock { $0.inspection } }
-    var edits: [String: LiveDefinition] { shared.withLock { $0.edits } }
+
     var volumes: [String: VolumePlace] { shared.withLock { $0.volumes } }
     var hasInspectedAll: Bool { shared.withLock { $0.changed.isEmpty } }
     func plan(of uuid: String) -> FirmwarePlan? { shared.withLock { $0.vms[uuid]?.firmware } }
@@ -73,7 +73,7 @@ final class Inspector: Sendable {
                 shared.changed.insert(vm.uuid)
                 if former[vm.uuid]?.definition != vm.definition { shared.unregistered.insert(vm.uuid) }
             }
-            shared.edits = shared.edits.filter { text, _ in vms.contains { $0.definition == text } }
+
             for uuid in former.keys where shared.vms[uuid] == nil {
                 shared.knowledge.register.paths[uuid] = nil
                 shared.knowledge.register.set([], of: uuid)
@@ -151,21 +151,6 @@ final class Inspector: Sendable {
         }
     }
 
-    /// Compares libvirt's definition of a domain that does not run here with the one seen before.
-    private func edit(of vm: TrackedVM, _ connection: LibvirtConnection) -> LiveDefinition? {
-        guard let stored = try? connection.text(of: vm.uuid, .stored) else { return nil }
-        let name = vm.uuid + ".stored"
-        let before = (try? SmallFile.read(ownStore + "/" + name)).map { String(decoding: $0, as: UTF8.self) }
-        guard before != stored else { return nil }
-        if vm.isAtRest, let old = RecordedDomain(text: before), let new = RecordedDomain(text: stored),
-            let edited = RecordedDomain(text: vm.definition)?.editing(from: old, to: new)
-        {
-            return LiveDefinition(edited.text)
-        }
-        try? WholeFile.write([Array(stored.utf8)], as: name, in: ownStore)
-        return nil
-    }
-
     /// A volume keeps its last target, because libvirt stops a storage pool that it cannot refresh.
     private func note(_ volumes: [String: VolumePlace]) {
         shared.withLock {
@@ -200,7 +185,7 @@ final class Inspector: Sendable {
         let isSaved = !runsHere && connection.hasManagedSave(vm.uuid)
         let serials =
             domain?.firmwareFiles(vm.firmware, ownStore: ownStore).map { ($0.path, $0.bestSerial) } ?? []
-        let edit = runsHere ? nil : edit(of: vm, connection)
+
         let mobility = checks.flatMap { runsHere || obstacle == nil ? self.mobility(of: vm.uuid, $0) : nil }
         let isFit =
             obstacle == nil && !isSaved && volumes.values.allSatisfy(\.isListed)
@@ -209,7 +194,7 @@ final class Inspector: Sendable {
             BootClock().now() + (isFit || !vm.isWantedOn ? Inspector.interval : Inspector.retryInterval)
         shared.withLock { shared in
             guard shared.vms[vm.uuid] == vm else { return }
-            shared.edits[vm.definition] = edit
+
             shared.register(vm, paths: domain?.diskPaths(volumes: volumes) ?? [], files: files)
             shared.inspection.note(vm.uuid, homes: homes, isSaved: isSaved)
             shared.inspection.note(vm.uuid, mobility ?? Mobility())

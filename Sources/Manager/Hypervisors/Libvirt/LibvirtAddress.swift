@@ -7,6 +7,9 @@ package struct LibvirtAddress: Sendable {
     /// Where other hosts' libvirtd reach it for live migration: `qemu+tls://host1/system`.
     package var migrationURI: String
 
+    /// Nil where this process does not see libvirt's files; no hook asks it then.
+    package var folders: LibvirtFolders?
+
     /// The libvirt with these addresses.
     package init(uri: String, runDirectory: String? = "/run/libvirt/qemu", migrationURI: String) {
         self.uri = uri

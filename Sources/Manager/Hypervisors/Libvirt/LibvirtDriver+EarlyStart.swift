@@ -26,7 +26,7 @@ extension LibvirtDriver: EarlyStarter {
     private static let surveyInterval = TimeSpan.seconds(30)
 
     package func raiseLinks(_ order: GuestSpec) {
-        guard let run = runs[order.id], run.record.hasLinksDown, let state = lives[order.orderID]?.state,
+        guard let run = runs[order.id], run.record.hasLinksDown, let state = lives[run.record.uuid]?.state,
             let definition = try? DomainXML(order.definition)
         else { return }
         let devices = state.tree.linksToRaise(for: definition.tree).map(\.document)

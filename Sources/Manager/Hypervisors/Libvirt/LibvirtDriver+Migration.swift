@@ -74,6 +74,8 @@ extension LibvirtDriver {
         try files.write(record)
         (run.record, run.step, run.isAwaited, run.changedAt) = (record, .migratingOut, true, now)
         let (answers, watch, uuid, orderID) = (answers, watch, record.uuid, record.orderID)
+        let work = Housekeeping(uuid: uuid, connection: connection, folders: self.address.folders)
+        let recorded = sight?.stored[uuid]?.history
         queue.add {
             var failure: LibvirtError?
             // A domain that somebody else started would need its ISO on the destination.
@@ -81,7 +83,18 @@ extension LibvirtDriver {
             let lenient = live.flatMap {
                 $0.withOptionalMedia == $0.tree ? nil : $0.withOptionalMedia.document
             }
-            do throws(LibvirtError) { try connection.migrate(uuid, to: address, as: lenient) } catch {
+            do throws(LibvirtError) {  // libvirt migrates no domain with snapshots. The pool record has them, and the home gets them back.
+                if let recorded, case let history = try connection.history(of: uuid),
+                    !history.snapshots.isEmpty
+                {
+                    guard history == recorded else {
+                        throw LibvirtError(.refused, "its snapshots have just changed")
+                    }
+                    try work.save()
+                    try connection.forgetSnapshots(of: uuid)
+                }
+                try connection.migrate(uuid, to: address, as: lenient)
+            } catch {
                 failure = error
             }
             answers.put(Answers.Letter(uuid: uuid, orderID: orderID, answer: .migratedOut(failure)))

@@ -21,9 +21,12 @@ extension LibvirtDriver {
             return nil
         }
         let now = clock.now()
-        let live = peerLives[guest.uuid] ?? LiveDomain(uuid: guest.uuid, directory: nil, now: now)
-        (peerLives[guest.uuid], live.askedAt) = (live, now)
+        let live = peerLives[guest.uuid]?.live ?? LiveDomain()
+        peerLives[guest.uuid] = (live, now)
         _ = live.take(seen.texts, hasLinksDown: guest.isEarly)
-        return live.definition(recorded: recorded)
+        return live.definition(
+            DefinitionQuery(uuid: guest.uuid, former: recorded, isHome: false, isWantedOn: true),
+            stored: nil
+        )
     }
 }

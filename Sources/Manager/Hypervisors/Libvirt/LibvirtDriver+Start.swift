@@ -66,6 +66,7 @@ extension LibvirtDriver {
         guard let connection = watch.connection, watch.error(now: now) == nil else {
             throw silence(order.name, now)
         }
+        guard !isBusy(definition.uuid) else { throw .notPermitted("libvirt is changing its definition") }
         if let other = watch.sight?.domain(definition.uuid) {
             throw .stillRuns(name: order.name, detail: "as the domain '\(other.name)', which has its uuid")
         }
@@ -87,7 +88,7 @@ extension LibvirtDriver {
         runs[definition.uuid] = run
         let (answers, watch, gate, inspector) = (answers, watch, run.gate, inspector)
         let firmware = definition.firmwareFiles(order.firmware, ownStore: settings.directory)
-        let (emulator, findFence) = (emulator, findFence)
+        let (emulator, findFence, folders) = (emulator, findFence, address.folders)
         queue.add {
             let checks = StartChecks(domain: definition, connection: connection)
             let result = Result { () throws(HypervisorError) in
@@ -100,7 +101,13 @@ extension LibvirtDriver {
                         : "the connection to libvirt broke before the start; see"
                     throw .failed(name: order.name, reason: reason + " 'systemctl status libvirtd'")
                 }
-                do throws(LibvirtError) { return try connection.createPaused(xml) } catch {
+                do throws(LibvirtError) {  // After this boot, a later 'virsh start' would put that old memory over newer disks.
+                    try connection.removeManagedSave(record.uuid)
+                    guard let folders else { return try connection.createPaused(xml) }
+                    return try folders.withPass(for: record.uuid) { () throws(LibvirtError) in
+                        try connection.createPaused(xml)
+                    }
+                } catch {
                     throw error.atStart(of: order.name)
                 }
             }

@@ -95,7 +95,7 @@ extension LibvirtDriver {
         if run.isUnmanaged { run.record.process = process } else { try? enclose(run) }
     }
 
-    private func disown(_ run: DomainRun, _ domain: LibvirtDomain, _ now: MonotonicInstant) {
+    func disown(_ run: DomainRun, _ domain: LibvirtDomain, _ now: MonotonicInstant) {
         if case .failing(let error) = run.step { failures[run.record.uuid] = (run.record.orderID, error) }
         files.remove(run.record.uuid)
         let process = emulator.process(of: domain.name)
@@ -163,16 +163,25 @@ extension LibvirtDriver {
         return end
     }
 
+    private func isShuttingDown(_ now: MonotonicInstant) -> Bool {
+        if now - shutdown.askedAt > .seconds(1) { shutdown = (SystemState.isStopping, clock.now()) }
+        return shutdown.isUnderWay
+    }
+
     private func cause(of run: DomainRun, _ how: DomainEnding.How, _ now: MonotonicInstant) -> GuestEnd.Cause
     {
         if run.hasMigratedOut { return .migratedOut }
         // Without an order it was 'virsh migrate', to a host that the pool may not even know.
         if how == .migrated { return run.record.isSent(now) ? .migratedOut : .saved }
         if run.wasStopped { return .stopped }
+        // libvirt-guests shuts down or saves every guest, and none of them is meant to stay off.
+        if [.switchedOff, .shutDown, .saved, .destroyed].contains(how), isShuttingDown(now) {
+            return .crashed
+        }
         return switch how {
         case .shutDown: .shutDown
         case .saved: .saved
-        case .destroyed: .destroyed
+        case .destroyed, .switchedOff: .destroyed
         case .crashed, .migrated, .failed, .unknown: .crashed
         }
     }

@@ -5,7 +5,7 @@ package import PoolModel
 extension LibvirtDriver: GuestTracker {
     private static let agentInterval = TimeSpan.seconds(2)
 
-    package func accept(_ definition: String, named name: String, replacing former: FormerDefinition?)
+    package func accept(_ definition: String, named name: String)
         throws(HypervisorError) -> String
     {
         let domain: DomainXML
@@ -13,25 +13,9 @@ extension LibvirtDriver: GuestTracker {
             domain = try DomainXML(definition)
             guard domain.tree["os"]?["type"] != nil else { throw .missing("os><type") }
         } catch { throw .badDefinition(name: name, reason: error.description) }
-        guard let former, let old = try? DomainXML(former.text) else { return domain.renamed(name).document }
-        guard domain.name == name || domain.name == old.name else {
-            throw .badDefinition(
-                name: name,
-                reason: "its <name> is '\(domain.name)'; 'holdfast vm rename' renames a VM"
-            )
-        }
-        for disk in old.disks where former.isRunning && !disk.isRemovable {
-            guard let new = domain.disks.first(where: { $0.target == disk.target }),
-                new.identity != disk.identity
-            else { continue }
-            throw .badDefinition(
-                name: name,
-                reason:
-                    "the running VM uses \(disk.identity ?? "nothing") as \(disk.target); stop it first, or use"
-                    + " 'virsh blockcopy'"
-            )
-        }
-        return RecordedDomain(old.tree).replaced(by: RecordedDomain(domain.renamed(name))).text
+        var recorded = RecordedDomain(text: definition)
+        recorded?.rename(to: name)
+        return recorded?.text ?? domain.tree.document
     }
 
     /// Finds XML that libvirt cannot read, and another VM's disk under any name.
@@ -49,7 +33,7 @@ extension LibvirtDriver: GuestTracker {
             let files = StartChecks(domain: domain, connection: connection).diskFiles
             let clash = knowledge.register.clash(files, of: domain.uuid) { knowledge.vms[$0]?.name }
             guard clash == nil else { return clash }
-            do throws(LibvirtError) { try connection.validate(definition) } catch {
+            do throws(LibvirtError) { try connection.validate(domain.tree.document) } catch {
                 if error.kind == .definition { return error.description }
             }
             return nil
@@ -57,19 +41,9 @@ extension LibvirtDriver: GuestTracker {
         return reason ?? nil
     }
 
-    package func hasListed(since instant: MonotonicInstant) -> Bool {
-        if listedAt < instant { watch.look() }
-        return listedAt >= instant
-    }
-
-    package func liveDefinition(orderID: String, recorded: String) -> LiveDefinition? {
-        lives[orderID]?.askedAt = clock.now()
-        return lives[orderID]?.currentDefinition(recorded: recorded, now: clock.now())
-    }
-
     package func track(_ vms: [TrackedVM], disks: PoolDisks) { inspector.track(vms, disks: disks) }
     package func track(processors: [String: String]) { inspector.track(processors: processors) }
-    package var edits: [String: LiveDefinition] { inspector.edits }
+
     package var inspection: Inspection {
         var inspection = inspector.inspection
         // What hangs the carrier may hang the inspector too.
@@ -138,27 +112,31 @@ extension LibvirtDriver: GuestTracker {
     /// Notes the definitions in `sight`, and tells the carrier which firmware files are in use.
     func followDefinitions(_ sight: Sight?, _ now: MonotonicInstant) {
         var jobs: [FirmwareCarrier.Job: Int] = [:]
-        for (uuid, run) in runs where !run.isUnmanaged && run.record.phase == .running {
-            let orderID = run.record.orderID
-            let live = lives[orderID] ?? LiveDomain(uuid: uuid, directory: settings.directory, now: now)
-            (lives[orderID], live.askedAt) = (live, now)
-            if let texts = sight?.texts[uuid], live.take(texts, hasLinksDown: run.record.hasLinksDown) {
-                run.migrationBlocker = live.state?.migrationBlocker
-                run.hindrance = live.hindrance
-                if live.state?.hasNetworkDisk == true, !run.record.hasNetworkDisk {
-                    run.record.hasNetworkDisk = true
-                    try? files.write(run.record)
-                }
+        lives = lives.filter { known?[$0.key] != nil || runs[$0.key] != nil }
+        for uuid in Set(runs.keys).union(known?.keys.map(\.self) ?? []) {
+            let (live, run) = (lives[uuid] ?? LiveDomain(), runs[uuid])
+            lives[uuid] = live
+            let texts = run?.record.phase == .running ? sight?.texts[uuid] : nil
+            let isNew = live.take(texts, hasLinksDown: run?.record.hasLinksDown == true)
+            guard let run, !run.isUnmanaged, run.record.phase == .running else { continue }
+            if isNew || !run.isDescribed, let state = live.state {
+                (run.migrationBlocker, run.hindrance, run.isDescribed) = (
+                    state.migrationBlocker, live.hindrance, true
+                )
+                let former = run.record
+                run.record.hasNetworkDisk = former.hasNetworkDisk || state.hasNetworkDisk
+                run.record.firmware = state.firmware
+                if run.record != former { try? files.write(run.record) }
             }
-            live.note(seenAt: sight?.texts[uuid] == nil ? nil : sight?.confirmed, now: now)
             surveyDisks(of: run, live.state, now)
             guard let plan = inspector.plan(of: uuid) else { continue }
             for file in live.state?.firmwareFiles(plan, ownStore: settings.directory) ?? [] {
-                jobs[FirmwareCarrier.Job(file: file, orderID: orderID)] = plan.serials[file.path] ?? 0
+                jobs[FirmwareCarrier.Job(file: file, orderID: run.record.orderID)] =
+                    plan.serials[file.path] ?? 0
             }
         }
         carrier.set(jobs)
         if carrier.beginsToHang(now: now) { sideQueue.add { [carrier] in carrier.outdateCopies() } }
-        lives = lives.filter { now - $0.value.askedAt < .seconds(60) }
+
     }
 }

@@ -5,7 +5,7 @@ import Synchronization
 
 /// The hypervisor of plain Linux hosts: QEMU/KVM guests through libvirt.
 ///
-/// A protected VM is a transient domain. libvirt forgets it when it ends, so only a start order can start it.
+/// A VM is an ordinary persistent domain on its home. Elsewhere it starts or arrives transient, and is then defined.
 /// A start has two steps, each with its own call of `start`. First libvirt creates the domain paused. Then
 /// the driver resumes it, with the daemon's permit and a valid lease. No call here waits for libvirt longer
 /// than `releaseLimit`. While libvirt does not answer, every guest that may run counts as running.
@@ -24,12 +24,23 @@ package final class LibvirtDriver: HypervisorDriver {
     let findFence: DiskFenceFinder
     let inspector: Inspector
     let carrier: FirmwareCarrier
-    /// By start order.
+    let chores = Chores()
+    /// The list that `runs` reflects, and its domains.
+    var sight: Sight?
+    var known: [String: KnownDomain]?
+    /// The VMs for which the hook asks, and when their list may be written again after a failure.
+    var guarded: Set<String>?
+    var guardAt = MonotonicInstant.distantPast
+    /// By UUID: the id of the run whose checkpoints were checked.
+    var checkedRuns: [String: Int32] = [:]
+    /// Whether the host shuts down, as of an instant.
+    var shutdown = (isUnderWay: false, askedAt: MonotonicInstant.distantPast)
+    /// By UUID.
     var lives: [String: LiveDomain] = [:]
     /// By the other host's address.
     var peers: [String: PeerWatch] = [:]
     /// The guests of other hosts that this host reports, by UUID.
-    var peerLives: [String: LiveDomain] = [:]
+    var peerLives: [String: (live: LiveDomain, askedAt: MonotonicInstant)] = [:]
     /// When the list that `runs` reflects was asked for.
     var listedAt = MonotonicInstant.distantPast
     /// By UUID.
@@ -56,8 +67,8 @@ package final class LibvirtDriver: HypervisorDriver {
     static let parkingLimit = TimeSpan.seconds(20)
     /// How long libvirt has to say how a domain ended, once nothing is left of it.
     static let wordLimit = TimeSpan.seconds(1)
-    /// How long the report of an end waits for a `virsh create` after `virsh destroy`, or for a firmware
-    /// copy.
+    /// How long the report of an end waits for a new start after `virsh destroy` or a revert, or for a
+    /// firmware copy.
     static let endLimit = TimeSpan.seconds(3)
     /// How often libvirt is asked again to shut a domain down or to end it.
     static let pressInterval = TimeSpan.seconds(5)
@@ -137,12 +148,6 @@ package final class LibvirtDriver: HypervisorDriver {
         }
     }
 
-    /// Turns off libvirt's autostart for these VMs.
-    package func disableAutostart(_ vms: Set<String>) -> [String] {
-        watch.guardNames(vms)
-        return watch.takeSentences() + carrier.takeSentences() + exchange(&notices, with: [])
-    }
-
     // MARK: Adopting
 
     /// Recovers the domains of an earlier run from their files, and drops those of an earlier boot.
@@ -183,11 +188,9 @@ package final class LibvirtDriver: HypervisorDriver {
         runs[record.uuid] = run
         if record.phase == .running, record.process?.isRunning == false {
             // It ended while no manager copied its firmware state.
-            let text =
-                LiveDomain(uuid: record.uuid, directory: settings.directory, now: clock.now()).baseline ?? ""
-            for file in (try? DomainXML(text))?.firmwareFiles(FirmwarePlan(), ownStore: settings.directory)
-                ?? []
-            { file.outdateCopies() }
+            for path in record.firmware {
+                FirmwareFile(path: path, uuid: record.uuid, stores: []).outdateCopies()
+            }
         }
         if name != record.uuid, (try? files.write(record)) != nil { files.remove(name) }
         return "'\(record.name)' may still run as domain \(record.uuid), order \(record.orderID)"
@@ -214,10 +217,13 @@ package final class LibvirtDriver: HypervisorDriver {
         if sight?.begun != listedAt {
             findUnmanaged(sight, now)
             noteUnmanagedDisks(sight)
+            known = sight?.known
         }
+        self.sight = sight
         watch.takeDefined().forEach(inspector.checkAgain)
         followDefinitions(sight, now)
         listedAt = sight?.begun ?? listedAt
+        if let sight { checkCheckpoints(sight) }
         var ends: [GuestEnd] = []
         for (id, run) in runs {
             follow(run, sight, now)
@@ -230,7 +236,7 @@ package final class LibvirtDriver: HypervisorDriver {
             if !run.isUnmanaged { files.remove(id) }
             inspector.checkAgain(id)
             // libvirt has deleted the TPM of an adopted transient domain.
-            for file in lives[run.record.orderID]?.state?.firmwareFiles(
+            for file in lives[id]?.state?.firmwareFiles(
                 FirmwarePlan(),
                 ownStore: settings.directory
             ) ?? [] {

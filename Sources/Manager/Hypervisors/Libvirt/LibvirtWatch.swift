@@ -12,6 +12,19 @@ struct Sight: Sendable {
     let domains: [LibvirtDomain]
     /// By UUID.
     let texts: [String: DomainTexts]
+    let stored: [String: StoredDomain]
+
+    /// The running and the defined ones together, by UUID.
+    var known: [String: KnownDomain] {
+        var known = stored.mapValues(\.domain)
+        for domain in domains {
+            var entry = KnownDomain(name: domain.name, uuid: domain.uuid, memoryMiB: domain.memoryMiB)
+            (entry.isRunning, entry.isDefined) = (true, known[domain.uuid] != nil)
+            entry.autostarts = known[domain.uuid]?.autostarts == true
+            known[domain.uuid] = entry
+        }
+        return known
+    }
 
     func domain(_ uuid: String) -> LibvirtDomain? { domains.first { $0.uuid == uuid } }
 }
@@ -19,8 +32,8 @@ struct Sight: Sendable {
 /// Keeps the connection to libvirt and a list of what runs, on a thread of its own.
 ///
 /// The list is made again for each event that libvirt sends, and every ten seconds in case one was lost.
-/// A disk snapshot sends no event. But libvirt then rewrites the domain's file in its run directory, so the
-/// time of that directory is checked twice a second.
+/// Snapshots, checkpoints and many edits send no event. But libvirt then replaces a file, so the times of its
+/// folders are checked twice a second.
 final class LibvirtWatch: Sendable {
     private struct SharedState {
         var connection: LibvirtConnection?
@@ -30,8 +43,8 @@ final class LibvirtWatch: Sendable {
         var errorSince: MonotonicInstant
         /// When a call was begun that has not ended; nil between calls.
         var askedAt: MonotonicInstant?
-        var guarded: Set<String> = []
-        var sentences: [String] = []
+        var hints: [String: (how: DomainEnding.How, at: MonotonicInstant)] = [:]
+        var undefined: Set<String> = []
         var capabilities = HostCapabilities()
         var isClosed = false
         var diskErrors: Set<String> = []
@@ -40,6 +53,7 @@ final class LibvirtWatch: Sendable {
     }
     private let uri: String
     private let runDirectory: String?
+    private let folders: LibvirtFolders?
     private let changed: @Sendable () -> Void
     private let shared: Mutex<SharedState>
     private let waker: Waker
@@ -50,9 +64,12 @@ final class LibvirtWatch: Sendable {
     /// A libvirtd that takes longer for an answer counts as one that does not answer.
     private static let silenceLimit = TimeSpan.seconds(10)
     private static let endingLimit = 1000
+    /// How long after the power button a guest's shutdown counts as caused by it.
+    private static let buttonLimit = TimeSpan.seconds(900)
 
     init(_ address: LibvirtAddress, changed: @escaping @Sendable () -> Void) throws(SystemError) {
         (uri, runDirectory, self.changed) = (address.uri, address.runDirectory, changed)
+        folders = address.folders
         shared = Mutex(SharedState(errorSince: BootClock().now()))
         waker = try Waker()
         _ = try PlatformThread.start(name: "hf-virt-watch") { [self] in run() }
@@ -99,22 +116,8 @@ final class LibvirtWatch: Sendable {
         shared.withLock { $0.endings.removeValue(forKey: uuid) }
     }
 
-    /// Sentences for the log since the last call.
-    func takeSentences() -> [String] {
-        shared.withLock { shared in
-            defer { shared.sentences = [] }
-            return shared.sentences
-        }
-    }
-
-    /// The VMs that libvirt must never start by itself.
-    func guardNames(_ names: Set<String>) {
-        let isNew = shared.withLock { shared in
-            defer { shared.guarded = names }
-            return shared.guarded != names
-        }
-        if isNew { look() }
-    }
+    /// The domains that somebody has undefined since the last call.
+    func takeUndefined() -> Set<String> { shared.withLock { exchange(&$0.undefined, with: []) } }
 
     // MARK: The thread
 
@@ -123,14 +126,18 @@ final class LibvirtWatch: Sendable {
             do throws(LibvirtError) {
                 let connection = try connect()
                 var surroundings = LibvirtSurroundings()
+                var history: (times: [Int64?]?, readAt: MonotonicInstant) = (nil, .distantPast)
                 while connection.isAlive, !shared.withLock({ $0.isClosed }) {
-                    let modified = directoryTime
-                    try list(connection)
+                    let (modified, times) = (folderTimes, folders?.historyTimes)
+                    let rereads =
+                        times == nil || times != history.times || clock.now() - history.readAt > .seconds(60)
+                    if rereads { history = (times, clock.now()) }
+                    try list(connection, rereadsHistory: rereads)
                     let capabilities = surroundings.capabilities(connection)
                     shared.withLock { $0.capabilities = capabilities }
                     var lookedAt = clock.now()
                     let due = lookedAt + LibvirtWatch.resyncInterval
-                    while clock.now() < due, connection.isAlive, directoryTime == modified,
+                    while clock.now() < due, connection.isAlive, folderTimes == modified,
                         !shared.withLock({ exchange(&$0.isListWanted, with: false) })
                     {
                         shared.withLock { $0.sight?.confirmed = lookedAt }
@@ -157,18 +164,27 @@ final class LibvirtWatch: Sendable {
         shared.withLock { $0.askedAt = now }
     }
 
-    private var directoryTime: Int64? { runDirectory.flatMap { try? FileStatus.of($0).modified } }
+    private var folderTimes: [Int64?] {
+        [runDirectory.flatMap(LibvirtFolders.time)]
+            + (folders.map { $0.definitionTimes + $0.historyTimes } ?? [])
+    }
 
     private func heard(_ event: DomainEvent) {
         switch event {
         case .ended(let ending):
             shared.withLock { shared in
                 if shared.endings.count >= LibvirtWatch.endingLimit { shared.endings = [:] }
-                shared.endings[ending.uuid] = ending.how
+                let hint = shared.hints.removeValue(forKey: ending.uuid).flatMap {
+                    ending.how == .shutDown && clock.now() - $0.at < LibvirtWatch.buttonLimit ? $0.how : nil
+                }
+                shared.endings[ending.uuid] = hint ?? ending.how
                 shared.diskErrors.remove(ending.uuid)
             }
         case .diskError(let uuid):
             guard shared.withLock({ $0.diskErrors.insert(uuid).inserted }) else { return }
+        case .hint(let uuid, let how):
+            return shared.withLock { $0.hints[uuid] = how.map { ($0, clock.now()) } }
+        case .undefined(let uuid): shared.withLock { _ = $0.undefined.insert(uuid) }
         case .changed: break
         case .defined(let uuid):
             shared.withLock { _ = $0.defined.insert(uuid) }
@@ -185,12 +201,33 @@ final class LibvirtWatch: Sendable {
         if state != texts.state {
             (texts.state, texts.live) = (state, try connection.text(of: domain.uuid, .live))
         }
-        texts.stored = domain.isPersistent ? try connection.text(of: domain.uuid, .stored) : nil
-        texts.snapshotCount = connection.snapshotCount(of: domain.uuid)
         return texts
     }
 
-    private func list(_ connection: LibvirtConnection) throws(LibvirtError) {
+    /// A domain that cannot be read keeps what was read before; it may be changing or going away.
+    private func stored(_ connection: LibvirtConnection, rereadsHistory: Bool) throws(LibvirtError)
+        -> [String: StoredDomain]
+    {
+        let former = sight?.stored ?? [:]
+        var found: [String: StoredDomain] = [:]
+        for domain in try connection.definedDomains() {
+            let (uuid, old) = (domain.uuid, former[domain.uuid])
+            let kept = rereadsHistory ? nil : old?.history
+            guard let text = try? connection.text(of: uuid, .stored),
+                let history = kept ?? (try? connection.history(of: uuid))
+            else {
+                found[uuid] = old
+                continue
+            }
+            var new = StoredDomain(domain: domain, text: text, history: history)
+            new.domain.memoryMiB =
+                (text == old?.text ? old?.domain.memoryMiB : try? DomainXML(text).memoryMiB) ?? 0
+            found[uuid] = new == old ? old : new
+        }
+        return found
+    }
+
+    private func list(_ connection: LibvirtConnection, rereadsHistory: Bool) throws(LibvirtError) {
         ask()
         let begun = clock.now()
         let (former, domains) = (self.sight, try connection.domains())
@@ -201,28 +238,12 @@ final class LibvirtWatch: Sendable {
             let active = Set(try connection.domains().map(\.uuid))
             found = found.filter { active.contains($0.key) }
         }
-        let sight = Sight(begun: begun, confirmed: begun, domains: domains, texts: found)
+        let stored = try stored(connection, rereadsHistory: rereadsHistory)
+        let sight = Sight(begun: begun, confirmed: begun, domains: domains, texts: found, stored: stored)
         shared.withLock { shared in
             (shared.connection, shared.sight, shared.error, shared.askedAt) = (connection, sight, nil, nil)
         }
-        if domains != former?.domains || found != former?.texts { changed() }
-        try forbidAutostart(connection)
-    }
-
-    /// A host that comes back after its VMs were started elsewhere must not start them by itself.
-    private func forbidAutostart(_ connection: LibvirtConnection) throws(LibvirtError) {
-        let guarded = shared.withLock { $0.guarded }
-        guard !guarded.isEmpty else { return }
-        for domain in try connection.autostarted()
-        where guarded.contains(domain.uuid) || guarded.contains(domain.name) {
-            try connection.forbidAutostart(domain.uuid)
-            shared.withLock {
-                $0.sentences.append(
-                    "libvirt would have started '\(domain.name)' by itself when this host boots, perhaps as a second "
-                        + "one: its autostart is switched off; only the pool starts it now"
-                )
-            }
-        }
+        if domains != former?.domains || found != former?.texts || stored != former?.stored { changed() }
     }
 
     private func lose(_ text: String) {

@@ -79,7 +79,8 @@ struct StartChecks {
                 throw .failed(name: order.name, reason: "this host does not have the current \(file.path)")
             }
         }
-        var tree = domain.forStart(named: name(for: order), isProtected: order.isProtected)
+        let name = order.uuid == nil ? order.name : connection.freeName(order.name, for: domain.uuid)
+        var tree = domain.forStart(named: name, isProtected: order.isProtected)
         tree["devices"]?.changeAll("disk") { element in
             let disk = DomainDisk(element)
             if disk.isRemovable, !StartChecks.isReadable(disk) {
@@ -106,14 +107,6 @@ struct StartChecks {
             return "has another domain, '\(other.name)', that uses \(path)"
         }
         return nil
-    }
-
-    /// libvirt refuses a name that another domain has, and another name for a UUID that it knows.
-    private func name(for order: GuestSpec) -> String {
-        guard order.uuid != nil else { return order.name }
-        if let known = connection.name(of: domain.uuid) { return known }
-        return connection.hasDomain(named: order.name)
-            ? "\(order.name.prefix(50))-\(domain.uuid)" : order.name
     }
 
     func path(of disk: DomainDisk) throws(LibvirtError) -> String? {

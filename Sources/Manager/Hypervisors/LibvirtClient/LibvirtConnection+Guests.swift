@@ -76,11 +76,6 @@ extension LibvirtConnection {
         unsafe number(of: uuid) { unsafe virDomainHasManagedSaveImage($0, 0) } == 1
     }
 
-    /// The corresponding C function is `virDomainSnapshotNum`.
-    package func snapshotCount(of uuid: String) -> Int {
-        unsafe number(of: uuid) { unsafe virDomainSnapshotNum($0, 0) }
-    }
-
     /// What a call returns for a domain; 0 after an error.
     private func number(of uuid: String, _ body: (OpaquePointer) -> Int32) -> Int {
         var answer: Int32 = 0

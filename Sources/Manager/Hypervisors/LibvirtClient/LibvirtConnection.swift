@@ -64,6 +64,12 @@ import ManagerAPI
                 DomainListener.release
             )
         }
+        unsafe hf_libvirt_watch_power(
+            connection,
+            DomainListener.callback,
+            listener.retain().toOpaque(),
+            DomainListener.release
+        )
     }
 
     deinit { _ = unsafe virConnectClose(connection) }
@@ -98,8 +104,7 @@ import ManagerAPI
         try unsafe list(0) { unsafe LibvirtConnection.uuid(of: $0) }
     }
 
-    private func list<Item>(_ flags: UInt32, _ take: (OpaquePointer) -> Item?) throws(LibvirtError) -> [Item]
-    {
+    func list<Item>(_ flags: UInt32, _ take: (OpaquePointer) -> Item?) throws(LibvirtError) -> [Item] {
         var found: UnsafeMutablePointer<virDomainPtr?>?
         let count = unsafe virConnectListAllDomains(connection, &found, flags)
         guard count >= 0, let list = unsafe found else { throw LibvirtError.last("list domains") }
@@ -157,7 +162,7 @@ import ManagerAPI
 
     // MARK: Doing
 
-    /// Creates a paused transient domain, which leaves nothing behind when it ends.
+    /// Starts a domain paused, with this XML for one run. A stored definition stays as it is.
     ///
     /// The corresponding C function is `virDomainCreateXML`.
     package func createPaused(_ xml: String) throws(LibvirtError) -> LibvirtDomain {
@@ -190,13 +195,6 @@ import ManagerAPI
     /// The corresponding C function is `virDomainDestroy`.
     package func destroy(_ uuid: String) throws(LibvirtError) {
         try unsafe call(uuid, "destroy") { unsafe virDomainDestroy($0) }
-    }
-
-    /// Turns off the domain's autostart.
-    ///
-    /// The corresponding C function is `virDomainSetAutostart`.
-    package func forbidAutostart(_ uuid: String) throws(LibvirtError) {
-        try unsafe call(uuid, "autostart") { unsafe virDomainSetAutostart($0, 0) }
     }
 
     /// Migrates a running domain to another host's libvirtd, where it arrives paused.

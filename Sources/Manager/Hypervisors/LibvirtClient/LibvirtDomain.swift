@@ -62,8 +62,10 @@ package struct DomainEnding: Hashable, Sendable {
 
     /// How a run ended.
     package enum How: String, Sendable {
-        /// It was shut down from inside or by the power button.
+        /// It was shut down from inside, or through its guest agent.
         case shutDown = "shut itself down"
+        /// It shut down after somebody had pressed its power button.
+        case switchedOff = "was shut down by somebody through libvirt"
         /// Somebody destroyed it through libvirt.
         case destroyed = "was ended by somebody through libvirt"
         /// The guest crashed.
@@ -81,7 +83,7 @@ package struct DomainEnding: Hashable, Sendable {
     static func how(detail: Int32) -> How {
         switch virDomainEventStoppedDetailType(rawValue: UInt32(bitPattern: detail)) {
         case VIR_DOMAIN_EVENT_STOPPED_SHUTDOWN: .shutDown
-        case VIR_DOMAIN_EVENT_STOPPED_DESTROYED: .destroyed
+        case VIR_DOMAIN_EVENT_STOPPED_DESTROYED, VIR_DOMAIN_EVENT_STOPPED_FROM_SNAPSHOT: .destroyed
         case VIR_DOMAIN_EVENT_STOPPED_CRASHED: .crashed
         case VIR_DOMAIN_EVENT_STOPPED_MIGRATED: .migrated
         case VIR_DOMAIN_EVENT_STOPPED_SAVED: .saved
@@ -97,5 +99,8 @@ package enum DomainEvent: Sendable {
     case diskError(uuid: String)
     /// Somebody has defined or edited it.
     case defined(uuid: String)
+    case undefined(uuid: String)
+    /// The end that follows has this cause, if libvirt calls it a shutdown; nil withdraws the hint.
+    case hint(uuid: String, DomainEnding.How?)
     case changed
 }

@@ -56,6 +56,14 @@ final class DomainListener: Sendable {
             listener.changed(.ended(DomainEnding(uuid: uuid, how: DomainEnding.how(detail: detail))))
         case Int(HF_LIBVIRT_DISK_ERROR): listener.changed(.diskError(uuid: uuid))
         case Int(VIR_DOMAIN_EVENT_DEFINED.rawValue): listener.changed(.defined(uuid: uuid))
+        case Int(VIR_DOMAIN_EVENT_UNDEFINED.rawValue)
+        where detail == VIR_DOMAIN_EVENT_UNDEFINED_REMOVED.rawValue:
+            listener.changed(.undefined(uuid: uuid))
+        case Int(VIR_DOMAIN_EVENT_SHUTDOWN.rawValue) where detail == VIR_DOMAIN_EVENT_SHUTDOWN_HOST.rawValue:
+            listener.changed(.hint(uuid: uuid, .failed))
+        case Int(HF_LIBVIRT_POWER_BUTTON): listener.changed(.hint(uuid: uuid, .switchedOff))
+        // 'virsh reboot' presses the power button too.
+        case Int(HF_LIBVIRT_RESET): listener.changed(.hint(uuid: uuid, nil))
         default: listener.changed(.changed)
         }
         return 0

@@ -60,7 +60,7 @@ package final class ProcessDriver: HypervisorDriver {
         return needs
     }
 
-    package func accept(_ definition: String, named name: String, replacing former: FormerDefinition?)
+    package func accept(_ definition: String, named name: String)
         throws(HypervisorError) -> String
     {
         guard GuestDefinition(text: definition)?.program != nil else {
@@ -71,9 +71,6 @@ package final class ProcessDriver: HypervisorDriver {
 
     /// The kernel always answers.
     package var error: String? { nil }
-
-    /// Nothing else starts processes for the VMs.
-    package func disableAutostart(_ vms: Set<String>) -> [String] { [] }
 
     // MARK: Adopting
 

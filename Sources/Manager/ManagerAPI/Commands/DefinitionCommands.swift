@@ -39,6 +39,8 @@ package struct PoolCheckReport: Codable, Sendable, Equatable {
             case nfs
             /// It has `early-start = links-down`, and would not start early.
             case earlyStart
+            /// It is not in the pool.
+            case unprotected
         }
 
         package init(vm: String, text: String, kind: Kind) {
@@ -50,8 +52,45 @@ package struct PoolCheckReport: Codable, Sendable, Equatable {
     package var findings: [Finding] = []
     /// The VMs that no host can start.
     package var unstartable: [String] = []
+    /// The VMs that no host but their home can start.
+    package var bound: [String]?
     /// The hosts that have not checked the newest definitions.
     package var unanswered: [String] = []
 
     package init() {}
+}
+
+/// What one host is asked to do about some of its VMs.
+package struct ProtectionRequest: Codable, Hashable, Sendable {
+    /// The host's name.
+    package var host: String
+    package var uuids: [String]
+    /// The settings with which they join the pool; nil releases them.
+    package var spec: VMSpec?
+
+    package init(host: String, uuids: [String], spec: VMSpec?) {
+        (self.host, self.uuids, self.spec) = (host, uuids, spec)
+    }
+}
+
+/// `vm-protection`: protect or release VMs of one host; that host's answer names those that it has refused.
+package struct VMProtectionCommand: AdminCommand {
+    package typealias Reply = RequestStatus
+    package static let name = "vm-protection"
+    package var change: ProtectionRequest
+    /// The preferred host, by name; the manager puts its row into the spec.
+    package var affinity: String?
+    /// The operator, for the ledger.
+    package var by: String?
+
+    package init(_ change: ProtectionRequest) { self.change = change }
+}
+
+/// `vm-admit`: the libvirt hook asks whether this host may start a VM; a refusal comes as an error.
+package struct VMAdmitCommand: AdminCommand {
+    package typealias Reply = RequestStatus
+    package static let name = "vm-admit"
+    package var uuid: String
+
+    package init(uuid: String) { self.uuid = uuid }
 }

@@ -51,6 +51,8 @@ package struct HostAudit: Codable, Hashable, Sendable {
     package struct Libvirt: Codable, Hashable, Sendable {
         /// Why its own libvirtd cannot be used; nil if it can.
         package var error: String?
+        /// What happened to a start that the hook had to refuse; nil if it was refused.
+        package var hookError: String?
         /// The domains that libvirtd starts at boot.
         package var autostarted: [String] = []
         /// The file that makes libvirt-guests start guests at boot; nil if none does.

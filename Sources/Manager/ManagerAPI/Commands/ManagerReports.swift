@@ -29,6 +29,8 @@ package struct VMReport: Codable, Sendable, Equatable {
     /// Why it is where it is, or why it does not run.
     package var note = ""
     package var uuid: String?
+    /// The host whose libvirt has its definition.
+    package var home: String?
     package var policy: VMPolicy?
     /// The settings that differ from their defaults, as `vm set` takes them.
     package var settings: [String: String]?
@@ -57,6 +59,23 @@ package struct VMListReport: Codable, Sendable, Equatable {
     package var stopGraceSeconds: Int?
     /// The hosts for which imported VMs may still wait; nil if there are none.
     package var awaitedHosts: [String]?
+    /// The VMs that libvirt has on any host and that are not in the pool; nil under another driver.
+    package var outside: [VMReport]?
+    /// The hosts whose VMs outside the pool are not known.
+    package var unlistedHosts: [String]?
+
+    /// How many VMs would stay down after the loss of their host, because nobody has protected them.
+    package var unprotectedCount: Int {
+        vms.count { $0.haRestartPriority.isEmpty } + Set((outside ?? []).map(\.uuid)).count
+    }
+
+    /// That number as a sentence.
+    package var unprotectedWords: String {
+        let (count, unlisted) = (unprotectedCount, unlistedHosts ?? [])
+        let words = count == 1 ? "1 VM is not protected" : "\(count) VMs are not protected"
+        return unlisted.isEmpty
+            ? words : "\(words), and the VMs of \(unlisted.joined(separator: ", ")) are not known"
+    }
 
     /// Creates an empty value.
     package init() {}
@@ -135,6 +154,8 @@ package struct ManagerStatusReport: Codable, Sendable, Equatable {
     package var silent: [String] = []
     /// What keeps this manager or another member's from restarting VMs.
     package var faults: [String]?
+    /// How many VMs of the pool's hosts are not protected, as a sentence; nil while that is not known.
+    package var unprotected: String?
     /// What is wrong, as text; empty when all is well.
     package var warnings: [String] = []
 

@@ -78,7 +78,7 @@ package struct GuestEnd: Hashable, Sendable {
         case shutDown
         /// It crashed, or nobody knows why it ended.
         case crashed
-        /// Somebody ended it through the hypervisor, and may be about to start it again.
+        /// An operator stopped it through the hypervisor.
         case destroyed
         /// Somebody saved it to a file or migrated it manually; the pool leaves it alone.
         case saved

@@ -18,6 +18,8 @@ package struct GuestNeeds: Codable, Hashable, Sendable {
     package var migrationBlocker: String?
     /// The VM's identity; nil for a driver that knows only names.
     package var uuid: String?
+    /// The name that the definition gives it.
+    package var name: String?
     /// The memory that the definition asks for, in MiB; nil if it does not say.
     package var memoryMiB: Int?
     /// How it uses each disk, by path or network address.

@@ -3,13 +3,8 @@ package import PoolModel
 /// What a driver offers in addition if other people and programs can start and change its guests.
 ///
 /// No call blocks. The thread that owns the driver makes all of them.
-package protocol GuestTracker: AnyObject {
-    /// Whether `guests()` shows all that ran at `instant`. If not, the driver asks its hypervisor again.
-    func hasListed(since instant: MonotonicInstant) -> Bool
-    /// The definition that the guest of an order needs at its next start; nil while that is unknown.
-    ///
-    /// `recorded` is the one in the pool record. The answer stays available after the guest has ended.
-    func liveDefinition(orderID: String, recorded: String) -> LiveDefinition?
+package protocol GuestTracker: DefinitionStore {
+
     /// Watches the hypervisors of other hosts at these addresses, and no others.
     ///
     /// Those in `polling` are also asked for changes that send no event.
@@ -31,9 +26,7 @@ package protocol GuestTracker: AnyObject {
     func track(processors: [String: String])
     /// The results of those checks so far.
     var inspection: Inspection { get }
-    /// The definitions of VMs at rest that somebody has edited in the hypervisor, by the text that they
-    /// replace.
-    var edits: [String: LiveDefinition] { get }
+
     /// Where this host has the tracked VMs' volumes, by their names in `GuestNeeds.storages`.
     var volumes: [String: VolumePlace] { get }
     /// Whether every tracked VM has been checked.
@@ -50,13 +43,12 @@ package protocol GuestTracker: AnyObject {
 
 /// The definition of a guest as it runs.
 package struct LiveDefinition: Hashable, Sendable {
-    /// Nil if the recorded one is right.
-    package var text: String?
+    package var text: String
     package var needs: GuestNeeds?
     /// Why no definition can be trusted after a crash at this moment; nil if one can.
     package var doubt: String?
 
-    package init() {}
+    package init(text: String, needs: GuestNeeds?) { (self.text, self.needs) = (text, needs) }
 }
 
 /// A guest on another host.
@@ -80,8 +72,7 @@ package struct TrackedVM: Hashable, Sendable {
     package var definition: String
     /// A VM that should run is checked again and again, any other only once.
     package var isWantedOn: Bool
-    /// No host runs it or is about to restart it.
-    package var isAtRest = false
+
     /// The driver reports `Guest.diskFences` for it.
     package var startsEarly = false
     package var firmware: FirmwarePlan

@@ -23,21 +23,14 @@ package protocol HypervisorDriver: AnyObject {
     func needs(of definition: String) -> GuestNeeds
     /// Checks a definition from an operator, and returns the text for the pool record.
     ///
-    /// `former` is the definition that it replaces. Does not block.
-    func accept(_ definition: String, named name: String, replacing former: FormerDefinition?)
-        throws(HypervisorError) -> String
+    /// Does not block.
+    func accept(_ definition: String, named name: String) throws(HypervisorError) -> String
 
     /// Finds the guests that an earlier run of the manager left running.
     ///
     /// Call it once, before anything else. Guests of an earlier boot are never adopted; their remains are
     /// stopped. Returns log messages.
     func recoverGuests() throws(HypervisorError) -> [String]
-
-    /// Ensures that only a start order can start these VMs here.
-    ///
-    /// The manager calls it repeatedly with all VMs of the pool. Returns log messages about what the driver
-    /// found and did.
-    func disableAutostart(_ vms: Set<String>) -> [String]
 
     /// Lists the guests that run, are starting or stopping, or may be running.
     ///
@@ -148,12 +141,4 @@ package enum HypervisorError: Error, Hashable, Sendable, CustomStringConvertible
         case .unusable(let reason): "the driver cannot work: \(reason)"
         }
     }
-}
-
-/// The definition that an edit replaces.
-package struct FormerDefinition: Sendable {
-    package var text: String
-    package var isRunning: Bool
-
-    package init(text: String, isRunning: Bool) { (self.text, self.isRunning) = (text, isRunning) }
 }

@@ -10,6 +10,8 @@ package struct PoolFigures: Sendable {
     }
     package var hosts: [Host] = []
     package var vms: [VMReport] = []
+    /// The VMs without a restart priority, with those outside the pool.
+    package var unprotectedCount = 0
     /// How many host failures the pool tolerates now; nil before the planner's first answer.
     package var failuresTolerated: Int?
     /// How many it has to tolerate; nil if that is not configured.
@@ -69,6 +71,11 @@ extension MetricsText {
         for host in pool.hosts { add(["host": host.name], byHost[host.name] ?? 0) }
         gauge("pool_vms", "How many VMs are in each state.")
         for (state, count) in byState.sorted(by: { $0.key < $1.key }) { add(["state": state], count) }
+        gauge(
+            "pool_vms_unprotected",
+            "How many VMs would not be restarted, in the pool or outside.",
+            pool.unprotectedCount
+        )
         addTotals(pool.totals)
         if withEachVM { addVMs(pool.vms) }
     }

@@ -22,6 +22,8 @@ package struct RecordSettings: Codable, Hashable, Sendable {
     package var storageLossSeconds: Int?
     /// How long a migration may take, in seconds.
     package var migrationLimitSeconds: Int?
+    /// Each VM that somebody defines is protected.
+    package var protectsNewVMs: Bool?
     /// The section `[alerts]` as TOML; nil until it is set for the first time.
     package var alerts: String?
 
@@ -52,6 +54,7 @@ package struct RecordSettings: Codable, Hashable, Sendable {
         try read(.guestStateDirectory, into: &guestStateDirectory)
         try read(.storageLossSeconds, into: &storageLossSeconds)
         try read(.migrationLimitSeconds, into: &migrationLimitSeconds)
+        try read(.protectsNewVMs, into: &protectsNewVMs)
         try read(.alerts, into: &alerts)
     }
 }
@@ -99,6 +102,12 @@ extension RecordSettings: SettingsTable {
             \.storageLossSeconds,
             SettingKind.storageLoss.optional(default: defaultStorageLossSeconds),
             "How long a VM stays on the only host that has lost its disks."
+        ),
+        SettingRow(
+            "protect-new-vms",
+            \.protectsNewVMs,
+            SettingKind.truth.optional(default: false),
+            "Each libvirt VM that is defined from then on is protected."
         ),
     ]
 

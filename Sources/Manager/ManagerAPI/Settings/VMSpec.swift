@@ -138,6 +138,11 @@ package enum GuestShutdownRule: String, Codable, Sendable, CaseIterable {
     case restart
     /// It stays off until an operator starts it.
     case stayOff = "stay-off"
+
+    /// Why a stop by the operator can end in a restart.
+    package static let agentRemark =
+        "a shutdown through the guest agent looks like one inside the guest, and is followed by a restart unless"
+        + " on-guest-shutdown is stay-off; 'virsh shutdown --mode acpi' and 'holdfast vm stop' keep a VM off"
 }
 
 /// How the pool watches a VM; nil stands for the default.

@@ -8,12 +8,15 @@ extension HostAgent {
         vm.startOrders.first { ($0.host == host || mutation.orderOfAnotherHost) && $0.number == number }
     }
 
+    /// The order is over. A guest of its VM was started by hand since, and gets a new one.
+    func hasEnded(_ order: StartOrder) -> Bool { results.contains { $0.orderID == order.orderID } }
+
     /// Gives a guest that somebody else started the order that the master made for it.
     ///
     /// From then on it is like any other: its end is reported, and it can move.
     func takeover(_ guest: RunningGuest, _ record: PoolRecord) -> AgentAction? {
         guard guest.orderID == nil, let vm = record.vm(of: guest), let startOrder = startOrder(on: vm),
-            startOrder.arrival == nil
+            startOrder.arrival == nil, !hasEnded(startOrder)
         else { return nil }
         return .adopt(GuestSpec(vm, startOrder, definition: record.definition(of: vm) ?? ""), startOrder)
     }

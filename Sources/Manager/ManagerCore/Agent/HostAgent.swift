@@ -164,7 +164,7 @@ package struct HostAgent: Sendable {
         running.compactMap { listed in
             // Leave a guest alone until the master knows of it; somebody may have started it manually.
             guard let vm = record.vm(of: listed.guest), let order = startOrder(on: vm),
-                !vm.isWantedOn || order.mustStop == true
+                !vm.isWantedOn || order.mustStop == true, listed.guest.orderID != nil || !hasEnded(order)
             else { return nil }
             if vm.isStopForced {
                 return .kill(vm: listed.guest.id, why: "the operator stops it by force")

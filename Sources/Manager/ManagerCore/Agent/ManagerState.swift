@@ -75,7 +75,9 @@ package struct ManagerState: Sendable {
     private var sequences: [Int: UInt64] = [:]
     private var changedAt: [Int: MonotonicInstant] = [:]
     private var watchedSince: [Int: MonotonicInstant] = [:]
-    private var readings: UInt64 = 0
+    /// The numbers of the newest reading that was begun, and of the newest that has ended.
+    private(set) var readings: UInt64 = 0
+    private(set) var lastReading: UInt64 = 0
     private var isRecordComplete = true
     private let distrustsOwnArea: Bool
     private var hasRead = false
@@ -155,7 +157,7 @@ package struct ManagerState: Sendable {
     /// All areas were read.
     package mutating func learn(_ reading: AreaReading, now: MonotonicInstant) {
         damaged = [:]
-        hasRead = true
+        (hasRead, lastReading) = (true, reading.number)
         // While this host could not read, the others may have been unable to write.
         if now - readAt > ManagerState.silence / 2 {
             let silent = silentHosts

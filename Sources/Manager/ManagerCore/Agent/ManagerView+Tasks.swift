@@ -26,8 +26,9 @@ extension ManagerView {
         let (answers, silent) = (answers(to: request.id), core?.silentHosts ?? [])
         return hosts.enumerated().filter { row, name in
             guard !name.isEmpty, request.isMeant(for: name), answers[name] == nil else { return false }
-            // Only a member is asked by name.
-            return !silent.contains(row) && (request.addressee == .everyHost || liveset?.members[row] != nil)
+            // Only a member gets a drill.
+            guard case .task(.drill) = request.kind else { return !silent.contains(row) }
+            return !silent.contains(row) && liveset?.members[row] != nil
         }.map(\.element)
     }
 }

@@ -13,6 +13,8 @@ struct FailoverWatch: Sendable {
     /// Returns the alert when it begins, and its counterpart when it ends.
     mutating func look(_ view: ManagerView, _ status: StatusReport?, now: MonotonicInstant) -> [PoolAlert] {
         let cause = if let status { FailoverWatch.cause(view, status) } else { FailoverWatch.noDaemon(view) }
+        // A daemon that restarts ends nothing.
+        if status == nil, cause == nil, standing != nil, !FailoverWatch.knowsWorkingHost(view) { return [] }
         guard let cause else {
             since = nil
             guard standing.take() != nil, status?.phase == .member, status?.poolState == .active else {
@@ -58,20 +60,22 @@ struct FailoverWatch: Sendable {
     /// Protected VMs should run, this host's daemon is down, and no other host is known to be a member.
     private static func noDaemon(_ view: ManagerView) -> (text: String, after: TimeSpan)? {
         guard let record = view.record, view.liveset?.poolState != .disabled,
-            record.vms.contains(where: { $0.isWantedOn && $0.spec.priority == .restart }),
+            record.hasProtectedVMs,
             view.copy.flatMap({ record.maintenance(of: $0.own) }) == nil
         else { return nil }
-        let isWorking = view.core.map { core in
-            core.payloads.contains { row, payload in
-                row != core.agent.host && !core.silentHosts.contains(row)
-                    && payload.report.facts?.phase == PhaseWord.member.rawValue
-            }
-        }
-        guard isWorking != true else { return nil }
+        guard !knowsWorkingHost(view) else { return nil }
         let text =
             "holdfastd does not answer on \(view.host), which knows of no host that is armed; see 'systemctl status"
             + " holdfastd' on each host"
         return (text, PoolAlerts.timeout * 2)
+    }
+
+    private static func knowsWorkingHost(_ view: ManagerView) -> Bool {
+        guard let core = view.core else { return false }
+        return core.payloads.contains { row, payload in
+            row != core.agent.host && !core.silentHosts.contains(row)
+                && payload.report.facts?.phase == PhaseWord.member.rawValue
+        }
     }
 
     private static func whyNoPool(_ status: StatusReport) -> String {
@@ -112,7 +116,7 @@ struct FailoverWatch: Sendable {
     /// Protected VMs run, and no second host could take over.
     private static func noRefuge(_ view: ManagerView, _ status: StatusReport) -> String? {
         guard let record = view.core?.newestRecord, status.statefile.isLive,
-            record.vms.contains(where: { $0.isWantedOn && $0.spec.priority == .restart })
+            record.hasProtectedVMs
         else { return nil }
         let silent = view.core?.silentHosts ?? []
         // Maintenance is how an operator says that a host may stay away.
@@ -129,4 +133,9 @@ struct FailoverWatch: Sendable {
 extension StatusReport {
     /// Whether a daemon without a statefile has learnt that other hosts are armed and have theirs.
     fileprivate var isPoolWorking: Bool { generation.isEmpty && workingHosts?.isEmpty == false }
+}
+
+extension PoolRecord {
+    /// Whether a protected VM should run.
+    fileprivate var hasProtectedVMs: Bool { vms.contains { $0.isWantedOn && $0.spec.priority == .restart } }
 }

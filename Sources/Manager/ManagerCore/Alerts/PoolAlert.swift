@@ -22,7 +22,8 @@ package struct PoolAlert: Hashable, Sendable {
         .cannotFailOver: .critical,
         .hostLost: .error, .hostFenced: .error, .hostStorageLost: .error, .vmDown: .error,
         .managerSilent: .error,
-        .vmAtRisk: .warning, .overcommitted: .warning, .fenceAgentFailed: .warning, .locksKept: .warning,
+        .vmAtRisk: .warning, .checkpointsLost: .warning, .overcommitted: .warning,
+        .fenceAgentFailed: .warning, .locksKept: .warning,
     ]
 }
 

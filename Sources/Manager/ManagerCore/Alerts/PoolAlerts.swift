@@ -20,6 +20,7 @@ package struct PoolAlerts: Sendable {
     private var doubles = DoubleRuns()
     private var lasting = StandingAlerts()
     private var isFirst = true
+    private var ledgerCount: UInt64 = 0
     private var risks = OngoingCondition()
     private var managers = OngoingCondition()
     /// The loop's `busyTurns` at the last look, and when it last grew.
@@ -54,7 +55,7 @@ package struct PoolAlerts: Sendable {
             self = PoolAlerts()
             return []
         }
-        let events = hosts.look(status, now: now) + lostHosts(liveset, record)
+        let events = hosts.look(status, now: now) + lostHosts(liveset, record) + lostCheckpoints(record)
         var states = silentManagers(core, liveset, now)
         if !view.isIdle || view.busyTurns != activity.turns { activity = (view.busyTurns, now) }
         // In an idle pool, every condition of a VM has been reported by then.
@@ -107,6 +108,13 @@ package struct PoolAlerts: Sendable {
             let vms = lost.isEmpty ? "it ran no VM" : "it ran \(names)"
             return PoolAlert(.hostLost, proof.host, "\(proof.sentence); \(vms)")
         }
+    }
+
+    private mutating func lostCheckpoints(_ record: PoolRecord) -> [PoolAlert] {
+        defer { ledgerCount = record.ledger.count }
+        return record.ledger.entries.reversed().prefix { $0.number > ledgerCount }
+            .filter { $0.text.hasPrefix(PoolRecord.lostCheckpointWords) }
+            .map { PoolAlert(.checkpointsLost, $0.vm, "\($0.vm): \($0.text)") }
     }
 
     private mutating func downVMs(_ transaction: RecordTransaction, _ now: MonotonicInstant) -> [PoolAlert] {

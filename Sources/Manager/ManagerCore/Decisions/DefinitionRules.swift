@@ -2,8 +2,8 @@ import ManagerAPI
 
 /// Which names and definitions the pool record takes.
 enum DefinitionRules {
-    /// The longest definition, in bytes.
-    static let limitBytes = 64 << 10
+    /// The longest definition, in bytes; each snapshot adds a copy of the domain XML.
+    static let limitBytes = 768 << 10
     /// What to do about a full record.
     static let moreRoom =
         "move the pool to a larger statefile with 'holdfast statefile move PLACE --record-size 4MiB'"
@@ -103,6 +103,11 @@ enum DefinitionRules {
             return
                 "'\(vm.name)' has no migration that can still be cancelled; 'holdfast vm list' shows where it is"
         }
+        if let home = vm.home, change.newName != nil || change.definition != nil {
+            let command = change.newName == nil ? "edit" : "domrename"
+            return
+                "'\(vm.name)' is an ordinary libvirt VM on \(transaction.name(home.host)); run 'virsh \(command)' there, and the pool follows"
+        }
         if let name = change.newName {
             if let reason = nameRefusal(name, needs) { return reason }
             guard transaction.record.vm(name) == nil else { return "there is a VM '\(name)' already" }
@@ -124,7 +129,7 @@ enum DefinitionRules {
     static func acceptance(_ change: VMSettingsChange) -> String {
         if change.cancelsMove == true { return "its migration is being cancelled" }
         if change.definition != nil { return "changed; the new definition applies from its next start" }
-        if change.newName != nil { return "renamed; its hypervisor shows the new name from its next start" }
+        if change.newName != nil { return "renamed" }
         return change.settings["memory"] == nil
             ? "changed" : "changed; a running VM keeps the memory it started with"
     }

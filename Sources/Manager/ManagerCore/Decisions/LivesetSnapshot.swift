@@ -92,7 +92,7 @@ extension LivesetSnapshot {
         isMember =
             (report.phase == .member || report.phase == .leaving) && report.members.contains(report.own)
         phase = report.phase.rawValue
-        poolState = report.poolState
+        poolState = report.awaitsEnabling == true ? .disabled : report.poolState
         epoch = report.epoch
         members = report.memberNumbers
         liveset = Set(report.liveset)

@@ -11,6 +11,9 @@ enum MoveRules {
         guard transaction.isActive else {
             return "the pool is \(transaction.input.liveset.poolState.rawValue), not active"
         }
+        if let vm = record.vm(name), vm.home != nil, vm.startOrders.isEmpty {
+            return transaction.refusal(toMove: vm, to: host)
+        }
         guard let entry = record.vm(name), let startOrder = entry.startOrders.first, startOrder.isRunning
         else {
             return "'\(name)' does not run; 'holdfast vm start \(name) --host HOST' starts it on a host"

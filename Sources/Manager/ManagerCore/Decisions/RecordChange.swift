@@ -34,8 +34,10 @@ package enum RecordChange: Hashable, Sendable {
     case forgetAnswers([String])
     /// The definition follows what runs.
     case redefine(vm: String, NewDefinition)
-    /// The name follows what runs.
+    /// The name follows the definition.
     case rename(vm: String, to: String)
+    /// A host's change about one of its VMs is carried out or dropped.
+    case homeChange(host: Int, HomeChange, isAccepted: Bool)
     /// Other fields of a VM's entry change; `text` explains that in the ledger.
     case amend(VMEntry, text: String?)
 }
@@ -101,6 +103,8 @@ extension PoolRecord {
             answers.removeAll { ids.contains($0.id) }
         case .redefine(let vm, let definition): redefine(vm, definition)
         case .rename(let vm, let newName): rename(vm, to: newName)
+        case .homeChange(let host, let change, let isAccepted):
+            take(change, of: host, isAccepted: isAccepted, wallSeconds: wallSeconds)
         case .amend(let entry, let text):
             update(entry.name) { $0 = entry }
             if let text {

@@ -34,7 +34,13 @@ extension RecordTransaction {
             // The operator may have decided meanwhile.
             let doubt =
                 vm.doubt == nil ? nil : drift?.definition.flatMap { follow($0, for: vm) } ?? drift?.doubt
-            amend(vm.name) { ($0.doubt, $0.unreportedOrder) = (doubt, nil) }
+            amend(vm.name) { entry in
+                (entry.doubt, entry.unreportedOrder) = (doubt, nil)
+                // A home that it was given meanwhile must define it again.
+                if entry.definitionHash != vm.definitionHash, entry.home?.host != order.host {
+                    entry.home?.token = "\(order.orderID)+"
+                }
+            }
         }
     }
 

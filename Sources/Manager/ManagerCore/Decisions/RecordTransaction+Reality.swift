@@ -7,14 +7,7 @@ extension RecordTransaction {
     /// The last report of a dead host counts too.
     mutating func followDefinitions() {
         let reports = input.reports.sorted { $0.key < $1.key }
-        for (_, report) in reports {
-            for edit in report.hypervisor?.edits ?? [] {
-                guard let vm = edit.needs?.uuid.flatMap(record.vm(uuid:)), vm.isAtRest,
-                    edit.basedOn == vm.definitionHash
-                else { continue }
-                if let doubt = follow(edit, for: vm) { amend(vm.name) { $0.doubt = doubt } }
-            }
-        }
+        followEdits()
         endHolds()
         let drifts = reports.flatMap { host, report in (report.hypervisor?.drifts ?? []).map { (host, $0) } }
         guard !drifts.isEmpty else { return }
@@ -23,6 +16,12 @@ extension RecordTransaction {
             guard let order = vm.startOrders.first,
                 let drift = newest(byOrder[order.orderID] ?? [], of: order)
             else { continue }
+            if let home = vm.home, home.host != order.host {
+                // Somebody has migrated it away since.
+                if order.isRunning { continue }
+                // It has run there, so the old home's definition is out of date.
+                amend(vm.name) { $0.home = Home(order) }
+            }
             let doubt = drift.definition.flatMap { follow($0, for: vm) } ?? drift.doubt
             amend(vm.name, doubt.map { "it is not restarted without the operator: \($0)" }) {
                 $0.doubt = doubt
@@ -58,6 +57,11 @@ extension RecordTransaction {
         }
         add(.redefine(vm: vm.name, live))
         noteLeftDisks(of: vm, now: live.needs)
+        if let name = live.needs?.name, name != vm.needs?.name ?? name, record.vm(name) == nil,
+            DefinitionRules.nameRefusal(name, vm.needs) == nil
+        {
+            add(.rename(vm: vm.name, to: name))
+        }
         return nil
     }
 
@@ -74,20 +78,11 @@ extension RecordTransaction {
         }
     }
 
-    /// Renames a VM that somebody has started under another name, unless the operator has just named it.
-    mutating func followName(of vm: VMEntry, _ guest: RunningGuest) {
-        guard vm.search != .everyHost, vm.startOrders.isEmpty,
-            guest.orderID == nil, record.vm(guest.name) == nil,
-            DefinitionRules.nameRefusal(guest.name, vm.needs) == nil
-        else { return }
-        add(.rename(vm: vm.name, to: guest.name))
-    }
-
     /// Why a VM gets no start order now, whatever host has room; nil if it may get one.
     func startObstacle(_ vm: VMEntry) -> String? {
         if let doubt = vm.doubt {
             return
-                "needs the operator: \(doubt); correct its disks with 'holdfast vm edit', or confirm them with"
+                "needs the operator: \(doubt); correct its disks with 'virsh edit' on \(vm.home.map { name($0.host) } ?? "its home"), or confirm them with"
                 + " 'holdfast vm start --force'"
         }
         if vm.spec.policy?.onHostShutdown == .wait || vm.agileObstacle != nil, vm.release?.cause == .moved,
@@ -108,6 +103,14 @@ extension RecordTransaction {
                     + " with 'virsh start', or discard it with 'virsh managedsave-remove'"
             }
         }
+        if let (host, _) = evidence.handStart(of: vm, besides: -1), vm.startOrders.isEmpty {
+            return "is being started by hand on \(name(host)); no second copy is started"
+        }
+        return searchObstacle(vm)
+    }
+
+    /// Why it is not known yet that no host runs the VM; nil if it is.
+    func searchObstacle(_ vm: VMEntry) -> String? {
         guard let search = vm.search, let since = vm.checkedFrom else { return nil }
         var awaited: [String] = []
         for host in input.liveset.rows where mayBeOn(host) {

@@ -14,7 +14,7 @@ extension PoolRecord {
                 (entry.moveTo, entry.movedFrom, entry.overrides) = (nil, nil, nil)
             }
         case .remove(let name): remove(name)
-        case .move(let name, let host): update(name) { $0.moveTo = MoveRequest(host: host) }
+        case .move(let name, let host): move(name, to: host)
         case .pool(let requested): set(requested)
         case .maintenance(let requested): setMaintenance(requested, by: request.by, wallSeconds)
         case .restore(let backup): restore(backup)
@@ -29,6 +29,16 @@ extension PoolRecord {
         )
     }
 
+    private mutating func move(_ name: String, to host: Int?) {
+        let token = "\(version)"
+        update(name) { entry in
+            guard let host, entry.home != nil, entry.startOrders.isEmpty else {
+                return entry.moveTo = MoveRequest(host: host)
+            }
+            (entry.home, entry.homeHost) = (Home(host: host, token: token), nil)
+        }
+    }
+
     private mutating func register(_ request: Registration) {
         var entry = VMEntry(request)
         (entry.firmwareSerials, entry.doubt) = (request.firmwareSerials, request.doubt)
@@ -41,12 +51,8 @@ extension PoolRecord {
     private mutating func set(_ settings: VMSettingsChange) {
         let version = self.version
         if let definition = settings.definition {
-            let disks = vm(settings.name)?.needs?.disks
             redefine(settings.name, definition)
-            update(settings.name) { entry in
-                (entry.checkedFrom, entry.failures) = (version, 0)
-                if entry.startOrders.isEmpty, entry.needs?.disks != disks { entry.doubt = nil }
-            }
+            update(settings.name) { ($0.checkedFrom, $0.failures) = (version, 0) }
         }
         defer { if let newName = settings.newName { rename(settings.name, to: newName) } }
         update(settings.name) { entry in
@@ -143,7 +149,7 @@ extension HostRequest {
             overrides != nil ? "start it, overruling its safeguards" : "start it"
         case .maintenance(let request) where request.confirmsOff == true: "note that a host is switched off"
         case .stop(_, let isForced): isForced ? "stop it by force" : "stop it"
-        case .remove: "remove it"
+        case .remove: "take it out of the pool"
         case .move: "move it to another host"
         case .pool: "change the pool's settings"
         case .note(let text): text

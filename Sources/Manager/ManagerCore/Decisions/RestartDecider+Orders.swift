@@ -128,11 +128,10 @@ extension RestartDecider {
         }
         var preferred: Int?
         switch vm.release?.cause {
-        case nil: preferred = vm.homeHost
-        // Whoever ended it by hand may start it there again. One hypervisor never runs a UUID twice.
+        case nil, .requested: preferred = vm.homeHost ?? (vm.spec.affinity == nil ? vm.home?.host : nil)
         case .crashed, .found:
             preferred = vm.spec.affinity == nil || vm.search != nil ? vm.release?.host : nil
-        case .requested: preferred = vm.homeHost
+
         case .moved: preferred = vm.release?.host
         case .hostLost, .failedStart, .orderVoid: preferred = nil
         }

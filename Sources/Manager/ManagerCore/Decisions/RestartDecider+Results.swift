@@ -143,6 +143,12 @@ extension RestartDecider {
                 "it \(result.text): it stays off until a host of the pool runs it again; if it runs nowhere,"
                 + " 'holdfast vm start \(vm.name)' boots it from its disks"
             leaveOff(vm, stays, &transaction)
+        case .ended where result.mark == .byHand && !transaction.isShuttingDown(startOrder.host):
+            let release = OrderRelease(cause: .requested, host: startOrder.host, text: text)
+            transaction.add(.release(vm: vm.name, startOrder.orderID, release, .stopped, failures: 0))
+            // The operator may have asked the pool to start it again already.
+            guard vm.wantedSince <= startOrder.issued else { return }
+            leaveOff(vm, "it \(result.text): it stays off until it is started", &transaction)
         case .shutDown, .ended, .migratedOut, .notMigrated: ended(vm, startOrder, result, &transaction)
         }
     }
@@ -156,20 +162,20 @@ extension RestartDecider {
     ) {
         let isQuick = result.ranSeconds < Int64(transaction.record.settings.stableRunSeconds)
         let failures = isQuick ? vm.failures + 1 : 0
-        let isShutDown = result.outcome == .shutDown
+        let isShutDown = result.outcome == .shutDown && !transaction.isShuttingDown(startOrder.host)
         let how = isShutDown ? "its guest shut itself down on" : "it ended on"
         let release = OrderRelease(
             cause: .crashed,
             host: startOrder.host,
             text: "\(how) \(transaction.name(startOrder.host)): \(result.text)"
+                + (isShutDown && vm.home != nil && vm.spec.onGuestShutdown != .stayOff
+                    ? "; \(GuestShutdownRule.agentRemark)" : "")
         )
         transaction.add(.release(vm: vm.name, startOrder.orderID, release, .ended, failures: failures))
         let longest = transaction.record.settings.longestWaitSeconds
         pacing.ended(vm.name, failures: failures, longestSeconds: longest, now: transaction.input.now)
-        let (version, wallSeconds) = (transaction.record.version, transaction.input.wallSeconds)
-        if result.mark == .byHand {
-            transaction.amend(vm.name) { ($0.search, $0.checkedFrom) = (.answeringHosts, version) }
-        } else if result.mark == .heartbeat {
+        let wallSeconds = transaction.input.wallSeconds
+        if result.mark == .heartbeat {
             transaction.amend(vm.name) {
                 $0.heartbeatRestarts = $0.heartbeatRestarts(before: wallSeconds) + [wallSeconds]
             }

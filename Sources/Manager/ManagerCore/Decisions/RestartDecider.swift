@@ -67,13 +67,19 @@ package struct RestartDecider: Sendable {
         // A guest can have an order from before a format. Its number must not be given again.
         let highest = input.reports.values.lazy.flatMap(\.running).compactMap(\.orderID?.number).max() ?? 0
         transaction.record.nextOrderID = max(transaction.record.nextOrderID, highest + 1)
-        if liveset.isActingMaster { answerRequests(&transaction) }
+        if liveset.isActingMaster {
+            transaction.takeHomeChanges()
+            answerRequests(&transaction)
+        }
         transaction.followDefinitions()
+        for case .redefine(let name, _) in transaction.changes
+        where transaction.record.vm(name)?.startOrders.isEmpty == true { pacing.forgive(name) }
         transaction.followFirmware()
         transaction.followDiskHomes()
         transaction.endEarlyTakeover()
         settleStartOrders(&transaction)
         followFacts(&transaction)
+        transaction.followHomes()
         if transaction.record.restoredIn != nil, transaction.doubtAboutRecord() == nil,
             transaction.doubtAboutImport() == nil
         {
@@ -126,6 +132,9 @@ package struct RestartDecider: Sendable {
                 guard let vm = transaction.record.vm(of: guest) else { continue }
                 guard !vm.startOrders.contains(where: { $0.host == host && $0.number == report.number })
                 else { continue }
+                // libvirt also starts an emulator, paused, to work on the disks of a VM that is off.
+                if guest.orderID == nil, guest.state == .paused, !vm.isWantedOn { continue }
+                transaction.adoptDefinition(of: vm, guest, on: host)
                 let orderID = guest.orderID ?? transaction.record.takeOrderID()
                 let startOrder = transaction.startOrder(
                     host: host,
@@ -136,7 +145,7 @@ package struct RestartDecider: Sendable {
                 )
                 transaction.add(.found(vm: vm.name, startOrder))
                 followRequest(vm, guest, on: host, &transaction)
-                transaction.followName(of: vm, guest)
+
             }
         }
     }
@@ -152,7 +161,12 @@ package struct RestartDecider: Sendable {
 
     private func note(for vm: VMEntry, _ transaction: RecordTransaction, _ ordering: Ordering) -> String {
         guard let startOrder = vm.startOrders.first else {
-            guard vm.isWantedOn else { return "is off" }
+            guard vm.isWantedOn else {
+                guard let host = vm.home?.host,
+                    let error = transaction.input.reports[host]?.homes?.errors[vm.id]
+                else { return "is off" }
+                return "is off, and libvirt on \(transaction.name(host)) does not define it: \(error)"
+            }
             let reason =
                 ordering.reasons[vm.name]
                 ?? "is to be started; the pool is \(transaction.input.liveset.poolState.rawValue)"
@@ -191,6 +205,9 @@ package struct RestartDecider: Sendable {
                             + (old.map { "stay down until \($0) is certified dead" } ?? "are being raised")
                     },
                     vm.doubt.map { "; it would not be restarted: \($0)" },
+                    transaction.input.reports[startOrder.host]?.homes?.errors[vm.id].map {
+                        "; libvirt does not define it: \($0)"
+                    },
                 ]
                 return "runs on \(host)" + remarks.compactMap { $0 }.joined() + stays
             }

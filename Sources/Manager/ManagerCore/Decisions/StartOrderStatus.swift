@@ -63,8 +63,12 @@ struct Evidence {
                 "\(name) (incarnation \(startOrder.number)) is not certified dead and its manager has not reported"
             )
         }
-        // A running guest counts, whatever epoch the report shows.
-        if let guest = report.guest(of: vm) { return .running(guest) }
+        // A running guest counts, whatever epoch the report shows, unless it was started by hand after this run.
+        if let guest = report.guest(of: vm),
+            guest.orderID != nil || report.result(of: startOrder.orderID) == nil
+        {
+            return .running(guest)
+        }
         guard report.epoch == liveset.epoch || mutation.oldReportTrusted else {
             return .unknown(
                 "\(name) is alive and its manager has shown epoch \(report.epoch), not yet \(liveset.epoch)"
@@ -138,7 +142,7 @@ struct Evidence {
         }
         guard let report = hasShownEpoch(startOrder.host) else { return nil }
         // The new life may run it by a later order, which a damaged area has lost. That one is found again.
-        if let guest = report.guest(of: vm), (guest.orderID ?? startOrder.orderID) == startOrder.orderID {
+        if let guest = report.guest(of: vm), guest.orderID == startOrder.orderID {
             return nil
         }
         return proof(.newerIncarnation)

@@ -50,6 +50,18 @@ extension ManagerLoop {
             log.notice("'\(vm)' runs as '\(newName)' and is renamed", metadata: ["vm": newName])
         case .amend(let vm, let text):
             if let text { log.notice("'\(vm.name)': \(text)", metadata: ["vm": vm.name]) }
+        case .homeChange(let host, let change, let isAccepted):
+            let deed =
+                switch change.kind {
+                case .protect(let registration): "protects '\(registration.name)'"
+                case .release: "releases"
+                case .arrival: "has received"
+                case .autostart: "has switched off the autostart of"
+                case .lostCheckpoints: "has dropped checkpoints of"
+                }
+            log.notice(
+                "\(name(host)) \(deed) \(change.uuid)\(isAccepted ? "" : "; another change has come first")"
+            )
         case .forgetAnswers, .booted, .awaitedLivesOver:
             break
         }

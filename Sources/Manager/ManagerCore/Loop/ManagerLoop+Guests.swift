@@ -87,6 +87,8 @@ extension ManagerLoop {
     }
 
     private func adopt(_ spec: GuestSpec, _ order: StartOrder) {
+        // It may have been released while no master acts.
+        guard homes.followed.map({ spec.uuid == nil || $0.vms[spec.id] != nil }) ?? true else { return }
         do throws(HypervisorError) {
             try driver.adopt(spec)
             let text = "'\(spec.name)', started by somebody else, runs by order \(order.orderID) from now on"
@@ -112,7 +114,15 @@ extension ManagerLoop {
             return
         }
         let deed = spec.hasLinksDown ? "is started here with its links down" : "is started here"
+        var spec = spec
+        // Its home may have reported a change that the record does not have yet.
+        if let followed = homes.followed, let vm = followed.vms[spec.id],
+            let text = followed.record.definition(of: vm)
+        {
+            (spec.definition, spec.memoryMiB) = (text, vm.spec.memoryMiB)
+        }
         carryOut(spec, order, deed) { () throws(HypervisorError) in
+            if !hasBegun, let obstacle = obstacle(to: order, spec) { throw obstacle }
             try driver.start(spec) { () throws(StartRefusal) in try permit(order) }
         }
     }
@@ -152,7 +162,7 @@ extension ManagerLoop {
             }
         }
         // Return an unused permit at once, so that a fence need not allow for a late start.
-        log(running: !driver.guests().isEmpty)
+        log(running: !driver.guests().isEmpty || !homes.handStarts.isEmpty)
     }
 
     /// Reports why an order waits; a disk lock outranks any other reason.
@@ -166,6 +176,7 @@ extension ManagerLoop {
 
     private func prepareIncoming(_ spec: GuestSpec, _ order: StartOrder) {
         carryOut(spec, order, "is expected here from another host") { () throws(HypervisorError) in
+            if let obstacle = obstacle(to: order, spec) { throw obstacle }
             try driver.prepareIncoming(spec)
         }
     }
@@ -177,6 +188,17 @@ extension ManagerLoop {
     }
 
     private func migrateOut(_ vm: String, _ address: String, to host: Int) {
+        if homes.keeper.book.tokens[vm] != nil {
+            // The destination defines it from the pool record, and its snapshots are removed here.
+            let order = digest.own.first { $0.vm.id == vm }?.order.orderID
+            guard
+                !hypervisor.drifts.contains(where: {
+                    $0.orderID == order && $0.definition != nil && $0.doubt == nil
+                })
+            else { return }
+            homes.keeper.book.tokens[vm] = HomeBook.spoiled
+            keepCopy()
+        }
         do throws(HypervisorError) {
             try driver.migrateOut(vm, to: address)
             log.notice("'\(label(vm))' is migrating to \(name(host))", metadata: ["vm": label(vm)])

@@ -13,12 +13,26 @@ extension ManagerLoop {
             }
         }
         (view.copy, view.hosts, hypervisor.drifts) = (copy, copy.hosts, copy.drifts)
+        homes.keeper.book = copy.homes ?? HomeBook()
         inheritedStandIns = copy.drifts.filter { $0.ownersBeat != nil }
         watchedOrders = Set(
             copy.record.vms.flatMap { $0.startOrders + [$0.unreportedOrder].compactMap(\.self) }.map(
                 \.orderID
             )
         )
+    }
+
+    /// Continues from the previous run's last report, which can be newer than its local copy.
+    func recall(_ report: AgentReport) {
+        if view.copy == nil { hypervisor.drifts = report.hypervisor?.drifts ?? [] }
+        hypervisor.edits = report.hypervisor?.edits ?? []
+        let newest = homes.keeper.book.changes.last?.number ?? 0
+        homes.keeper.book.changes += (report.homes?.changes ?? []).filter { $0.number > newest }
+        // A start that it has admitted may still be under way.
+        for (id, uuid) in report.boot == settings.boot ? report.homes?.handStarts ?? [:] : [:] {
+            let request = HostRequest(id: id, by: "", kind: .task(.handStart(uuid: uuid)))
+            homes.handStarts.append(HandStart(request: request, uuid: uuid, stage: .admitted(at: host.now())))
+        }
     }
 
     /// The adopted record, or this host's copy if that is newer, as it is on a restored statefile.
@@ -45,7 +59,7 @@ extension ManagerLoop {
         {
             return kept
         }
-        guard vm.uuid != nil, order.isRunning, order.number < view.liveset?.ownNumber ?? 0,
+        guard copies != nil, vm.uuid != nil, order.isRunning, order.number < view.liveset?.ownNumber ?? 0,
             !watchedOrders.contains(order.orderID)
         else { return nil }
         return unknownDrift(order.orderID, "its host has lost its state directory")
@@ -65,7 +79,7 @@ extension ManagerLoop {
             let disks = (live.needs?.storages ?? []).joined(separator: ", ")
             log.error(
                 "'\(vm.name)' last ran here with the disks \(disks), and the pool has other ones on record;"
-                    + " stop it, and correct them with 'holdfast vm edit'",
+                    + " stop it, and correct them with 'virsh edit' on its home",
                 metadata: ["vm": vm.name]
             )
         }
@@ -79,9 +93,10 @@ extension ManagerLoop {
             (copy.own, copy.record) = (agent.host, record)
         }
         (copy.boot, copy.hosts, copy.unwatched) = (settings.boot, view.hosts, [])
-        copy.drifts = hypervisor.drifts
+        (copy.drifts, copy.homes) = (hypervisor.drifts, definitions == nil ? nil : homes.keeper.book)
         if let former = view.copy, former.record.version == copy.record.version, former.drifts == copy.drifts,
-            former.hosts == copy.hosts, former.boot == copy.boot, former.unwatched.isEmpty
+            former.hosts == copy.hosts, former.homes == copy.homes, former.boot == copy.boot,
+            former.unwatched.isEmpty
         {
             return
         }
@@ -89,8 +104,16 @@ extension ManagerLoop {
         copies.save(copy)
     }
 
+    /// The record of a pool that was never enabled; nil while the areas may hold another.
+    var blankRecord: PoolRecord? {
+        guard let core, definitions != nil, view.readAt != nil, !core.payloads.isEmpty, core.damaged.isEmpty,
+            !core.isRecovering
+        else { return nil }
+        return PoolRecord(version: .zero, master: core.agent.host, masterNumber: 0)
+    }
+
     private var firstCopy: LocalCopy? {
-        guard let agent = core?.agent, let record = agent.record else { return nil }
+        guard let agent = core?.agent, let record = agent.record ?? blankRecord else { return nil }
         return LocalCopy(boot: settings.boot, hosts: view.hosts, own: agent.host, record: record)
     }
 

@@ -22,7 +22,7 @@ extension ManagerLoop {
             var guest = PeerGuest(address: address, uuid: uuid, reportedAt: reportedAt)
             guest.isEarly = order.isEarly == true
             return tracker.liveDefinition(of: guest, recorded: recorded).map { live in
-                var drift = HypervisorReport.Drift(live, of: vm, order)
+                var drift = HypervisorReport.Drift(live, of: vm, order, recorded: recorded)
                 drift.ownersBeat = core.payloads[order.host]?.report.beat
                 return drift
             }
@@ -62,10 +62,10 @@ extension LivesetSnapshot {
 }
 
 extension HypervisorReport.Drift {
-    init(_ live: LiveDefinition, of vm: VMEntry, _ order: StartOrder) {
-        let definition = live.text.map {
-            NewDefinition(text: $0, basedOn: vm.definitionHash, needs: live.needs)
-        }
+    init(_ live: LiveDefinition, of vm: VMEntry, _ order: StartOrder, recorded: String) {
+        let definition =
+            live.text == recorded
+            ? nil : NewDefinition(text: live.text, basedOn: vm.definitionHash, needs: live.needs)
         self.init(orderID: order.orderID, definition: definition, doubt: live.doubt)
     }
 }

@@ -7,6 +7,10 @@ extension ManagerLoop {
     func takeRequests(_ now: MonotonicInstant) {
         guard let waiting = core?.changes.count else { return }
         for request in operators.takeInbox(most: ManagerState.requestLimit - waiting) {
+            if case .task(.handStart(let uuid)) = request.kind {
+                homes.handStarts.append(HandStart(request: request, uuid: uuid))
+                continue
+            }
             let checked: HostRequest
             do throws(HypervisorError) { checked = try check(request) } catch {
                 operators.settle(
@@ -102,7 +106,7 @@ extension ManagerLoop {
         var request = request
         let spec = request.spec
         try checkLength(request.name, spec.antiAffinityGroup, spec.migrationBlocker, spec.policy?.ready)
-        request.definition = try accept(request.definition, request.name, replacing: nil)
+        request.definition = try accept(request.definition, request.name)
         request.needs = driver.needs(of: request.definition)
         guard request.spec.memoryMiB == 0 else { return request }
         guard let memory = request.needs?.memoryMiB else {
@@ -116,13 +120,8 @@ extension ManagerLoop {
     }
 
     private func check(_ new: NewDefinition, of name: String) throws(HypervisorError) -> NewDefinition {
-        let record = core?.newestRecord
-        let vm = record?.vm(name)
-        let isRunning = vm?.startOrders.contains(where: \.isRunning) == true
-        let former = vm.flatMap { record?.definition(of: $0) }.map {
-            FormerDefinition(text: $0, isRunning: isRunning)
-        }
-        let text = try accept(new.text, name, replacing: former)
+        let vm = core?.newestRecord?.vm(name)
+        let text = try accept(new.text, name)
         try consult(about: text, of: name)
         return NewDefinition(
             text: text,
@@ -131,13 +130,13 @@ extension ManagerLoop {
         )
     }
 
-    private func accept(_ text: String, _ name: String, replacing former: FormerDefinition?)
+    private func accept(_ text: String, _ name: String)
         throws(HypervisorError) -> String
     {
         if let reason = DefinitionRules.lengthRefusal(text) {
             throw .badDefinition(name: name, reason: reason)
         }
-        return try driver.accept(text, named: name, replacing: former)
+        return try driver.accept(text, named: name)
     }
 
     /// An import is not checked in this way, so that one bad VM does not keep the others out.

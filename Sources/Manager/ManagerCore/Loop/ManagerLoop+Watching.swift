@@ -16,12 +16,18 @@ extension ManagerLoop {
         hypervisor.isDown = errors["hypervisor"] != nil
         if shutOuts != nil { hypervisor.canStartEarly = true }
         // Guests change while the statefile is away, too.
-        guard let record = newestKnownRecord,
+        guard let record = view.claimed ?? newestKnownRecord,
             let own = core?.agent.host ?? view.copy?.own
         else { return }
         if digest.version != record.version { take(record, host: own) }
         hypervisor.hasRecalled = true
-        for text in driver.disableAutostart(digest.ids) { log.warning(text) }
+        if definitions != nil {
+            hypervisor.edits = edits(in: record)
+            let others = tracker.map { withInherited(standIn($0), record) } ?? []
+            hypervisor.drifts =
+                digest.own.compactMap { drift(of: $0, $1, in: record) }
+                + digest.unreported.compactMap(formerDrift) + others
+        }
         guard let tracker else { return hypervisor.checked = digest.checkedFrom }
         if checking == nil, hypervisor.checked < digest.checkedFrom { checking = (digest.checkedFrom, now) }
         if let (version, since) = checking, tracker.hasListed(since: since),
@@ -30,20 +36,22 @@ extension ManagerLoop {
             (hypervisor.checked, checking) = (version, nil)
         }
         hypervisor.inspection = tracker.inspection
-        hypervisor.edits = tracker.edits.sorted { $0.key < $1.key }.compactMap { former, edit in
-            edit.text.map { NewDefinition(text: $0, basedOn: ContentHash.of(former), needs: edit.needs) }
-        }
-        let drifts = digest.own.compactMap { vm, order -> HypervisorReport.Drift? in
-            guard let recorded = record.definitions[vm.definitionHash],
-                let live = tracker.liveDefinition(orderID: "\(order.orderID)", recorded: recorded)
-            else { return formerDrift(of: vm, order) }
-            watchedOrders.insert(order.orderID)
-            guard live.text != nil || live.doubt != vm.doubt else { return nil }
-            return HypervisorReport.Drift(live, of: vm, order)
-        }
-        hypervisor.drifts =
-            drifts + digest.unreported.compactMap(formerDrift) + withInherited(standIn(tracker), record)
+        if tracker.hasInspectedAll { homes.report.checkedChange = homes.followed?.pending.last ?? 0 }
         followProcessors(tracker)
+    }
+
+    /// How the VM of one of this host's orders differs from its entry.
+    private func drift(of vm: VMEntry, _ order: StartOrder, in record: PoolRecord) -> HypervisorReport.Drift?
+    {
+        let former = formerDrift(of: vm, order)
+        guard let recorded = record.definitions[vm.definitionHash],
+            var live = presentDefinition(of: vm, recorded: recorded, former: former?.definition)
+        else { return former }
+        watchedOrders.insert(order.orderID)
+        // The stored definition does not say what became of a block job.
+        if definitions?.domains?[vm.id]?.isRunning != true { live.doubt = former.map(\.doubt) ?? vm.doubt }
+        guard live.text != recorded || live.doubt != vm.doubt else { return nil }
+        return HypervisorReport.Drift(live, of: vm, order, recorded: recorded)
     }
 
     private func take(_ record: PoolRecord, host: Int) {
@@ -53,18 +61,11 @@ extension ManagerLoop {
         watchedOrders.formIntersection(orderIDs.union(digest.unreported.map(\.order.orderID)))
         supervisor.keep(orderIDs)
         starts.keep(orderIDs)
+        homes.lookouts = homes.lookouts.filter { orderIDs.contains($0.key) }
         tracker?.track(
             record.vms.compactMap { vm in
-                guard let uuid = vm.uuid, let text = record.definitions[vm.definitionHash] else { return nil }
-                var tracked = TrackedVM(
-                    uuid: uuid,
-                    definition: text,
-                    isWantedOn: vm.isWantedOn,
-                    firmware: record.firmwarePlan(of: vm)
-                )
-                (tracked.isAtRest, tracked.startsEarly) = (vm.isAtRest, vm.startsEarly)
-                tracked.name = vm.name
-                (tracked.homes, tracked.isHome) = (vm.diskHomes, vm.diskHomes?.host == host)
+                guard var tracked = TrackedVM(vm, in: record) else { return nil }
+                tracked.isHome = vm.diskHomes?.host == host
                 if let order = vm.startOrders.first, order.host == host, order.isRunning {
                     tracked.ownRun = DiskHomes(host: host, order: order.orderID.number)
                 }

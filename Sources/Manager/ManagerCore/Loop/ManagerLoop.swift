@@ -36,6 +36,8 @@ package final class ManagerLoop {
     /// The generation of the statefile whose areas are open; nil before.
     private var generation: PoolGeneration?
     let tracker: (any GuestTracker)?
+    let definitions: (any DefinitionStore)?
+    var homes = HomeState()
     /// Nil where no VM starts early.
     let shutOuts: (any ShutOutPort)?
     let copies: (any LocalCopyPort)?
@@ -89,6 +91,8 @@ package final class ManagerLoop {
         self.daemon = daemon
         self.driver = driver
         tracker = driver as? any GuestTracker
+        definitions = driver as? any DefinitionStore
+        homes.keeper.mutation = settings.mutation
         self.shutOuts = driver is any EarlyStarter ? shutOuts : nil
         (self.store, self.copies) = (store, copies)
         self.host = host
@@ -118,7 +122,9 @@ package final class ManagerLoop {
         }
         takeRequests(now)
         takeEnds()
+        keepHomes(now)
         followHypervisor(now)
+        answerHandStarts(now)
         keepCopy()
         let missing = digest.needs.missing(places: tracker?.volumes ?? [:], probe: host.missingStorages)
         supervise(missing, now)
@@ -130,12 +136,13 @@ package final class ManagerLoop {
             newsCount: core?.newsCount,
             silent: core?.silentHosts,
             facts: facts(services.facts, missing),
-            answers: services.answers,
+            answers: services.answers + homes.tasks.values.compactMap(\.answer).sorted { $0.id < $1.id },
             hypervisor: hypervisor,
             errors: errors
         )
         let isSettled =
-            digest.isSettled && core?.hasDecided == true && core?.requests.isEmpty == true
+            digest.isSettled && homes.handStarts.isEmpty && homes.tasks.isEmpty && core?.hasDecided == true
+            && core?.requests.isEmpty == true
         view.isIdle = rest.isIdle(inputs, isSettled: isSettled, now: now)
         if view.isIdle {
             core?.keepBeating(now: now, wallSeconds: host.wallSeconds)
@@ -160,8 +167,9 @@ package final class ManagerLoop {
         return readingAt < polledAt ? polledAt : nextPoll
     }
 
-    /// An early start waits for the other hosts' reports in the new view.
+    /// A start waits for the other hosts' reports; an early one for those in the new view.
     private var isHurried: Bool {
+        guard !awaitsReading else { return true }
         guard let liveset = view.liveset, liveset.master == liveset.own else { return false }
         return liveset.failed.contains { digest.earlyHosts.contains($0.row) }
     }
@@ -222,11 +230,10 @@ package final class ManagerLoop {
                 operators.settle(HostAnswer(id: request.id, isAccepted: false, text: text))
             }
             (core, digest, hypervisor, checking) = (nil, RecordDigest(), HypervisorReport(), nil)
-            view.copy = nil
+            (view.copy, view.claimed, homes.followed, homes.basis) = (nil, nil, nil, nil)
+            homes.keeper.book.changes = []
         }
-        if core == nil, view.copy == nil, case .payload(_, let former) = opened.areas[opened.own] {
-            hypervisor.drifts = former.report.hypervisor?.drifts ?? []
-        }
+        if core == nil, case .payload(_, let former) = opened.areas[opened.own] { recall(former.report) }
         (generation, view.hosts) = (opened.generation, opened.hostNames)
         (isReading, isMoving, readingAt) = (false, false, .distantPast)
         settle("record-place", nil)
@@ -323,7 +330,7 @@ package final class ManagerLoop {
     }
 
     private func reportGuests(_ now: MonotonicInstant) {
-        let running = !driver.guests().isEmpty
+        let running = !driver.guests().isEmpty || !homes.handStarts.isEmpty
         guard running != reportedRunning || now - reportedRunningAt > ManagerLoop.retellInterval else {
             return
         }

@@ -9,6 +9,8 @@ package struct ManagerView: Sendable {
     package var core: ManagerState?
     /// What this host keeps on its own disk; nil before it has adopted a record.
     package var copy: LocalCopy?
+    /// The record with the hosts' changes that no master has taken yet; nil if there are none.
+    package var claimed: PoolRecord?
     /// The names of the hosts, by row.
     package var hosts: [String] = []
     /// The newest liveset; nil before the daemon's first answer.
@@ -42,7 +44,7 @@ extension ManagerView {
 
     /// The newest record that this host knows, from the statefile or from its own disk.
     package var record: PoolRecord? {
-        [core?.newestRecord, copy?.record].compactMap { $0 }.max { $0.version < $1.version }
+        claimed ?? [core?.newestRecord, copy?.record].compactMap { $0 }.max { $0.version < $1.version }
     }
 
     /// Why this host cannot say which VMs the pool has; nil if it can.

@@ -38,7 +38,8 @@ struct RestWatch {
 struct RecordDigest {
     private(set) var version: RecordVersion?
     private(set) var needs = PoolNeeds()
-    private(set) var ids: Set<String> = []
+    /// The VMs whose home is this host, and that have no order here.
+    private(set) var resting: [VMEntry] = []
     /// The VMs with an order for this host.
     private(set) var own: [(vm: VMEntry, order: StartOrder)] = []
     /// The VMs that are held until this host has reported about their last run.
@@ -54,7 +55,8 @@ struct RecordDigest {
     init() {}
 
     init(_ record: PoolRecord, host: Int) {
-        (version, needs, ids) = (record.version, PoolNeeds(record), Set(record.vms.map(\.id)))
+        (version, needs) = (record.version, PoolNeeds(record))
+        resting = record.vms.filter { $0.home?.host == host && !$0.startOrders.contains { $0.host == host } }
         own = record.vms.flatMap { vm in vm.startOrders.filter { $0.host == host }.map { (vm, $0) } }
         unreported = record.vms.compactMap { vm in
             vm.unreportedOrder.flatMap { $0.host == host ? (vm, $0) : nil }

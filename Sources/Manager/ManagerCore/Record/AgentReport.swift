@@ -33,7 +33,7 @@ package struct StartOrderResult: Codable, Hashable, Sendable {
 
     /// What is special about an end or a failure.
     package enum Mark: String, Codable, Sendable {
-        /// Somebody ended the guest through the hypervisor.
+        /// An operator stopped the guest through the hypervisor.
         case byHand
         /// Its host killed it because its guest agent was silent.
         case heartbeat
@@ -129,12 +129,14 @@ package struct HypervisorReport: Codable, Hashable, Sendable {
     package var isDown = false
     package var inspection = Inspection()
     package var drifts: [Drift] = []
-    /// Definitions of stopped VMs that somebody has edited in this host's hypervisor.
+    /// The changed definitions of the VMs whose home is this host, and that have no order here.
     package var edits: [NewDefinition] = []
     /// Its manager knows early starts, and its driver can make them.
     package var canStartEarly: Bool?
     /// `drifts` includes what this host has kept from its earlier boots.
     package var hasRecalled: Bool?
+    /// Nil unless its hypervisor stores definitions, and its manager knows homes.
+    package var homes: HomeReport?
 
     package init() {}
 }

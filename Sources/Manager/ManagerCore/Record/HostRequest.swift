@@ -44,6 +44,8 @@ package struct HostRequest: Codable, Hashable, Sendable {
         case master
         case everyHost
         case host(String)
+        /// This host's own loop, for its hypervisor's hook.
+        case hook
     }
 
     // Only the asking host can read its own boot clock, so `askedAt` is not written.
@@ -67,6 +69,8 @@ package struct HostRequest: Codable, Hashable, Sendable {
         return switch task {
         case .audit, .trial: .everyHost
         case .drill(let order): .host(order.host)
+        case .protection(let request): .host(request.host)
+        case .handStart: .hook
         }
     }
 
@@ -130,4 +134,8 @@ package enum HostTask: Codable, Hashable, Sendable {
     case trial(StatefileTrial)
     /// Hand the order for a drill to its daemon.
     case drill(DrillOrder)
+    /// Protect or release some of its VMs.
+    case protection(ProtectionRequest)
+    /// Say whether its hypervisor may start a VM. This request never leaves the host.
+    case handStart(uuid: String)
 }

@@ -14,6 +14,7 @@ package struct LocalCopy: Codable, Sendable {
     package var drifts: [HypervisorReport.Drift] = []
     /// The orders whose guests ran on when the manager was stopped.
     package var unwatched: [StartOrderID] = []
+    package var homes: HomeBook?
 
     package init(boot: String, hosts: [String], own: Int, record: PoolRecord) {
         (self.boot, self.hosts, self.own, self.record) = (boot, hosts, own, record)

@@ -7,7 +7,9 @@ extension PoolBackup {
         vms = record.vms.map { entry in
             let definition = record.definition(of: entry) ?? ""
             var request = Registration(name: entry.name, spec: entry.spec, definition: definition)
-            (request.host, request.isStarted, request.needs) = (entry.homeHost, entry.isWantedOn, entry.needs)
+            (request.host, request.isStarted, request.needs) = (
+                entry.home?.host ?? entry.homeHost, entry.isWantedOn, entry.needs
+            )
             (request.firmwareSerials, request.doubt) = (entry.firmwareSerials, entry.doubt)
             return request
         }

@@ -35,6 +35,10 @@ package struct PoolRecord: Codable, Hashable, Sendable {
     ///
     /// They may run VMs by orders that this record does not know. So only early starts are made meanwhile.
     package var awaitedLives: [FailedLife]?
+    /// By row: the number of the newest `HomeChange` of that host that a master has taken.
+    package var takenChanges: [Int: UInt64]?
+    /// The last VMs that have left the pool, oldest first.
+    package var released: [ReleasedVM]?
 
     /// The record of a pool that has no VM yet.
     package init(version: RecordVersion, master: Int, masterNumber: UInt32) {
@@ -92,12 +96,14 @@ package struct PoolRecord: Codable, Hashable, Sendable {
     mutating func add(_ entry: VMEntry, definition: String) {
         precondition(vm(entry.name) == nil, "a VM is registered once")
         definitions[entry.definitionHash] = definition
+        released?.removeAll { $0.uuid == entry.uuid }
         let place = vms.firstIndex { $0.name > entry.name } ?? vms.endIndex
         vms.insert(entry, at: place)
     }
 
     /// Forgets a VM, and its definition when no other uses it.
     mutating func remove(_ name: String) {
+        if let vm = vm(name) { noteRelease(of: vm) }
         vms.removeAll { $0.name == name }
         dropUnusedDefinitions()
     }

@@ -6,7 +6,7 @@ extension VMEntry: Codable {
         case name, definitionHash, isWantedOn, wantedSince, isStopForced, homeHost
         case startOrders, release, failures, note, needs, moveTo
         case movedFrom, doubt, overrides, search, checkedFrom, firmwareSerials
-        case heartbeatRestarts, diskHistory, diskHomes, unreportedOrder
+        case heartbeatRestarts, diskHistory, diskHomes, unreportedOrder, home, autostarts
     }
 
     package init(from decoder: any Decoder) throws {
@@ -34,6 +34,8 @@ extension VMEntry: Codable {
         heartbeatRestarts = try fields.decodeIfPresent([Int64].self, forKey: .heartbeatRestarts)
         diskHistory = try fields.decodeIfPresent(DiskHistory.self, forKey: .diskHistory)
         diskHomes = try fields.decodeIfPresent(DiskHomes.self, forKey: .diskHomes)
+        home = try fields.decodeIfPresent(Home.self, forKey: .home)
+        autostarts = try fields.decodeIfPresent(Bool.self, forKey: .autostarts)
     }
 
     package func encode(to encoder: any Encoder) throws {
@@ -61,5 +63,7 @@ extension VMEntry: Codable {
         try fields.encodeIfPresent(heartbeatRestarts, forKey: .heartbeatRestarts)
         try fields.encodeIfPresent(diskHistory, forKey: .diskHistory)
         try fields.encodeIfPresent(diskHomes, forKey: .diskHomes)
+        try fields.encodeIfPresent(home, forKey: .home)
+        try fields.encodeIfPresent(autostarts, forKey: .autostarts)
     }
 }

@@ -16,7 +16,7 @@ package struct VMEntry: Hashable, Sendable {
     package var wantedSince = RecordVersion.zero
     /// Stop without asking the guest.
     package var isStopForced = false
-    /// The host that the operator chose for the first start; nil for none.
+    /// The host that the operator chose for the next start; nil for none.
     package var homeHost: Int?
     /// The hosts that may be running it: at most one, unless it migrates or was found on another host.
     package var startOrders: [StartOrder] = []
@@ -51,6 +51,10 @@ package struct VMEntry: Hashable, Sendable {
     package var heartbeatRestarts: [Int64]?
     package var diskHistory: DiskHistory?
     package var diskHomes: DiskHomes?
+    /// Nil for a driver whose hypervisor stores no definitions, and until the master has chosen one.
+    package var home: Home?
+    /// Its hypervisor started it at boot until it joined the pool.
+    package var autostarts: Bool?
 
     package enum Search: String, Codable, Sendable {
         /// Before its first start: every host that may be on.
@@ -82,8 +86,7 @@ extension VMEntry {
     var needsEarlyStart: Bool {
         isWantedOn && startsEarly && !startOrders.isEmpty && startOrders.allSatisfy { $0.isShutOut == true }
     }
-    /// It is off, or a start by an operator still waits for the hosts' reports.
-    var isAtRest: Bool { startOrders.isEmpty && (!isWantedOn || search != nil) }
+
 }
 
 extension RunningGuest {

@@ -13,8 +13,16 @@ extension ReportBuilder {
         let hosts = liveset.members.keys.sorted()
         let since = vms.compactMap(\.checkedFrom).max() ?? .zero
         report.checkedCount = vms.count
+        let pending = view.claimed == nil ? 0 : record.takenChanges?.values.max() ?? 0
+        for vm in name == nil ? outside ?? [] : [] {
+            report.findings.append(
+                PoolCheckReport.Finding(vm: vm.name, text: "it \(vm.note)", kind: .unprotected)
+            )
+        }
         report.unanswered = hosts.filter {
-            (transaction.input.reports[$0]?.checked ?? .zero) < since || transaction.input.silent.contains($0)
+            (transaction.input.reports[$0]?.checked ?? .zero) < (view.claimed == nil ? since : .zero)
+                || reports[$0]?.homes?.checkedChange ?? .max < pending
+                || transaction.input.silent.contains($0)
         }.map(self.name)
         var mounts: [String: [NFSMount]] = [:]
         for row in hosts { mounts[self.name(row)] = transaction.input.reports[row]?.facts?.nfsMounts }
@@ -25,6 +33,10 @@ extension ReportBuilder {
             }
             let obstacles = transaction.obstacles(to: vm, on: hosts)
             if !hosts.isEmpty, obstacles.count == hosts.count { report.unstartable.append(vm.name) }
+            if let home = vm.home?.host, vm.agileObstacle != nil || transaction.risk(of: vm, on: home) != nil
+            {
+                report.bound = (report.bound ?? []) + [vm.name]
+            }
             for text in obstacles { add(.obstacle, text) }
             if let doubt = vm.doubt { add(.doubt, "it is not started without the operator: \(doubt)") }
             if let text = transaction.comingBinding(of: vm) { add(.obstacle, text) }

@@ -63,6 +63,13 @@ extension ReportBuilder {
                 reason: reasons[vm.name] ?? reason
             )
         }
+        report.losses += (outside ?? []).filter { $0.host == name(row) }.map {
+            HostLossReport.Loss(
+                vm: $0.name,
+                isProtected: false,
+                reason: "it is not protected; 'holdfast vm protect' does that"
+            )
+        }
         return report
     }
 

@@ -6,9 +6,10 @@ package import PoolModel
 /// Builds reports for operators from one `ManagerView`, on the control socket's thread.
 package struct ReportBuilder {
     let view: ManagerView
-    let liveset: LivesetSnapshot
-    let record: PoolRecord?
-    private let evidence: Evidence
+    var liveset: LivesetSnapshot
+    var record: PoolRecord?
+    var reports: [Int: AgentReport]
+    private var evidence: Evidence { Evidence(liveset: liveset, reports: reports) }
 
     package init(_ view: ManagerView) {
         self.view = view
@@ -17,8 +18,7 @@ package struct ReportBuilder {
         if liveset.hosts.isEmpty { liveset.hosts = view.hosts }
         self.liveset = liveset
         record = view.record
-        let reports = view.core?.payloads.mapValues(\.report) ?? [:]
-        evidence = Evidence(liveset: liveset, reports: reports)
+        reports = view.core?.payloads.mapValues(\.report) ?? [:]
     }
 
     func name(_ row: Int) -> String { liveset.name(row) }
@@ -32,6 +32,7 @@ package struct ReportBuilder {
         (report.startDelaySeconds, report.failures) = (entry.spec.startDelaySeconds, entry.failures)
         (report.isWantedOn, report.affinity) = (entry.isWantedOn, entry.spec.affinity.map(name))
         (report.uuid, report.policy, report.doubt) = (entry.uuid, entry.spec.policy, entry.doubt)
+        report.home = entry.home.map { name($0.host) }
         report.settings = entry.spec.changedTexts
         report.settings?[VMSpec.affinityKey] = report.affinity
         guard let startOrder = entry.startOrders.first else {
@@ -66,6 +67,7 @@ package struct ReportBuilder {
     package func list() -> VMListReport {
         var report = VMListReport()
         report.vms = record?.vms.map(vm) ?? []
+        (report.outside, report.unlistedHosts) = (outside, unlistedHosts)
         report.record = record?.version ?? .zero
         report.master = liveset.master.map(name)
         report.warnings = warnings()
@@ -114,6 +116,9 @@ package struct ReportBuilder {
 
     private func sentences(_ entry: VMEntry, _ time: (Int64) -> String) -> [String] {
         var sentences = ["\(entry.name) \(vm(entry).note)"]
+        if let home = entry.home {
+            sentences.append("its home is \(name(home.host)): libvirt has its definition there")
+        }
         if let startOrder = entry.startOrders.first {
             let cause =
                 switch startOrder.cause {
@@ -162,8 +167,7 @@ package struct ReportBuilder {
             : "cannot take it: it needs \(entry.spec.memoryMiB) MiB, \(max(free, 0)) are free"
     }
 
-    func transaction(_ record: PoolRecord) -> RecordTransaction {
-        let reports = view.core?.payloads.mapValues(\.report) ?? [:]
+    func transaction(_ record: PoolRecord, budget: RecordBudget? = nil) -> RecordTransaction {
         var input = DecisionInput(
             liveset: liveset,
             record: record,
@@ -171,7 +175,7 @@ package struct ReportBuilder {
             now: .distantPast,
             wallSeconds: 0
         )
-        input.silent = view.core?.silentHosts ?? []
+        (input.silent, input.budget) = (view.core?.silentHosts ?? [], budget ?? input.budget)
         return RecordTransaction(input)
     }
 
@@ -230,6 +234,12 @@ package struct ReportBuilder {
         report.readAgeMilliseconds = age(view.readAt)
         report.writeAgeMilliseconds = age(view.writtenAt)
         report.faults = faults(now: now)
+        if let record {
+            var list = VMListReport()
+            list.vms = record.vms.filter { $0.spec.priority == .unprotected }.map(vm)
+            (list.outside, list.unlistedHosts) = (outside, unlistedHosts)
+            report.unprotected = list.unprotectedWords
+        }
         report.warnings = warnings()
         guard let core = view.core else { return report }
         report.record = record?.version ?? .zero

@@ -26,7 +26,8 @@ extension PoolFigures {
             }
             return host
         }
-        vms = ReportBuilder(view).list().vms
+        let list = ReportBuilder(view).list()
+        (vms, unprotectedCount) = (list.vms, list.unprotectedCount)
         (failuresTolerated, failuresToTolerate) = (outlook?.answer.maxFailures, record.failuresToTolerateNow)
         totals = record.ledger.totals ?? LedgerTotals()
     }

@@ -20,15 +20,17 @@ package enum ManagerRouter {
         var router = AdminRouter()
         addRequests(&router, shared)
         addPool(&router, shared)
+        addHomes(&router, shared)
         addSettings(&router, shared, formerAlerts: formerAlerts)
-        router.on(VMListCommand.self) { _, _ throws(AdminFailure) in try reports(shared).list() }
+        router.on(VMListCommand.self) { _, _ throws(AdminFailure) in try reports(shared).assumingArmed.list()
+        }
         router.on(HostListCommand.self) { _, _ throws(AdminFailure) in
             let view = shared.view
             guard view.readAt != nil else { throw notOpen(view) }
             return try reports(shared).hosts(now: BootClock().now(), wallSeconds: WallClock.secondsSince1970)
         }
         router.on(VMWhyCommand.self) { command, _ throws(AdminFailure) in
-            guard let report = try reports(shared).why(command.vm, time: timeText) else {
+            guard let report = try reports(shared).assumingArmed.why(command.vm, time: timeText) else {
                 throw unknown(command.vm)
             }
             return report
@@ -37,11 +39,18 @@ package enum ManagerRouter {
             let view = shared.view
             // The areas must have been read. A pool that was never enabled has no record in them.
             guard view.core?.payloads.isEmpty == false else { throw notOpen(view) }
-            return ReportBuilder(view).check(command.vm)
+            return ReportBuilder(view).assumingArmed.check(command.vm)
         }
         router.on(VMDefinitionCommand.self) { command, _ throws(AdminFailure) in
             guard let record = try reports(shared).followedRecord, let vm = record.vm(command.vm) else {
                 throw unknown(command.vm)
+            }
+            if let home = vm.home {
+                let host = shared.view.liveset?.name(home.host) ?? "its home"
+                throw AdminFailure(
+                    .refusedByMaster,
+                    "'\(vm.name)' is an ordinary libvirt VM on \(host); use 'virsh dumpxml' and 'virsh edit' there"
+                )
             }
             return NewDefinition(
                 text: record.definitions[vm.definitionHash] ?? "",
@@ -99,6 +108,28 @@ package enum ManagerRouter {
         throw AdminFailure(.notReady, "the pool's VMs are not known on this host: \(why)")
     }
 
+    private static func addHomes(_ router: inout AdminRouter, _ shared: ManagerSharedState) {
+        router.on(VMProtectionCommand.self) { command, peer throws(AdminFailure) in
+            let view = shared.view
+            var change = command.change
+            _ = try row(change.host, view)
+            if let name = command.affinity { change.spec?.affinity = try row(name, view) }
+            if let host = view.hostWithoutHomes {
+                throw AdminFailure(
+                    .notReady,
+                    "the manager of \(host) is from an earlier version, or has another driver than libvirt; upgrade it first"
+                )
+            }
+            return try ask(.task(.protection(change)), command.by, peer, shared)
+        }
+        router.on(VMAdmitCommand.self) { command, peer throws(AdminFailure) in
+            guard command.uuid != StartHook.probeUUID else {
+                throw AdminFailure(.refusedByMaster, StartHook.probeRefusal)
+            }
+            return try ask(.task(.handStart(uuid: command.uuid)), nil, peer, shared)
+        }
+    }
+
     private static func timeText(_ wallSeconds: Int64) -> String {
         Date(timeIntervalSince1970: Double(wallSeconds)).ISO8601Format()
     }
@@ -143,7 +174,7 @@ package enum ManagerRouter {
                 state: .pending,
                 message: ReportBuilder(shared.view).whatRequestsWaitFor()
             )
-        case .waiting(.everyHost), .waiting(.host):
+        case .waiting(.everyHost), .waiting(.host), .waiting(.hook):
             var status = RequestStatus(id: id, state: .pending, message: "it waits for the answers of hosts")
             status.answers = shared.view.answers(to: id)
             return status

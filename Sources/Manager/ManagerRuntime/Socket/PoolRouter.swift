@@ -65,7 +65,8 @@ extension ManagerRouter {
         }
         router.on(HostLossCommand.self) { command, _ throws(AdminFailure) in
             let view = shared.view
-            guard view.readAt != nil, let report = ReportBuilder(view).loss(of: try row(command.host, view))
+            guard view.readAt != nil,
+                let report = ReportBuilder(view).assumingArmed.loss(of: try row(command.host, view))
             else {
                 throw AdminFailure(.notReady, "the pool record was not read yet")
             }

@@ -53,6 +53,8 @@ extension RecordPayload {
                     payload.report.hypervisor?.checked = .zero
                 } else if payload.report.hypervisor?.inspection.obstacles.isEmpty == false {
                     payload.report.hypervisor?.inspection.obstacles = [:]
+                } else if payload.report.hypervisor?.homes?.others != nil {
+                    payload.report.hypervisor?.homes?.others = nil
                 } else if payload.report.hypervisor?.inspection.homes != nil {
                     payload.report.hypervisor?.inspection.homes = nil
                 } else {

@@ -12,6 +12,10 @@ package enum ManagerFault: String, CaseIterable, Sendable {
     case failStart = "fail next start on"
     case crashVM = "crash a vm on"
     case cycleVMs = "stop and start vms of"
+    /// `virsh destroy`, `virsh edit` and `virsh start` for the VMs that the host runs.
+    case cycleByHand = "destroy, edit and start vms by hand on"
+    /// `virsh start` for every definition that the host has, as soon as its manager can be asked.
+    case startByHand = "start vms by hand on"
     case migrateVMs = "migrate vms of"
     case beginMaintenance = "begin maintenance of"
     case endMaintenance = "end maintenance of"
@@ -44,6 +48,14 @@ extension World {
         case .cycleVMs:
             requests.stopped.formUnion(names)
             requests.requests += names.map { .stop(name: $0, isForced: managerRandom.oneIn(2)) }
+        case .cycleByHand:
+            requests.stopped.formUnion(names)
+            for name in names {
+                host.hypervisor?.destroy(name)
+                host.hypervisor?.edit(name)
+            }
+            requests.handStarts.insert(host.index)
+        case .startByHand: requests.handStarts.insert(host.index)
         case .migrateVMs: requests.requests += names.map { .move(name: $0, host: nil) }
         case .beginMaintenance: requests.maintenance.insert(host.index)
         case .endMaintenance: requests.maintenance = requests.maintenance.without(host.index)

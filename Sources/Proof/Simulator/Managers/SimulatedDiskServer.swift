@@ -42,7 +42,7 @@ final class SimulatedDiskServer: ShutOutPort {
             IncarnationsReport(run.engineLoop.status(), hosts: world.hostNames).mayShutOut(life, at: host.now)
         else { return .failed("it is no longer due") }
         for machine in world.hosts + world.clones where machine.index.row == life.row {
-            if machine.hypervisor?.domains.contains(where: { $0.guest.incarnation.rawValue > life.number })
+            if machine.hypervisor?.running.contains(where: { $0.guest.incarnation.rawValue > life.number })
                 == true
             {
                 world.broken("ACT-4", "a later life of host \(life.row) loses its disks")
@@ -67,7 +67,7 @@ extension World {
     /// The copies of a VM that run on other machines.
     func copies(of vm: Int, besides host: SimulatedHost) -> [(SimulatedHost, SimulatedHypervisor.Domain)] {
         (hosts + clones).filter { $0 !== host && $0.guests & (1 << UInt64(vm)) != 0 }.flatMap { other in
-            (other.hypervisor?.domains ?? []).filter { $0.vm == vm }.map { (other, $0) }
+            (other.hypervisor?.running ?? []).filter { $0.vm == vm }.map { (other, $0) }
         }
     }
 
@@ -87,6 +87,6 @@ extension World {
 
     /// How many guests wait for their links.
     package var earlyGuestCount: Int {
-        hosts.compactMap(\.hypervisor).flatMap(\.domains).count { $0.guest.hasLinksDown }
+        hosts.compactMap(\.hypervisor).flatMap(\.running).count { $0.guest.hasLinksDown }
     }
 }

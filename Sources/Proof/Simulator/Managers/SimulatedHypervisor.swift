@@ -17,11 +17,13 @@ final class SimulatedHypervisor: HypervisorDriver, EarlyStarter {
         var memoryOfRun: Int?
         /// Storage has dropped its lock, so it can write no more.
         var isShutOut = false
+        /// The version of the definition that it runs with.
+        var version = 0
     }
 
-    private unowned let world: World
-    private unowned let host: SimulatedHost
-    private(set) var domains: [Domain] = []
+    unowned let world: World
+    unowned let host: SimulatedHost
+    private(set) var running: [Domain] = []
     private var ends: [GuestEnd] = []
     private var failures: [FailedMigration] = []
     /// libvirtd is down: guests run on, but nothing can be started, stopped or migrated.
@@ -38,22 +40,52 @@ final class SimulatedHypervisor: HypervisorDriver, EarlyStarter {
 
     init(of host: SimulatedHost, in world: World) { (self.host, self.world) = (host, world) }
 
-    // Simulated VMs have no devices and no autostart, and each one comes from a start order.
+    // Simulated VMs have no devices and no autostart.
     func needs(of definition: String) -> GuestNeeds {
         var needs = GuestNeeds()
-        needs.uuid = definition
-        if world.startsEarly(definition) { needs.disks = [definition: .write] }
+        let name = String(definition.prefix { $0 != "#" })
+        needs.uuid = name
+        if world.startsEarly(name) { needs.disks = [name: .write] }
         return needs
     }
-    /// A simulated VM's name is also its definition and its UUID.
-    func accept(_ definition: String, named name: String, replacing former: FormerDefinition?) -> String {
+    /// A simulated VM's name is also its UUID, and its first definition. Later ones are `NAME#VERSION`.
+    func accept(_ definition: String, named name: String) -> String {
         name
     }
     func recoverGuests() -> [String] { [] }
-    func disableAutostart(_ vms: Set<String>) -> [String] { [] }
-    func adopt(_ order: GuestSpec) { world.broken("ACT-1", "\(order.name) has lost its start order") }
+    func adopt(_ order: GuestSpec) {
+        guard let index = index(of: order.name) else { return }
+        (running[index].guest.orderID, running[index].guest.incarnation) = (order.orderID, order.incarnation)
+        if order.startsEarly {
+            running[index].guest.diskFences = DiskFences(byDisk: [order.name: world.fence(of: host)])
+        }
+    }
 
-    func guests() -> [Guest] { domains.map(\.guest) }
+    /// The hook has admitted a start from the stored definition.
+    func boot(_ name: String) {
+        guard !isDown, index(of: name) == nil, let text = host.storedDefinitions[name] else { return }
+        let spec = GuestSpec(
+            name: name,
+            memoryMiB: SimulatedOperator.memoryMiB,
+            definition: text,
+            orderID: "",
+            incarnation: .none
+        )
+        guard !world.isLocked(spec, for: host) else { return }
+        _ = create(spec, .running)
+        running[running.count - 1].guest.orderID = nil
+        world.guestRuns(running[running.count - 1], on: host)
+        world.wakeManagers()
+    }
+
+    /// An operator ends a guest through the hypervisor.
+    func destroy(_ name: String) {
+        if !isDown, let index = index(of: name), running[index].guest.state == .running {
+            end(index, .destroyed)
+        }
+    }
+
+    func guests() -> [Guest] { running.map(\.guest) }
 
     func ended() -> [GuestEnd] {
         defer { ends = [] }
@@ -83,15 +115,15 @@ final class SimulatedHypervisor: HypervisorDriver, EarlyStarter {
 
     func raiseLinks(_ order: GuestSpec) {
         guard !isDown, let index = index(of: order.name) else { return }
-        domains[index].guest.hasLinksDown = false
-        world.checkCopies(of: domains[index], on: host)
+        running[index].guest.hasLinksDown = false
+        world.checkCopies(of: running[index], on: host)
         world.wakeManagers()
     }
 
     func stop(_ name: String, grace: TimeSpan) throws(HypervisorError) {
         try requireService(name)
         guard let index = index(of: name) else { return }
-        guard domains[index].guest.state != .incoming else { return end(index, .stopped) }
+        guard running[index].guest.state != .incoming else { return end(index, .stopped) }
         begin(.stopping, index, within: min(grace, .seconds(3)))
     }
 
@@ -104,7 +136,7 @@ final class SimulatedHypervisor: HypervisorDriver, EarlyStarter {
         try requireService(order.name)
         guard index(of: order.name) == nil else { throw .stillRuns(name: order.name, detail: "simulated") }
         _ = create(order, .incoming)
-        domains[domains.count - 1].guest.address = "\(host.place)/\(order.orderID)"
+        running[running.count - 1].guest.address = "\(host.place)/\(order.orderID)"
     }
 
     func migrateOut(_ name: String, to address: String) throws(HypervisorError) {
@@ -113,7 +145,7 @@ final class SimulatedHypervisor: HypervisorDriver, EarlyStarter {
         guard let index = index(of: name), let place = UInt8(parts[0]) else {
             throw .failed(name: name, reason: "it does not run here")
         }
-        domains[index].destination = (place, String(parts[1]))
+        running[index].destination = (place, String(parts[1]))
         begin(.leaving, index, within: .seconds(8))
     }
 
@@ -121,55 +153,56 @@ final class SimulatedHypervisor: HypervisorDriver, EarlyStarter {
         try requireService(name)
         try LeaseCheck.require(for: name, permit) { host.now }
         guard let index = index(of: name) else { throw .failed(name: name, reason: "it is gone") }
-        world.checkMemory(of: domains[index], on: host)
-        (domains[index].guest.state, domains[index].guest.address) = (.running, nil)
-        world.guestRuns(domains[index], on: host)
+        world.checkMemory(of: running[index], on: host)
+        (running[index].guest.state, running[index].guest.address) = (.running, nil)
+        world.guestRuns(running[index], on: host)
     }
 
     // MARK: Events of the world
 
     /// Ends the stops and transfers whose time is over.
     func advance() {
-        for index in domains.indices.reversed() where domains[index].dueAt <= world.time {
-            if domains[index].guest.state == .stopping {
+        for index in running.indices.reversed() where running[index].dueAt <= world.time {
+            if running[index].guest.state == .stopping {
                 end(index, .stopped)
-            } else if domains[index].guest.state == .leaving {
+            } else if running[index].guest.state == .leaving {
                 finishTransfer(index)
             }
         }
     }
 
     func crashOne() {
-        if !domains.isEmpty { end(world.managerRandom.below(domains.count), .crashed) }
+        if !running.isEmpty { end(world.managerRandom.below(running.count), .crashed) }
     }
 
     /// The storage drops the locks of all guests here.
     func loseLocks() {
-        for index in domains.indices { domains[index].isShutOut = true }
+        for index in running.indices { running[index].isShutOut = true }
         locksLostAt = world.time
     }
 
     func killAll() {
-        for index in domains.indices.reversed() { end(index, .crashed) }
+        for index in running.indices.reversed() { end(index, .crashed) }
     }
 
     private func finishTransfer(_ index: Int) {
-        let domain = domains[index]
+        let domain = running[index]
         if let (place, orderID) = domain.destination, let other = world.machine(place).hypervisor, !isDown,
             !other.isDown,
             !world.fabric.isCut(0, from: host.index, to: other.host.index),
-            let target = other.domains.firstIndex(where: { $0.guest.orderID == orderID }),
-            other.domains[target].memoryOfRun == nil
+            let target = other.running.firstIndex(where: { $0.guest.orderID == orderID }),
+            other.running[target].memoryOfRun == nil
         {
-            other.domains[target].memoryOfRun = world.vmRuns[domain.vm]
+            other.running[target].memoryOfRun = world.vmRuns[domain.vm]
+            other.running[target].version = domain.version
             return end(index, .migratedOut)
         }
-        domains[index].guest.state = .running
+        running[index].guest.state = .running
         failures.append(FailedMigration(name: domain.guest.name, text: "the transfer broke off"))
         world.wakeManagers()
     }
 
-    private func index(of name: String) -> Int? { domains.firstIndex { $0.guest.name == name } }
+    private func index(of name: String) -> Int? { running.firstIndex { $0.guest.name == name } }
 
     private func requireService(_ name: String) throws(HypervisorError) {
         if let error { throw .preparing(name: name, reason: error) }
@@ -189,19 +222,21 @@ final class SimulatedHypervisor: HypervisorDriver, EarlyStarter {
         )
         guest.hasLinksDown = spec.hasLinksDown
         if spec.startsEarly { guest.diskFences = DiskFences(byDisk: [spec.name: world.fence(of: host)]) }
-        let domain = Domain(vm: vm, guest: guest, createdAt: world.time, dueAt: world.time)
-        domains.append(domain)
+        guest.uuid = spec.name
+        var domain = Domain(vm: vm, guest: guest, createdAt: world.time, dueAt: world.time)
+        domain.version = SimulatedHypervisor.version(of: spec.definition)
+        running.append(domain)
         return domain
     }
 
     private func begin(_ state: Guest.State, _ index: Int, within longest: TimeSpan) {
-        domains[index].guest.state = state
-        domains[index].dueAt = world.time + world.managerRandom.span(.zero, longest).nanoseconds
-        world.queue.schedule(.hypervisorAdvances, at: domains[index].dueAt, host: host.place)
+        running[index].guest.state = state
+        running[index].dueAt = world.time + world.managerRandom.span(.zero, longest).nanoseconds
+        world.queue.schedule(.hypervisorAdvances, at: running[index].dueAt, host: host.place)
     }
 
     private func end(_ index: Int, _ cause: GuestEnd.Cause) {
-        let domain = domains.remove(at: index)
+        let domain = running.remove(at: index)
         let (guest, ran) = (domain.guest, TimeSpan(nanoseconds: world.time - domain.createdAt))
         ends.append(GuestEnd(name: guest.name, orderID: guest.orderID, cause: cause, ran: ran, text: "ended"))
         host.guests &= ~(1 << UInt64(domain.vm))

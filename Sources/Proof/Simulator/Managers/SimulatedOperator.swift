@@ -1,4 +1,5 @@
 import DaemonAPI
+import LivesetEngine
 import ManagerAPI
 import ManagerCore
 import PoolChange
@@ -15,6 +16,9 @@ struct OperatorIntents {
     ///
     /// The operator starts each one again, and no others.
     var stopped: Set<String> = []
+    /// The hosts on which the operator starts every stored definition.
+    var handStarts = HostSet()
+    var editCount = 0
     var requestCount = 0
     var isRegistered = false
 }
@@ -26,8 +30,11 @@ final class SimulatedOperator: OperatorPort {
     private unowned let world: World
     private unowned let host: SimulatedHost
     private var unanswered = 0
+    /// The VMs that wait for the hook, by request.
+    private var hooked: [String: String] = [:]
     /// The operator waits for this before the first start, so that the VMs spread over all hosts.
     private var haveAllReported = false
+    private var isArmed = false
     private var nextLook = MonotonicInstant.distantPast
     /// The record that this host's manager acts on.
     private var record: PoolRecord?
@@ -39,17 +46,36 @@ final class SimulatedOperator: OperatorPort {
 
     var services: ServiceView { servicePorts?.published ?? ServiceView() }
 
-    func settle(_ answer: HostAnswer) { unanswered -= 1 }
+    func settle(_ answer: HostAnswer) {
+        guard let name = hooked.removeValue(forKey: answer.id) else { return unanswered -= 1 }
+        // Nothing fences a host that is not armed, so the oracles could not judge such a guest.
+        if answer.isAccepted, isArmed || host.settings.mutation.hookAdmitsAll { host.hypervisor?.boot(name) }
+    }
+
+    private func handStarts() -> [HostRequest] {
+        guard world.requests.handStarts.contains(host.index) else { return [] }
+        world.requests.handStarts = world.requests.handStarts.without(host.index)
+        return (host.hypervisor?.domains ?? [:]).values.filter { !$0.isRunning }.map(\.uuid).sorted().map {
+            name in
+            world.requests.requestCount += 1
+            let id = "\(world.requests.requestCount)"
+            hooked[id] = name
+            return HostRequest(id: id, by: "operator", kind: .task(.handStart(uuid: name)), askedAt: host.now)
+        }
+    }
     func publish(_ view: ManagerView) {
         record = view.core?.agent.record
         servicePorts?.managerView = view
+        isArmed = view.liveset?.poolState == .active
         guard !world.requests.isRegistered, let core = view.core, let liveset = view.liveset else { return }
         haveAllReported =
             liveset.poolState == .active
             && liveset.members.keys.allSatisfy { core.payloads[$0]?.report.epoch == liveset.epoch }
     }
 
-    func takeInbox(most count: Int) -> [HostRequest] {
+    func takeInbox(most count: Int) -> [HostRequest] { handStarts() + requests(most: count) }
+
+    private func requests(most count: Int) -> [HostRequest] {
         guard host.isActing, unanswered == 0, let record else { return [] }
         var kinds = world.requests.requests
         world.requests.requests = []
@@ -90,6 +116,10 @@ final class SimulatedOperator: OperatorPort {
             guard let row = vm.unreportedOrder?.host, let pool = world.pool,
                 pool.newest.host(inRow: row) == nil
             else { continue }
+            kinds.append(.start(name: vm.name, host: nil, overrides: StartOverrides(trustsRecord: true)))
+        }
+        for vm in record.vms
+        where vm.startOrders.isEmpty && vm.doubt?.hasSuffix("lost its state directory") == true {
             kinds.append(.start(name: vm.name, host: nil, overrides: StartOverrides(trustsRecord: true)))
         }
         for host in world.poolHosts {

@@ -23,7 +23,7 @@ extension World {
     func leaveLocks(of host: SimulatedHost) {
         // A clone never boots again, so its locks could outlast the time that a repaired pool is given.
         guard settings.hosts.hasNFSLocks, host.place < hosts.count else { return }
-        for domain in host.hypervisor?.domains ?? []
+        for domain in host.hypervisor?.running ?? []
         where !domain.isShutOut && domain.guest.state != .incoming {
             recovery.staleLocks[domain.vm] = (host.index.row, time + World.nfsLease.nanoseconds)
         }
@@ -50,7 +50,7 @@ extension World {
         else { return "it is no longer due" }
         mark(.lockRelease)
         for machine in hosts + clones where machine.index.row == row && !oracle.claimedDead[row] {
-            guard machine.hypervisor?.domains.contains(where: { !$0.isShutOut }) == true else { continue }
+            guard machine.hypervisor?.running.contains(where: { !$0.isShutOut }) == true else { continue }
             broken("LOCKS", "\(host.index) takes the disks away from the guests that run on host \(row)")
         }
         dropStaleLocks(of: row)

@@ -13,6 +13,8 @@
             case .unverifiedAgentBelieved, .livingHostVerifies, .selfFenceVerifies: "DEAD-6"
             case .restartForgetsCertificate, .restartIntoQuarantine: "CONF-6"
             case .localCopyIgnored, .copiesNotAwaited: "REC-2"
+            case .staleCopyKept: "HOME-1"
+            case .hookAdmitsAll: "HOME-2"
             case .abandonmentForgotten: "RECOVER-1"
             case .recoveryForgetsGuests, .leftOutHostRetires: "RECOVER-2"
             case .restoredStatefileUsed: "RECOVER-3"

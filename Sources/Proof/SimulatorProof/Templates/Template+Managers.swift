@@ -40,6 +40,27 @@ extension Template {
             world.request(.moveMaster(HostIndex(1)), of: 0)
             world.run(for: .seconds(5))
         },
+        withVMs("home-returns", "VMs are edited on another host, and then go back to their first one") {
+            world in
+            world.powerOff(2)
+            world.run(for: .seconds(30))
+            for host in 0..<2 { world.strike(.cycleByHand, on: host) }
+            world.run(for: .seconds(20))
+            world.powerOn(2)
+            world.run(for: .seconds(30))
+            world.powerOff(1)
+            world.run(for: .seconds(30))
+            world.strike(.cycleVMs, on: 2)
+            world.run(for: .seconds(20))
+        },
+        withVMs("hand-start-on-a-stale-host", "a host returns, and somebody starts the VMs that it has lost")
+        { world in
+            world.powerOff(2)
+            world.run(for: .seconds(30))
+            world.strike(.startByHand, on: 2)
+            world.powerOn(2)
+            world.run(for: .seconds(30))
+        },
         withVMs("vm-crashes", "a VM crashes on a healthy host") { $0.strike(.crashVM, on: 2) },
     ]
 

@@ -18,6 +18,7 @@ extension FaultSource {
         if chance.oneIn(3) { act(.manager(.failStart, host)) }
         act(.manager(chance.oneIn(2) ? .crashVM : .cycleVMs, host))
         disturb(host, within: .seconds(2))
+        act(.manager(.cycleByHand, host), after: .seconds(8))
     }
 
     mutating func migration(_ host: HostSet) {
@@ -55,7 +56,7 @@ extension FaultSource {
         case 1: fault(.reboot, host, after: delay)
         case 2: act(.ask(host, .moveMaster(HostIndex(chance.below(hosts)))), after: delay)
         case 3: fault(.crashDaemon, host, after: delay)
-        default: break
+        default: act(.manager(.startByHand, HostSet(first: hosts)), after: delay)
         }
     }
 }

@@ -1,0 +1,277 @@
+import ArgumentParser
+import Control
+import DaemonAPI
+import Foundation
+import LinuxPlatform
+import ManagerAPI
+import PoolModel
+
+/// Which libvirt VMs a command is about.
+struct VMChoice: ParsableArguments {
+    @Argument(help: ArgumentHelp("The VMs, by their names in libvirt or their UUIDs.", valueName: "name"))
+    var names: [String] = []
+    @Flag(help: "Every VM instead.") var all = false
+    @Option(help: "Only VMs that are defined on this host.") var host: String?
+
+    func validate() throws {
+        guard names.isEmpty == all else { throw ValidationError("name at least one VM, or give --all") }
+    }
+
+    func includes(_ vm: VMReport) -> Bool {
+        (host == nil || vm.home == host) && (all || names.contains(vm.name) || names.contains(vm.uuid ?? ""))
+    }
+
+    /// The list, once it has every named VM; a host reports a new one within a second or two.
+    func list(_ connection: Connection) throws(CommandFailure) -> VMListReport {
+        for attempt in 0... {
+            let list = try connection.ask(.manager, VMListCommand())
+            guard list.outside != nil else {
+                throw CommandFailure(
+                    .refused,
+                    "no host has listed libvirt's VMs; this command needs [manager] driver = \"libvirt\""
+                )
+            }
+            if let host,
+                try !connection.ask(.manager, HostListCommand()).hosts.contains(where: { $0.name == host })
+            {
+                throw CommandFailure(
+                    .missing,
+                    "there is no host '\(host)' in the pool; 'holdfast host list' shows all"
+                )
+            }
+            let found = (list.vms + (list.outside ?? [])).filter(includes)
+            let missing = names.first { name in !found.contains { $0.name == name || $0.uuid == name } }
+            guard let missing else { return list }
+            guard attempt < 15 else {
+                throw CommandFailure(
+                    .missing,
+                    "libvirt has no VM '\(missing)' on \(host ?? "any host that answers"); nothing was changed. 'holdfast vm list' shows all"
+                )
+            }
+            usleep(200_000)
+        }
+        preconditionFailure("the loop ends by itself")
+    }
+}
+
+/// What `vm protect` and `vm release` print.
+struct ProtectionOutcome: Codable {
+    /// The VMs for which the command has worked.
+    var vms: [VMReport] = []
+    var refusals: [String] = []
+    /// What stands in the way of a failover.
+    var obstacles: [String] = []
+    var notes: [String] = []
+
+    func conclude(_ output: Output, _ line: (VMReport) -> String) throws(CommandFailure) {
+        try output.show(self) { ink in
+            (vms.map(line) + obstacles.map { ink.warning("! ") + $0 } + notes).joined(separator: "\n")
+        }
+        guard refusals.isEmpty else { throw CommandFailure(.refused, refusals.joined(separator: "\n")) }
+    }
+}
+
+extension VMRequest {
+    /// Asks the home of each VM, and returns what they have refused.
+    fileprivate func ask(homesOf vms: [VMReport], _ command: (String, [String]) -> VMProtectionCommand)
+        throws(CommandFailure) -> [String]
+    {
+        var refusals: [String] = []
+        for (host, vms) in Dictionary(grouping: vms, by: { $0.home ?? "" }).sorted(by: { $0.key < $1.key }) {
+            let status = try handIn(command(host, vms.compactMap(\.uuid)), wait: waiting.wait)
+            guard let answer = status.answers?[host] else {
+                refusals.append(
+                    "\(host) has not confirmed the change of \(vms.map(\.name).joined(separator: ", ")), which may still follow;"
+                        + " see 'holdfast status' and 'holdfast vm list'"
+                )
+                continue
+            }
+            refusals += answer.text.split(separator: "\n").map(String.init)
+        }
+        return refusals
+    }
+}
+
+/// `holdfast vm protect`.
+struct VMProtect: VMRequest {
+    static let configuration = CommandConfiguration(
+        commandName: "protect",
+        abstract: "Protect libvirt VMs, on whichever host they are.",
+        discussion: """
+            Each VM stays an ordinary libvirt VM, and is neither started nor stopped. The pool takes over from its \
+            autostart. The command also works while high availability is off, and in a rehearsal.
+
+            It prints what stands in the way of a failover. The exit status is 3 if no other host could start a VM.
+
+            EXAMPLE: holdfast vm protect web database
+            EXAMPLE: holdfast vm protect --all --set on-guest-shutdown=stay-off
+            """
+    )
+
+    @OptionGroup var choice: VMChoice
+    @Option(
+        help: ArgumentHelp("Any setting of 'holdfast vm set'; repeat it.", valueName: "key=value"),
+        completion: .list(VMSpec.keys.map { $0 + "=" })
+    )
+    var set: [Assignment] = []
+    @OptionGroup var asker: Operator
+    @OptionGroup var waiting: Waiting
+    @OptionGroup var connection: Connection
+    @OptionGroup var output: Output
+
+    private var settings: [Assignment] {
+        self.set.byKey["ha-restart-priority"] == nil
+            ? set + [Assignment("ha-restart-priority", "restart")] : set
+    }
+
+    func validate() throws { _ = try VMSpec(settings) }
+
+    func run() throws {
+        let (before, spec) = (try choice.list(connection), try VMSpec(settings))
+        var outcome = ProtectionOutcome()
+        var new: [VMReport] = []
+        for copies in Dictionary(grouping: (before.outside ?? []).filter(choice.includes), by: \.uuid).values
+        {
+            let running = copies.filter { $0.host != nil }
+            guard let vm = (running.isEmpty ? copies : running).first,
+                (running.isEmpty ? copies : running).count == 1
+            else {
+                let hosts = copies.compactMap(\.home).joined(separator: " and ")
+                outcome.refusals.append(
+                    "'\(copies[0].name)' is not protected: \(hosts) have it; name the one with its newest definition with --host"
+                )
+                continue
+            }
+            new.append(vm)
+        }
+        outcome.refusals += try ask(homesOf: new) { host, uuids in
+            var command = VMProtectionCommand(ProtectionRequest(host: host, uuids: uuids, spec: spec))
+            (command.affinity, command.by) = (
+                set.byKey[VMSpec.affinityKey].flatMap { $0.isEmpty ? nil : $0 }, asker.name
+            )
+            return command
+        }
+        let old = before.vms.filter(choice.includes)
+        for vm in old where vm.haRestartPriority.isEmpty || !set.isEmpty && !choice.all {
+            var command = VMSetCommand(
+                VMSettingsChange(
+                    name: vm.name,
+                    settings: (vm.haRestartPriority.isEmpty ? settings : set).byKey
+                )
+            )
+            command.by = asker.name
+            do throws(CommandFailure) {
+                _ = try handIn(command, wait: waiting.wait)
+            } catch {
+                outcome.refusals.append("'\(vm.name)' keeps its settings: \(error.message)")
+            }
+        }
+        try report(
+            Set((old + new).map(\.uuid)),
+            outcome,
+            restartsAtShutdown: spec.onGuestShutdown != .stayOff && !new.isEmpty
+        )
+    }
+
+    private func report(_ uuids: Set<String?>, _ outcome: ProtectionOutcome, restartsAtShutdown: Bool) throws
+    {
+        var outcome = outcome
+        let check = try connection.check(nil)
+        let after = try connection.ask(.manager, VMListCommand())
+        outcome.vms = after.vms.filter { uuids.contains($0.uuid) }
+        let names = Set(outcome.vms.map(\.name))
+        outcome.obstacles = check.findings.filter { names.contains($0.vm) && $0.kind != .unprotected }.map {
+            "\($0.vm): \($0.text)"
+        }
+        outcome.obstacles +=
+            check.unanswered.map { "\($0) has not checked the VMs yet; run 'holdfast pool check'" }
+            + after.warnings
+        if restartsAtShutdown, !outcome.vms.isEmpty {
+            outcome.notes.append("note: \(GuestShutdownRule.agentRemark)")
+        }
+        outcome.notes.append(after.unprotectedWords)
+        try outcome.conclude(output) { vm in
+            "\(vm.name) is \(vm.haRestartPriority.isEmpty ? "in the pool" : "protected"); it \(vm.host.map { "runs on \($0)" } ?? "is off, and defined on \(vm.home ?? "no host")")"
+        }
+        if names.intersection(check.unstartable + (check.bound ?? [])).count > 0 {
+            throw ExitCode(ExitStatus.reduced.rawValue)
+        }
+    }
+}
+
+/// `holdfast vm release`.
+struct VMRelease: VMRequest {
+    static let configuration = CommandConfiguration(
+        commandName: "release",
+        abstract: "Take libvirt VMs out of the pool, running or not.",
+        discussion: """
+            Each VM stays on its host as it is, with its snapshots, and gets its autostart back. The command also works \
+            while high availability is off. If the VM's host is gone for good, use 'holdfast vm migrate' first.
+
+            EXAMPLE: holdfast vm release web
+            EXAMPLE: holdfast vm release --all --host lab2
+            """
+    )
+
+    @OptionGroup var choice: VMChoice
+    @OptionGroup var asker: Operator
+    @OptionGroup var waiting: Waiting
+    @OptionGroup var connection: Connection
+    @OptionGroup var output: Output
+
+    func run() throws {
+        let vms = try choice.list(connection).vms.filter(choice.includes)
+        var outcome = ProtectionOutcome()
+        outcome.refusals = vms.filter { $0.home == nil }.map {
+            "'\($0.name)' is not released, because no host has its definition yet; try again"
+        }
+        outcome.refusals += try ask(homesOf: vms.filter { $0.home != nil }) { host, uuids in
+            var command = VMProtectionCommand(ProtectionRequest(host: host, uuids: uuids, spec: nil))
+            command.by = asker.name
+            return command
+        }
+        let left = Set(try connection.ask(.manager, VMListCommand()).vms.map(\.uuid))
+        outcome.vms = vms.filter { !left.contains($0.uuid) }
+        if vms.isEmpty { outcome.notes = ["none of these VMs is in the pool"] }
+        try outcome.conclude(output) {
+            "\($0.name) is released; it stays on \($0.home ?? ""), and is not protected any more"
+        }
+    }
+}
+
+/// `holdfast vm admit`, which the libvirt hook runs.
+struct VMAdmit: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "admit",
+        abstract: "Ask whether this host's libvirt may start a VM.",
+        shouldDisplay: false
+    )
+
+    @Argument(help: "The VM's UUID.") var uuid: String
+    @OptionGroup var connection: Connection
+
+    /// The hook takes exit status 1 as a decision, and every other failure as the lack of one.
+    func run() throws {
+        let (client, deadline) = (connection.client(of: .manager), BootClock().now() + .seconds(6))
+        var status: RequestStatus
+        do throws(AdminClientError) {
+            status = try client.call(VMAdmitCommand(uuid: uuid))
+            while status.state == .pending, BootClock().now() < deadline {
+                usleep(20_000)
+                status = try client.call(VMRequestCommand(id: status.id))
+            }
+        } catch {
+            let isDecided =
+                if case .refused(let failure) = error { failure.code == .refusedByMaster } else { false }
+            throw CommandFailure(
+                isDecided ? .refused : .unreachable,
+                CommandFailure(error, server: .manager).message
+            )
+        }
+        guard status.state == .pending else { return }
+        throw CommandFailure(
+            .timedOut,
+            "the manager cannot read or write the pool record; see 'holdfast status'"
+        )
+    }
+}

@@ -1,0 +1,93 @@
+import LinuxPlatform
+import ManagerAPI
+
+/// Replaces and removes what libvirt stores of one domain.
+///
+/// Every call may block, and can be repeated after an interruption.
+struct Housekeeping {
+    let uuid: String
+    let connection: LibvirtConnection
+    let folders: LibvirtFolders?
+
+    /// Saves what libvirt stores; returns where, or nil if there is nothing to save.
+    @discardableResult
+    func save() throws(LibvirtError) -> String? {
+        guard let folders, try connection.definedDomains().contains(where: { $0.uuid == uuid }),
+            var copy = RecordedDomain(text: try connection.text(of: uuid, .stored))
+        else { return nil }
+        copy.set(try connection.history(of: uuid))
+        do throws(SystemError) {
+            return try folders.save(copy.text, of: uuid)
+        } catch {
+            throw LibvirtError(.refused, "its old definition cannot be saved: \(error)")
+        }
+    }
+
+    /// Makes `recorded` the stored definition; returns the snapshots and checkpoints that libvirt refused.
+    func define(_ recorded: RecordedDomain, named name: String) throws(LibvirtError) -> [String] {
+        var recorded = recorded
+        if connection.name(of: uuid) != nil {
+            try save()
+            // An old copy can have saved memory and snapshots, which a new definition would inherit.
+            try connection.undefine(uuid)
+            try connection.removeManagedSave(uuid)
+        }
+        if connection.name(of: uuid) != nil {
+            let live = try? XMLTree(parsing: connection.text(of: uuid, .live))
+            guard let live else {
+                throw LibvirtError(.refused, "libvirt does not describe the running domain")
+            }
+            recorded.follow(live, state: nil, isStoredCurrent: false)
+        }
+        recorded.rename(to: connection.freeName(name, for: uuid))
+        try connection.define(recorded.stored.document)
+        var present = recorded
+        present.set(try connection.history(of: uuid))
+        var refused: [String] = []
+        for item in recorded.snapshots + recorded.checkpoints {
+            let name = item["name"]?.text ?? ""
+            let isSnapshot = item.name == "domainsnapshot"
+            guard
+                !(isSnapshot ? present.snapshots : present.checkpoints).contains(where: {
+                    $0["name"]?.text == name
+                })
+            else { continue }
+            do throws(LibvirtError) {
+                if isSnapshot {
+                    let isCurrent = name == (present.currentSnapshot ?? recorded.currentSnapshot)
+                    try connection.redefineSnapshot(item.document, of: uuid, isCurrent: isCurrent)
+                } else {
+                    try connection.redefineCheckpoint(item.document, of: uuid, validates: false)
+                }
+            } catch {
+                guard connection.isAlive else { throw error }
+                refused.append("'\(name)' (\(error))")
+            }
+        }
+        return refused
+    }
+
+    /// Deletes the checkpoints of a running domain whose bitmaps are lost, and returns their names.
+    ///
+    /// QEMU writes bitmaps to the image only when it ends in order.
+    func dropBrokenCheckpoints(of stored: StoredDomain) -> [String] {
+        var recorded = RecordedDomain(text: stored.text)
+        recorded?.set(stored.history)
+        return (recorded?.checkpoints ?? []).compactMap { checkpoint in
+            do throws(LibvirtError) {
+                try connection.redefineCheckpoint(checkpoint.document, of: uuid, validates: true)
+                return nil
+            } catch {
+                guard error.kind == .checkpoint, let name = checkpoint["name"]?.text else { return nil }
+                return (try? connection.deleteCheckpoint(name, of: uuid)).map { name }
+            }
+        }
+    }
+}
+
+extension LibvirtConnection {
+    /// libvirt refuses a name that another domain has, and another name for a UUID that it knows.
+    func freeName(_ wanted: String, for uuid: String) -> String {
+        name(of: uuid) ?? (hasDomain(named: wanted) ? "\(wanted.prefix(50))-\(uuid)" : wanted)
+    }
+}

@@ -1,0 +1,171 @@
+import LinuxPlatform
+package import ManagerAPI
+package import PoolModel
+import Synchronization
+
+/// The calls that change what libvirt stores, one at a time for each domain.
+final class Chores: Sendable {
+    struct Chore {
+        /// What was asked for.
+        let key: String
+        /// Nil while it is under way.
+        var endedAt: MonotonicInstant?
+        var error: LibvirtError?
+    }
+
+    /// The newest one of each domain, by UUID.
+    let all = Mutex<[String: Chore]>([:])
+    let news = Mutex<[StoreNews]>([])
+
+    func report(_ item: StoreNews) { news.withLock { $0.append(item) } }
+}
+
+/// Stored definitions (docs/decisions/0185).
+extension LibvirtDriver: DefinitionStore {
+    /// A manager that has not seen libvirt for longer may have missed a change that another host reported.
+    private static let gap = TimeSpan.seconds(4)
+    private static let retryInterval = TimeSpan.seconds(10)
+
+    package var domains: [String: KnownDomain]? { error == nil ? known : nil }
+
+    package func hasListed(since instant: MonotonicInstant) -> Bool {
+        if listedAt < instant { watch.look() }
+        return listedAt >= instant
+    }
+
+    package func definition(_ query: DefinitionQuery) -> LiveDefinition? {
+        guard let sight, clock.now() - sight.confirmed < LibvirtDriver.gap, let live = lives[query.uuid],
+            sight.domain(query.uuid) == nil || sight.texts[query.uuid] != nil
+        else { return nil }
+        return live.definition(query, stored: sight.stored[query.uuid])
+    }
+
+    package func define(_ vm: TrackedVM, token: String) throws(HypervisorError) {
+        let (store, chores) = (settings.directory, chores)
+        let isRunning = known?[vm.uuid]?.isRunning == true
+        let chore = perform("define \(token)", vm.uuid, "define") { work throws(LibvirtError) in
+            guard let recorded = RecordedDomain(text: vm.definition),
+                let domain = try? DomainXML(vm.definition)
+            else { throw LibvirtError(.definition, "the recorded definition is not domain XML") }
+            for file in domain.firmwareFiles(vm.firmware, ownStore: store) where !isRunning {
+                try? file.restore()
+            }
+            let refused = try work.define(recorded, named: vm.name)
+            guard !refused.isEmpty else { return }
+            let file = try? work.folders?.save(vm.definition, of: vm.uuid)
+            chores.report(
+                .warning(
+                    "libvirt has refused the snapshots or checkpoints \(refused.joined(separator: ", ")) of '\(vm.name)';"
+                        + " their data is untouched, and their metadata is in \(file ?? "the last 'pool export'")"
+                )
+            )
+        }
+        if let error = chore?.error { throw .failed(name: vm.name, reason: error.description) }
+        guard chore != nil else { throw .preparing(name: vm.name, reason: "libvirt is defining it") }
+        chores.all.withLock { $0[vm.uuid] = nil }
+    }
+
+    package func undefine(_ uuid: String) {
+        let (chores, name) = (chores, known?[uuid]?.name ?? uuid)
+        perform("undefine", uuid, "remove") { work throws(LibvirtError) in
+            let file = try work.save()
+            try work.connection.undefine(uuid)
+            chores.report(
+                .notice(
+                    "this host's definition of '\(name)' is out of date, and was removed"
+                        + (file.map { "; a copy is in \($0)" } ?? "")
+                )
+            )
+        }
+    }
+
+    package func setAutostart(_ uuid: String, _ isOn: Bool) {
+        perform("autostart \(isOn)", uuid, "set the autostart of") { work throws(LibvirtError) in
+            try work.connection.setAutostart(uuid, isOn)
+        }
+    }
+
+    package func startByHand(_ uuid: String) {
+        perform("start", uuid, "start") { work throws(LibvirtError) in try work.connection.start(uuid) }
+    }
+
+    package func disown(_ uuid: String) {
+        guard let run = runs[uuid], !run.isUnmanaged, let domain = sight?.domain(uuid) else { return }
+        disown(run, domain, clock.now())
+    }
+
+    package func guardStarts(of uuids: Set<String>) {
+        guard uuids != guarded, clock.now() >= guardAt else { return }
+        do throws(SystemError) {
+            try address.folders?.list(uuids)
+            guarded = uuids
+        } catch {
+            guardAt = clock.now() + LibvirtDriver.retryInterval
+            chores.report(.warning("libvirt's hook does not learn which VMs are the pool's: \(error)"))
+        }
+    }
+
+    package func takeNews() -> [StoreNews] {
+        (carrier.takeSentences() + exchange(&notices, with: [])).map { .warning($0) }
+            + watch.takeUndefined().map { .undefined(uuid: $0) }
+            + chores.news.withLock { exchange(&$0, with: []) }
+    }
+
+    /// Whether libvirt works on the domain's definition, or no list shows the result yet.
+    func isBusy(_ uuid: String) -> Bool {
+        guard let chore = chores.all.withLock({ $0[uuid] }) else { return false }
+        return chore.endedAt.map { !hasListed(since: $0) } ?? true
+    }
+
+    /// Checks the checkpoints once in each run of a VM's emulator.
+    func checkCheckpoints(_ sight: Sight) {
+        checkedRuns = checkedRuns.filter { sight.domain($0.key)?.id == $0.value }
+        for domain in sight.domains where domain.state == .running && checkedRuns[domain.uuid] == nil {
+            guard guarded?.contains(domain.uuid) == true, let stored = sight.stored[domain.uuid],
+                !isBusy(domain.uuid),
+                let connection = watch.connection
+            else { continue }
+            checkedRuns[domain.uuid] = domain.id
+            guard !stored.history.checkpoints.isEmpty else { continue }
+            let (work, chores) = (
+                Housekeeping(uuid: domain.uuid, connection: connection, folders: nil), chores
+            )
+            sideQueue.add {
+                let names = work.dropBrokenCheckpoints(of: stored)
+                if !names.isEmpty { chores.report(.lostCheckpoints(uuid: work.uuid, names: names)) }
+            }
+        }
+    }
+
+    /// Begins `body` unless that was just done; returns the outcome once a list shows it.
+    @discardableResult
+    private func perform(
+        _ key: String,
+        _ uuid: String,
+        _ verb: String,
+        _ body: @escaping @Sendable (Housekeeping) throws(LibvirtError) -> Void
+    ) -> Chores.Chore? {
+        guard !isBusy(uuid), let connection = watch.connection else { return nil }
+        if let chore = chores.all.withLock({ $0[uuid] }), chore.key == key, let endedAt = chore.endedAt,
+            clock.now() - endedAt < LibvirtDriver.retryInterval, chore.error != nil || key.hasPrefix("define")
+        {
+            return chore
+        }
+        chores.all.withLock { $0[uuid] = Chores.Chore(key: key) }
+        let work = Housekeeping(uuid: uuid, connection: connection, folders: address.folders)
+        let (chores, watch, name) = (chores, watch, known?[uuid]?.name ?? uuid)
+        queue.add {
+            var chore = Chores.Chore(key: key)
+            do throws(LibvirtError) {
+                try body(work)
+            } catch {
+                chore.error = error
+                chores.report(.warning("libvirt did not \(verb) '\(name)': \(error)"))
+            }
+            chore.endedAt = BootClock().now()
+            chores.all.withLock { [chore] in $0[uuid] = chore }
+            watch.look()
+        }
+        return nil
+    }
+}

@@ -1,0 +1,94 @@
+package import PoolModel
+
+/// What a driver offers in addition if its hypervisor keeps definitions, which operators edit and start.
+///
+/// Calls name a VM by its UUID. None waits for the hypervisor; the caller repeats them until `domains` shows
+/// the effect. The thread that owns the driver makes all of them.
+package protocol DefinitionStore: AnyObject {
+    /// Every VM that the hypervisor runs or has defined, by UUID; nil while it does not answer.
+    var domains: [String: KnownDomain]? { get }
+
+    /// Whether `domains` and `guests()` show all that existed at `instant`. If not, the driver asks again.
+    func hasListed(since instant: MonotonicInstant) -> Bool
+
+    /// The definition for the pool record, always with its text; nil while this host does not know it.
+    func definition(_ query: DefinitionQuery) -> LiveDefinition?
+
+    /// Replaces what the hypervisor has stored of a VM, after it has saved that.
+    ///
+    /// A guest keeps running. The call throws `preparing` until `domains` shows the result. `token` tells
+    /// one such request from the next.
+    func define(_ vm: TrackedVM, token: String) throws(HypervisorError)
+
+    /// Saves and removes the definition of a VM that does not run here. Its disks and firmware state stay.
+    func undefine(_ uuid: String)
+
+    /// Sets whether the hypervisor starts the VM when the host boots.
+    func setAutostart(_ uuid: String, _ isOn: Bool)
+
+    /// Starts a defined VM as an operator would, so that the hook decides.
+    func startByHand(_ uuid: String)
+
+    /// Forgets the start order of a guest, which keeps running.
+    func disown(_ uuid: String)
+
+    /// Names the VMs for whose starts the hypervisor must ask the manager, also after a boot.
+    func guardStarts(of uuids: Set<String>)
+
+    /// What has happened since the last call.
+    func takeNews() -> [StoreNews]
+}
+
+/// A VM as one host's hypervisor knows it.
+package struct KnownDomain: Codable, Hashable, Sendable {
+    package var name: String
+    package var uuid: String
+    /// The most memory that it may take, in MiB.
+    package var memoryMiB: Int
+    /// It has an emulator, which may be paused.
+    package var isRunning = false
+    /// The hypervisor keeps a definition of it.
+    package var isDefined = true
+    /// The hypervisor starts it when the host boots.
+    package var autostarts = false
+    /// This host was its home in an earlier pool record.
+    package var wasHome: Bool?
+
+    package init(name: String, uuid: String, memoryMiB: Int) {
+        (self.name, self.uuid, self.memoryMiB) = (name, uuid, memoryMiB)
+    }
+}
+
+/// Asks a `DefinitionStore` for the present definition of a VM.
+package struct DefinitionQuery: Hashable, Sendable {
+    package var uuid: String
+    /// The newest definition that the caller has; empty for none.
+    package var former: String
+    /// The hypervisor's stored definition is the current one. Otherwise only a running guest counts.
+    package var isHome: Bool
+    /// A guest that has ended is to be restarted, with the devices that were plugged into it.
+    package var isWantedOn: Bool
+
+    package init(uuid: String, former: String, isHome: Bool, isWantedOn: Bool) {
+        (self.uuid, self.former, self.isHome, self.isWantedOn) = (uuid, former, isHome, isWantedOn)
+    }
+}
+
+/// An event in a `DefinitionStore`.
+package enum StoreNews: Hashable, Sendable {
+    /// Sentences for the log.
+    case notice(String)
+    case warning(String)
+    /// Somebody has removed the definition.
+    case undefined(uuid: String)
+    /// These checkpoints were dropped, because their bitmaps are lost.
+    case lostCheckpoints(uuid: String, names: [String])
+}
+
+/// The libvirt hook, which asks the manager before each start of one of the pool's VMs.
+package enum StartHook {
+    /// The UUID of the domain that `pool check` tries to start.
+    package static let probeUUID = "686f6c64-6661-4374-8000-70726f626521"
+    /// How the manager refuses that start.
+    package static let probeRefusal = "the Holdfast hook is active"
+}

@@ -1,0 +1,46 @@
+import ManagerAPI
+import PoolModel
+
+/// The pool record as the next master would make it from the hosts' reports ([HOME-3]).
+struct FollowedRecord {
+    /// With the hosts' `HomeChange`s. It has the version of the record that it was made from.
+    let claimed: PoolRecord
+    /// With the definitions that they report, too.
+    let record: PoolRecord
+    /// The VMs of `record`, by UUID.
+    let vms: [String: VMEntry]
+    let ownVMs: Set<String>
+    /// The changes that `claimed` has in addition, and the highest number that any change is known to have.
+    let pending: [UInt64]
+    let newestNumber: UInt64
+
+    init(_ base: PoolRecord, liveset: LivesetSnapshot, reports: [Int: AgentReport], own: Int) {
+        pending = reports.flatMap { host, report in
+            (report.homes?.changes ?? []).filter { !base.hasTaken($0, of: host) }.map(\.number)
+        }.sorted()
+        newestNumber = max(pending.last ?? 0, base.takenChanges?.values.max() ?? 0)
+        let hasDefinitions = reports.values.contains {
+            $0.hypervisor.map { !$0.edits.isEmpty || !$0.drifts.isEmpty } == true
+        }
+        if pending.isEmpty, !hasDefinitions {
+            (claimed, record) = (base, base)
+        } else {
+            var input = DecisionInput(
+                liveset: liveset,
+                record: base,
+                reports: reports,
+                now: .distantPast,
+                wallSeconds: 0
+            )
+            input.budget = RecordBudget(bytes: .max)
+            var transaction = RecordTransaction(input)
+            transaction.record.version = base.version
+            transaction.takeHomeChanges()
+            claimed = transaction.record
+            transaction.followDefinitions()
+            record = transaction.record
+        }
+        vms = Dictionary(record.vms.compactMap { vm in vm.uuid.map { ($0, vm) } }) { first, _ in first }
+        ownVMs = Set(vms.filter { $0.value.home?.host == own }.keys)
+    }
+}

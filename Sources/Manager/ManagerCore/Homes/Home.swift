@@ -1,0 +1,132 @@
+package import ManagerAPI
+
+/// The one host whose hypervisor keeps a VM's definition ([HOME-1]).
+package struct Home: Codable, Hashable, Sendable {
+    /// The host's row.
+    package var host: Int
+    /// Names this stay. A host trusts its stored definition only if it was made for the same token.
+    package var token: String
+
+    /// The token of a home whose stored definition was there before the VM joined the pool.
+    static let found = "found"
+}
+
+/// What a host has decided about one of its own VMs ([HOME-3]).
+///
+/// It stands in the host's report until a master has taken it. Every host counts it before that, so it needs
+/// no master to have its effect.
+package struct HomeChange: Codable, Hashable, Sendable {
+    package enum Kind: Codable, Hashable, Sendable {
+        /// The VM joins the pool.
+        case protect(Registration)
+        /// It leaves the pool.
+        case release
+        /// Somebody has migrated it here while no master followed; this was its definition.
+        case arrival(NewDefinition)
+        /// The host has switched its autostart off.
+        case autostart
+        /// The host has dropped these checkpoints.
+        case lostCheckpoints([String])
+    }
+
+    /// Higher than that of every change that the host had seen.
+    package var number: UInt64
+    package var uuid: String
+    package var kind: Kind
+    /// Who asked, for the ledger.
+    package var by: String
+
+    func home(_ host: Int) -> Home { Home(host: host, token: "\(host)-\(number)") }
+}
+
+/// A VM that has left the pool, for hosts that learn of it late.
+package struct ReleasedVM: Codable, Hashable, Sendable {
+    package var uuid: String
+    /// The host that keeps its definition.
+    package var host: Int
+    package var autostarts: Bool
+
+    /// How many the pool record remembers.
+    static let limit = 256
+}
+
+/// What a host reports about stored definitions.
+package struct HomeReport: Codable, Hashable, Sendable {
+    /// Those that the pool record does not have yet, oldest first.
+    package var changes: [HomeChange] = []
+    /// What its hypervisor has besides the VMs whose home it is; nil until that has answered.
+    package var others: [KnownDomain]?
+    /// The UUIDs of its VMs that its hypervisor no longer has.
+    package var missing: [String] = []
+    /// By request: the UUIDs of the VMs that somebody is starting by hand ([HOME-2]).
+    package var handStarts: [String: String] = [:]
+    /// By UUID: why it cannot define a VM.
+    package var errors: [String: String] = [:]
+    /// The newest change of any host whose VM it has checked.
+    package var checkedChange: UInt64 = 0
+
+    package init() {}
+}
+
+/// What a host keeps about its VMs across its boots.
+package struct HomeBook: Codable, Hashable, Sendable {
+    /// By UUID: the `Home.token` for which the stored definition was made.
+    var tokens: [String: String] = [:]
+    var changes: [HomeChange] = []
+    /// The VMs outside the pool that are not new; nil before the first look.
+    var known: Set<String>?
+    /// The last boot in which the host has dealt with autostart.
+    var boot: String?
+
+    /// The token of a definition that must be made again.
+    static let spoiled = "spoiled"
+    /// The token of a definition whose VM is missing from the pool record, as it is before an import.
+    static let orphaned = "orphaned"
+}
+
+extension AgentReport {
+    var homes: HomeReport? { hypervisor?.homes }
+
+    /// Its hypervisor's stored definition of a VM whose home it is not.
+    func copy(of vm: VMEntry) -> KnownDomain? { homes?.others?.first { $0.uuid == vm.uuid && $0.isDefined } }
+}
+
+extension PoolRecord {
+    /// How the ledger's line about dropped checkpoints begins.
+    static let lostCheckpointWords = "its next backup must be a full one"
+
+    func hasTaken(_ change: HomeChange, of host: Int) -> Bool { change.number <= takenChanges?[host] ?? 0 }
+
+    /// Carries out a host's change, or only notes it as taken.
+    mutating func take(_ change: HomeChange, of host: Int, isAccepted: Bool, wallSeconds: Int64) {
+        takenChanges = (takenChanges ?? [:]).merging([host: change.number], uniquingKeysWith: max)
+        guard isAccepted else { return }
+        let name = vm(uuid: change.uuid)?.name ?? ""
+        func log(_ text: String) {
+            ledger.add(.found, vm: name, host: host, text: text, wallSeconds: wallSeconds)
+        }
+        switch change.kind {
+        case .protect(let registration):
+            carryOut(HostRequest(id: "", by: change.by, kind: .register(registration)), wallSeconds)
+            update(registration.name) { $0.home = change.home(host) }
+        case .release: carryOut(HostRequest(id: "", by: change.by, kind: .remove(name: name)), wallSeconds)
+        case .arrival(let definition):
+            redefine(name, definition)
+            update(name) { $0.home = change.home(host) }
+            log("somebody has migrated it, and its home has moved")
+        case .autostart: update(name) { $0.autostarts = true }
+        case .lostCheckpoints(let names):
+            log(
+                "\(PoolRecord.lostCheckpointWords): the checkpoints \(names.prefix(10).joined(separator: ", ")) did not"
+                    + " survive the end of its emulator, and were dropped"
+            )
+        }
+    }
+
+    /// Remembers where the definition of a VM stays when it leaves the pool.
+    mutating func noteRelease(of vm: VMEntry) {
+        guard let uuid = vm.uuid, let home = vm.home else { return }
+        let entry = ReleasedVM(uuid: uuid, host: home.host, autostarts: vm.autostarts == true)
+        released = ((released ?? []).filter { $0.uuid != uuid } + [entry]).suffix(ReleasedVM.limit)
+    }
+}

@@ -1,0 +1,145 @@
+import ManagerAPI
+
+/// Which host is a VM's home ([HOME-1]).
+extension RecordTransaction {
+    /// Takes the changes that hosts have made about their VMs, in the order in which they were made.
+    mutating func takeHomeChanges() {
+        let all = input.reports.flatMap { host, report in
+            (report.homes?.changes ?? []).filter { !record.hasTaken($0, of: host) }.map {
+                (host: host, change: $0)
+            }
+        }
+        for (host, var change) in all.sorted(by: { ($0.change.number, $0.host) < ($1.change.number, $1.host) }
+        ) {
+            let vm = record.vm(uuid: change.uuid)
+            var isAccepted = vm != nil
+            switch change.kind {
+            case .protect(var registration):
+                // The operator may have started or stopped it since.
+                registration.isStarted =
+                    input.reports[host]?.running.contains { $0.uuid == change.uuid } == true
+                change.kind = .protect(registration)
+                isAccepted =
+                    record.vm(registration.name) == nil
+                    && DefinitionRules.clash(registration.needs, with: record.vms) == nil
+            case .release:
+                isAccepted =
+                    vm?.home?.host == host
+                    && vm?.startOrders.contains { $0.host != host && !$0.isRunning } == false
+            case .arrival, .autostart, .lostCheckpoints: break
+            }
+            add(.homeChange(host: host, change, isAccepted: isAccepted))
+        }
+    }
+
+    /// Takes over what operators have changed on a VM's home.
+    ///
+    /// The last report of a dead home counts too.
+    mutating func followEdits() {
+        for (host, report) in input.reports.sorted(by: { $0.key < $1.key }) {
+            for var edit in report.hypervisor?.edits ?? [] {
+                guard let vm = edit.needs?.uuid.flatMap(record.vm(uuid:)), vm.home?.host == host,
+                    record.definitions[vm.definitionHash] != edit.text
+                else { continue }
+                // Only the home changes the definition, so the record has nothing newer.
+                edit.basedOn = vm.definitionHash
+                let hasNewDisk = edit.needs?.disks?.keys.contains { vm.needs?.disks?[$0] == nil } == true
+                let (doubt, version) = (follow(edit, for: vm), record.version)
+                amend(record.vm(uuid: vm.id)?.name ?? vm.name) { entry in
+                    // Whoever names another disk has answered the question which one is right.
+                    entry.doubt = doubt ?? (hasNewDisk && entry.startOrders.isEmpty ? nil : entry.doubt)
+                    if entry.failures > 0, entry.startOrders.isEmpty {
+                        (entry.failures, entry.checkedFrom) = (0, version)
+                    }
+                }
+            }
+        }
+    }
+
+    /// Keeps the stored definition of a new VM on the host that runs it.
+    ///
+    /// A guest that an earlier build has started may run beside an outdated one.
+    mutating func adoptDefinition(of vm: VMEntry, _ guest: RunningGuest, on host: Int) {
+        guard vm.home == nil, vm.search == .everyHost, let copy = input.reports[host]?.copy(of: vm),
+            guest.orderID == nil || copy.wasHome == true
+        else { return }
+        amend(vm.name) { $0.home = Home(host: host, token: Home.found) }
+    }
+
+    /// Moves each home to where its VM runs, and finds one for each VM that needs one.
+    mutating func followHomes() {
+        guard input.reports.values.contains(where: { $0.homes != nil }) else { return }
+        for vm in record.vms where vm.uuid != nil {
+            guard let order = vm.startOrders.first else {
+                if needsHome(vm) { findHome(for: vm) }
+                continue
+            }
+            guard vm.home?.host != order.host, evidence.guest(of: vm)?.isExecuting == true else { continue }
+            amend(vm.name) { ($0.home, $0.homeHost) = (Home(order), nil) }
+        }
+    }
+
+    /// A VM that waits for the operator needs a host on which it can be edited.
+    private func needsHome(_ vm: VMEntry) -> Bool {
+        guard let home = vm.home, input.liveset.hasHost(home.host) else { return true }
+        return vm.isWantedOn && vm.doubt != nil && vm.unreportedOrder == nil
+            && !input.liveset.liveset.contains(home.host)
+    }
+
+    private mutating func findHome(for vm: VMEntry) {
+        let (rows, version) = (input.liveset.rows, record.version)
+        if vm.home == nil, vm.search == .everyHost {
+            guard searchObstacle(vm) == nil else { return }
+            let all = rows.filter { mayBeOn($0) && input.reports[$0]?.copy(of: vm) != nil }
+            let former = all.filter { input.reports[$0]?.copy(of: vm)?.wasHome == true }
+            let hosts = former.isEmpty ? all : former
+            if let host = hosts.count == 1 ? hosts.first : hosts.first(where: { $0 == vm.homeHost }) {
+                // Its start waits until that host has reported its definition.
+                return amend(vm.name) {
+                    ($0.home, $0.checkedFrom) = (Home(host: host, token: Home.found), version)
+                }
+            }
+        }
+        // Otherwise its start gives it one.
+        guard !vm.isWantedOn || vm.failures > 0 || vm.doubt != nil else { return }
+        let wishes = [vm.homeHost, vm.release?.host, vm.spec.affinity].compactMap(\.self)
+        guard
+            let host = (wishes + rows).first(where: {
+                input.reports[$0]?.homes != nil && targetObjection($0) == nil
+            })
+        else { return }
+        amend(vm.name) { $0.home = Home(host: host, token: "\(version)") }
+    }
+
+    /// Why the home of a VM that is off cannot move to `host`; nil if it can.
+    func refusal(toMove vm: VMEntry, to host: Int?) -> String? {
+        guard let host else { return "'\(vm.name)' does not run; name its new home with --host" }
+        guard host != vm.home?.host else { return "\(name(host)) is the home of '\(vm.name)' already" }
+        if let saver = hostWithSavedMemory(of: vm) {
+            return
+                "'\(vm.name)' has a managed save image on \(name(saver)), which cannot move; resume it first"
+        }
+        return (targetObjection(host) ?? fitness.objection(to: vm, on: host)).map { "\(name(host)) \($0)" }
+    }
+}
+
+extension Home {
+    /// The home that a VM gets when it runs by this order.
+    init(_ order: StartOrder) { self.init(host: order.host, token: "\(order.orderID)") }
+}
+
+extension Evidence {
+    /// Another host that may be alive, and on which somebody has started the VM by hand or is doing so.
+    func handStart(of vm: VMEntry, besides own: Int) -> (host: Int, runs: Bool)? {
+        for host in liveset.liveset.sorted() where host != own {
+            guard let report = reports[host], let homes = report.homes,
+                report.number >= liveset.members[host] ?? 0,
+                liveset.certificate(for: host, number: report.number) == nil
+            else { continue }
+            let isFound = vm.startOrders.contains { $0.host == host && $0.cause == .found }
+            if let guest = report.guest(of: vm), guest.orderID == nil || isFound { return (host, true) }
+            if homes.handStarts.values.contains(vm.id) { return (host, false) }
+        }
+        return nil
+    }
+}

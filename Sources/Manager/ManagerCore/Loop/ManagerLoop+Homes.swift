@@ -1,0 +1,222 @@
+import DaemonAPI
+import ManagerAPI
+import PoolModel
+
+/// What the loop keeps for a driver whose hypervisor stores definitions.
+struct HomeState {
+    var keeper = HomeKeeper()
+    /// Nil until this run has read the record areas.
+    var followed: FollowedRecord?
+    /// What `followed` was made from.
+    var basis: (version: RecordVersion, news: Int, changes: [UInt64])?
+    var report = HomeReport()
+    /// The requests to protect or release that this host works on, by id.
+    var tasks: [String: HomeTask] = [:]
+    var handStarts: [HandStart] = []
+    /// By order: the reading after which this host would know of a start by hand.
+    var lookouts: [StartOrderID: UInt64] = [:]
+}
+
+/// This host as the home of VMs ([HOME-1], [HOME-3]).
+extension ManagerLoop {
+    /// High availability is off, and no host is known to think otherwise.
+    var isOff: Bool {
+        view.liveset?.poolState == .disabled
+            && !workingReports.values.contains { $0.facts?.phase == "member" }
+    }
+
+    /// The reports of the other hosts whose managers are not silent.
+    var workingReports: [Int: AgentReport] {
+        guard let core else { return [:] }
+        let silent = core.silentHosts
+        return core.payloads.filter { $0.key != core.agent.host && !silent.contains($0.key) }.mapValues(
+            \.report
+        )
+    }
+
+    /// Brings `homes.followed` up to date.
+    func followRecord() {
+        guard definitions != nil, let core, let liveset = view.liveset, view.readAt != nil,
+            let base = newestKnownRecord ?? blankRecord
+        else { return }
+        let own = core.agent.host
+        homes.keeper.book.changes.removeAll { base.hasTaken($0, of: own) }
+        homes.report.changes = homes.keeper.book.changes
+        let basis = (base.version, core.newsCount, homes.report.changes.map(\.number))
+        guard homes.basis.map({ $0 != basis }) ?? true else { return }
+        var reports = core.payloads.mapValues(\.report)
+        var report = reports[own] ?? AgentReport(host: own, boot: settings.boot)
+        (report.hypervisor, report.running) = (report.hypervisor ?? HypervisorReport(), listed().map(\.guest))
+        report.hypervisor?.homes = homes.report
+        reports[own] = report
+        let followed = FollowedRecord(base, liveset: liveset, reports: reports, own: own)
+        if followed.pending != homes.followed?.pending ?? [] { digest = RecordDigest() }
+        (homes.followed, homes.basis) = (followed, basis)
+        view.claimed = followed.pending.isEmpty && newestKnownRecord != nil ? nil : followed.claimed
+    }
+
+    /// Defines and undefines VMs, so that the hypervisor has exactly those whose home is this host.
+    func keepHomes(_ now: MonotonicInstant) {
+        guard let definitions else { return }
+        followRecord()
+        definitions.takeNews().forEach(take)
+        defer { hypervisor.homes = homes.report }
+        guard let followed = homes.followed, let own = core?.agent.host else { return }
+        let leaving = homes.keeper.book.tokens.filter {
+            followed.vms[$0.key] == nil && $0.value != HomeBook.orphaned
+        }
+        definitions.guardStarts(of: Set(followed.vms.keys).union(leaving.keys))
+        guard let domains = definitions.domains else { return }
+        let guests = driver.guests().map { RunningGuest($0) }
+        let scene = HomeKeeper.Scene(
+            own: own,
+            record: followed.record,
+            vms: followed.vms,
+            ownVMs: followed.ownVMs,
+            domains: domains,
+            guests: guests,
+            reports: workingReports,
+            isOff: isOff,
+            now: now
+        )
+        var keeper = homes.keeper
+        let chores = keeper.step(scene, isRecorded: isRecorded)
+        homes.keeper = keeper
+        let errors = homes.report.errors
+        homes.report.errors = [:]
+        for chore in chores { carryOut(chore, followed, definitions, formerErrors: errors) }
+        homes.report.others = domains.values.filter { domain in
+            domain.uuid != StartHook.probeUUID && followed.vms[domain.uuid]?.home?.host != own
+        }.sorted { $0.uuid < $1.uuid }.map { domain in
+            var domain = domain
+            domain.wasHome = homes.keeper.book.tokens[domain.uuid] == HomeBook.orphaned ? true : nil
+            return domain
+        }
+        homes.report.missing = followed.ownVMs.filter { uuid in
+            domains[uuid] == nil && followed.vms[uuid].map { isSettled($0) } == true
+        }.sorted()
+        autostart(followed, domains)
+        protectNewVMs(followed, domains)
+        workOnTasks(now)
+        followRecord()
+    }
+
+    /// Whether this host's stored definition of the VM is the current one.
+    func isSettled(_ vm: VMEntry) -> Bool {
+        guard let own = core?.agent.host ?? view.copy?.own else { return false }
+        let guest = vm.home?.host == own ? nil : driver.guests().first { $0.uuid == vm.id }
+        return homes.keeper.isSettled(vm, on: own, guest: guest.map { RunningGuest($0) })
+    }
+
+    /// Whether every later master will count a change of this host that no master has taken yet.
+    func isRecorded(_ change: HomeChange) -> Bool {
+        guard let core, isOff else { return false }
+        return core.payloads[core.agent.host]?.report.homes?.changes.contains { $0.number == change.number }
+            == true
+    }
+
+    /// Notes a change of one of this host's VMs.
+    @discardableResult
+    func make(_ kind: HomeChange.Kind, of uuid: String, by: String) -> HomeChange {
+        let highest = max(homes.followed?.newestNumber ?? 0, homes.keeper.book.changes.last?.number ?? 0)
+        let change = HomeChange(
+            number: max(highest + 1, UInt64(max(host.wallSeconds, 0))),
+            uuid: uuid,
+            kind: kind,
+            by: by
+        )
+        homes.keeper.book.changes.append(change)
+        return change
+    }
+
+    private func take(_ news: StoreNews) {
+        switch news {
+        case .notice(let text): log.notice(text)
+        case .warning(let text): log.warning(text)
+        case .undefined(let uuid): homes.keeper.undefined.insert(uuid)
+        case .lostCheckpoints(let uuid, let names): make(.lostCheckpoints(names), of: uuid, by: "")
+        }
+    }
+
+    private func carryOut(
+        _ chore: HomeKeeper.Chore,
+        _ followed: FollowedRecord,
+        _ definitions: any DefinitionStore,
+        formerErrors: [String: String]
+    ) {
+        switch chore {
+        case .define(let uuid, let token):
+            guard let vm = followed.vms[uuid], let tracked = TrackedVM(vm, in: followed.record) else {
+                return
+            }
+            do throws(HypervisorError) {
+                try definitions.define(tracked, token: token)
+                homes.keeper.book.tokens[uuid] = token
+                log.info("'\(vm.name)' is defined here, on its home", metadata: ["vm": vm.name])
+            } catch {
+                homes.report.errors[uuid] =
+                    if case .failed(_, let reason) = error { String(reason.prefix(300)) } else {
+                        formerErrors[uuid]
+                    }
+            }
+        case .undefine(let uuid): definitions.undefine(uuid)
+        case .setAutostart(let uuid, let isOn): definitions.setAutostart(uuid, isOn)
+        case .letGo(let uuid):
+            definitions.disown(uuid)
+            homes.keeper.book.tokens[uuid] = nil
+            homes.keeper.book.known?.insert(uuid)
+        case .change(let uuid, let kind, let by): make(kind, of: uuid, by: by)
+        }
+    }
+
+    /// Stands in for the hypervisor's autostart after a boot, while no master starts VMs.
+    private func autostart(_ followed: FollowedRecord, _ domains: [String: KnownDomain]) {
+        let former = homes.keeper.book.boot
+        guard former != settings.boot, isOff || view.liveset?.isMember == true else { return }
+        homes.keeper.book.boot = settings.boot
+        guard former != nil, isOff else { return }
+        for uuid in followed.ownVMs.sorted()
+        where followed.vms[uuid]?.autostarts == true && domains[uuid]?.isRunning == false {
+            definitions?.startByHand(uuid)
+        }
+    }
+
+    /// What the hypervisor has of a VM now; its text is that of `former` if nothing has changed.
+    func presentDefinition(of vm: VMEntry, recorded: String, former: NewDefinition?) -> LiveDefinition? {
+        let text = former?.basedOn == vm.definitionHash ? former?.text : nil
+        return definitions?.definition(
+            DefinitionQuery(
+                uuid: vm.id,
+                former: text ?? recorded,
+                isHome: isSettled(vm),
+                isWantedOn: vm.isWantedOn
+            )
+        )
+    }
+
+    /// The changes of the VMs whose home is this host, and that have no order here.
+    func edits(in record: PoolRecord) -> [NewDefinition] {
+        digest.resting.compactMap { vm in
+            let former = hypervisor.edits.first { $0.needs?.uuid == vm.uuid }
+            guard let recorded = record.definitions[vm.definitionHash] else { return nil }
+            let live = isSettled(vm) ? presentDefinition(of: vm, recorded: recorded, former: former) : nil
+            let edit =
+                live.map { NewDefinition(text: $0.text, basedOn: vm.definitionHash, needs: $0.needs) }
+                ?? (former?.basedOn == vm.definitionHash ? former : nil)
+            return edit?.text == recorded ? nil : edit
+        }
+    }
+}
+
+extension TrackedVM {
+    init?(_ vm: VMEntry, in record: PoolRecord) {
+        guard let uuid = vm.uuid, let text = record.definitions[vm.definitionHash] else { return nil }
+        self.init(
+            uuid: uuid,
+            definition: text,
+            isWantedOn: vm.isWantedOn,
+            firmware: record.firmwarePlan(of: vm)
+        )
+        (name, startsEarly, homes) = (vm.name, vm.startsEarly, vm.diskHomes)
+    }
+}

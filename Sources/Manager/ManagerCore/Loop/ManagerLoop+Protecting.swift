@@ -1,0 +1,120 @@
+import ManagerAPI
+import PoolModel
+
+/// A request to protect or release VMs of this host, from its arrival until it is withdrawn.
+struct HomeTask {
+    let seenAt: MonotonicInstant
+    /// The VMs for which a change was made, with their names; nil until the hypervisor has listed them.
+    var changed: [(uuid: String, name: String)]?
+    var refusals: [String] = []
+    var answer: HostAnswer?
+}
+
+/// `vm protect` and `vm release`, which a VM's own host carries out ([HOME-3]).
+extension ManagerLoop {
+    func workOnTasks(_ now: MonotonicInstant) {
+        let requests = view.tasks.filter { $0.isMeant(for: settings.host) }
+        homes.tasks = homes.tasks.filter { id, _ in requests.contains { $0.id == id } }
+        for request in requests {
+            guard case .task(.protection(let asked)) = request.kind else { continue }
+            var task = homes.tasks[request.id] ?? HomeTask(seenAt: now)
+            if task.changed == nil, definitions?.hasListed(since: task.seenAt) == true {
+                (task.changed, task.refusals) =
+                    asked.spec.map { protect(asked.uuids, $0, by: request.by) }
+                    ?? release(asked.uuids, by: request.by)
+            } else if task.answer == nil, let changed = task.changed {
+                task.answer = answer(to: request.id, changed, task.refusals, isRelease: asked.spec == nil)
+            }
+            homes.tasks[request.id] = task
+        }
+    }
+
+    /// Protects the VMs that somebody has defined since the pool's `protect-new-vms` was set.
+    func protectNewVMs(_ followed: FollowedRecord, _ domains: [String: KnownDomain]) {
+        let outside = Set(domains.values.filter { $0.isDefined && followed.vms[$0.uuid] == nil }.map(\.uuid))
+        defer { homes.keeper.book.known = outside }
+        guard followed.record.settings.protectsNewVMs == true, let known = homes.keeper.book.known else {
+            return
+        }
+        let others = workingReports.values.flatMap { $0.homes?.others ?? [] }.map(\.uuid)
+        let new = outside.subtracting(known).subtracting(others).subtracting(
+            followed.record.released?.map(\.uuid) ?? []
+        )
+        guard !new.isEmpty else { return }
+        var spec = VMSpec()
+        spec.priority = .restart
+        for text in protect(new.sorted(), spec, by: "protect-new-vms").refusals { log.warning(text) }
+    }
+
+    private func protect(_ uuids: [String], _ spec: VMSpec, by: String) -> (
+        changed: [(uuid: String, name: String)], refusals: [String]
+    ) {
+        guard let followed = homes.followed, let own = core?.agent.host else { return ([], []) }
+        var transaction = ReportBuilder(view).transaction(followed.record, budget: core?.budget)
+        var (changed, refusals) = ([(uuid: String, name: String)](), [String]())
+        for uuid in uuids where followed.vms[uuid] == nil {
+            let query = DefinitionQuery(uuid: uuid, former: "", isHome: true, isWantedOn: true)
+            let domain = definitions?.domains?[uuid]
+            guard let domain, let live = definitions?.definition(query) else {
+                refusals.append(
+                    "'\(domain?.name ?? uuid)' is not protected: libvirt on \(settings.host) does not describe it; try again"
+                )
+                continue
+            }
+            var registration = Registration(name: domain.name, spec: spec, definition: live.text)
+            (registration.needs, registration.isStarted) = (live.needs, domain.isRunning)
+            if spec.memoryMiB == 0 { registration.spec.memoryMiB = live.needs?.memoryMiB ?? domain.memoryMiB }
+            let request = HostRequest(id: uuid, by: by, kind: .register(registration))
+            let answer = RequestRules.answer(request, transaction)
+            if let reason = answer.isAccepted ? tracker?.objection(to: live.text) : answer.text {
+                refusals.append("'\(domain.name)' is not protected: \(reason)")
+                continue
+            }
+            transaction.add(.answer(request, answer))
+            homes.keeper.book.tokens[uuid] = make(.protect(registration), of: uuid, by: by).home(own).token
+            changed.append((uuid, domain.name))
+        }
+        return (changed, refusals)
+    }
+
+    private func release(_ uuids: [String], by: String) -> (
+        changed: [(uuid: String, name: String)], refusals: [String]
+    ) {
+        var (changed, refusals) = ([(uuid: String, name: String)](), [String]())
+        for vm in uuids.compactMap({ homes.followed?.vms[$0] }) {
+            guard isSettled(vm), vm.home?.host == core?.agent.host,
+                isOff || vm.startOrders.allSatisfy(\.isRunning)
+            else {
+                refusals.append(
+                    "'\(vm.name)' is not released, because it is being started or moved; try again"
+                )
+                continue
+            }
+            make(.release, of: vm.id, by: by)
+            changed.append((vm.id, vm.name))
+        }
+        return (changed, refusals)
+    }
+
+    /// Nil until the pool has every change for certain.
+    private func answer(
+        to id: String,
+        _ changed: [(uuid: String, name: String)],
+        _ refusals: [String],
+        isRelease: Bool
+    ) -> HostAnswer? {
+        var refusals = refusals
+        for (uuid, name) in changed {
+            guard homes.keeper.book.changes.allSatisfy({ $0.uuid != uuid || isRecorded($0) }) else {
+                return nil
+            }
+            let isInPool = homes.followed?.vms[uuid] != nil
+            if isInPool == isRelease {
+                refusals.append("'\(name)' was changed by somebody else at the same time; try again")
+            } else if isRelease, homes.keeper.book.tokens[uuid] != nil {
+                return nil
+            }
+        }
+        return HostAnswer(id: id, isAccepted: refusals.isEmpty, text: refusals.joined(separator: "\n"))
+    }
+}

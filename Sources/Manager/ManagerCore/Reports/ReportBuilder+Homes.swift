@@ -1,0 +1,95 @@
+import DaemonAPI
+import ManagerAPI
+import PoolModel
+
+/// The VMs outside the pool, and the pool's VMs while no master follows them.
+extension ReportBuilder {
+    /// The VMs that a host's hypervisor has and the pool has not; nil unless hypervisors store definitions.
+    var outside: [VMReport]? {
+        guard reports.values.contains(where: { $0.homes != nil }) else { return nil }
+        let (inside, silent) = (Set(record?.vms.map(\.id) ?? []), view.core?.silentHosts ?? [])
+        return liveset.rows.flatMap { row in
+            (reports[row]?.homes?.others ?? []).filter { !inside.contains($0.uuid) }.map { domain in
+                var vm = VMReport()
+                (vm.name, vm.uuid, vm.memoryMiB, vm.home) = (
+                    domain.name, domain.uuid, domain.memoryMiB, name(row)
+                )
+                (vm.host, vm.isWantedOn) = (domain.isRunning ? name(row) : nil, domain.isRunning)
+                vm.state = silent.contains(row) ? "unknown" : domain.isRunning ? "running" : "off"
+                vm.note = "\(domain.isRunning ? "runs" : "is defined") on \(name(row)), outside the pool"
+                return vm
+            }
+        }.sorted { ($0.name, $0.home ?? "") < ($1.name, $1.home ?? "") }
+    }
+
+    /// The hosts whose hypervisors have not said which VMs they have; nil if there are none.
+    var unlistedHosts: [String]? {
+        guard reports.values.contains(where: { $0.homes != nil }) else { return nil }
+        let rows = liveset.rows.filter { reports[$0]?.homes?.others == nil }
+        return rows.isEmpty ? nil : rows.map(name)
+    }
+
+    /// While high availability is off: the pool as its first master would find it.
+    ///
+    /// Operators start, stop and migrate VMs meanwhile, and only the hosts' reports show that.
+    package var assumingArmed: ReportBuilder {
+        guard liveset.poolState == .disabled, view.hasReadAreas,
+            reports.values.contains(where: { $0.homes != nil }),
+            var record = followedRecord
+        else { return self }
+        var armed = self
+        let rows = liveset.rows.filter { reports[$0] != nil && view.core?.silentHosts.contains($0) == false }
+        armed.liveset.epoch = max(liveset.epoch, 1)
+        armed.liveset.members = Dictionary(uniqueKeysWithValues: rows.map { ($0, reports[$0]?.number ?? 0) })
+        (armed.liveset.liveset, armed.liveset.storageLive) = (Set(liveset.rows), Set(rows))
+        (armed.liveset.certificates, armed.liveset.failed) = ([], [])
+        for row in rows {
+            armed.reports[row]?.epoch = armed.liveset.epoch
+            armed.reports[row]?.facts?.phase = "member"
+            armed.reports[row]?.results = []
+        }
+        for vm in record.vms {
+            guard let home = vm.home?.host else { continue }
+            let host = ([home] + rows).first { reports[$0]?.guest(of: vm) != nil }
+            let ended = vm.startOrders.first.flatMap { reports[$0.host]?.result(of: $0.orderID) }
+            let isMeantOff =
+                ended?.mark == .byHand || ended?.outcome == .saved
+                || vm.release == nil && vm.startOrders.isEmpty
+            let order = host.map { host in
+                var order = StartOrder(
+                    host: host,
+                    number: reports[host]?.number ?? 0,
+                    orderID: reports[host]?.guest(of: vm)?.orderID ?? record.takeOrderID(),
+                    masterNumber: 0,
+                    issued: record.version,
+                    cause: .found,
+                    proofs: [],
+                    wallSeconds: reports[host]?.beatWallSeconds ?? 0
+                )
+                order.isRunning = true
+                return order
+            }
+            record.update(vm.name) { entry in
+                (entry.startOrders, entry.search) = (order.map { [$0] } ?? [], nil)
+                entry.isWantedOn = host != nil || vm.isWantedOn && !isMeantOff
+                entry.note =
+                    host.map { "runs on \(name($0))" }
+                    ?? (entry.isWantedOn ? "is started when high availability is on" : "is off")
+            }
+        }
+        armed.record = record
+        return armed
+    }
+}
+
+extension ManagerView {
+    /// A host whose manager works and could not read a request about homes; nil if there is none.
+    package var hostWithoutHomes: String? {
+        guard let core else { return nil }
+        let silent = core.silentHosts
+        return hosts.indices.first { row in
+            !hosts[row].isEmpty && !silent.contains(row)
+                && core.payloads[row].map { $0.report.homes == nil } == true
+        }.map { hosts[$0] }
+    }
+}
