@@ -173,7 +173,7 @@ def test_second_copies(pool):
     stays_single(guest, None)
     guest.says("waits for lab3")
     pool.heal()
-    guest.wait_until_running()
+    within(30, "the pool takes libvirt's name", lambda: guest.entry["name"] == "by-hand")
     guest.ask("set", "affinity=lab1")
     guest.settles()
     guest.virsh("destroy")

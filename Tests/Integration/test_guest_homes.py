@@ -1,6 +1,5 @@
 """A protected VM is defined on one host, and no other copy can do harm (docs/LIBVIRT.md)."""
 
-import json
 import time
 
 import pytest
@@ -30,7 +29,7 @@ def refused(pool, host, guest):
 
 def disable(pool):
     pool.holdfast("pool", "ha-disable", "--yes")
-    within(30, "every host is disarmed", lambda: all(pool.status(host)["phase"] == "disabled" for host in pool.hosts))
+    within(30, "every host is disarmed", lambda: all("not armed" in pool.holdfast("status", on=host, check=False).stdout for host in pool.hosts))
     time.sleep(3)
 
 
@@ -215,10 +214,10 @@ def test_a_release_that_a_host_has_missed(pool):
 def test_a_new_record_keeps_the_definitions(pool):
     """An import from an old backup must not put an old definition over a newer one."""
     guest = Guest(pool, "db").protect("lab2")
-    backup = json.loads(pool.holdfast("pool", "export", "-").stdout)
+    pool.holdfast("pool", "export", pool.work / "backup")
     guest.snapshot()
     pool.holdfast("vm", "release", "db")
     pool.virsh("lab2", "destroy", "db")
-    pool.holdfast("pool", "import", "-", "--yes", input=json.dumps(backup))
+    pool.holdfast("pool", "import", pool.work / "backup", "--yes")
     guest.wait_until_running()
     guest.check_disk()

@@ -126,16 +126,16 @@ def test_incremental_backups(pool):
     def back_up(level):
         guest.counts_on()
         guest.virsh("suspend")
-        run("virtnbdbackup", "-U", pool.uri(guest.host), "-d", "db", "-l", level, "-i", "vdb", "-o", folder, "-f", pool.work / "nbd")
+        pool.beside_libvirt(guest.host, "virtnbdbackup", "-d", "db", "-l", level, "-i", "vdb", "-o", folder, "-f", pool.work / "nbd")
         restored = pool.work / f"restored{time.monotonic()}"
-        run("virtnbdrestore", "-U", pool.uri(guest.host), "-a", "restore", "-i", folder, "-o", restored, "-f", pool.work / "nbd")
+        pool.beside_libvirt(guest.host, "virtnbdrestore", "-a", "restore", "-i", folder, "-o", restored, "-f", pool.work / "nbd")
         if run("qemu-img", "compare", "-U", guest.disk, restored / "db", check=False).returncode:
             raise Broken(f"the {level} backup differs from the disk: {list(restored.iterdir())}")
         guest.virsh("resume")
 
     for step, _ in enumerate(homes(guest)):
         if step == 2:
-            within(30, "a full backup is announced", lambda: pool.alerted("checkpoints-lost", "must be a full one"))
+            within(30, "a full backup is announced", lambda: pool.alerted("checkpoints-lost", "must be a full one", on=pool.master()))
             expect(not guest.virsh("checkpoint-list", "--name").split(), "the checkpoints are gone")
         if step != 1:
             folder = pool.work / f"backup{step}"
@@ -161,7 +161,7 @@ def test_virt_install_xml_and_clone(pool):
         expect(step == 0 or f"step{step - 1}" in guest.virsh("desc", "--config"), "the edit has travelled")
         run("virt-xml", "--connect", pool.uri(home), "made", "--edit", "--metadata", f"description=step{step}")
         guest.stop()
-        run("virt-clone", "--connect", pool.uri(home), "--original", "made", "--name", f"clone{step}", "--file", guest.new_path())
+        run("virt-clone", "--connect", pool.uri(home), "--original", "made", "--name", f"clone{step}", "--preserve-data", "--file", guest.new_disk())
         pool.virsh(home, "start", f"clone{step}")
         guest.virsh("start")
         within(20, "the clone is a new VM outside the pool", lambda: f"clone{step}" in json.dumps(pool.ask("vm", "list")["outside"]))

@@ -43,7 +43,7 @@ def procedures():
             elif is_step := bool(re.match(r"\d+\. ", line) or is_step and line.startswith("   ")):
                 commands = re.findall(r"[Rr]un `(.*?)`", line) + re.findall(r"and then `(.*?)`", line)
             for command in commands:
-                if re.match(r"(virsh .*\| )?holdfast |systemctl ", command):
+                if re.match(r"holdfast |systemctl ", command):
                     found.setdefault(section, []).append(command)
     return found
 
@@ -57,12 +57,12 @@ class MadePool(BarePool, RecoveringPool):
 
 
 class GuestPool(LibvirtPool, RecoveringPool):
-    """Real libvirt, on which the protected VM db runs and web is only defined."""
+    """Real libvirt, on which the protected VM db and the ordinary VM web run."""
 
     def after_boot(self):
         super().after_boot()
-        Guest(self, "db").start("lab2")
-        self.virsh("lab1", "define", "/dev/stdin", input=Guest(self, "web").xml)
+        Guest(self, "db").protect("lab2")
+        self.virsh("lab1", "start", Guest(self, "web").define("lab1").uuid)
         self.second, self.definitions = "", {}
 
     def is_whole(self):
@@ -158,7 +158,7 @@ PLAYED = {
     "POOL: change heartbeat.*, policy.* or fencing.*": (None, {}),
     "POOL: change alerts.*, or a key without a section": (lambda _: {"KEY=VALUE": "parallel-moves=3"}, {}),
     "PAGE: The support bundle": (None, {}),
-    "LIBVIRT: Register a VM": (None, {"kind": GuestPool}),
+    "LIBVIRT: Protect a VM": (None, {"kind": GuestPool}),
     "RECOVERY: Early start": (None, {"kind": GuestPool}),
     "MONITORING: Alerts by mail, webhook and Alertmanager": (name_receiver, {}),
     "RECOVERY: Set them up": (wire_board, {}),
@@ -194,10 +194,6 @@ def begin(pool, command):
     """Starts one step; a restart is done on one host after the other."""
     if command.startswith("holdfast"):
         return pool.begin(words_of(pool, command, pool.operator))
-    if command.startswith("virsh"):
-        source, command = command.split(" | ")
-        (file := pool.work / "piped").write_text(pool.virsh(pool.operator, *source.split()[1:]))
-        return pool.begin(["sh", "-c", '"$@" < "$0"', file, *words_of(pool, command, pool.operator)])
     program = command.removeprefix("systemctl restart ")
     for host in set(pool.hosts) - pool.away:
         pid = pool.pid(host, program)

@@ -152,6 +152,9 @@ extension Engine {
         )
     }
 
+    /// Guests that appear after the number is spent were started by hand, and join with the next one ([JOIN-3]).
+    var hasGuestsOfItsNumber: Bool { hasGuests && !fence.isSpent }
+
     /// Advances a host that is leaving or disabled.
     ///
     /// The last member does not wait for a view ([LEAVE-1]). A disabled host without guests spends its number
@@ -169,7 +172,7 @@ extension Engine {
             if adopted.state == .enabling || known.state != .disabled {
                 return followEnabled(now: now, into: &orders)
             }
-            guard !hasGuests else { return }
+            guard !hasGuestsOfItsNumber else { return }
             var behind = false
             for host in members where host != own && peers[host.row].shownEpoch < adopted.epoch {
                 behind = true
@@ -191,7 +194,7 @@ extension Engine {
     /// The host spends its number, so that nobody waits for it, and rejoins under a new one. If the pool was
     /// disabled meanwhile, it first waits for a request to enable it.
     private mutating func followEnabled(now: MonotonicInstant, into orders: inout Orders) {
-        guard !hasGuests else { return }
+        guard !hasGuestsOfItsNumber else { return }
         mark(.join3LeftBehind)
         spend(into: &orders)
         let isWanted = known.state != .disabled || someoneAsksEnable(now: now)

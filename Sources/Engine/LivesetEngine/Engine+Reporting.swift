@@ -109,7 +109,7 @@ extension Engine {
 
     /// The join obstacle of a host that is disarmed because the pool is disabled or left it behind.
     private func leftBehindObstacle(now: MonotonicInstant) -> (obstacle: JoinObstacle, hosts: HostSet)? {
-        guard hasGuests else { return (.poolDisabled, HostSet()) }
+        guard hasGuestsOfItsNumber else { return (.poolDisabled, HostSet()) }
         guard isWaitingToComeBack else { return (.guestsFromBefore, HostSet()) }
         // The other hosts are being enabled, so only this host's watchdog is missing.
         if known.state == .enabling && !liveMembers(now: now).isEmpty { return (.watchdog, HostSet()) }

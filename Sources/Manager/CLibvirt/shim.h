@@ -69,12 +69,13 @@ static inline void hf_libvirt_watch_also(
 }
 
 static inline void hf_libvirt_on_power(
-    virConnectPtr c, virDomainPtr d, const char *event, long long seconds, unsigned micros, const char *details, void *relay
+    virConnectPtr c, virDomainPtr d, const char *event, long long seconds, unsigned micros,
+    const char *details, void *relay
 ) {
     hf_libvirt_relay(c, d, strcmp(event, "RESET") ? HF_LIBVIRT_POWER_BUTTON : HF_LIBVIRT_RESET, relay);
 }
 
-/* Registers `changed` for QEMU's own events of the power and reset buttons. `release` is called in any case. */
+/* Registers `changed` for QEMU's events of the power and reset buttons. `release` is called in any case. */
 static inline void hf_libvirt_watch_power(
     virConnectPtr connection, virConnectDomainEventCallback changed, void *context, virFreeCallback release
 ) {

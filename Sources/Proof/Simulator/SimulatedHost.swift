@@ -117,6 +117,7 @@ final class SimulatedHost {
     let localCopy = SimulatedCopyFile()
     /// What its hypervisor keeps on the host's disk, by VM.
     var storedDefinitions: [String: String] = [:]
+
     /// Counts the runs of the manager, so that the events of an earlier run are dropped.
     var managerRun: UInt32 = 0
     /// By the instant at which they land; a path that answers with errors leaves thousands.

@@ -2,6 +2,7 @@
 
 import json
 import re
+import subprocess
 import tempfile
 import uuid
 from pathlib import Path
@@ -125,7 +126,7 @@ class Guest:
         return within(seconds, f"{self.name} runs", runs)
 
     def recorded(self, on=None):
-        vms = json.loads(self.pool.holdfast("pool", "export", "-", on=on).stdout)["vms"]
+        vms = json.loads(self.pool.holdfast("pool", "export", "-", on=on, stderr=subprocess.DEVNULL).stdout)["vms"]
         return "".join(vm["definition"] for vm in vms if vm["needs"]["uuid"] == self.uuid)
 
     def is_recorded(self, text):

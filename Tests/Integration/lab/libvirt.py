@@ -70,8 +70,12 @@ class LibvirtPool(Pool):
         for program in ("libvirtd", "holdfast-manager"):
             run("nsenter", "-m", "-p", "-t", self.pid(host, program), *words)
 
-    def alerted(self, name, phrase):
-        lines = self.holdfast("events", "--last", "1000", "--json").stdout.splitlines()
+    def beside_libvirt(self, host, *words, **options):
+        """Runs a tool for which the host's libvirtd is the local one."""
+        return run("nsenter", "-m", "-t", self.pid(host, "libvirtd"), *words, **options)
+
+    def alerted(self, name, phrase, on=None):
+        lines = self.holdfast("events", "--last", "1000", "--json", on=on).stdout.splitlines()
         return any(f'"{name}"' in line and phrase in line for line in lines)
 
     def stop_manager(self, host):

@@ -204,7 +204,8 @@ extension LibvirtTests {
 
         @Test("a definition is listed with its autostart, which can be switched off, and can be removed")
         func autostart() throws {
-            let (driver, uuid) = (try makeDriver(), try DomainXML(order.definition).uuid)
+            let driver = try #require(try makeDriver() as? LibvirtDriver)
+            let uuid = try DomainXML(order.definition).uuid
             let file = ground.folder(of: 0) + "/defined.xml"
             try FileTree.write(order.definition, to: file)
             #expect(ground.ask(0, "define", file).contains("defined"))

@@ -131,7 +131,7 @@ struct RealityTests {
     @Test("a definition that cannot be stored keeps the VM down until the operator decides")
     mutating func doubt() throws {
         run()
-        try reportDrift(String(repeating: "x", count: 70_000))
+        try reportDrift(String(repeating: "x", count: 800_000))
         loseHost()
         pool.ask(.start(name: "db", host: nil), with: &decider)
         answer()

@@ -45,7 +45,8 @@ struct VMChoice: ParsableArguments {
             guard attempt < 15 else {
                 throw CommandFailure(
                     .missing,
-                    "libvirt has no VM '\(missing)' on \(host ?? "any host that answers"); nothing was changed. 'holdfast vm list' shows all"
+                    "libvirt has no VM '\(missing)' on \(host ?? "any host that answers");"
+                        + " nothing was changed. 'holdfast vm list' shows all"
                 )
             }
             usleep(200_000)
@@ -81,8 +82,8 @@ extension VMRequest {
             let status = try handIn(command(host, vms.compactMap(\.uuid)), wait: waiting.wait)
             guard let answer = status.answers?[host] else {
                 refusals.append(
-                    "\(host) has not confirmed the change of \(vms.map(\.name).joined(separator: ", ")), which may still follow;"
-                        + " see 'holdfast status' and 'holdfast vm list'"
+                    "\(host) has not confirmed the change of \(vms.map(\.name).joined(separator: ", ")),"
+                        + " which may still follow; see 'holdfast status' and 'holdfast vm list'"
                 )
                 continue
             }
@@ -138,7 +139,8 @@ struct VMProtect: VMRequest {
             else {
                 let hosts = copies.compactMap(\.home).joined(separator: " and ")
                 outcome.refusals.append(
-                    "'\(copies[0].name)' is not protected: \(hosts) have it; name the one with its newest definition with --host"
+                    "'\(copies[0].name)' is not protected: \(hosts) have it;"
+                        + " name the one with its newest definition with --host"
                 )
                 continue
             }
@@ -191,7 +193,8 @@ struct VMProtect: VMRequest {
         }
         outcome.notes.append(after.unprotectedWords)
         try outcome.conclude(output) { vm in
-            "\(vm.name) is \(vm.haRestartPriority.isEmpty ? "in the pool" : "protected"); it \(vm.host.map { "runs on \($0)" } ?? "is off, and defined on \(vm.home ?? "no host")")"
+            let place = vm.host.map { "runs on \($0)" } ?? "is off, and defined on \(vm.home ?? "no host")"
+            return "\(vm.name) is \(vm.haRestartPriority.isEmpty ? "in the pool" : "protected"); it \(place)"
         }
         if names.intersection(check.unstartable + (check.bound ?? [])).count > 0 {
             throw ExitCode(ExitStatus.reduced.rawValue)
@@ -205,8 +208,9 @@ struct VMRelease: VMRequest {
         commandName: "release",
         abstract: "Take libvirt VMs out of the pool, running or not.",
         discussion: """
-            Each VM stays on its host as it is, with its snapshots, and gets its autostart back. The command also works \
-            while high availability is off. If the VM's host is gone for good, use 'holdfast vm migrate' first.
+            Each VM stays on its host as it is, with its snapshots, and gets its autostart back. The \
+            command also works while high availability is off. If the VM's host is gone for good, use \
+            'holdfast vm migrate' first.
 
             EXAMPLE: holdfast vm release web
             EXAMPLE: holdfast vm release --all --host lab2

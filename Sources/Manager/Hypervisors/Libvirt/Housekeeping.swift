@@ -23,16 +23,28 @@ struct Housekeeping {
         }
     }
 
+    /// Does for a start by hand what the pool does before its own starts.
+    func prepare(_ domain: DomainXML, firmware: [FirmwareFile]) throws(LibvirtError) {
+        do {
+            try StartChecks(domain: domain, connection: connection).refreshVolumes(of: domain.name)
+            for file in firmware { try file.restore() }
+        } catch {
+            throw LibvirtError(.refused, "\(error)")
+        }
+    }
+
     /// Makes `recorded` the stored definition; returns the snapshots and checkpoints that libvirt refused.
-    func define(_ recorded: RecordedDomain, named name: String) throws(LibvirtError) -> [String] {
+    func define(_ recorded: RecordedDomain, named name: String, keepsHistory: Bool) throws(LibvirtError)
+        -> [String]
+    {
         var recorded = recorded
-        if connection.name(of: uuid) != nil {
-            try save()
+        try save()
+        if connection.name(of: uuid) != nil, !keepsHistory {
             // An old copy can have saved memory and snapshots, which a new definition would inherit.
             try connection.undefine(uuid)
             try connection.removeManagedSave(uuid)
         }
-        if connection.name(of: uuid) != nil {
+        if try connection.domains().contains(where: { $0.uuid == uuid }) {
             let live = try? XMLTree(parsing: connection.text(of: uuid, .live))
             guard let live else {
                 throw LibvirtError(.refused, "libvirt does not describe the running domain")
@@ -60,7 +72,7 @@ struct Housekeeping {
                     try connection.redefineCheckpoint(item.document, of: uuid, validates: false)
                 }
             } catch {
-                guard connection.isAlive else { throw error }
+                guard connection.isAlive, error.kind != .busy else { throw error }
                 refused.append("'\(name)' (\(error))")
             }
         }

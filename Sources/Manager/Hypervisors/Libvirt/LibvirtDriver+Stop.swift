@@ -141,7 +141,16 @@ extension LibvirtDriver {
     /// The end to report for a domain that is gone; nil if none is reported.
     func ending(of run: DomainRun, _ now: MonotonicInstant) -> GuestEnd? {
         let record = run.record
-        let how = watch.takeEnding(record.uuid) ?? .unknown
+        // A manager that was down has missed the event.
+        let how =
+            watch.takeEnding(record.uuid)
+            ?? (sight?.stored[record.uuid]?.hasManagedSave == true ? .saved : .unknown)
+        let cause = cause(of: run, how, now)
+        if how == .migrated {
+            if cause == .saved { chores.report(.undefined(uuid: record.uuid)) }
+        } else if [.destroyed, .saved, .shutDown].contains(cause), record.phase == .running {
+            chores.report(.stopped(uuid: record.uuid, isByOperator: cause != .shutDown))
+        }
         guard !run.isUnmanaged else { return nil }
         if case .failing(let error) = run.step, !run.wasStopped {
             // The agent asks for the start again, and is given the reason.
@@ -149,7 +158,6 @@ extension LibvirtDriver {
             return nil
         }
         guard run.step != .leaving || run.wasStopped else { return nil }
-        let cause = cause(of: run, how, now)
         let isTaken = how == .migrated && cause == .saved
         var end = GuestEnd(
             name: record.name,

@@ -40,25 +40,23 @@ extension LibvirtDriver: DefinitionStore {
         return live.definition(query, stored: sight.stored[query.uuid])
     }
 
-    package func define(_ vm: TrackedVM, token: String) throws(HypervisorError) {
+    package func define(_ vm: TrackedVM, token: String, keepsHistory: Bool) throws(HypervisorError) {
         let (store, chores) = (settings.directory, chores)
         let isRunning = known?[vm.uuid]?.isRunning == true
         let chore = perform("define \(token)", vm.uuid, "define") { work throws(LibvirtError) in
             guard let recorded = RecordedDomain(text: vm.definition),
                 let domain = try? DomainXML(vm.definition)
             else { throw LibvirtError(.definition, "the recorded definition is not domain XML") }
-            for file in domain.firmwareFiles(vm.firmware, ownStore: store) where !isRunning {
-                try? file.restore()
+            if !isRunning {
+                try work.prepare(domain, firmware: domain.firmwareFiles(vm.firmware, ownStore: store))
             }
-            let refused = try work.define(recorded, named: vm.name)
+            let refused = try work.define(recorded, named: vm.name, keepsHistory: keepsHistory)
             guard !refused.isEmpty else { return }
             let file = try? work.folders?.save(vm.definition, of: vm.uuid)
-            chores.report(
-                .warning(
-                    "libvirt has refused the snapshots or checkpoints \(refused.joined(separator: ", ")) of '\(vm.name)';"
-                        + " their data is untouched, and their metadata is in \(file ?? "the last 'pool export'")"
-                )
-            )
+            let text =
+                "libvirt has refused the snapshots or checkpoints \(refused.joined(separator: ", ")) of"
+                + " '\(vm.name)'; their data is untouched, and their metadata is in \(file ?? "your last export")"
+            chores.report(.warning(text))
         }
         if let error = chore?.error { throw .failed(name: vm.name, reason: error.description) }
         guard chore != nil else { throw .preparing(name: vm.name, reason: "libvirt is defining it") }
@@ -85,8 +83,10 @@ extension LibvirtDriver: DefinitionStore {
         }
     }
 
-    package func startByHand(_ uuid: String) {
+    package func startByHand(_ uuid: String) -> Bool {
+        guard !isBusy(uuid), watch.connection != nil else { return false }
         perform("start", uuid, "start") { work throws(LibvirtError) in try work.connection.start(uuid) }
+        return true
     }
 
     package func disown(_ uuid: String) {

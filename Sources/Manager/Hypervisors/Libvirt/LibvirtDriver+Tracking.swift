@@ -118,7 +118,15 @@ extension LibvirtDriver: GuestTracker {
             lives[uuid] = live
             let texts = run?.record.phase == .running ? sight?.texts[uuid] : nil
             let isNew = live.take(texts, hasLinksDown: run?.record.hasLinksDown == true)
-            guard let run, !run.isUnmanaged, run.record.phase == .running else { continue }
+            guard let run, run.record.phase == .running else { continue }
+            if let plan = inspector.plan(of: uuid) {
+                // A guest that somebody has started by hand changes its firmware state too.
+                let name = run.isUnmanaged ? "\(run.record.startedAt.nanoseconds)" : run.record.orderID
+                for file in live.state?.firmwareFiles(plan, ownStore: settings.directory) ?? [] {
+                    jobs[FirmwareCarrier.Job(file: file, orderID: name)] = plan.serials[file.path] ?? 0
+                }
+            }
+            guard !run.isUnmanaged else { continue }
             if isNew || !run.isDescribed, let state = live.state {
                 (run.migrationBlocker, run.hindrance, run.isDescribed) = (
                     state.migrationBlocker, live.hindrance, true
@@ -129,11 +137,7 @@ extension LibvirtDriver: GuestTracker {
                 if run.record != former { try? files.write(run.record) }
             }
             surveyDisks(of: run, live.state, now)
-            guard let plan = inspector.plan(of: uuid) else { continue }
-            for file in live.state?.firmwareFiles(plan, ownStore: settings.directory) ?? [] {
-                jobs[FirmwareCarrier.Job(file: file, orderID: run.record.orderID)] =
-                    plan.serials[file.path] ?? 0
-            }
+
         }
         carrier.set(jobs)
         if carrier.beginsToHang(now: now) { sideQueue.add { [carrier] in carrier.outdateCopies() } }

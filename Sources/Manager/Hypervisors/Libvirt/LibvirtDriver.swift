@@ -5,7 +5,7 @@ import Synchronization
 
 /// The hypervisor of plain Linux hosts: QEMU/KVM guests through libvirt.
 ///
-/// A VM is an ordinary persistent domain on its home. Elsewhere it starts or arrives transient, and is then defined.
+/// A VM is a persistent domain on its home. Elsewhere it starts or arrives transient, and is then defined.
 /// A start has two steps, each with its own call of `start`. First libvirt creates the domain paused. Then
 /// the driver resumes it, with the daemon's permit and a valid lease. No call here waits for libvirt longer
 /// than `releaseLimit`. While libvirt does not answer, every guest that may run counts as running.

@@ -210,6 +210,7 @@ final class LibvirtWatch: Sendable {
     {
         let former = sight?.stored ?? [:]
         var found: [String: StoredDomain] = [:]
+        let saved = try connection.savedUUIDs()
         for domain in try connection.definedDomains() {
             let (uuid, old) = (domain.uuid, former[domain.uuid])
             let kept = rereadsHistory ? nil : old?.history
@@ -219,7 +220,12 @@ final class LibvirtWatch: Sendable {
                 found[uuid] = old
                 continue
             }
-            var new = StoredDomain(domain: domain, text: text, history: history)
+            var new = StoredDomain(
+                domain: domain,
+                text: text,
+                history: history,
+                hasManagedSave: saved.contains(uuid)
+            )
             new.domain.memoryMiB =
                 (text == old?.text ? old?.domain.memoryMiB : try? DomainXML(text).memoryMiB) ?? 0
             found[uuid] = new == old ? old : new

@@ -11,6 +11,7 @@ struct StoredDomain: Equatable, Sendable {
     var domain: KnownDomain
     var text = ""
     var history = DomainHistory()
+    var hasManagedSave = false
 }
 
 /// Works out the definition that the pool record needs of one domain.

@@ -27,6 +27,13 @@ extension LibvirtConnection {
         }
     }
 
+    /// Those of the domains that have a managed save image.
+    package func savedUUIDs() throws(LibvirtError) -> [String] {
+        try unsafe list(VIR_CONNECT_LIST_DOMAINS_MANAGEDSAVE.rawValue) {
+            unsafe LibvirtConnection.uuid(of: $0)
+        }
+    }
+
     /// The corresponding C function is `virDomainDefineXML`.
     package func define(_ xml: String) throws(LibvirtError) {
         guard let domain = unsafe virDomainDefineXML(connection, xml) else {

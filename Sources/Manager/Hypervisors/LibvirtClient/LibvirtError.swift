@@ -12,6 +12,8 @@ package struct LibvirtError: Error, Hashable, Sendable, CustomStringConvertible 
         case definition
         /// This host's libvirt or emulator does not support the definition.
         case unsupported
+        /// Another job holds the domain; a later try can work.
+        case busy
         /// The bitmaps of a checkpoint are missing or damaged.
         case checkpoint
         /// Anything else: it was not done.
@@ -47,6 +49,7 @@ package struct LibvirtError: Error, Hashable, Sendable, CustomStringConvertible 
             // An internal error can also be a broken connection, so the outcome is unknown.
             .connection
         case VIR_ERR_NO_DOMAIN: .noDomain
+        case VIR_ERR_OPERATION_TIMEOUT: .busy
         case VIR_ERR_CHECKPOINT_INCONSISTENT: .checkpoint
         case VIR_ERR_XML_ERROR, VIR_ERR_XML_DETAIL, VIR_ERR_XML_INVALID_SCHEMA: .definition
         case VIR_ERR_CONFIG_UNSUPPORTED, VIR_ERR_CPU_INCOMPATIBLE, VIR_ERR_NO_SECRET: .unsupported

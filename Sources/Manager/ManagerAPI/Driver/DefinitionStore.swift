@@ -17,8 +17,8 @@ package protocol DefinitionStore: AnyObject {
     /// Replaces what the hypervisor has stored of a VM, after it has saved that.
     ///
     /// A guest keeps running. The call throws `preparing` until `domains` shows the result. `token` tells
-    /// one such request from the next.
-    func define(_ vm: TrackedVM, token: String) throws(HypervisorError)
+    /// one such request from the next. `keepsHistory` leaves the snapshots and saved memory of a VM that is off.
+    func define(_ vm: TrackedVM, token: String, keepsHistory: Bool) throws(HypervisorError)
 
     /// Saves and removes the definition of a VM that does not run here. Its disks and firmware state stay.
     func undefine(_ uuid: String)
@@ -26,8 +26,8 @@ package protocol DefinitionStore: AnyObject {
     /// Sets whether the hypervisor starts the VM when the host boots.
     func setAutostart(_ uuid: String, _ isOn: Bool)
 
-    /// Starts a defined VM as an operator would, so that the hook decides.
-    func startByHand(_ uuid: String)
+    /// Starts a defined VM as an operator would, so that the hook decides; false if it must be asked again.
+    func startByHand(_ uuid: String) -> Bool
 
     /// Forgets the start order of a guest, which keeps running.
     func disown(_ uuid: String)
@@ -79,8 +79,10 @@ package enum StoreNews: Hashable, Sendable {
     /// Sentences for the log.
     case notice(String)
     case warning(String)
-    /// Somebody has removed the definition.
+    /// Somebody has removed the definition, or may have done so with a migration.
     case undefined(uuid: String)
+    /// An operator has stopped or saved the guest, or it has shut itself down.
+    case stopped(uuid: String, isByOperator: Bool)
     /// These checkpoints were dropped, because their bitmaps are lost.
     case lostCheckpoints(uuid: String, names: [String])
 }

@@ -106,7 +106,8 @@ enum DefinitionRules {
         if let home = vm.home, change.newName != nil || change.definition != nil {
             let command = change.newName == nil ? "edit" : "domrename"
             return
-                "'\(vm.name)' is an ordinary libvirt VM on \(transaction.name(home.host)); run 'virsh \(command)' there, and the pool follows"
+                "'\(vm.name)' is an ordinary libvirt VM on \(transaction.name(home.host));"
+                + " run 'virsh \(command)' there, and the pool follows"
         }
         if let name = change.newName {
             if let reason = nameRefusal(name, needs) { return reason }

@@ -2,6 +2,9 @@ import ManagerAPI
 
 /// The record follows what runs, and no VM starts while the two may differ (docs/decisions/0100).
 extension RecordTransaction {
+    /// How the doubt about a definition begins that is too large.
+    static let unstorable = "its live definition cannot be stored"
+
     /// Takes over the definitions that hosts report.
     ///
     /// The last report of a dead host counts too.
@@ -53,7 +56,7 @@ extension RecordTransaction {
                 ? nil : "its disks changed while its definition was being replaced"
         }
         if let reason = DefinitionRules.sizeRefusal(live.text, replacing: vm, self) {
-            return "its live definition cannot be stored: \(reason)"
+            return "\(RecordTransaction.unstorable): \(reason)"
         }
         add(.redefine(vm: vm.name, live))
         noteLeftDisks(of: vm, now: live.needs)
@@ -82,7 +85,8 @@ extension RecordTransaction {
     func startObstacle(_ vm: VMEntry) -> String? {
         if let doubt = vm.doubt {
             return
-                "needs the operator: \(doubt); correct its disks with 'virsh edit' on \(vm.home.map { name($0.host) } ?? "its home"), or confirm them with"
+                "needs the operator: \(doubt); correct its disks with 'virsh edit' on"
+                + " \(vm.home.map { name($0.host) } ?? "its home"), or confirm them with"
                 + " 'holdfast vm start --force'"
         }
         if vm.spec.policy?.onHostShutdown == .wait || vm.agileObstacle != nil, vm.release?.cause == .moved,
@@ -104,7 +108,7 @@ extension RecordTransaction {
             }
         }
         if let (host, _) = evidence.handStart(of: vm, besides: -1), vm.startOrders.isEmpty {
-            return "is being started by hand on \(name(host)); no second copy is started"
+            return "was started by hand on \(name(host)); no second copy is started"
         }
         return searchObstacle(vm)
     }

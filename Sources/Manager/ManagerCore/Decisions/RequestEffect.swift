@@ -6,7 +6,9 @@ extension PoolRecord {
         switch request.kind {
         case .register(let requested): register(requested)
         case .set(let settings): set(settings)
-        case .start(let name, let host, let overrides): start(name, on: host, overrides)
+        case .start(let name, let host, let overrides):
+            start(name, on: host, overrides)
+            update(name) { if !$0.startOrders.isEmpty { $0.startOrders[0].askedAgainAt = wallSeconds } }
         case .stop(let name, let isForced):
             let version = self.version
             update(name) { entry in

@@ -146,8 +146,8 @@ extension RestartDecider {
         case .ended where result.mark == .byHand && !transaction.isShuttingDown(startOrder.host):
             let release = OrderRelease(cause: .requested, host: startOrder.host, text: text)
             transaction.add(.release(vm: vm.name, startOrder.orderID, release, .stopped, failures: 0))
-            // The operator may have asked the pool to start it again already.
-            guard vm.wantedSince <= startOrder.issued else { return }
+            // The report of an end takes some seconds, in which the operator may have asked for a start.
+            if let asked = startOrder.askedAgainAt, transaction.input.wallSeconds - asked < 10 { return }
             leaveOff(vm, "it \(result.text): it stays off until it is started", &transaction)
         case .shutDown, .ended, .migratedOut, .notMigrated: ended(vm, startOrder, result, &transaction)
         }

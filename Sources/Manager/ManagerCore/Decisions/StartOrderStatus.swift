@@ -63,7 +63,7 @@ struct Evidence {
                 "\(name) (incarnation \(startOrder.number)) is not certified dead and its manager has not reported"
             )
         }
-        // A running guest counts, whatever epoch the report shows, unless it was started by hand after this run.
+        // A running guest counts, whatever epoch the report shows, unless somebody started it after this run.
         if let guest = report.guest(of: vm),
             guest.orderID != nil || report.result(of: startOrder.orderID) == nil
         {

@@ -9,6 +9,8 @@ package struct Home: Codable, Hashable, Sendable {
 
     /// The token of a home whose stored definition was there before the VM joined the pool.
     static let found = "found"
+    /// The token of a home on which an earlier build has left snapshots or saved memory, which must stay.
+    static let converted = "converted"
 }
 
 /// What a host has decided about one of its own VMs ([HOME-3]).
@@ -21,8 +23,10 @@ package struct HomeChange: Codable, Hashable, Sendable {
         case protect(Registration)
         /// It leaves the pool.
         case release
-        /// Somebody has migrated it here while no master followed; this was its definition.
-        case arrival(NewDefinition)
+        /// Somebody has migrated it here from this home while no master followed, with this definition.
+        case arrival(from: Home, NewDefinition)
+        /// Somebody has started or stopped it while no master followed.
+        case power(isOn: Bool)
         /// The host has switched its autostart off.
         case autostart
         /// The host has dropped these checkpoints.
@@ -110,7 +114,11 @@ extension PoolRecord {
             carryOut(HostRequest(id: "", by: change.by, kind: .register(registration)), wallSeconds)
             update(registration.name) { $0.home = change.home(host) }
         case .release: carryOut(HostRequest(id: "", by: change.by, kind: .remove(name: name)), wallSeconds)
-        case .arrival(let definition):
+        case .power(let isOn):
+            let version = version
+            update(name) { ($0.isWantedOn, $0.wantedSince, $0.isStopForced) = (isOn, version, false) }
+            log("somebody has \(isOn ? "started" : "stopped") it while high availability was off")
+        case .arrival(_, let definition):
             redefine(name, definition)
             update(name) { $0.home = change.home(host) }
             log("somebody has migrated it, and its home has moved")

@@ -1,3 +1,4 @@
+import DaemonAPI
 import ManagerAPI
 
 /// Which host is a VM's home ([HOME-1]).
@@ -9,24 +10,29 @@ extension RecordTransaction {
                 (host: host, change: $0)
             }
         }
-        for (host, var change) in all.sorted(by: { ($0.change.number, $0.host) < ($1.change.number, $1.host) }
+        for (host, change) in all.sorted(by: { ($0.change.number, $0.host) < ($1.change.number, $1.host) }
         ) {
             let vm = record.vm(uuid: change.uuid)
             var isAccepted = vm != nil
             switch change.kind {
-            case .protect(var registration):
-                // The operator may have started or stopped it since.
-                registration.isStarted =
-                    input.reports[host]?.running.contains { $0.uuid == change.uuid } == true
-                change.kind = .protect(registration)
+            case .protect(let registration):
                 isAccepted =
                     record.vm(registration.name) == nil
                     && DefinitionRules.clash(registration.needs, with: record.vms) == nil
             case .release:
+                // A start that is under way on another host would leave two definitions.
+                let isStarting =
+                    input.liveset.poolState == .active
+                    && vm?.startOrders.contains { $0.host != host && $0.permitEpoch == input.liveset.epoch }
+                        == true
+                isAccepted = vm?.home?.host == host && !isStarting
+            case .arrival(let home, let definition):
+                // A host that reports it late must not bring back an old definition.
                 isAccepted =
-                    vm?.home?.host == host
-                    && vm?.startOrders.contains { $0.host != host && !$0.isRunning } == false
-            case .arrival, .autostart, .lostCheckpoints: break
+                    vm?.home == home
+                    && [definition.basedOn, ContentHash.of(definition.text)].contains(vm?.definitionHash)
+            case .power: isAccepted = vm?.home?.host == host
+            case .autostart, .lostCheckpoints: break
             }
             add(.homeChange(host: host, change, isAccepted: isAccepted))
         }
@@ -36,6 +42,16 @@ extension RecordTransaction {
     ///
     /// The last report of a dead home counts too.
     mutating func followEdits() {
+        for vm in record.vms where vm.startOrders.isEmpty && vm.doubt?.hasPrefix(Self.unstorable) == true {
+            // Its home has a smaller one now, or reports the large one again.
+            guard let host = vm.home?.host, vm.release?.host == host, evidence.hasShownEpoch(host) != nil,
+                let edits = input.reports[host]?.hypervisor?.edits
+            else { continue }
+            let text = edits.first { $0.needs?.uuid == vm.uuid }?.text
+            if text.flatMap({ DefinitionRules.sizeRefusal($0, replacing: vm, self) }) == nil {
+                amend(vm.name) { $0.doubt = nil }
+            }
+        }
         for (host, report) in input.reports.sorted(by: { $0.key < $1.key }) {
             for var edit in report.hypervisor?.edits ?? [] {
                 guard let vm = edit.needs?.uuid.flatMap(record.vm(uuid:)), vm.home?.host == host,
@@ -100,11 +116,25 @@ extension RecordTransaction {
                 }
             }
         }
+        // The master must know what each host has, before any of them removes it.
+        if vm.home == nil,
+            input.liveset.members.keys.contains(where: {
+                !input.silent.contains($0) && input.reports[$0]?.homes?.others == nil
+            })
+        {
+            return
+        }
         // Otherwise its start gives it one.
         guard !vm.isWantedOn || vm.failures > 0 || vm.doubt != nil else { return }
-        let wishes = [vm.homeHost, vm.release?.host, vm.spec.affinity].compactMap(\.self)
+        let last = [hostWithSavedMemory(of: vm), vm.release?.host].compactMap(\.self).first {
+            input.reports[$0]?.copy(of: vm) != nil
+        }
+        if vm.home == nil, vm.search != .everyHost, let last {
+            return amend(vm.name) { $0.home = Home(host: last, token: Home.converted) }
+        }
+        let preferred = [vm.homeHost, vm.release?.host, vm.spec.affinity].compactMap(\.self)
         guard
-            let host = (wishes + rows).first(where: {
+            let host = (preferred + rows).first(where: {
                 input.reports[$0]?.homes != nil && targetObjection($0) == nil
             })
         else { return }
@@ -132,12 +162,16 @@ extension Evidence {
     /// Another host that may be alive, and on which somebody has started the VM by hand or is doing so.
     func handStart(of vm: VMEntry, besides own: Int) -> (host: Int, runs: Bool)? {
         for host in liveset.liveset.sorted() where host != own {
-            guard let report = reports[host], let homes = report.homes,
-                report.number >= liveset.members[host] ?? 0,
+            guard let report = reports[host], let homes = report.homes else { continue }
+            let guest = report.guest(of: vm)
+            // Such a guest outlives the end of an incarnation, if high availability was off.
+            if guest != nil, guest?.orderID == nil { return (host, true) }
+            guard report.number >= liveset.members[host] ?? 0,
                 liveset.certificate(for: host, number: report.number) == nil
             else { continue }
-            let isFound = vm.startOrders.contains { $0.host == host && $0.cause == .found }
-            if let guest = report.guest(of: vm), guest.orderID == nil || isFound { return (host, true) }
+            if guest != nil, vm.startOrders.contains(where: { $0.host == host && $0.cause == .found }) {
+                return (host, true)
+            }
             if homes.handStarts.values.contains(vm.id) { return (host, false) }
         }
         return nil

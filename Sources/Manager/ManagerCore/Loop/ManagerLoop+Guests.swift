@@ -188,15 +188,15 @@ extension ManagerLoop {
     }
 
     private func migrateOut(_ vm: String, _ address: String, to host: Int) {
-        if homes.keeper.book.tokens[vm] != nil {
+        if homes.decider.book.tokens[vm] != nil {
             // The destination defines it from the pool record, and its snapshots are removed here.
-            let order = digest.own.first { $0.vm.id == vm }?.order.orderID
-            guard
-                !hypervisor.drifts.contains(where: {
-                    $0.orderID == order && $0.definition != nil && $0.doubt == nil
-                })
-            else { return }
-            homes.keeper.book.tokens[vm] = HomeBook.spoiled
+            if let (entry, order) = digest.own.first(where: { $0.vm.id == vm }),
+                hypervisor.drifts.contains(where: { $0.orderID == order.orderID && $0.definition != nil })
+            {
+                if let doubt = entry.doubt { core?.notMigrated(vm, doubt) }
+                return
+            }
+            homes.decider.book.tokens[vm] = HomeBook.spoiled
             keepCopy()
         }
         do throws(HypervisorError) {

@@ -111,10 +111,14 @@ extension ManagerLoop {
         if let other = vm.startOrders.first(where: { $0.host != own }), !isOff {
             return "the pool is starting or running '\(vm.name)' on \(name(other.host))"
         }
-        if let row = workingReports.filter({
-            $0.value.guest(of: vm) != nil && $0.value.facts?.phase != "member"
-        }).keys.min(), isOff {
-            return "'\(vm.name)' runs on \(name(row))"
+        // The last report of a host that has just died still shows the guests that it ran by order.
+        let runners = workingReports.filter {
+            $0.value.guest(of: vm).map { isOff || $0.orderID == nil } == true
+        }
+        if let row = runners.keys.min() { return "'\(vm.name)' runs on \(name(row))" }
+        if vm.diskHistory?.unwatched != nil, vm.release?.host != own {
+            return
+                "the last host of '\(vm.name)' has failed, so its disks must be checked; start it with 'holdfast vm start'"
         }
         if let doubt = vm.doubt {
             return "'\(vm.name)' may not have its newest disks: \(doubt); see 'holdfast why \(vm.name)'"
@@ -124,9 +128,9 @@ extension ManagerLoop {
             return "this host \(objection)"
         }
         guard !isOff, !liveset.isMember || followed.record.isInMaintenance(own) else { return nil }
+        let state = liveset.isMember ? "in maintenance" : "not a member of the pool now"
         return
-            "\(name(own)) is \(liveset.isMember ? "in maintenance" : "not a member of the pool now"), so '\(vm.name)' would not be"
-            + " protected here; start it with 'holdfast vm start'"
+            "\(name(own)) is \(state), so '\(vm.name)' would not be protected here; start it with 'holdfast vm start'"
     }
 
     /// Why an order must not be carried out yet, or at all; nil if it may.

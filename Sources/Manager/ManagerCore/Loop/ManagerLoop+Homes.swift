@@ -4,7 +4,7 @@ import PoolModel
 
 /// What the loop keeps for a driver whose hypervisor stores definitions.
 struct HomeState {
-    var keeper = HomeKeeper()
+    var decider = HomeDecider()
     /// Nil until this run has read the record areas.
     var followed: FollowedRecord?
     /// What `followed` was made from.
@@ -13,6 +13,8 @@ struct HomeState {
     /// The requests to protect or release that this host works on, by id.
     var tasks: [String: HomeTask] = [:]
     var handStarts: [HandStart] = []
+    /// The VMs that this host has yet to start after its boot.
+    var autostarts: Set<String> = []
     /// By order: the reading after which this host would know of a start by hand.
     var lookouts: [StartOrderID: UInt64] = [:]
 }
@@ -40,13 +42,13 @@ extension ManagerLoop {
             let base = newestKnownRecord ?? blankRecord
         else { return }
         let own = core.agent.host
-        homes.keeper.book.changes.removeAll { base.hasTaken($0, of: own) }
-        homes.report.changes = homes.keeper.book.changes
+        homes.decider.book.changes.removeAll { base.hasTaken($0, of: own) }
+        homes.report.changes = homes.decider.book.changes
         let basis = (base.version, core.newsCount, homes.report.changes.map(\.number))
         guard homes.basis.map({ $0 != basis }) ?? true else { return }
         var reports = core.payloads.mapValues(\.report)
         var report = reports[own] ?? AgentReport(host: own, boot: settings.boot)
-        (report.hypervisor, report.running) = (report.hypervisor ?? HypervisorReport(), listed().map(\.guest))
+        report.hypervisor = report.hypervisor ?? HypervisorReport()
         report.hypervisor?.homes = homes.report
         reports[own] = report
         let followed = FollowedRecord(base, liveset: liveset, reports: reports, own: own)
@@ -62,26 +64,28 @@ extension ManagerLoop {
         definitions.takeNews().forEach(take)
         defer { hypervisor.homes = homes.report }
         guard let followed = homes.followed, let own = core?.agent.host else { return }
-        let leaving = homes.keeper.book.tokens.filter {
+        let leaving = homes.decider.book.tokens.filter {
             followed.vms[$0.key] == nil && $0.value != HomeBook.orphaned
         }
         definitions.guardStarts(of: Set(followed.vms.keys).union(leaving.keys))
         guard let domains = definitions.domains else { return }
         let guests = driver.guests().map { RunningGuest($0) }
-        let scene = HomeKeeper.Scene(
+        let scene = HomeDecider.Scene(
             own: own,
             record: followed.record,
             vms: followed.vms,
+            claimed: followed.claimed,
             ownVMs: followed.ownVMs,
             domains: domains,
             guests: guests,
             reports: workingReports,
             isOff: isOff,
+            isMember: view.liveset?.isMember == true,
             now: now
         )
-        var keeper = homes.keeper
-        let chores = keeper.step(scene, isRecorded: isRecorded)
-        homes.keeper = keeper
+        var decider = homes.decider
+        let chores = decider.step(scene, isRecorded: isRecorded)
+        homes.decider = decider
         let errors = homes.report.errors
         homes.report.errors = [:]
         for chore in chores { carryOut(chore, followed, definitions, formerErrors: errors) }
@@ -89,7 +93,7 @@ extension ManagerLoop {
             domain.uuid != StartHook.probeUUID && followed.vms[domain.uuid]?.home?.host != own
         }.sorted { $0.uuid < $1.uuid }.map { domain in
             var domain = domain
-            domain.wasHome = homes.keeper.book.tokens[domain.uuid] == HomeBook.orphaned ? true : nil
+            domain.wasHome = homes.decider.book.tokens[domain.uuid] == HomeBook.orphaned ? true : nil
             return domain
         }
         homes.report.missing = followed.ownVMs.filter { uuid in
@@ -105,7 +109,7 @@ extension ManagerLoop {
     func isSettled(_ vm: VMEntry) -> Bool {
         guard let own = core?.agent.host ?? view.copy?.own else { return false }
         let guest = vm.home?.host == own ? nil : driver.guests().first { $0.uuid == vm.id }
-        return homes.keeper.isSettled(vm, on: own, guest: guest.map { RunningGuest($0) })
+        return homes.decider.isSettled(vm, on: own, guest: guest.map { RunningGuest($0) })
     }
 
     /// Whether every later master will count a change of this host that no master has taken yet.
@@ -118,14 +122,19 @@ extension ManagerLoop {
     /// Notes a change of one of this host's VMs.
     @discardableResult
     func make(_ kind: HomeChange.Kind, of uuid: String, by: String) -> HomeChange {
-        let highest = max(homes.followed?.newestNumber ?? 0, homes.keeper.book.changes.last?.number ?? 0)
+        let highest = max(homes.followed?.newestNumber ?? 0, homes.decider.book.changes.last?.number ?? 0)
         let change = HomeChange(
             number: max(highest + 1, UInt64(max(host.wallSeconds, 0))),
             uuid: uuid,
             kind: kind,
             by: by
         )
-        homes.keeper.book.changes.append(change)
+        if case .power = kind {
+            homes.decider.book.changes.removeAll {
+                if case .power = $0.kind { $0.uuid == uuid } else { false }
+            }
+        }
+        homes.decider.book.changes.append(change)
         return change
     }
 
@@ -133,13 +142,18 @@ extension ManagerLoop {
         switch news {
         case .notice(let text): log.notice(text)
         case .warning(let text): log.warning(text)
-        case .undefined(let uuid): homes.keeper.undefined.insert(uuid)
+        case .undefined(let uuid): homes.decider.undefined[uuid] = host.now()
+        case .stopped(let uuid, let isByOperator):
+            guard isOff, let vm = homes.followed?.vms[uuid], vm.isWantedOn,
+                isByOperator || vm.spec.onGuestShutdown == .stayOff
+            else { return }
+            make(.power(isOn: false), of: uuid, by: "")
         case .lostCheckpoints(let uuid, let names): make(.lostCheckpoints(names), of: uuid, by: "")
         }
     }
 
     private func carryOut(
-        _ chore: HomeKeeper.Chore,
+        _ chore: HomeDecider.Chore,
         _ followed: FollowedRecord,
         _ definitions: any DefinitionStore,
         formerErrors: [String: String]
@@ -150,8 +164,8 @@ extension ManagerLoop {
                 return
             }
             do throws(HypervisorError) {
-                try definitions.define(tracked, token: token)
-                homes.keeper.book.tokens[uuid] = token
+                try definitions.define(tracked, token: token, keepsHistory: token == Home.converted)
+                homes.decider.book.tokens[uuid] = token
                 log.info("'\(vm.name)' is defined here, on its home", metadata: ["vm": vm.name])
             } catch {
                 homes.report.errors[uuid] =
@@ -163,21 +177,26 @@ extension ManagerLoop {
         case .setAutostart(let uuid, let isOn): definitions.setAutostart(uuid, isOn)
         case .letGo(let uuid):
             definitions.disown(uuid)
-            homes.keeper.book.tokens[uuid] = nil
-            homes.keeper.book.known?.insert(uuid)
-        case .change(let uuid, let kind, let by): make(kind, of: uuid, by: by)
+            homes.decider.book.tokens[uuid] = nil
+            homes.decider.book.known?.insert(uuid)
+        case .change(let uuid, let kind, let by):
+            // It has had no effect, and would have none again.
+            guard homes.decider.book.changes.last(where: { $0.uuid == uuid })?.kind != kind else { return }
+            make(kind, of: uuid, by: by)
         }
     }
 
     /// Stands in for the hypervisor's autostart after a boot, while no master starts VMs.
     private func autostart(_ followed: FollowedRecord, _ domains: [String: KnownDomain]) {
-        let former = homes.keeper.book.boot
-        guard former != settings.boot, isOff || view.liveset?.isMember == true else { return }
-        homes.keeper.book.boot = settings.boot
-        guard former != nil, isOff else { return }
-        for uuid in followed.ownVMs.sorted()
-        where followed.vms[uuid]?.autostarts == true && domains[uuid]?.isRunning == false {
-            definitions?.startByHand(uuid)
+        let former = homes.decider.book.boot
+        if former != settings.boot, isOff || view.liveset?.isMember == true {
+            homes.decider.book.boot = settings.boot
+            if former != nil {
+                homes.autostarts = followed.ownVMs.filter { followed.vms[$0]?.autostarts == true }
+            }
+        }
+        homes.autostarts = homes.autostarts.filter {
+            isOff && domains[$0]?.isRunning == false && definitions?.startByHand($0) == false
         }
     }
 

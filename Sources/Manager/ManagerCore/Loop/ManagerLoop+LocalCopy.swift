@@ -3,8 +3,11 @@ import PoolModel
 
 /// What this host keeps across its boots, and without the statefile ([REC-2]).
 extension ManagerLoop {
+    static let lostState = "its host has lost its state directory"
+
     /// Continues from what the previous run has kept.
     func recall() {
+        homes.decider.hasLostBook = copies?.inherited == nil
         guard var copy = copies?.inherited, !settings.mutation.localCopyIgnored else { return }
         if copy.boot != settings.boot {
             for orderID in copy.unwatched {
@@ -13,7 +16,7 @@ extension ManagerLoop {
             }
         }
         (view.copy, view.hosts, hypervisor.drifts) = (copy, copy.hosts, copy.drifts)
-        homes.keeper.book = copy.homes ?? HomeBook()
+        homes.decider.book = copy.homes ?? HomeBook()
         inheritedStandIns = copy.drifts.filter { $0.ownersBeat != nil }
         watchedOrders = Set(
             copy.record.vms.flatMap { $0.startOrders + [$0.unreportedOrder].compactMap(\.self) }.map(
@@ -26,8 +29,8 @@ extension ManagerLoop {
     func recall(_ report: AgentReport) {
         if view.copy == nil { hypervisor.drifts = report.hypervisor?.drifts ?? [] }
         hypervisor.edits = report.hypervisor?.edits ?? []
-        let newest = homes.keeper.book.changes.last?.number ?? 0
-        homes.keeper.book.changes += (report.homes?.changes ?? []).filter { $0.number > newest }
+        let newest = homes.decider.book.changes.last?.number ?? 0
+        homes.decider.book.changes += (report.homes?.changes ?? []).filter { $0.number > newest }
         // A start that it has admitted may still be under way.
         for (id, uuid) in report.boot == settings.boot ? report.homes?.handStarts ?? [:] : [:] {
             let request = HostRequest(id: id, by: "", kind: .task(.handStart(uuid: uuid)))
@@ -62,7 +65,7 @@ extension ManagerLoop {
         guard copies != nil, vm.uuid != nil, order.isRunning, order.number < view.liveset?.ownNumber ?? 0,
             !watchedOrders.contains(order.orderID)
         else { return nil }
-        return unknownDrift(order.orderID, "its host has lost its state directory")
+        return unknownDrift(order.orderID, ManagerLoop.lostState)
     }
 
     private func unknownDrift(_ orderID: StartOrderID, _ why: String) -> HypervisorReport.Drift {
@@ -93,7 +96,7 @@ extension ManagerLoop {
             (copy.own, copy.record) = (agent.host, record)
         }
         (copy.boot, copy.hosts, copy.unwatched) = (settings.boot, view.hosts, [])
-        (copy.drifts, copy.homes) = (hypervisor.drifts, definitions == nil ? nil : homes.keeper.book)
+        (copy.drifts, copy.homes) = (hypervisor.drifts, definitions == nil ? nil : homes.decider.book)
         if let former = view.copy, former.record.version == copy.record.version, former.drifts == copy.drifts,
             former.hosts == copy.hosts, former.homes == copy.homes, former.boot == copy.boot,
             former.unwatched.isEmpty

@@ -32,8 +32,8 @@ extension ManagerLoop {
     /// Protects the VMs that somebody has defined since the pool's `protect-new-vms` was set.
     func protectNewVMs(_ followed: FollowedRecord, _ domains: [String: KnownDomain]) {
         let outside = Set(domains.values.filter { $0.isDefined && followed.vms[$0.uuid] == nil }.map(\.uuid))
-        defer { homes.keeper.book.known = outside }
-        guard followed.record.settings.protectsNewVMs == true, let known = homes.keeper.book.known else {
+        defer { homes.decider.book.known = outside }
+        guard followed.record.settings.protectsNewVMs == true, let known = homes.decider.book.known else {
             return
         }
         let others = workingReports.values.flatMap { $0.homes?.others ?? [] }.map(\.uuid)
@@ -57,7 +57,8 @@ extension ManagerLoop {
             let domain = definitions?.domains?[uuid]
             guard let domain, let live = definitions?.definition(query) else {
                 refusals.append(
-                    "'\(domain?.name ?? uuid)' is not protected: libvirt on \(settings.host) does not describe it; try again"
+                    "'\(domain?.name ?? uuid)' is not protected:"
+                        + " libvirt on \(settings.host) does not describe it; try again"
                 )
                 continue
             }
@@ -71,7 +72,7 @@ extension ManagerLoop {
                 continue
             }
             transaction.add(.answer(request, answer))
-            homes.keeper.book.tokens[uuid] = make(.protect(registration), of: uuid, by: by).home(own).token
+            homes.decider.book.tokens[uuid] = make(.protect(registration), of: uuid, by: by).home(own).token
             changed.append((uuid, domain.name))
         }
         return (changed, refusals)
@@ -105,13 +106,13 @@ extension ManagerLoop {
     ) -> HostAnswer? {
         var refusals = refusals
         for (uuid, name) in changed {
-            guard homes.keeper.book.changes.allSatisfy({ $0.uuid != uuid || isRecorded($0) }) else {
+            guard homes.decider.book.changes.allSatisfy({ $0.uuid != uuid || isRecorded($0) }) else {
                 return nil
             }
             let isInPool = homes.followed?.vms[uuid] != nil
             if isInPool == isRelease {
                 refusals.append("'\(name)' was changed by somebody else at the same time; try again")
-            } else if isRelease, homes.keeper.book.tokens[uuid] != nil {
+            } else if isRelease, homes.decider.book.tokens[uuid] != nil {
                 return nil
             }
         }

@@ -25,8 +25,7 @@ extension ManagerLoop {
             hypervisor.edits = edits(in: record)
             let others = tracker.map { withInherited(standIn($0), record) } ?? []
             hypervisor.drifts =
-                digest.own.compactMap { drift(of: $0, $1, in: record) }
-                + digest.unreported.compactMap(formerDrift) + others
+                (digest.own + digest.unreported).compactMap { drift(of: $0, $1, in: record) } + others
         }
         guard let tracker else { return hypervisor.checked = digest.checkedFrom }
         if checking == nil, hypervisor.checked < digest.checkedFrom { checking = (digest.checkedFrom, now) }
@@ -48,8 +47,14 @@ extension ManagerLoop {
             var live = presentDefinition(of: vm, recorded: recorded, former: former?.definition)
         else { return former }
         watchedOrders.insert(order.orderID)
-        // The stored definition does not say what became of a block job.
-        if definitions?.domains?[vm.id]?.isRunning != true { live.doubt = former.map(\.doubt) ?? vm.doubt }
+        // The stored definition has every change of its disks, but does not say what became of a block job.
+        if definitions?.domains?[vm.id]?.isRunning != true {
+            let doubt = former.map(\.doubt) ?? vm.doubt
+            let isAnswered =
+                doubt?.hasPrefix(RecordTransaction.unknownDefinition) == true
+                && doubt?.hasSuffix(ManagerLoop.lostState) == false
+            live.doubt = isAnswered ? nil : doubt
+        }
         guard live.text != recorded || live.doubt != vm.doubt else { return nil }
         return HypervisorReport.Drift(live, of: vm, order, recorded: recorded)
     }

@@ -92,7 +92,7 @@ package final class ManagerLoop {
         self.driver = driver
         tracker = driver as? any GuestTracker
         definitions = driver as? any DefinitionStore
-        homes.keeper.mutation = settings.mutation
+        homes.decider.mutation = settings.mutation
         self.shutOuts = driver is any EarlyStarter ? shutOuts : nil
         (self.store, self.copies) = (store, copies)
         self.host = host
@@ -231,7 +231,7 @@ package final class ManagerLoop {
             }
             (core, digest, hypervisor, checking) = (nil, RecordDigest(), HypervisorReport(), nil)
             (view.copy, view.claimed, homes.followed, homes.basis) = (nil, nil, nil, nil)
-            homes.keeper.book.changes = []
+            homes.decider.book.changes = []
         }
         if core == nil, case .payload(_, let former) = opened.areas[opened.own] { recall(former.report) }
         (generation, view.hosts) = (opened.generation, opened.hostNames)

@@ -56,6 +56,8 @@ package struct StartOrder: Codable, Hashable, Sendable {
     package var isShutOut: Bool?
     /// It was given while a guest that is shut out may still run.
     package var isEarly: Bool?
+    /// When the operator last asked to start the VM while it had this order, in seconds since 1970.
+    package var askedAgainAt: Int64?
 
     package init(
         host: Int,

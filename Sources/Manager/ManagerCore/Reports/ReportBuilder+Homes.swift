@@ -51,10 +51,6 @@ extension ReportBuilder {
         for vm in record.vms {
             guard let home = vm.home?.host else { continue }
             let host = ([home] + rows).first { reports[$0]?.guest(of: vm) != nil }
-            let ended = vm.startOrders.first.flatMap { reports[$0.host]?.result(of: $0.orderID) }
-            let isMeantOff =
-                ended?.mark == .byHand || ended?.outcome == .saved
-                || vm.release == nil && vm.startOrders.isEmpty
             let order = host.map { host in
                 var order = StartOrder(
                     host: host,
@@ -71,7 +67,7 @@ extension ReportBuilder {
             }
             record.update(vm.name) { entry in
                 (entry.startOrders, entry.search) = (order.map { [$0] } ?? [], nil)
-                entry.isWantedOn = host != nil || vm.isWantedOn && !isMeantOff
+                entry.isWantedOn = host != nil || vm.isWantedOn
                 entry.note =
                     host.map { "runs on \(name($0))" }
                     ?? (entry.isWantedOn ? "is started when high availability is on" : "is off")

@@ -272,7 +272,7 @@ package struct ReportBuilder {
                 "the pool is disabled: no VM is started or restarted; 'holdfast pool ha-enable'"
             )
         }
-        if !liveset.isMember {
+        if !liveset.isMember, liveset.poolState != .disabled {
             warnings.append(
                 "this host is \(liveset.phase), not a member of the liveset: nothing is started here"
             )

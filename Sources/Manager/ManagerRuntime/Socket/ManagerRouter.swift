@@ -117,7 +117,7 @@ package enum ManagerRouter {
             if let host = view.hostWithoutHomes {
                 throw AdminFailure(
                     .notReady,
-                    "the manager of \(host) is from an earlier version, or has another driver than libvirt; upgrade it first"
+                    "the manager of \(host) is from an earlier version, or has no libvirt; upgrade it first"
                 )
             }
             return try ask(.task(.protection(change)), command.by, peer, shared)

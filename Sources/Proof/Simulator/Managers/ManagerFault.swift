@@ -1,6 +1,6 @@
 import ManagerAPI
 import ManagerCore
-import PoolModel
+package import PoolModel
 
 /// Faults and operators' requests that concern a host's manager or VMs, with their words in scenarios.
 package enum ManagerFault: String, CaseIterable, Sendable {
@@ -70,6 +70,16 @@ extension World {
             }
         }
         wakeManagers()
+    }
+
+    /// In a disabled pool, stops the guests of a host by hand and starts them again after `pause`.
+    package func cycleWhileDisabled(on row: Int, pause: TimeSpan) {
+        for name in vmNames { hosts[row].hypervisor?.destroy(name) }
+        run(for: pause)
+        requests.startsWhileDisabled = true
+        strike(.startByHand, on: row)
+        run(for: .seconds(10))
+        requests.startsWhileDisabled = false
     }
 
     func restartManager(_ host: SimulatedHost) {

@@ -26,13 +26,15 @@ extension SimulatedHypervisor: DefinitionStore {
         return LiveDefinition(text: text, needs: needs(of: text))
     }
 
-    func define(_ vm: TrackedVM, token: String) { host.storedDefinitions[vm.uuid] = vm.definition }
+    func define(_ vm: TrackedVM, token: String, keepsHistory: Bool) {
+        host.storedDefinitions[vm.uuid] = vm.definition
+    }
 
     func undefine(_ uuid: String) { host.storedDefinitions[uuid] = nil }
 
     // Simulated VMs have no autostart and never leave the pool, and the simulated operator asks the hook.
     func setAutostart(_ uuid: String, _ isOn: Bool) {}
-    func startByHand(_ uuid: String) {}
+    func startByHand(_ uuid: String) -> Bool { true }
     func disown(_ uuid: String) {}
     func guardStarts(of uuids: Set<String>) {}
     func takeNews() -> [StoreNews] { [] }

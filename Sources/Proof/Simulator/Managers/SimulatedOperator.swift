@@ -19,6 +19,7 @@ struct OperatorIntents {
     /// The hosts on which the operator starts every stored definition.
     var handStarts = HostSet()
     var editCount = 0
+    var startsWhileDisabled = false
     var requestCount = 0
     var isRegistered = false
 }
@@ -48,8 +49,12 @@ final class SimulatedOperator: OperatorPort {
 
     func settle(_ answer: HostAnswer) {
         guard let name = hooked.removeValue(forKey: answer.id) else { return unanswered -= 1 }
-        // Nothing fences a host that is not armed, so the oracles could not judge such a guest.
-        if answer.isAccepted, isArmed || host.settings.mutation.hookAdmitsAll { host.hypervisor?.boot(name) }
+        // Nothing fences a host that is not armed, so random faults would break the oracles for such a guest.
+        if answer.isAccepted,
+            isArmed || world.requests.startsWhileDisabled || host.settings.mutation.hookAdmitsAll
+        {
+            host.hypervisor?.boot(name)
+        }
     }
 
     private func handStarts() -> [HostRequest] {

@@ -25,12 +25,17 @@ extension World {
             broken("OUTDATED", "\(what) from an older definition than the one that it last ran with")
         }
         lastVersions[domain.vm] = domain.version
-        if oracle.certifiedUpTo[host.index.row] >= host.number, !oracle.claimedDead[host.index.row] {
+        let isUnarmed = domain.guest.orderID == nil && requests.startsWhileDisabled
+
+        if !isUnarmed, oracle.certifiedUpTo[host.index.row] >= host.number,
+            !oracle.claimedDead[host.index.row]
+        {
             broken("SAFE-1", "\(what), which is certified dead")
         }
         // A restarted daemon has its lease before the fence loop has reopened the watchdog ([LEASE-2]).
         let proved = max(host.lastGoodRound, host.evidence.newestPromise) + host.timing.grace
-        if !host.watchdog.isArmed || host.run?.isFencing != false || host.now >= host.run?.leaseEnd ?? proved
+        if !isUnarmed,
+            !host.watchdog.isArmed || host.run?.isFencing != false || host.now >= host.run?.leaseEnd ?? proved
         {
             broken("ACT-1", "\(what) without a lease")
         }

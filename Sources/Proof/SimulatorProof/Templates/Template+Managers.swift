@@ -61,6 +61,17 @@ extension Template {
             world.powerOn(2)
             world.run(for: .seconds(30))
         },
+        withVMs(
+            "hand-start-while-disabled",
+            "a host spends its number, gets VMs by hand, and is armed without its manager"
+        ) { world in
+            world.request(.disable, of: 0)
+            world.run(for: .seconds(10))
+            world.cycleWhileDisabled(on: 2, pause: .seconds(30))
+            world.strike(.stopManager, on: 2)
+            world.request(.enable, of: 0)
+            world.run(for: .seconds(90))
+        },
         withVMs("vm-crashes", "a VM crashes on a healthy host") { $0.strike(.crashVM, on: 2) },
     ]
 

@@ -2,13 +2,15 @@ import ManagerAPI
 import PoolModel
 
 /// Decides which definitions this host's hypervisor keeps ([HOME-1]).
-struct HomeKeeper {
+struct HomeDecider {
     /// What is known at one moment.
     struct Scene {
         var own: Int
         /// The pool record with all that hosts have reported since, and its VMs by UUID.
         var record: PoolRecord
         var vms: [String: VMEntry]
+/// The same without the reported definitions.
+var claimed: PoolRecord
         /// The UUIDs of the VMs whose home is this host.
         var ownVMs: Set<String>
         var domains: [String: KnownDomain]
@@ -17,7 +19,8 @@ struct HomeKeeper {
         var reports: [Int: AgentReport]
         /// High availability is off, so no master follows what happens.
         var isOff: Bool
-        var now: MonotonicInstant
+        var isMember: Bool
+var now: MonotonicInstant
     }
 
     enum Chore: Equatable {
@@ -32,15 +35,17 @@ struct HomeKeeper {
     }
 
     var book = HomeBook()
-    var mutation = Mutation()
-    /// The VMs that somebody has undefined.
-    var undefined: Set<String> = []
+    /// This run began without the book of the one before.
+var hasLostBook = false
+var mutation = Mutation()
+    /// When somebody last undefined each VM, or migrated it away.
+var undefined: [String: MonotonicInstant] = [:]
     /// When each stray copy appeared, or each of this host's definitions vanished.
     private var oddSince: [String: MonotonicInstant] = [:]
     private var hasLooked = false
 
     /// How long a definition may come or go before this host acts; a migration by hand explains it by then.
-    static let patience = TimeSpan.seconds(10)
+    static let grace = TimeSpan.seconds(10)
 
     /// The token of this host's stay as the VM's home, or of the one that begins with its guest.
     static func token(of vm: VMEntry, on own: Int, guest: RunningGuest?) -> String? {
@@ -50,7 +55,7 @@ struct HomeKeeper {
 
     /// Whether this host's stored definition of the VM is the current one.
     func isSettled(_ vm: VMEntry, on own: Int, guest: RunningGuest?) -> Bool {
-        HomeKeeper.token(of: vm, on: own, guest: guest).map { book.tokens[vm.id] == $0 } ?? false
+        HomeDecider.token(of: vm, on: own, guest: guest).map { book.tokens[vm.id] == $0 } ?? false
     }
 
     /// `isRecorded` says whether the pool has a change of this host for certain.
@@ -65,7 +70,7 @@ struct HomeKeeper {
                 continue
             }
             let since = oddSince[uuid] ?? (hasLooked ? seen.now : .distantPast)
-            let (due, isOdd) = tend(vm, guests[uuid], seen, isLate: since <= seen.now - HomeKeeper.patience)
+            let (due, isOdd) = tend(vm, guests[uuid], seen, isLate: since <= seen.now - HomeDecider.grace)
             if isOdd { odd[uuid] = since }
             chores += due
             if due.isEmpty, seen.domains[uuid]?.autostarts == true {
@@ -76,9 +81,7 @@ struct HomeKeeper {
             }
         }
         (oddSince, hasLooked) = (odd, true)
-        undefined = undefined.filter {
-            odd[$0] != nil || seen.domains[$0]?.isDefined == true && seen.vms[$0] != nil
-        }
+        undefined = undefined.filter { seen.now - $0.value < HomeDecider.grace * 3 }
         return chores
     }
 
@@ -88,28 +91,33 @@ struct HomeKeeper {
         let (uuid, domain) = (vm.id, seen.domains[vm.id])
         let isStarting = vm.startOrders.contains { $0.host == seen.own && !$0.isRunning } && !seen.isOff
         let isElsewhere = vm.startOrders.contains { $0.host != seen.own } && !seen.isOff
-        guard let token = HomeKeeper.token(of: vm, on: seen.own, guest: guest) else {
+        guard let token = HomeDecider.token(of: vm, on: seen.own, guest: guest) else {
             return stray(vm, guest, seen, mustGo: isLate || isStarting || book.tokens[uuid] != nil)
         }
-        let isKept = token == Home.found && book.tokens[uuid] != HomeBook.spoiled || mutation.staleCopyKept
+        // Without its book, a host still knows that it removes an old copy before it runs a VM.
+let ranHere = hasLostBook && book.tokens[uuid] == nil && vm.home?.host == seen.own && vm.startOrders.contains { $0.host == seen.own && $0.isRunning  }
+&& !hasLooked
+let isKept = token == Home.found && book.tokens[uuid] != HomeBook.spoiled || ranHere || mutation.staleCopyKept
         if isKept, domain?.isDefined == true { book.tokens[uuid] = token }
         if book.tokens[uuid] == token {
-            guard domain?.isDefined != true else { return ([], false) }
+            guard domain?.isDefined != true else {
+let wasStarted = seen.isOff && guest?.state == .running && guest?.orderID == nil && !vm.isWantedOn
+return (wasStarted ? [.change(uuid: uuid, .power(isOn: true), by: "")] : [], false)
+}
             if domain == nil {
                 guard isLate, !isElsewhere else { return ([], true) }
-                if undefined.contains(uuid), seen.isOff || !vm.isWantedOn {
+                if undefined[uuid] != nil, seen.isOff || !vm.isWantedOn {
                     return ([.change(uuid: uuid, .release, by: "somebody who undefined it")], true)
                 }
             }
             book.tokens[uuid] = HomeBook.spoiled
         }
-        undefined.remove(uuid)
+        undefined[uuid] = nil
         if let guest {
-            return (
-                guest.state == .running || guest.state == .paused ? [.define(uuid: uuid, token: token)] : [],
-                false
-            )
-        }
+let isLeaving = isElsewhere && vm.startOrders.contains { $0.arrival?.of == guest.orderID && $0.host != seen.own }
+let isSteady = !isLeaving && (guest.state == .running || guest.state == .paused)
+return (isSteady ? [.define(uuid: uuid, token: token)] : [], false)
+}
         // A start takes the recorded definition, and must not inherit from an old one.
         if isStarting { return (domain == nil ? [] : [.undefine(uuid: uuid)], false) }
         return (isElsewhere ? [] : [.define(uuid: uuid, token: token)], false)
@@ -127,11 +135,11 @@ struct HomeKeeper {
             let report = seen.reports[home.host]
             let hasArrived =
                 domain.isRunning
-                ? seen.isOff && guest?.state == .running && report?.guest(of: vm) == nil
+                ? (seen.isOff || !seen.isMember && vm.startOrders.isEmpty) && guest?.state == .running && report?.guest(of: vm) == nil
                 : (seen.isOff || vm.startOrders.isEmpty) && report?.homes?.missing.contains(vm.id) == true
             if hasArrived, let text = seen.record.definition(of: vm) {
-                let definition = NewDefinition(text: text, basedOn: nil, needs: vm.needs)
-                return ([.change(uuid: vm.id, .arrival(definition), by: "")], false)
+                let definition = NewDefinition(text: text, basedOn: seen.claimed.vm(vm.name)?.definitionHash, needs: vm.needs)
+                return ([.change(uuid: vm.id, .arrival(from: home, definition), by: "")], false)
             }
         }
         // Until the VM has a home or a start, this copy may be the one that the master chooses.
