@@ -82,7 +82,7 @@ packaging/licences.sh %{binaries} >third-party-notices
 sed 's|^|/|' packaging/debian/holdfast-lab.install >lab.files
 sed 's|^|/|' packaging/debian/holdfast-cockpit.install >cockpit.files
 packaging/unclaimed.sh %{buildroot} packaging/debian/holdfast-lab.install packaging/debian/holdfast-cockpit.install >unclaimed
-sed 's|^|/|; s|^/etc/|%%config(noreplace) &|; s|/man/man.*|&*|' unclaimed >main.files
+sed 's|^|/|; s|^/etc/holdfast/|%%config(noreplace) &|; s|/man/man.*|&*|' unclaimed >main.files
 # The package also owns the folders that have its name.
 (cd %{buildroot} && find . -type d -path '*holdfast*' ! -path '*/cockpit/*' -printf '%%%%dir /%%P\n') >>main.files
 

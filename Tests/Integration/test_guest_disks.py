@@ -55,9 +55,8 @@ def test_unwatched_moves(pool):
 
 
 def test_unwatched_end(pool):
-    """A disk moves and its guest crashes while no manager can watch. The host lives on."""
+    """A disk moves and its guest crashes while no manager can watch. The host lives on, and libvirt knows the disk."""
     guest = Guest(pool, "db").start("lab3")
-    stale = guest.disk
     pool.hide_libvirt("lab3")
     pool.stop_manager("lab3")
     guest.copy_disk()
@@ -65,8 +64,8 @@ def test_unwatched_end(pool):
     run("kill", "-KILL", *guest.emulators())
     time.sleep(4)
     pool.heal()
-    guest.stays_down(f"needs the operator: {guest.disk}", stale)
-    name_disk(guest, stale, "raw")
+    guest.counts_on()
+    guest.check_disk()
 
 
 def test_stand_in(pool):
@@ -211,8 +210,7 @@ def test_persistent_domain(pool):
     guest.virsh("snapshot-create-as", "night", "--disk-only")
     guest.disk = guest.disk.with_suffix(".night")
     guest.wait_until_recorded(guest.disk)
-    within(20, "the snapshot is known", lambda: "with snapshots" in pool.holdfast("pool", "check", "--vms", check=False).stdout)
-    pool.refuses("with snapshots", "host", "maintenance", "on", "lab3")
+    guest.migrate()
     guest.fail_over()
     guest.counts_on()
     used = guest.virsh("domblklist").split()

@@ -1,5 +1,6 @@
 """A protected VM is defined on one host, and no other copy can do harm (docs/LIBVIRT.md)."""
 
+import shutil
 import time
 
 import pytest
@@ -221,3 +222,40 @@ def test_a_new_record_keeps_the_definitions(pool):
     pool.holdfast("pool", "import", pool.work / "backup", "--yes")
     guest.wait_until_running()
     guest.check_disk()
+
+
+def test_upgrade_from_transient_domains(pytestconfig, programs, lab_id, tmp_path):
+    """Host after host, and no guest stops. The definition that the operator forgot to undefine names a base image by now."""
+    former = pytestconfig.getoption("former_programs") or pytest.skip("it needs --former-programs, such as a build of 88e1ea45")
+    shutil.copytree(former, tmp_path / "programs")
+    with LibvirtPool(tmp_path / "programs", lab_id) as pool:
+        guests = moved, plain, cold = [Guest(pool, name) for name in ("moved", "plain", "cold")]
+        for host in pool.hosts:
+            moved.define(host)
+        cold.define("lab3")
+        for guest, host in zip(guests, ("lab1", "lab2", "lab3")):
+            guest.register("--host", host)
+            guest.wait_until_running()
+        moved.ask("migrate", "--host", "lab2")
+        moved.wait_until_running(besides="lab1")
+        moved.snapshot()
+        moved.wait_until_recorded(moved.disk)
+        moved.define("lab2")
+        cold.virsh("snapshot-create-as", "kept", "--disk-only", "--diskspec", f"vdb,file={cold.new_path()}")
+        time.sleep(3)
+        cold.stop()
+        emulators = moved.emulators(), plain.emulators()
+        for program in "holdfast", "holdfast-manager":
+            (pool.programs / program).unlink()
+            shutil.copy(programs / program, pool.programs)
+        for host in "lab2", "lab1", "lab3":
+            pool.fault("kill-manager", host)
+            time.sleep(8)
+        assert [guest.settles() for guest in guests] == ["lab2", "lab2", "lab3"]
+        expect((moved.emulators(), plain.emulators()) == emulators, "no guest was stopped")
+        expect("kept" in cold.virsh("snapshot-list"), "the stopped VM has kept its snapshot")
+        moved.virsh("destroy")
+        moved.is_off()
+        moved.virsh("start")
+        moved.check_disk()
+        moved.counts_on()

@@ -20,7 +20,6 @@ def restart_libvirtd(pool, host):
 def test_hung_creation(pool):
     """libvirt has received a start and hangs in it. The order leaves that host, whose other guests run on."""
     hook = pool.root / "lab3/state/libvirt/etc/hooks/qemu"
-    hook.parent.mkdir()
     hook.write_text('#!/bin/sh\n[ "$1 $2" != "stuck prepare" ] || exec sleep 1000\n')
     hook.chmod(0o755)
     restart_libvirtd(pool, "lab3")

@@ -3,6 +3,7 @@
 import json
 import re
 import time
+from pathlib import Path
 
 import pytest
 
@@ -185,3 +186,48 @@ def test_ansible(pool):
             has_effect()
             expect('"changed": false' in virt(f"name=db state={state}"), "a second run changes nothing")
             expect('"db"' in virt("command=list_vms"), "it lists the VM")
+
+
+BUS = """<busconfig><type>system</type><listen>unix:path=/run/dbus/system_bus_socket</listen><policy context="default">
+<allow user="*"/><allow own="*"/><allow send_destination="*"/><allow receive_sender="*"/></policy></busconfig>"""
+
+
+@pytest.mark.page
+@pytest.mark.pool(profile="default")
+@pytest.mark.needs("chromedriver", "/usr/lib/cockpit/cockpit-ws", "sudo", "dbus-daemon", "virt-xml")
+def test_cockpit_machines(pool):
+    """Its packages are only unpacked, because they would install a libvirtd service on this machine."""
+    browser = pytest.importorskip("lab.browser")
+    run("apt-get", "download", "-o", "APT::Sandbox::User=root", "cockpit-machines", "libvirt-dbus", "libvirt-glib-1.0-0", cwd=pool.work)
+    for package in pool.work.glob("*.deb"):
+        run("dpkg-deb", "-x", package, pool.work / "root")
+    (pool.work / "bus.conf").write_text(BUS)
+    guest = Guest(pool, "db", memory=256).protect("lab2")
+    for step, home in enumerate(homes(guest)):
+        guest.stop()
+        with browser.private_machine(pool.programs, pool.root / home / "run") as work:
+            run("cp", "-a", pool.work / "root/usr/share/cockpit/machines", work / "share/cockpit")
+            run("mount", "--mkdir", "-t", "tmpfs", "none", "/run/dbus")
+            run("mount", "--mkdir", "--bind", pool.root / home / "run/libvirt", "/run/libvirt")
+            bus = pool.spawn("dbus-daemon", "--config-file", pool.work / "bus.conf")
+            within(10, "the bus is up", Path("/run/dbus/system_bus_socket").exists)
+            libraries, = pool.work.glob("root/usr/lib/*-linux-gnu")
+            bridge = pool.spawn("env", f"LD_LIBRARY_PATH={libraries}", f"VIRT_DBUS_INTERFACES_DIR={pool.work}/root/usr/share/dbus-1/interfaces",
+                                pool.work / "root/usr/sbin/libvirt-dbus", "--system")
+            with browser.Browser(work, "machines") as page:
+                page.log_in("ada")
+                page.become_administrator()
+                # It warns first on a machine without hardware virtualization.
+                if browser.wait(60, "it has loaded", lambda: re.search("Ignore|Shut off", page.text("body")))[0] == "Ignore":
+                    page.click("Ignore")
+                page.sees("#vm-db-system-state", "Shut off")
+                page.find("#vm-db-system-name").click()
+                page.find("#vm-db-memory-count button").click()
+                page.find("#vm-db-memory-modal-memory").send_keys(browser.webdriver.Keys.CONTROL + "a" + browser.webdriver.Keys.NULL, 130 + step)
+                page.click("Save")
+                guest.wait_until_recorded(f">{(130 + step) * 1024}</currentMemory>")
+                page.click("Run")
+                page.sees("#vm-db-system-state", "Running")
+            for child in bridge, bus:
+                child.terminate()
+        guest.counts_on()

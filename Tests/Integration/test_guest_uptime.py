@@ -111,7 +111,10 @@ def test_lost_disks(pool):
     guest.counts_on()
     expect(pool.boot_id("lab2") == boot and "only this host had lost" in guest.ask("ledger"), "lab2 stays up and says why")
 
-    cut = Guest(pool, "cut", disk="/var/lib/libvirt/images/vm-db.disk").start("lab3")
+    cut = Guest(pool, "cut", disk="/var/lib/libvirt/images/vm-db.disk")
+    # The lab checks this disk, and wants each record to name the host that wrote it.
+    cut.xml = cut.xml.replace(f"{pool.shared}/boot.img", "/var/lib/libvirt/boot/vm-db.img")
+    cut.start("lab3")
     cut.disk = pool.root / "disks/guests/vm-db.disk"
     cut.counts_on()
     emulator = cut.emulators()
@@ -148,7 +151,7 @@ def test_definitions(pool):
     cloud.wait_until_recorded(local / "base")
     within(20, "the plan knows it", lambda: "does not reach" in pool.holdfast("pool", "status", check=False).stdout)
     pool.set("ha-host-failures-to-tolerate=1")
-    within(20, "the promise names it", lambda: not pool.refuses("except that cloud would stay down", "pool", "status"))
+    within(20, "the promise names it", lambda: pool.refuses("except that cloud would stay down", "pool", "status"))
     pool.set("ha-host-failures-to-tolerate=none")
     warns("does not support machine type", Guest(pool, "future", machine="pc-q35-99.0"))
     warns("does not reach /no/kernel", Guest(pool, "kernel", system="<kernel>/no/kernel</kernel>"))

@@ -21,6 +21,8 @@ pytestmark = [pytest.mark.packages, pytest.mark.needs("dpkg-buildpackage", "dh",
 TARGET = "iqn.2026-01.invalid.holdfast:packages"
 # The VM appends its host's name and its own PID to a shared disk. Two copies would mix their lines.
 GUEST = 'while :; do echo "$(cat /etc/hostname) $$" >>/srv/disk; sleep 0.2; done'
+LIBVIRT = "libvirt-daemon-system", "libvirt-clients", "qemu-system-x86"
+DOMAIN = "<domain type='qemu'><name>{name}</name><memory unit='MiB'>16</memory><os><type>hvm</type></os></domain>"
 # Logs, caches and the records of apt and systemd.
 MAY_CHANGE = re.compile(r"\./(var/(log|cache|tmp|backups|lib/(apt|dpkg|systemd/(timers|catalog)))|tmp|run)(/|$)|\./etc/[a-z]+-$")
 
@@ -247,6 +249,53 @@ def purge_host_after_host(site, disk):
         time.sleep(12)
         assert not host.was_reset()
         assert host.succeeds("test", *(["-e", "/run/holdfast/watchdog-feeder"] if is_nowayout else ["!", "-e", "/run/holdfast"]))
+
+
+@pytest.mark.slow
+@pytest.mark.libvirt
+def test_libvirt_vms_outlast_the_purge(new_containers, built, template):
+    """With Debian's own libvirtd service: one command protects, the hook is active, and every VM is given back."""
+    root = built / "with-libvirt"
+    run("cp", "-a", template, root)
+    run("chroot", root, "apt-get", "install", "-y", "--download-only", "--no-install-recommends", *LIBVIRT)
+    site = new_containers(2, built / "lab/usr/lib/holdfast")
+    start_storage(site)
+    first, second = site.hosts
+    for host in site.hosts:
+        host.make(root)
+        host.boot()
+        apt(host, "install", "--no-install-recommends", *LIBVIRT)
+        # A container can give its emulators neither devices nor namespaces.
+        (host.root / "etc/libvirt/qemu.conf").write_text("namespaces = []\ncgroup_controllers = []\nremember_owner = 0\n")
+        host.run("systemctl", "restart", "libvirtd")
+        host.run("virsh", "define", "/dev/stdin", input=DOMAIN.format(name=f"on-{host}"))
+        for verb in "start", "autostart":
+            host.run("virsh", verb, f"on-{host}")
+        apt(host, "install", "holdfast")
+    text = first.run("holdfast", "pool", "create", "--statefile", f"iscsi://10.90.0.10/{TARGET}/1", "--disarmed", "--yes").stdout
+    second.run("sh", "-c", re.search("holdfast pool join .* --token.*", text)[0] + " --yes")
+    within(60, "both VMs are listed", lambda: first.run("holdfast", "vm", "list").stdout.count("outside the pool") == 2)
+    assert first.run("holdfast", "vm", "protect", "--all").stdout.count("is protected") == 2
+    within(120, "the pool is armed", lambda: first.run("holdfast", "pool", "ha-enable"))
+    site.wait_until_whole()
+    assert "no-hook" not in first.run("holdfast", "pool", "check", check=False).stdout
+    first.run("virsh", "destroy", "on-lab1")
+    first.run("virsh", "start", "on-lab1")
+    second.power_off()
+    within(120, "its VM has moved", lambda: "on-lab2" in first.run("virsh", "list", "--persistent").stdout)
+    second.power_on()
+    site.wait_until_whole(120)
+    apt(first, "install", "/opt/upgrade.deb")
+    site.wait_until_whole()
+    assert first.run("holdfast", "vm", "list").stdout.count("runs on lab1") == 2
+    first.run("holdfast", "pool", "ha-disable", "--yes")
+    for host in site.hosts:
+        apt(host, "purge", "holdfast")
+    assert not second.run("virsh", "list", "--all", "--name").stdout.split()
+    assert sorted(first.run("virsh", "list", "--autostart", "--persistent", "--name").stdout.split()) == ["on-lab1", "on-lab2"]
+    for name in "on-lab1", "on-lab2":
+        first.run("virsh", "destroy", name)
+        first.run("virsh", "start", name)
 
 
 @pytest.mark.needs("lintian", "rpmbuild", "rpmlint")

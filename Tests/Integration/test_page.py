@@ -8,6 +8,8 @@ import time
 import pytest
 
 from lab import TREE, expect
+from lab.guest import Guest
+from lab.libvirt import LibvirtPool
 
 Keys = pytest.importorskip("selenium.webdriver").Keys
 from lab.browser import Browser, private_machine, wait  # noqa: E402
@@ -276,3 +278,17 @@ def test_dead_daemon(page, pool):
     page.look("no-daemon")
     pool.fault("power-on", "lab1")
     page.sees(host_row("lab1"), "Member", 120)
+
+
+@pytest.mark.libvirt
+@pytest.mark.pool(kind=LibvirtPool, profile="default")
+def test_one_click_protects(page, pool):
+    guest = Guest(pool, "web").define("lab2")
+    page.sees("#verdict", "1 VM is not protected")
+    page.click("VMs")
+    page.sees("#vms", "outside the pool")
+    page.look("unprotected")
+    page.click("Protect: web")
+    page.sees("body", "web is protected")
+    expect(guest.entry["haRestartPriority"] == "restart", "the pool record has it")
+    page.sees("#verdict", "No VM is left unprotected")

@@ -152,7 +152,7 @@ extension Engine {
         )
     }
 
-    /// Guests that appear after the number is spent were started by hand, and join with the next one ([JOIN-3]).
+    /// A guest that appears once the number is spent was started by hand, and joins with the next ([JOIN-3]).
     var hasGuestsOfItsNumber: Bool { hasGuests && !fence.isSpent }
 
     /// Advances a host that is leaving or disabled.

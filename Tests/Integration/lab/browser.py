@@ -58,8 +58,8 @@ def private_machine(programs, run_directory):
 class Browser:
     """After `log_in`, all methods act on the page's frame."""
 
-    def __init__(self, work):
-        self.work = work
+    def __init__(self, work, page="holdfast"):
+        self.work, self.page = work, page
 
     def __enter__(self):
         with socket.create_server(("127.0.0.1", 0)) as probe:
@@ -92,14 +92,14 @@ class Browser:
     def log_in(self, name):
         self.driver.get("about:blank")
         self.driver.execute_cdp_cmd("Network.clearBrowserCookies", {})
-        self.driver.get(f"{self.address}/holdfast")
+        self.driver.get(f"{self.address}/{self.page}")
         self.find("#login-user-input").send_keys(name)
         self.find("#login-password-input").send_keys(PASSWORD + "\n")
         self.enter_page()
 
     def enter_page(self):
         self.driver.switch_to.default_content()
-        self.driver.switch_to.frame(self.find("iframe[name$='/holdfast']"))
+        self.driver.switch_to.frame(self.find(f"iframe[name$='/{self.page}']"))
 
     def become_administrator(self):
         self.driver.switch_to.default_content()

@@ -53,7 +53,8 @@ struct DiskServersTests {
     @Test func aVolumeDoesNotGetTheBackingImageOfAnother() throws {
         let state = try domain(
             """
-            <disk><source pool='p' volume='a'/><target dev='a'/><backingStore><source file='/base'/></backingStore></disk>
+            <disk><source pool='p' volume='a'/><target dev='a'/>
+            <backingStore><source file='/base'/></backingStore></disk>
             <disk><source pool='p' volume='b'/><target dev='b'/></disk>
             """
         )

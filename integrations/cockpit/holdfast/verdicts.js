@@ -150,5 +150,6 @@ function unprotectedText(report) {
     if (!report) return "It is not known yet which VMs are protected.";
     const number = unprotectedCount(report);
     const unknown = report.unlistedHosts ? `, and the VMs of ${list(report.unlistedHosts)} are not known` : "";
+    if (!number) return `No VM is left unprotected${unknown}.`;
     return `${count(number, "VM")} ${number === 1 ? "is" : "are"} not protected${unknown}.`;
 }

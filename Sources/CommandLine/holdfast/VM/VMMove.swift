@@ -1,17 +1,18 @@
 import ArgumentParser
+import Foundation
 import ManagerAPI
 
 /// `holdfast vm migrate`.
 struct VMMove: VMRequest {
     static let configuration = CommandConfiguration(
         commandName: "migrate",
-        abstract: "Migrate a running VM to another host.",
+        abstract: "Migrate a VM to another host.",
         discussion: """
             The master picks the host unless you name one. The VM keeps running during the migration. If the \
             migration is interrupted, the VM stays on its current host. A busy guest is slowed down until the \
             migration converges. It is cancelled after the pool's migration-limit.
 
-            For a libvirt VM that is off, the command moves its definition.
+            For a libvirt VM that is off, the command moves its definition to the host that you name.
 
             EXAMPLE: holdfast vm migrate database --host lab2
             """
@@ -40,5 +41,11 @@ struct VMMove: VMRequest {
         command.host = host
         command.by = asker.name
         try request(command)
+        // The next command is often a start on the new home.
+        for _ in 0..<Int(waiting.wait * 5) {
+            let vm = try connection.ask(.manager, VMListCommand()).vms.first { $0.name == name }
+            guard vm?.host == nil, vm?.awaitsHome == true else { return }
+            usleep(200_000)
+        }
     }
 }

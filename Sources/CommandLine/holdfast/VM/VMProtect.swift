@@ -14,7 +14,7 @@ struct VMChoice: ParsableArguments {
     @Option(help: "Only VMs that are defined on this host.") var host: String?
 
     func validate() throws {
-        guard names.isEmpty == all else { throw ValidationError("name at least one VM, or give --all") }
+        guard names.isEmpty == all else { throw ValidationError("give either names of VMs or --all") }
     }
 
     func includes(_ vm: VMReport) -> Bool {
@@ -81,11 +81,20 @@ extension VMRequest {
         for (host, vms) in Dictionary(grouping: vms, by: { $0.home ?? "" }).sorted(by: { $0.key < $1.key }) {
             let status = try handIn(command(host, vms.compactMap(\.uuid)), wait: waiting.wait)
             guard let answer = status.answers?[host] else {
-                refusals.append(
-                    "\(host) has not confirmed the change of \(vms.map(\.name).joined(separator: ", ")),"
-                        + " which may still follow; see 'holdfast status' and 'holdfast vm list'"
+                let names = vms.map(\.name).joined(separator: ", ")
+                guard status.state == .pending else {
+                    refusals.append(
+                        "the manager of \(host) is silent, so nothing was changed for \(names);"
+                            + " see 'holdfast why \(host)'"
+                    )
+                    continue
+                }
+                guard waiting.wait > 0 else { continue }
+                throw CommandFailure(
+                    .timedOut,
+                    "\(host) has not confirmed the change of \(names), which may follow within a minute;"
+                        + " see 'holdfast status' and 'holdfast vm list'"
                 )
-                continue
             }
             refusals += answer.text.split(separator: "\n").map(String.init)
         }
@@ -236,7 +245,10 @@ struct VMRelease: VMRequest {
         }
         let left = Set(try connection.ask(.manager, VMListCommand()).vms.map(\.uuid))
         outcome.vms = vms.filter { !left.contains($0.uuid) }
-        if vms.isEmpty { outcome.notes = ["none of these VMs is in the pool"] }
+        outcome.obstacles = outcome.vms.compactMap { vm in
+            vm.doubt.map { "check the disks of \(vm.name) before you start it: \($0)" }
+        }
+        if vms.isEmpty { outcome.notes = ["there is nothing to release"] }
         try outcome.conclude(output) {
             "\($0.name) is released; it stays on \($0.home ?? ""), and is not protected any more"
         }

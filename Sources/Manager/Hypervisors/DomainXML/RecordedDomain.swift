@@ -39,6 +39,14 @@ package struct RecordedDomain: Equatable {
         return tree.document
     }
 
+    /// Whether a restart would use every disk that the operator sees in the stored definition.
+    package var usesStoredDisks: Bool {
+        let (used, kept) = (next["devices"]?.all("disk") ?? [], stored["devices"]?.all("disk") ?? [])
+        return kept.allSatisfy { disk in
+            used.contains { DomainDisk($0).identity == DomainDisk(disk).identity }
+        }
+    }
+
     /// Takes the metadata that libvirt has.
     package mutating func set(_ history: DomainHistory) {
         func ordered(_ texts: [String]) -> [XMLTree] {

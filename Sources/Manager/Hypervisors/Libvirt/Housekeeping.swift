@@ -85,15 +85,16 @@ struct Housekeeping {
     func dropBrokenCheckpoints(of stored: StoredDomain) -> [String] {
         var recorded = RecordedDomain(text: stored.text)
         recorded?.set(stored.history)
-        return (recorded?.checkpoints ?? []).compactMap { checkpoint in
+        let broken = (recorded?.checkpoints ?? []).compactMap { checkpoint -> String? in
             do throws(LibvirtError) {
                 try connection.redefineCheckpoint(checkpoint.document, of: uuid, validates: true)
                 return nil
             } catch {
-                guard error.kind == .checkpoint, let name = checkpoint["name"]?.text else { return nil }
-                return (try? connection.deleteCheckpoint(name, of: uuid)).map { name }
+                return error.kind == .checkpoint ? checkpoint["name"]?.text : nil
             }
         }
+        // libvirt cannot check a child whose parent is gone, so all are checked first.
+        return broken.filter { (try? connection.deleteCheckpoint($0, of: uuid)) != nil }
     }
 }
 

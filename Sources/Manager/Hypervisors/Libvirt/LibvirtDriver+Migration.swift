@@ -83,7 +83,8 @@ extension LibvirtDriver {
             let lenient = live.flatMap {
                 $0.withOptionalMedia == $0.tree ? nil : $0.withOptionalMedia.document
             }
-            do throws(LibvirtError) {  // libvirt migrates no domain with snapshots. The next home gets them from the pool record.
+            do throws(LibvirtError) {
+                // libvirt migrates no domain with snapshots. The next home gets them from the pool record.
                 let history = try connection.history(of: uuid)
                 if let recorded, !history.snapshots.isEmpty {
                     guard history == recorded else {

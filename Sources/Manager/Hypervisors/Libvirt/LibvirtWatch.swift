@@ -245,6 +245,13 @@ final class LibvirtWatch: Sendable {
             found = found.filter { active.contains($0.key) }
         }
         let stored = try stored(connection, rereadsHistory: rereadsHistory)
+        // A snapshot between the two readings would pair the old disk in use with the new stored one.
+        for (uuid, texts) in found
+        where stored[uuid] != former?.stored[uuid] && (try? connection.text(of: uuid, .state)) != texts.state
+        {
+            found[uuid] = nil
+            look()
+        }
         let sight = Sight(begun: begun, confirmed: begun, domains: domains, texts: found, stored: stored)
         shared.withLock { shared in
             (shared.connection, shared.sight, shared.error, shared.askedAt) = (connection, sight, nil, nil)

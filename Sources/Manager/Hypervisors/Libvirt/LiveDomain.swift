@@ -54,7 +54,9 @@ final class LiveDomain {
             if stored.domain.name.hasSuffix(stored.domain.uuid), let name = former?.stored["name"]?.text {
                 result?.rename(to: name)
             }
-            if inputs.query.isWantedOn, result?.stored == former?.stored { result = former }
+            if inputs.query.isWantedOn, result?.stored == former?.stored, former?.usesStoredDisks == true {
+                result = former
+            }
             result?.set(stored.history)
         } else if texts == nil {
             return nil

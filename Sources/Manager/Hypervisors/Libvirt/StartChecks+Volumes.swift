@@ -9,7 +9,8 @@ extension StartChecks {
 
     /// Activates and refreshes every logical volume in the chains of the domain's disks.
     func refreshVolumes(of name: String) throws(HypervisorError) {
-        for disk in domain.disks {
+        // A look at an ISO hangs with its server.
+        for disk in domain.disks where !disk.isRemovable || disk.path?.hasPrefix("/dev/") == true {
             guard let top = try? path(of: disk) else { continue }
             do throws(LogicalVolume.Failure) {
                 try DiskVolumes.refresh(top, isQCOW2: disk.format == "qcow2")

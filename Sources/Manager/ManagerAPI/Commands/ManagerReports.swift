@@ -31,6 +31,8 @@ package struct VMReport: Codable, Sendable, Equatable {
     package var uuid: String?
     /// The host whose libvirt has its definition.
     package var home: String?
+    /// That host may not have defined it yet.
+    package var awaitsHome: Bool?
     package var policy: VMPolicy?
     /// The settings that differ from their defaults, as `vm set` takes them.
     package var settings: [String: String]?
@@ -72,7 +74,10 @@ package struct VMListReport: Codable, Sendable, Equatable {
     /// That number as a sentence.
     package var unprotectedWords: String {
         let (count, unlisted) = (unprotectedCount, unlistedHosts ?? [])
-        let words = count == 1 ? "1 VM is not protected" : "\(count) VMs are not protected"
+        let words =
+            count == 0
+            ? "no VM is left unprotected"
+            : count == 1 ? "1 VM is not protected" : "\(count) VMs are not protected"
         return unlisted.isEmpty
             ? words : "\(words), and the VMs of \(unlisted.joined(separator: ", ")) are not known"
     }

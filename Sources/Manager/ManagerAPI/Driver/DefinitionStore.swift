@@ -17,7 +17,7 @@ package protocol DefinitionStore: AnyObject {
     /// Replaces what the hypervisor has stored of a VM, after it has saved that.
     ///
     /// A guest keeps running. The call throws `preparing` until `domains` shows the result. `token` tells
-    /// one such request from the next. `keepsHistory` leaves the snapshots and saved memory of a VM that is off.
+    /// one such request from the next. `keepsHistory` leaves its snapshots and saved memory in place.
     func define(_ vm: TrackedVM, token: String, keepsHistory: Bool) throws(HypervisorError)
 
     /// Saves and removes the definition of a VM that does not run here. Its disks and firmware state stay.

@@ -101,7 +101,7 @@ package enum RequestRules {
     }
 
     package static func unknown(_ name: String) -> String {
-        "there is no VM '\(name)' in the pool; 'holdfast vm list' shows all"
+        "there is no VM '\(name)' in the pool; 'holdfast vm list' shows all, and 'holdfast vm protect' adds one"
     }
 
     static func wrongHost(_ host: Int?, _ liveset: LivesetSnapshot) -> String? {

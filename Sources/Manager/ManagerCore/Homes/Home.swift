@@ -62,6 +62,8 @@ package struct HomeReport: Codable, Hashable, Sendable {
     package var others: [KnownDomain]?
     /// The UUIDs of its VMs that its hypervisor no longer has.
     package var missing: [String] = []
+    /// The UUIDs of its VMs that it has yet to define.
+    package var unsettled: [String] = []
     /// By request: the UUIDs of the VMs that somebody is starting by hand ([HOME-2]).
     package var handStarts: [String: String] = [:]
     /// By UUID: why it cannot define a VM.

@@ -9,8 +9,8 @@ struct HomeDecider {
         /// The pool record with all that hosts have reported since, and its VMs by UUID.
         var record: PoolRecord
         var vms: [String: VMEntry]
-/// The same without the reported definitions.
-var claimed: PoolRecord
+        /// The same without the reported definitions.
+        var claimed: PoolRecord
         /// The UUIDs of the VMs whose home is this host.
         var ownVMs: Set<String>
         var domains: [String: KnownDomain]
@@ -20,7 +20,7 @@ var claimed: PoolRecord
         /// High availability is off, so no master follows what happens.
         var isOff: Bool
         var isMember: Bool
-var now: MonotonicInstant
+        var now: MonotonicInstant
     }
 
     enum Chore: Equatable {
@@ -36,10 +36,10 @@ var now: MonotonicInstant
 
     var book = HomeBook()
     /// This run began without the book of the one before.
-var hasLostBook = false
-var mutation = Mutation()
+    var hasLostBook = false
+    var mutation = Mutation()
     /// When somebody last undefined each VM, or migrated it away.
-var undefined: [String: MonotonicInstant] = [:]
+    var undefined: [String: MonotonicInstant] = [:]
     /// When each stray copy appeared, or each of this host's definitions vanished.
     private var oddSince: [String: MonotonicInstant] = [:]
     private var hasLooked = false
@@ -95,15 +95,19 @@ var undefined: [String: MonotonicInstant] = [:]
             return stray(vm, guest, seen, mustGo: isLate || isStarting || book.tokens[uuid] != nil)
         }
         // Without its book, a host still knows that it removes an old copy before it runs a VM.
-let ranHere = hasLostBook && book.tokens[uuid] == nil && vm.home?.host == seen.own && vm.startOrders.contains { $0.host == seen.own && $0.isRunning  }
-&& !hasLooked
-let isKept = token == Home.found && book.tokens[uuid] != HomeBook.spoiled || ranHere || mutation.staleCopyKept
+        let ranHere =
+            hasLostBook && book.tokens[uuid] == nil && vm.home?.host == seen.own
+            && vm.startOrders.contains { $0.host == seen.own && $0.isRunning }
+            && !hasLooked
+        let isKept =
+            token == Home.found && book.tokens[uuid] != HomeBook.spoiled || ranHere || mutation.staleCopyKept
         if isKept, domain?.isDefined == true { book.tokens[uuid] = token }
         if book.tokens[uuid] == token {
             guard domain?.isDefined != true else {
-let wasStarted = seen.isOff && guest?.state == .running && guest?.orderID == nil && !vm.isWantedOn
-return (wasStarted ? [.change(uuid: uuid, .power(isOn: true), by: "")] : [], false)
-}
+                let wasStarted =
+                    seen.isOff && guest?.state == .running && guest?.orderID == nil && !vm.isWantedOn
+                return (wasStarted ? [.change(uuid: uuid, .power(isOn: true), by: "")] : [], false)
+            }
             if domain == nil {
                 guard isLate, !isElsewhere else { return ([], true) }
                 if undefined[uuid] != nil, seen.isOff || !vm.isWantedOn {
@@ -114,10 +118,12 @@ return (wasStarted ? [.change(uuid: uuid, .power(isOn: true), by: "")] : [], fal
         }
         undefined[uuid] = nil
         if let guest {
-let isLeaving = isElsewhere && vm.startOrders.contains { $0.arrival?.of == guest.orderID && $0.host != seen.own }
-let isSteady = !isLeaving && (guest.state == .running || guest.state == .paused)
-return (isSteady ? [.define(uuid: uuid, token: token)] : [], false)
-}
+            let isLeaving =
+                isElsewhere
+                && vm.startOrders.contains { $0.arrival?.of == guest.orderID && $0.host != seen.own }
+            let isSteady = !isLeaving && (guest.state == .running || guest.state == .paused)
+            return (isSteady ? [.define(uuid: uuid, token: token)] : [], false)
+        }
         // A start takes the recorded definition, and must not inherit from an old one.
         if isStarting { return (domain == nil ? [] : [.undefine(uuid: uuid)], false) }
         return (isElsewhere ? [] : [.define(uuid: uuid, token: token)], false)
@@ -135,10 +141,15 @@ return (isSteady ? [.define(uuid: uuid, token: token)] : [], false)
             let report = seen.reports[home.host]
             let hasArrived =
                 domain.isRunning
-                ? (seen.isOff || !seen.isMember && vm.startOrders.isEmpty) && guest?.state == .running && report?.guest(of: vm) == nil
+                ? (seen.isOff || !seen.isMember && vm.startOrders.isEmpty) && guest?.state == .running
+                    && report?.guest(of: vm) == nil
                 : (seen.isOff || vm.startOrders.isEmpty) && report?.homes?.missing.contains(vm.id) == true
             if hasArrived, let text = seen.record.definition(of: vm) {
-                let definition = NewDefinition(text: text, basedOn: seen.claimed.vm(vm.name)?.definitionHash, needs: vm.needs)
+                let definition = NewDefinition(
+                    text: text,
+                    basedOn: seen.claimed.vm(vm.name)?.definitionHash,
+                    needs: vm.needs
+                )
                 return ([.change(uuid: vm.id, .arrival(from: home, definition), by: "")], false)
             }
         }

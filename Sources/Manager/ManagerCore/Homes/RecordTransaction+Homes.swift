@@ -59,7 +59,8 @@ extension RecordTransaction {
                 else { continue }
                 // Only the home changes the definition, so the record has nothing newer.
                 edit.basedOn = vm.definitionHash
-                let hasNewDisk = edit.needs?.disks?.keys.contains { vm.needs?.disks?[$0] == nil } == true
+                let hasNewDisk =
+                    edit.needs?.disks?.contains { $1 == .write && vm.needs?.disks?[$0] != .write } == true
                 let (doubt, version) = (follow(edit, for: vm), record.version)
                 amend(record.vm(uuid: vm.id)?.name ?? vm.name) { entry in
                     // Whoever names another disk has answered the question which one is right.

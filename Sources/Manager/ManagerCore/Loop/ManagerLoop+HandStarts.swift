@@ -118,7 +118,8 @@ extension ManagerLoop {
         if let row = runners.keys.min() { return "'\(vm.name)' runs on \(name(row))" }
         if vm.diskHistory?.unwatched != nil, vm.release?.host != own {
             return
-                "the last host of '\(vm.name)' has failed, so its disks must be checked; start it with 'holdfast vm start'"
+                "the last host of '\(vm.name)' has failed, so its disks must be checked;"
+                + " start it with 'holdfast vm start'"
         }
         if let doubt = vm.doubt {
             return "'\(vm.name)' may not have its newest disks: \(doubt); see 'holdfast why \(vm.name)'"

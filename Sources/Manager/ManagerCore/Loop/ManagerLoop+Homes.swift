@@ -99,6 +99,7 @@ extension ManagerLoop {
         homes.report.missing = followed.ownVMs.filter { uuid in
             domains[uuid] == nil && followed.vms[uuid].map { isSettled($0) } == true
         }.sorted()
+        homes.report.unsettled = followed.ownVMs.filter { followed.vms[$0].map(isSettled) == false }.sorted()
         autostart(followed, domains)
         protectNewVMs(followed, domains)
         workOnTasks(now)

@@ -33,6 +33,11 @@ package struct ReportBuilder {
         (report.isWantedOn, report.affinity) = (entry.isWantedOn, entry.spec.affinity.map(name))
         (report.uuid, report.policy, report.doubt) = (entry.uuid, entry.spec.policy, entry.doubt)
         report.home = entry.home.map { name($0.host) }
+        if let own = entry.home.flatMap({ reports[$0.host] }),
+            own.seen < record?.version ?? .zero || own.homes?.unsettled.contains(entry.id) == true
+        {
+            report.awaitsHome = true
+        }
         report.settings = entry.spec.changedTexts
         report.settings?[VMSpec.affinityKey] = report.affinity
         guard let startOrder = entry.startOrders.first else {

@@ -72,6 +72,16 @@ extension Template {
             world.request(.enable, of: 0)
             world.run(for: .seconds(90))
         },
+        withVMs(
+            "reported-end",
+            "a manager restarts after it has reported an end that the master has not read"
+        ) { world in
+            world.strike(.stopManager, on: 0)
+            world.strike(.crashVM, on: 2)
+            _ = world.run(atMost: .seconds(5)) { $0.hasReportedEnd(on: 2) }
+            world.strike(.crashManager, on: 2)
+            world.run(for: .seconds(10))
+        },
         withVMs("vm-crashes", "a VM crashes on a healthy host") { $0.strike(.crashVM, on: 2) },
     ]
 

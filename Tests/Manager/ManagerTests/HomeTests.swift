@@ -1,0 +1,96 @@
+import ManagerAPI
+import PoolModel
+import Testing
+
+@testable import ManagerCore
+
+@Suite("The master takes what homes report about their VMs")
+struct HomeTests {
+    private var pool = PoolFixture()
+    private var decider = RestartDecider()
+    private var number: UInt64 = 0
+    private let registration: Registration
+
+    /// The VM db is off, and lab2 has protected it.
+    init() {
+        var request = Registration(name: "db", memoryMiB: 100, definition: "first")
+        (request.needs, request.isStarted) = (GuestNeeds(), false)
+        request.needs?.uuid = "u1"
+        registration = request
+        for host in 0..<3 {
+            pool.reports[host]?.hypervisor = HypervisorReport()
+            pool.reports[host]?.hypervisor?.homes = HomeReport()
+        }
+        report(.protect(request), from: 1)
+        pool.decide(&decider)
+    }
+
+    private mutating func report(_ kind: HomeChange.Kind, from host: Int) {
+        number += 1
+        pool.reports[host]?.hypervisor?.homes?.changes.append(
+            HomeChange(number: number, uuid: "u1", kind: kind, by: "me")
+        )
+    }
+
+    private func definition(_ text: String) -> NewDefinition {
+        NewDefinition(text: text, basedOn: ContentHash.of("first"), needs: registration.needs)
+    }
+
+    private mutating func edit(_ text: String, on host: Int) {
+        let edits = [definition(text)]
+        pool.reports[host]?.hypervisor?.edits = edits
+    }
+
+    private var text: String? { pool.record.vm("db").flatMap(pool.record.definition) }
+
+    @Test("a change that stays in a dead host's report is taken once")
+    mutating func once() {
+        #expect(pool.record.vm("db")?.home?.host == 1 && pool.record.vm("db")?.isWantedOn == false)
+        pool.ask(.remove(name: "db"), with: &decider)
+        pool.decide(&decider)
+        #expect(pool.record.vms.isEmpty && pool.record.released?.map(\.host) == [1])
+    }
+
+    @Test("changes of several hosts count in the order in which they were made")
+    mutating func order() throws {
+        report(.autostart, from: 1)
+        report(.arrival(from: try #require(pool.record.vm("db")?.home), definition("moved")), from: 2)
+        report(.release, from: 2)
+        pool.decide(&decider)
+        #expect(pool.record.released == [ReleasedVM(uuid: "u1", host: 2, autostarts: true)])
+    }
+
+    @Test("only the home edits or releases a VM")
+    mutating func onlyTheHome() {
+        edit("stale", on: 2)
+        report(.release, from: 2)
+        pool.decide(&decider)
+        #expect(text == "first")
+        edit("edited", on: 1)
+        pool.decide(&decider)
+        #expect(text == "edited")
+    }
+
+    @Test("an arrival that is reported late does not bring an old definition back")
+    mutating func lateArrival() throws {
+        let home = try #require(pool.record.vm("db")?.home)
+        edit("edited", on: 1)
+        pool.decide(&decider)
+        report(.arrival(from: home, definition("first")), from: 2)
+        pool.decide(&decider)
+        #expect(text == "edited" && pool.record.vm("db")?.home == home)
+    }
+
+    @Test("no order is given while the home admits a start by hand")
+    mutating func handStart() {
+        pool.reports[1]?.hypervisor?.homes?.handStarts = ["request": "u1"]
+        pool.ask(.start(name: "db", host: 2), with: &decider)
+        for isStarting in [true, false] {
+            let version = pool.record.version
+            for host in 0..<3 { pool.reports[host]?.hypervisor?.checked = version }
+            pool.decide(&decider)
+            #expect(pool.place("db") == (isStarting ? nil : 2))
+            pool.reports[1]?.hypervisor?.homes?.handStarts = [:]
+        }
+    }
+}
