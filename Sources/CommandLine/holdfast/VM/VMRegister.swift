@@ -10,7 +10,8 @@ struct VMRegister: VMRequest {
             With the process driver, a VM is a program on the host. Give the program and its arguments after \
             '--'. The program must exist at the same path on every host, and its disk must be shared.
 
-            With the libvirt driver, use 'holdfast vm protect'. --definition is only for a VM that no host has yet.
+            With the libvirt driver, use 'holdfast vm protect'. --definition is only for a VM that no \
+            host has yet.
 
             EXAMPLES:
               holdfast vm register database --memory 4GiB --ha-restart-priority restart -- /usr/bin/db /srv/db

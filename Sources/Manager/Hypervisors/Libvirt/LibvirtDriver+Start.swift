@@ -101,7 +101,8 @@ extension LibvirtDriver {
                         : "the connection to libvirt broke before the start; see"
                     throw .failed(name: order.name, reason: reason + " 'systemctl status libvirtd'")
                 }
-                do throws(LibvirtError) {  // A later 'virsh start' would put that old memory over newer disks.
+                do throws(LibvirtError) {
+                    // A later 'virsh start' would put that old memory over newer disks.
                     try connection.removeManagedSave(record.uuid)
                     guard let folders else { return try connection.createPaused(xml) }
                     return try folders.withPass(for: record.uuid) { () throws(LibvirtError) in

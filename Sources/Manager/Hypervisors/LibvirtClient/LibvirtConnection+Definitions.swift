@@ -118,7 +118,9 @@ extension LibvirtConnection {
         }
     }
 
-    /// The same for a checkpoint. Only a running domain can be asked whether its bitmaps are intact.
+    /// The same for a checkpoint.
+    ///
+    /// Only a running domain can be asked whether its bitmaps are intact.
     package func redefineCheckpoint(_ xml: String, of uuid: String, validates: Bool) throws(LibvirtError) {
         let flags =
             VIR_DOMAIN_CHECKPOINT_CREATE_REDEFINE.rawValue

@@ -162,7 +162,9 @@ import ManagerAPI
 
     // MARK: Doing
 
-    /// Starts a domain paused, with this XML for one run. A stored definition stays as it is.
+    /// Starts a domain paused, with this XML for one run.
+    ///
+    /// A stored definition stays as it is.
     ///
     /// The corresponding C function is `virDomainCreateXML`.
     package func createPaused(_ xml: String) throws(LibvirtError) -> LibvirtDomain {

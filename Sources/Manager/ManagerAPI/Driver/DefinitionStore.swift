@@ -64,7 +64,9 @@ package struct DefinitionQuery: Hashable, Sendable {
     package var uuid: String
     /// The newest definition that the caller has; empty for none.
     package var former: String
-    /// The hypervisor's stored definition is the current one. Otherwise only a running guest counts.
+    /// The hypervisor's stored definition is the current one.
+    ///
+    /// Otherwise only a running guest counts.
     package var isHome: Bool
     /// A guest that has ended is to be restarted, with the devices that were plugged into it.
     package var isWantedOn: Bool

@@ -8,7 +8,9 @@ extension HostAgent {
         vm.startOrders.first { ($0.host == host || mutation.orderOfAnotherHost) && $0.number == number }
     }
 
-    /// The order is over. A guest of its VM was started by hand since, and gets a new one.
+    /// The order is over.
+    ///
+    /// A guest of its VM was started by hand since, and gets a new one.
     func hasEnded(_ order: StartOrder) -> Bool { results.contains { $0.orderID == order.orderID } }
 
     /// Gives a guest that somebody else started the order that the master made for it.

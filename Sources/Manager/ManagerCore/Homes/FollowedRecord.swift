@@ -3,7 +3,9 @@ import PoolModel
 
 /// The pool record as the next master would make it from the hosts' reports ([HOME-3]).
 struct FollowedRecord {
-    /// With the hosts' `HomeChange`s. It has the version of the record that it was made from.
+    /// With the hosts' `HomeChange`s.
+    ///
+    /// It has the version of the record that it was made from.
     let claimed: PoolRecord
     /// With the definitions that they report, too.
     let record: PoolRecord

@@ -4,7 +4,9 @@ package import ManagerAPI
 package struct Home: Codable, Hashable, Sendable {
     /// The host's row.
     package var host: Int
-    /// Names this stay. A host trusts its stored definition only if it was made for the same token.
+    /// Names this stay.
+    ///
+    /// A host trusts its stored definition only if it was made for the same token.
     package var token: String
 
     /// The token of a home whose stored definition was there before the VM joined the pool.

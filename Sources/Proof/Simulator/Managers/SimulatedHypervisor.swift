@@ -48,7 +48,9 @@ final class SimulatedHypervisor: HypervisorDriver, EarlyStarter {
         if world.startsEarly(name) { needs.disks = [name: .write] }
         return needs
     }
-    /// A simulated VM's name is also its UUID, and its first definition. Later ones are `NAME#VERSION`.
+    /// A simulated VM's name is also its UUID, and its first definition.
+    ///
+    /// Later ones are `NAME#VERSION`.
     func accept(_ definition: String, named name: String) -> String {
         name
     }
