@@ -150,6 +150,20 @@ def test_a_returning_host(pool):
         raise Broken("the base image was written")
 
 
+def test_an_old_definition_is_put_back(pool):
+    """A tool defines the XML from before a snapshot again. A restart by the pool still uses the overlay."""
+    guest = Guest(pool, "db").protect("lab2")
+    guest.snapshot()
+    guest.wait_until_recorded(guest.disk)
+    guest.define("lab2")
+    guest.wait_until_recorded("holdfast:kept")
+    emulator = guest.emulators()
+    run("kill", "-KILL", *emulator)
+    within(60, "it is restarted", lambda: guest.emulators() not in ([], emulator))
+    guest.wait_until_running()
+    guest.check_disk()
+
+
 def test_an_unrecorded_edit_survives_a_reboot(pool):
     guest = Guest(pool, "db").define("lab3")
     pool.holdfast("vm", "protect", "db")

@@ -39,12 +39,10 @@ package struct RecordedDomain: Equatable {
         return tree.document
     }
 
-    /// Whether a restart would use every disk that the operator sees in the stored definition.
-    package var usesStoredDisks: Bool {
-        let (used, kept) = (next["devices"]?.all("disk") ?? [], stored["devices"]?.all("disk") ?? [])
-        return kept.allSatisfy { disk in
-            used.contains { DomainDisk($0).identity == DomainDisk(disk).identity }
-        }
+    /// Whether a restart would use a disk that the stored definition does not have.
+    package var hasUnstoredDisks: Bool {
+        let kept = Set(stored["devices"]?.all("disk").map { DomainDisk($0).identity } ?? [])
+        return next["devices"]?.all("disk").contains { !kept.contains(DomainDisk($0).identity) } == true
     }
 
     /// Takes the metadata that libvirt has.

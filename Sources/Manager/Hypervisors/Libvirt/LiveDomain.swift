@@ -54,7 +54,7 @@ final class LiveDomain {
             if stored.domain.name.hasSuffix(stored.domain.uuid), let name = former?.stored["name"]?.text {
                 result?.rename(to: name)
             }
-            if inputs.query.isWantedOn, result?.stored == former?.stored, former?.usesStoredDisks == true {
+            if inputs.query.isWantedOn, result?.stored == former?.stored {
                 result = former
             }
             result?.set(stored.history)
@@ -76,7 +76,7 @@ final class LiveDomain {
         guard let result else { return nil }
         let text = result == former ? inputs.query.former : result.text
         var definition = LiveDefinition(text: text, needs: try? DomainXML(text).needs)
-        definition.doubt = doubt
+        (definition.doubt, definition.hasUnstoredDisks) = (doubt, result.hasUnstoredDisks)
         return definition
     }
 

@@ -47,6 +47,8 @@ package struct LiveDefinition: Hashable, Sendable {
     package var needs: GuestNeeds?
     /// Why no definition can be trusted after a crash at this moment; nil if one can.
     package var doubt: String?
+    /// It has a disk whose changes the hypervisor does not store, such as one that was only plugged in.
+    package var hasUnstoredDisks = false
 
     package init(text: String, needs: GuestNeeds?) { (self.text, self.needs) = (text, needs) }
 }

@@ -108,6 +108,8 @@ extension RestartDecider {
         let longest = transaction.record.settings.longestWaitSeconds
         let text = "on \(transaction.name(startOrder.host)): \(result.text)"
         transaction.noteUnwatched(vm, since: result.unwatchedSince)
+        // The report of a stop takes some seconds, in which the operator may have asked for a start.
+        let isAskedAgain = startOrder.askedAgainAt.map { transaction.input.wallSeconds - $0 < 10 } == true
         switch result.outcome {
         case .failed:
             if result.mark == .doubted { transaction.amend(vm.name) { $0.doubt = result.text } }
@@ -146,8 +148,7 @@ extension RestartDecider {
         case .ended where result.mark == .byHand && !transaction.isShuttingDown(startOrder.host):
             let release = OrderRelease(cause: .requested, host: startOrder.host, text: text)
             transaction.add(.release(vm: vm.name, startOrder.orderID, release, .stopped, failures: 0))
-            // The report of an end takes some seconds, in which the operator may have asked for a start.
-            if let asked = startOrder.askedAgainAt, transaction.input.wallSeconds - asked < 10 { return }
+            guard !isAskedAgain else { return }
             leaveOff(vm, "it \(result.text): it stays off until it is started", &transaction)
         case .shutDown, .ended, .migratedOut, .notMigrated: ended(vm, startOrder, result, &transaction)
         }

@@ -120,7 +120,10 @@ extension PoolRecord {
         case .release: carryOut(HostRequest(id: "", by: change.by, kind: .remove(name: name)), wallSeconds)
         case .power(let isOn):
             let version = version
-            update(name) { ($0.isWantedOn, $0.wantedSince, $0.isStopForced) = (isOn, version, false) }
+            update(name) { vm in
+                (vm.isWantedOn, vm.wantedSince, vm.isStopForced) = (isOn, version, false)
+                if isOn, !vm.startOrders.isEmpty { vm.startOrders[0].askedAgainAt = wallSeconds }
+            }
             log("somebody has \(isOn ? "started" : "stopped") it while high availability was off")
         case .arrival(_, let definition):
             redefine(name, definition)

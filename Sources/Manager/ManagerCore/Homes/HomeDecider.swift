@@ -109,7 +109,9 @@ struct HomeDecider {
                 return (wasStarted ? [.change(uuid: uuid, .power(isOn: true), by: "")] : [], false)
             }
             if domain == nil {
-                guard isLate, !isElsewhere else { return ([], true) }
+                guard isLate, !isElsewhere, seen.reports.values.allSatisfy({ $0.guest(of: vm) == nil }) else {
+                    return ([], true)
+                }
                 if undefined[uuid] != nil, seen.isOff || !vm.isWantedOn {
                     return ([.change(uuid: uuid, .release, by: "somebody who undefined it")], true)
                 }

@@ -127,8 +127,9 @@ extension RecordTransaction {
         }
         // Otherwise its start gives it one.
         guard !vm.isWantedOn || vm.failures > 0 || vm.doubt != nil else { return }
-        let last = [hostWithSavedMemory(of: vm), vm.release?.host].compactMap(\.self).first {
-            input.reports[$0]?.copy(of: vm) != nil
+        // Saved memory on any other host than its last one is older than its disks.
+        let last = (vm.release?.host ?? hostWithSavedMemory(of: vm)).flatMap {
+            input.reports[$0]?.copy(of: vm) == nil ? nil : $0
         }
         if vm.home == nil, vm.search != .everyHost, let last {
             return amend(vm.name) { $0.home = Home(host: last, token: Home.converted) }

@@ -47,11 +47,11 @@ extension ManagerLoop {
             var live = presentDefinition(of: vm, recorded: recorded, former: former?.definition)
         else { return former }
         watchedOrders.insert(order.orderID)
-        // The stored definition has every change of its disks, but does not say what became of a block job.
+        // The stored definition has every change of its own disks, but not the outcome of a block job.
         if definitions?.domains?[vm.id]?.isRunning != true {
             let doubt = former.map(\.doubt) ?? vm.doubt
             let isAnswered =
-                doubt?.hasPrefix(RecordTransaction.unknownDefinition) == true
+                !live.hasUnstoredDisks && doubt?.hasPrefix(RecordTransaction.unknownDefinition) == true
                 && doubt?.hasSuffix(ManagerLoop.lostState) == false
             live.doubt = isAnswered ? nil : doubt
         }
