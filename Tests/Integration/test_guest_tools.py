@@ -207,6 +207,8 @@ def test_cockpit_machines(pool):
         guest.stop()
         with browser.private_machine(pool.programs, pool.root / home / "run") as work:
             run("cp", "-a", pool.work / "root/usr/share/cockpit/machines", work / "share/cockpit")
+            # Newer versions hide the page unless they find libvirt-dbus's file there.
+            run("mount", "--bind", pool.work / "root/usr/share/dbus-1/system.d", "/usr/share/dbus-1/system.d")
             run("mount", "--mkdir", "-t", "tmpfs", "none", "/run/dbus")
             run("mount", "--mkdir", "--bind", pool.root / home / "run/libvirt", "/run/libvirt")
             bus = pool.spawn("dbus-daemon", "--config-file", pool.work / "bus.conf")

@@ -47,6 +47,8 @@ def private_machine(programs, run_directory):
             run("mount", "--bind", work / folder, place)
         # Cockpit would load its pages about systemd in the background, and they need a running systemd.
         Path("/etc/cockpit/systemd.override.json").write_text('{"preload": null}')
+        # Debian 13's Cockpit would ask a systemd socket for its sessions.
+        Path("/etc/cockpit/cockpit.conf").write_text("[basic]\ncommand = /usr/lib/cockpit/cockpit-session\n")
         run("groupadd", "--force", "holdfast")
         for name, groups in ACCOUNTS.items():
             run("userdel", name, check=False)
