@@ -64,7 +64,7 @@ function arcs(hosts, report, label) {
         hosts.map(one => hosts.slice(one.index + 1).map(two => arc(one, two, top))),
         hosts.map(host => [storageLink(host, top + BOX_HEIGHT), hostBox(host, top)]),
         h("g", { class: "statefile" }, h("title", null, path),
-            h("rect", { class: "box", x: (STEP - BOX_WIDTH) / 2, y: bottom, width: width - STEP + BOX_WIDTH, height: 34, rx: 8 }),
+            h("rect", { class: "box", x: (STEP - BOX_WIDTH) / 2, y: bottom, width: Math.max(0, width - STEP + BOX_WIDTH), height: 34, rx: 8 }),
             h("text", { x: width / 2, y: bottom + 22, "text-anchor": "middle" }, h("tspan", { class: "word" }, "Statefile"),
                 h("tspan", { class: "small", dx: 8 }, path.length > room ? `…${path.slice(-room)}` : path))));
 }

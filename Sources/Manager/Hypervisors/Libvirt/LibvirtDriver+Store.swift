@@ -106,8 +106,10 @@ extension LibvirtDriver: DefinitionStore {
     }
 
     package func takeNews() -> [StoreNews] {
-        (carrier.takeSentences() + exchange(&notices, with: [])).map { .warning($0) }
-            + watch.takeUndefined().map { .undefined(uuid: $0) }
+        let undefined = watch.takeUndefined()
+        undefined.forEach(inspector.checkAgain)
+        return (carrier.takeSentences() + exchange(&notices, with: [])).map { .warning($0) }
+            + undefined.map { .undefined(uuid: $0) }
             + chores.news.withLock { exchange(&$0, with: []) }
     }
 

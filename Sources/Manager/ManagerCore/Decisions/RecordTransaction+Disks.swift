@@ -70,7 +70,8 @@ extension RecordTransaction {
     /// The host that keeps the memory of a stopped VM, which a boot from its disks would make stale.
     func hostWithSavedMemory(of vm: VMEntry) -> Int? {
         guard let uuid = vm.uuid else { return nil }
-        return input.liveset.rows.first {
+        // Any other host than its home discards the image with its old definition.
+        return (vm.home.map { [$0.host] } ?? input.liveset.rows).first {
             mayBeOn($0) && input.reports[$0]?.hypervisor?.inspection.saved?.contains(uuid) == true
         }
     }
