@@ -26,6 +26,14 @@ package struct GuestNeeds: Codable, Hashable, Sendable {
     package var disks: [String: DiskUse]?
     /// The files with its UEFI variables and TPM state.
     package var firmware: [String]?
+    /// The addresses of the host's devices that are passed through, apart from optional ones.
+    ///
+    /// Operators write them in the same way in `holdfast host set HOST device.NAME=ADDRESS`.
+    package var devices: [String]?
+    /// What only one VM on a host can have, such as `the console port 5901`.
+    package var claims: [String]?
+    /// The parts of its definition that no host can check beforehand.
+    package var unchecked: [String]?
 
     package enum DiskUse: String, Codable, Sendable {
         case read, write, share

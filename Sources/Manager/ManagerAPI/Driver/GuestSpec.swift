@@ -21,6 +21,8 @@ package struct GuestSpec: Hashable, Sendable {
     package var startsEarly = false
     /// This is an early start: an old copy may still be on the network ([ACT-4]).
     package var hasLinksDown = false
+    /// This host's address for each of `GuestNeeds.devices` that the operator has mapped.
+    package var deviceMap: [String: String] = [:]
 
     /// What identifies it in calls to the driver.
     package var id: String { uuid ?? name }

@@ -84,6 +84,8 @@ package struct TrackedVM: Hashable, Sendable {
     package var isHome = false
     /// Its run on this host, without the files; nil if it has none.
     package var ownRun: DiskHomes?
+    /// As in `GuestSpec`.
+    package var deviceMap: [String: String] = [:]
 
     package init(uuid: String, definition: String, isWantedOn: Bool, firmware: FirmwarePlan) {
         (self.uuid, self.definition, self.isWantedOn, self.firmware) = (
@@ -122,6 +124,10 @@ package struct Inspection: Codable, Hashable, Sendable {
     package var processors: [String: [String]]?
     /// By UUID: why a guest of another host cannot migrate here, although it could start here.
     package var unreceivable: [String: String]?
+    /// By UUID: the job that must end before a guest of this host can migrate, such as `a backup job`.
+    package var jobs: [String: String]?
+    /// The `GuestNeeds.networks` that had a cable on this host and have lost it, sorted.
+    package var deadUplinks: [String]?
 
     package init() {}
 }
