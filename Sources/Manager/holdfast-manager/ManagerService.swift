@@ -189,12 +189,13 @@ final class ManagerService {
 
     private func makeDriver(_ waker: Waker) throws(HypervisorError) -> any HypervisorDriver {
         let manager = settings.manager
-        let common = DriverSettings(
+        var common = DriverSettings(
             boot: boot,
             directory: manager.guestDirectory,
             guestCgroup: settings.fencing.guestCgroup,
             totalMiB: settings.manager.memoryMiB
         )
+        common.keyedDigest = { [keys] in keys.digest(of: $0) }
         switch manager.driver {
         case .process: return ProcessDriver(host: settings.host.name, common)
         case .libvirt:

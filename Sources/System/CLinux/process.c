@@ -4,6 +4,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>
+#include <pthread.h>
 #include <pwd.h>
 #include <signal.h>
 #include <stdlib.h>
@@ -101,6 +102,38 @@ bool hf_find_user(const char *name, uint32_t *user, uint32_t *group) {
     *user = entry.pw_uid;
     *group = entry.pw_gid;
     return true;
+}
+
+#ifndef SYS_faccessat2
+#define SYS_faccessat2 439
+#endif
+
+struct access_question { uid_t user; gid_t group; const char *path; int mode, result; };
+
+/* Plain system calls change this thread alone, and it ends afterwards. The C library would change all. */
+static void *ask_access(void *context) {
+    struct access_question *ask = context;
+    struct passwd entry, *found = NULL;
+    char texts[4096];
+    gid_t groups[256] = {ask->group};
+    int count = 256;
+    if (getpwuid_r(ask->user, &entry, texts, sizeof texts, &found) != 0 || !found
+        || getgrouplist(entry.pw_name, ask->group, groups, &count) < 0) count = 1;
+    /* Only the ids for files change. With another real id, that user could send this process signals. */
+    if (syscall(SYS_setgroups, count, groups) < 0) return NULL;
+    syscall(SYS_setfsgid, ask->group);
+    syscall(SYS_setfsuid, ask->user);
+    if (syscall(SYS_faccessat2, AT_FDCWD, ask->path, ask->mode, AT_EACCESS) < 0 && errno != ENOSYS)
+        ask->result = -errno;
+    return NULL;
+}
+
+int hf_access_as(uint32_t user, uint32_t group, const char *path, int mode) {
+    if (user == 0 || user == getuid()) return access(path, mode) < 0 ? -errno : 0;
+    struct access_question ask = {user, group, path, mode, 0};
+    pthread_t thread;
+    if (pthread_create(&thread, NULL, ask_access, &ask) == 0) pthread_join(thread, NULL);
+    return ask.result;
 }
 
 /* Runs in the forked child of a threaded program, so only async-signal-safe calls are allowed. */

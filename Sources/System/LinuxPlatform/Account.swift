@@ -2,8 +2,26 @@ import CLinux
 
 /// A user and a group, for work that must not have root's rights.
 package struct Account: Sendable {
-    let user: UInt32
+    package let user: UInt32
     let group: UInt32
+
+    /// The values are those of access(2).
+    package enum Use: Int32 {
+        case reach = 0
+        case read = 4
+        case write = 6
+    }
+
+    package init(user: UInt32, group: UInt32) { (self.user, self.group) = (user, group) }
+
+    /// Why this user could not use the file; nil if it could, or if this process may not ask as that user.
+    ///
+    /// It may block. The corresponding C function is `faccessat2`.
+    package func refusal(toUse path: String, _ use: Use) -> SystemError? {
+        // The string lives during the call.
+        let result = unsafe hf_access_as(user, group, path, use.rawValue)
+        return result == 0 ? nil : SystemError("access", path, result: result)
+    }
 
     /// `holdfast-net`, which speaks HTTP and SMTP, or else `nobody`; nil unless this process is root's.
     package static var network: Account? {

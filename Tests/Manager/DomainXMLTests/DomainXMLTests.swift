@@ -41,7 +41,7 @@ struct DomainXMLTests {
     @Test("a passed-through device ties a VM to its host")
     func ties() throws {
         let domain = try DomainXML(definition("<devices><hostdev mode='subsystem' type='pci'/></devices>"))
-        #expect(domain.ties == ["hostdev of type pci"])
+        #expect(domain.ties == [.pci([0, 0, 0, 0])])
     }
 
     @Test("disks, networks and processors are what a host has to have; what libvirt may leave out is not")

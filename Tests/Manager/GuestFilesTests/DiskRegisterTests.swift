@@ -18,7 +18,11 @@ final class DiskRegisterTests {
         connection = try LibvirtConnection(uri: "test:///default")
         // This watch never connects, so the inspector's own thread inspects nothing.
         watch = try LibvirtWatch(LibvirtAddress(uri: "none:///", runDirectory: nil, migrationURI: "")) {}
-        inspector = try Inspector(watch: watch, ownStore: root, runDirectory: nil)
+        inspector = try Inspector(
+            watch: watch,
+            DriverSettings(boot: "", directory: root, guestCgroup: nil, totalMiB: 0),
+            runDirectory: nil
+        )
         try make("db", at: 1002)
     }
 

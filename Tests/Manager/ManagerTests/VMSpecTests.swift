@@ -12,6 +12,7 @@ struct VMSpecTests {
         "on-guest-shutdown": "stay-off", "anti-affinity-group": "web", "affinity": "2", "agile": "false",
         "ready": "agent", "ready-timeout": "20s", "guest-heartbeat": "40s", "restart-budget": "5",
         "on-host-shutdown": "wait", "on-guest-storage-loss": "wait", "early-start": "links-down",
+        "hook-provides-disks": "true",
     ]
 
     @Test("every setting reads back as it was written, and an empty text returns it to its default")

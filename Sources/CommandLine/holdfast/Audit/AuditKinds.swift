@@ -204,6 +204,18 @@ extension AuditFinding.Kind {
         "The VM cannot restart on that host.",
         remedy: "Give the host what it lacks, such as the same shared disk under the same path."
     )
+    static let vmNotChecked = Self(
+        "vm-not-checked",
+        .note,
+        "The VM can fail to start on another host, although the pool counts on that host.",
+        remedy: "Compare that part on all hosts yourself, or start the VM once on each."
+    )
+    static let duplicateMAC = Self(
+        "duplicate-mac",
+        .warning,
+        "On one network, the two VMs take each other's packets.",
+        remedy: "Give one of them another address with 'virsh edit' on its home."
+    )
     static let noEarlyStart = Self(
         "no-early-start",
         .warning,

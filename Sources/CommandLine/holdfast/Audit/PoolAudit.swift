@@ -169,6 +169,8 @@ extension AuditFinding {
                 switch finding.kind {
                 case .doubt: .vmInDoubt
                 case .unprotected: .vmUnprotected
+                case .notChecked: .vmNotChecked
+                case .duplicateMAC: .duplicateMAC
                 case .nfs: .nfsMount
                 case .earlyStart: .noEarlyStart
                 case .migration: .vmCannotMigrate

@@ -75,7 +75,7 @@ extension DomainXML {
         disks.contains { $0.isWritable && $0.path == nil && $0.identity != nil }
     }
 
-    private var neededLayers: [DomainDisk] { disks.filter { !$0.isOptional }.flatMap(\.layers) }
+    var neededLayers: [DomainDisk] { disks.filter { !$0.isOptional }.flatMap(\.layers) }
 
     /// The bridges, networks and interfaces of the host that it is on.
     package var networks: [String] {
@@ -107,28 +107,12 @@ extension DomainXML {
         return isUEFI && loader["stateless"] != "yes" ? "/var/lib/libvirt/qemu/nvram/\(name)_VARS.fd" : nil
     }
 
-    /// What ties it to one host: passed-through devices, in the words of the definition.
-    package var ties: [String] {
-        devices.children.compactMap { device in
-            let kinds = [
-                device.attributes["type"], device["backend"]?.attributes["type"],
-                device.name == "interface" ? device["source"]?.attributes["mode"] : nil,
-            ].compactMap { $0 }
-            let isHosts =
-                device.name == "hostdev"
-                || device.name != "smartcard" && kinds.contains(where: DomainXML.hostKinds.contains)
-            return isHosts ? "\(device.name) of type \(kinds.first ?? "unknown")" : nil
-        }
-    }
-
-    private static let hostKinds: Set = ["hostdev", "passthrough", "evdev", "nvme", "vdpa"]
-
     /// What keeps it from migrating.
     ///
     /// A kind of device that is not known to migrate counts too.
     package var migrationBlockers: [String] {
         var found =
-            ties
+            ties.map { "passed-through device, \($0)" }
             + devices.children.filter { !DomainXML.migratable.contains($0.name) }.map {
                 "<\($0.name)> device"
             }

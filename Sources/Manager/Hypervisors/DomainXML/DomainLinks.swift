@@ -24,7 +24,7 @@ extension XMLTree {
 
     private var interfaces: [XMLTree] { self["devices"]?.all("interface") ?? [] }
     private var isLinkDown: Bool { self["link"]?.attributes["state"] == "down" }
-    private var macAddress: String? { self["mac"]?.attributes["address"]?.lowercased() }
+    var macAddress: String? { self["mac"]?.attributes["address"]?.lowercased() }
 }
 
 extension DomainXML {

@@ -1,19 +1,138 @@
-/// What a domain needs of its host besides disks and memory.
-extension DomainXML {
-    private var allDevices: [XMLTree] { tree["devices"]?.children ?? [] }
+/// One thing that a domain needs of its host, and that is cheap to look for.
+package enum HostNeed: Hashable, Sendable {
+    /// A file, folder or socket that must exist.
+    case path(String)
+    /// The emulator must be able to open it. With `isRelabeled`, libvirt may change its owner for that.
+    case disk(String, isWritten: Bool, isRelabeled: Bool)
+    /// The emulator makes a file or socket in it.
+    case folder(String)
+    /// One file, or two with the endings `.in` and `.out`.
+    case pipe(String)
+    case emulator(String)
+    case storagePool(String)
+    case network(String, portGroup: String?)
+    case bridge(String)
+    case link(String)
+    /// No interface may have this name yet.
+    case tapName(String)
+    case networkFilter(String)
+    /// An IP address of the host.
+    case address(String)
+    case port(ListeningPort)
+    /// By UUID, or as `USAGE-TYPE NAME`.
+    case secret(String)
+    case device(HostDevice)
+    case processor(Int)
+    case memoryNode(Int)
+    /// A size of 0 is the host's default.
+    case hugePages(sizeMiB: Int, totalMiB: Int)
+    case securityModel(String)
+    /// No domain that runs on the host may have its devices or claims.
+    case neighbors
 
-    /// Files and folders that must exist at its start: shared folders, ROMs, and the folders of logs.
-    package var hostPaths: [String] {
-        allDevices.flatMap { device -> [String] in
+    /// The same as one of `DomainXML.claims`; nil if domains can share it.
+    package var claim: String? {
+        if case .port(let port) = self { return "\(port)" }
+        return if case .tapName(let name) = self { "the tap device \(name)" } else { nil }
+    }
+}
+
+/// A fixed port on which the emulator listens.
+package struct ListeningPort: Hashable, Sendable, CustomStringConvertible {
+    package let number: Int
+    /// Nil if the definition does not name one.
+    package let address: String?
+    package let isUDP: Bool
+
+    init?(_ number: String?, on address: String?, isUDP: Bool = false) {
+        guard let number = number.flatMap({ Int($0) }), number > 0 else { return nil }
+        (self.number, self.address, self.isUDP) = (number, address, isUDP)
+    }
+
+    package var description: String { "the \(isUDP ? "UDP" : "TCP") port \(number)" }
+}
+
+/// What a domain needs of its host besides memory and the content of its disks.
+extension DomainXML {
+    var allDevices: [XMLTree] { tree["devices"]?.children ?? [] }
+    private var interfaces: [XMLTree] { allDevices.filter { $0.name == "interface" } }
+    private var consoles: [XMLTree] { allDevices.filter { $0.name == "graphics" } }
+
+    /// The elements that can have the type and the source of a character device.
+    var characterEnds: [XMLTree] {
+        let names: Set = ["serial", "parallel", "console", "channel", "smartcard", "redirdev"]
+        return allDevices.compactMap { $0.name == "rng" ? $0["backend"] : names.contains($0.name) ? $0 : nil }
+    }
+
+    /// All but the access to its disks, whose paths depend on the host.
+    package var hostNeeds: [HostNeed] {
+        var needs = volumes.compactMap(\.volume).map { HostNeed.storagePool($0.pool) }
+        needs += ties.map(HostNeed.device) + pathNeeds + networkNeeds
+        needs += secrets.map(HostNeed.secret) + ports.map(HostNeed.port)
+        needs += allDevices.filter { $0.name == "emulator" }.map { .emulator($0.text.trimmed) }
+        let pins = (tree.all("vcpu") + (tree["cputune"]?.children ?? [])).map { $0.attributes["cpuset"] }
+        if let cpu = DomainXML.highest(in: pins) { needs.append(.processor(cpu)) }
+        let nodes =
+            (tree["numatune"]?.children ?? []).map { $0.attributes["nodeset"] }
+            + allDevices.map { $0["source"]?["nodemask"]?.text }
+        if let node = DomainXML.highest(in: nodes) { needs.append(.memoryNode(node)) }
+        if let hugePageMiB { needs.append(.hugePages(sizeMiB: hugePageMiB, totalMiB: memoryMiB)) }
+        let labels = tree.all("seclabel").map(\.attributes).filter { $0["type"] != "none" }
+        return needs + labels.compactMap { $0["model"] }.filter { $0 != "none" }.map(HostNeed.securityModel)
+    }
+
+    /// The highest number in lists such as `0-3,^2,8`.
+    package static func highest(in lists: [String?]) -> Int? {
+        lists.flatMap { $0?.split { $0 == "," || $0 == "-" } ?? [] }.compactMap { Int(String($0).trimmed) }
+            .max()
+    }
+
+    /// Files and folders that must exist at its start, apart from `storages`.
+    private var pathNeeds: [HostNeed] {
+        var files: [String?] = tree.all("sysinfo").flatMap(\.children).map { $0.attributes["file"] }
+        files += ((tree["os"]?["acpi"]?.children ?? []) + (tree["os"]?.all("shim") ?? [])).map(\.text.trimmed)
+        files += (tree["blkiotune"]?.children ?? []).map { $0["path"]?.text.trimmed }
+        // The emulator makes these, in a folder that must exist.
+        var made: [String?] = consoles.map { $0["listen"]?.attributes["socket"] ?? $0.attributes["socket"] }
+        for device in allDevices {
             let source = device["source"]?.attributes ?? [:]
-            let isFile = device.name != "disk" && device.attributes["type"] == "file"
-            let logs = [isFile ? source["path"] : nil, device["log"]?.attributes["file"]].compactMap { $0 }
-            let folders = logs.map { String($0[..<($0.lastIndex(of: "/") ?? $0.startIndex)]) }
-            let own = [device.name == "filesystem" ? source["dir"] : nil, device["rom"]?.attributes["file"]]
-            // libvirt makes its own folders.
-            return (own.compactMap { $0 } + folders.filter { !$0.contains("/libvirt/") })
-                .filter { $0.hasPrefix("/") }
+            files += ["script", "binary", "server"].map { device[$0]?.attributes["path"] }
+            files += [device["rom"]?.attributes["file"], device["gl"]?.attributes["rendernode"]]
+            files.append(device["model"]?["acceleration"]?.attributes["rendernode"])
+            made += [device["log"]?.attributes["file"], device["path"]?.text.trimmed]
+            switch device.name {
+            case "filesystem": files += [source["dir"], source["socket"]]
+            case "lease": files.append(device["target"]?.attributes["path"])
+            case "memory": made.append(device["source"]?["path"]?.text.trimmed)
+            case "rng": files.append(device["backend"]?.text.trimmed)
+            case "vsock": files.append("/dev/vhost-vsock")
+            case "tpm" where device["backend"]?.attributes["type"] == "external":
+                files.append(device["backend"]?["source"]?.attributes["path"])
+            default: break
+            }
         }
+        for source in neededLayers.compactMap({ $0.tree["source"] }) {
+            files += [source["config"]?.attributes["file"], source["knownHosts"]?.attributes["path"]]
+            files += [source["identity"]?.attributes["keyfile"], source["host"]?.attributes["socket"]]
+            files.append(source["dataStore"].flatMap { DomainDisk($0).path })
+        }
+        var pipes: [HostNeed] = []
+        for end in characterEnds + allDevices.filter({ $0.attributes["type"] == "vhostuser" }) {
+            guard let source = end["source"], let path = source.attributes["path"] else { continue }
+            let listens = ["bind", "server"].contains(source.attributes["mode"])
+            switch end.attributes["type"] {
+            case "pipe": pipes.append(.pipe(path))
+            case "file": made.append(path)
+            case "unix" where listens, "vhostuser" where listens: made.append(path)
+            case "unix" where source["reconnect"]?.attributes["enabled"] == "yes": break
+            case "unix", "vhostuser": files.append(path)
+            default: break
+            }
+        }
+        let folders = made.compactMap(\.self).map { String($0[..<($0.lastIndex(of: "/") ?? $0.startIndex)]) }
+        // libvirt makes its own folders.
+        return files.compactMap(\.self).filter { $0.hasPrefix("/") }.map(HostNeed.path) + pipes
+            + folders.filter { $0.hasPrefix("/") && !$0.contains("/libvirt/") }.map(HostNeed.folder)
     }
 
     /// Whether its UEFI variables exist already, so that no template is needed.
@@ -26,38 +145,104 @@ extension DomainXML {
         tree["os"]?["nvram"]?.attributes["template"].map { [$0] } ?? []
     }
 
-    /// What its interfaces of one type are attached to: `network`, `bridge` or `direct`.
-    package func attachments(of type: String) -> [String] {
-        interfaces.filter { $0.attributes["type"] == type }.compactMap {
-            $0["source"]?.attributes[type == "direct" ? "dev" : type]
+    private var networkNeeds: [HostNeed] {
+        var needs: [HostNeed?] = []
+        for interface in interfaces {
+            let (source, target) = (interface["source"]?.attributes ?? [:], interface["target"]?.attributes)
+            switch interface.attributes["type"] {
+            case "network":
+                needs.append(source["network"].map { .network($0, portGroup: source["portgroup"]) })
+            // A bridge of Open vSwitch looks like any other interface.
+            case "bridge":
+                needs.append(
+                    source["bridge"].map { interface["virtualport"] == nil ? .bridge($0) : .link($0) }
+                )
+            case "direct": needs.append(source["dev"].map(HostNeed.link))
+            case "ethernet" where target?["managed"] == "no": needs.append(target?["dev"].map(HostNeed.link))
+            default: break
+            }
+            if target?["managed"] != "no" { needs.append(interface.tapName.map(HostNeed.tapName)) }
+            needs.append(interface["filterref"]?.attributes["filter"].map(HostNeed.networkFilter))
+        }
+        needs += consoles.map { $0["listen"]?.attributes["network"].map { .network($0, portGroup: nil) } }
+        let addresses = Set((consoles.map(\.consoleAddress) + ports.map(\.address)).compactMap(\.self))
+        return needs.compactMap(\.self) + addresses.sorted().map(HostNeed.address)
+    }
+
+    /// The secrets without which it cannot start, as in `HostNeed.secret`.
+    package var secrets: [String] {
+        var names = allDevices.map { $0["backend"]?["encryption"]?.attributes["secret"]?.lowercased() }
+        let owners = neededLayers.map(\.tree) + allDevices.filter { $0.name == "hostdev" }
+        for holder in owners.flatMap({ $0.children + ($0["source"]?.children ?? []) }) {
+            names += holder.all("secret").map(\.attributes).map { secret in
+                let type = holder.name == "encryption" ? "volume" : secret["type"] ?? ""
+                return secret["uuid"]?.lowercased() ?? secret["usage"].map { "\(type) \($0)" }
+            }
+        }
+        return Set(names.compactMap(\.self)).sorted()
+    }
+
+    private var ports: [ListeningPort] {
+        var ports: [ListeningPort?] = consoles.flatMap(\.consolePorts)
+        for end in characterEnds {
+            let (type, sources) = (end.attributes["type"], end.all("source").map(\.attributes))
+            ports += sources.filter { $0["mode"] == "bind" }.map {
+                ListeningPort($0["service"], on: $0["host"], isUDP: type == "udp")
+            }
+        }
+        for interface in interfaces {
+            if let own = interface["source"]?.attributes, interface.attributes["type"] == "server" {
+                ports.append(ListeningPort(own["port"], on: own["address"]))
+            }
+            if let own = interface["source"]?["local"]?.attributes, interface.attributes["type"] == "udp" {
+                ports.append(ListeningPort(own["port"], on: own["address"], isUDP: true))
+            }
+            for forward in interface.all("portForward") {
+                let (address, isUDP) = (forward.attributes["address"], forward.attributes["proto"] == "udp")
+                ports += forward.all("range").map(\.attributes).filter { $0["exclude"] != "yes" }.map {
+                    ListeningPort($0["start"], on: address, isUDP: isUDP)
+                }
+            }
+        }
+        return ports.compactMap(\.self)
+    }
+
+    /// What only one domain on a host can have, sorted.
+    package var claims: [String] {
+        var claims = ports.map(\.description)
+        for cid in allDevices.compactMap({ $0["cid"]?.attributes }) where cid["auto"] != "yes" {
+            if let address = cid["address"] { claims.append("the vsock address \(address)") }
+        }
+        for interface in interfaces {
+            if interface.attributes["type"] == "direct", let mac = interface.macAddress {
+                claims.append("the macvtap address \(mac)")
+            }
+            if let claim = interface.tapName.map(HostNeed.tapName)?.claim { claims.append(claim) }
+        }
+        return Set(claims).sorted()
+    }
+
+    package var macAddresses: [String] { interfaces.compactMap(\.macAddress) }
+}
+
+/// An `<interface>` or `<graphics>` element.
+extension XMLTree {
+    /// libvirt replaces the names that it could have made itself.
+    fileprivate var tapName: String? {
+        self["target"]?.attributes["dev"].flatMap {
+            ["vnet", "macvtap", "macvlan"].contains(where: $0.hasPrefix) ? nil : $0
         }
     }
 
-    package var networkFilters: [String] { interfaces.compactMap { $0["filterref"]?.attributes["filter"] } }
-
-    private var interfaces: [XMLTree] { allDevices.filter { $0.name == "interface" } }
-
-    /// The IPv4 addresses for VNC or SPICE that not every host has.
-    package var consoleAddresses: [String] {
-        allDevices.filter { $0.name == "graphics" }.flatMap { graphics -> [String] in
-            let listeners = graphics.all("listen").map(\.attributes)
-            guard !listeners.isEmpty else { return graphics.attributes["listen"].map { [$0] } ?? [] }
-            return listeners.filter { $0["type"] == "address" }.compactMap { $0["address"] }
-        }.filter { address in
-            let numbers = address.split(separator: ".").map { UInt8($0) }
-            return numbers.count == 4 && !numbers.contains(nil) && numbers[0] != 0 && numbers[0] != 127
-        }
+    fileprivate var consoleAddress: String? {
+        self["listen"].map { $0.attributes["type"] == "address" ? $0.attributes["address"] : nil }
+            ?? attributes["listen"]
     }
 
-    /// The highest processor of the host that a `cpuset` names.
-    package var highestPinnedCPU: Int? {
-        (tree.all("vcpu") + (tree["cputune"]?.children ?? [])).compactMap { $0.attributes["cpuset"] }
-            .compactMap(DomainXML.highestCPU).max()
-    }
-
-    /// The highest number in a list such as `0-3,^2,8`.
-    package static func highestCPU(in list: String) -> Int? {
-        list.split(separator: ",").flatMap { $0.split(separator: "-") }.compactMap { Int(String($0).trimmed) }
-            .max()
+    var consolePorts: [ListeningPort] {
+        guard !["socket", "none"].contains(self["listen"]?.attributes["type"]), attributes["socket"] == nil
+        else { return [] }
+        let keys = ["websocket"] + (attributes["autoport"] == "yes" ? [] : ["port", "tlsPort"])
+        return keys.compactMap { ListeningPort(attributes[$0], on: consoleAddress) }
     }
 }

@@ -76,12 +76,16 @@ package enum DomainXMLError: Error, Hashable, Sendable, CustomStringConvertible 
     case missing(String)
     /// An element has an invalid value.
     case badValue(String, String)
+    /// The operator has mapped a device to an address of another kind.
+    case unfitDevice(String, replacement: String)
 
     package var description: String {
         switch self {
         case .malformed(let what): "it is not domain XML: \(what)"
         case .missing(let element):
             "it has no <\(element)>; 'virsh dumpxml --inactive --security-info NAME' writes a complete one"
+        case .unfitDevice(let own, let replacement):
+            "'\(replacement)' cannot replace the device \(own); correct it with 'holdfast host set'"
         case .badValue(let element, let text): "<\(element)> holds '\(text)'"
         }
     }

@@ -70,6 +70,11 @@ package struct RecordedDomain: Equatable {
         stored = (try? DomainXML(stored.document))?.renamed(name) ?? stored
     }
 
+    /// Gives the domain this host's devices.
+    package mutating func replaceDevices(_ map: [String: String]) throws(DomainXMLError) {
+        (next, stored) = (try next.replacingDevices(map), try stored.replacingDevices(map))
+    }
+
     /// Follows a running guest; `state` has the backing images that libvirt's migratable XML leaves out.
     ///
     /// Without libvirt's own stored definition, each stored disk that was in use follows the guest, as it
@@ -85,6 +90,12 @@ package struct RecordedDomain: Equatable {
         }
         let plugged = live["devices"]?.children.filter { RecordedDomain.key(of: $0) != nil } ?? []
         let used = Dictionary(plugged.map { (RecordedDomain.key(of: $0), $0) }) { first, _ in first }
+        // libvirt has chosen an address for an interface without one. That is no second interface.
+        let named = Set(stored["devices"]?.all("interface").map(\.macAddress) ?? [])
+        var chosen = plugged.filter { $0.name == "interface" && !named.contains($0.macAddress) }[...]
+        stored["devices"]?.changeAll("interface") {
+            if $0.macAddress == nil { $0["mac"] = chosen.popFirst()?["mac"] }
+        }
         if !isStoredCurrent {
             let former = Set(next["devices"]?.all("disk").map { DomainDisk($0).identity } ?? [])
             stored["devices"]?.changeAll("disk") { disk in

@@ -32,6 +32,7 @@ final class Inspector: Sendable {
     private let shared = Mutex(SharedState())
     /// Held while new VMs are registered, so that a second caller waits for them too.
     private let registering = Mutex(())
+    let needWatch: NeedWatch
     private let waker: Waker
     private let watch: LibvirtWatch
     private let ownStore: String
@@ -43,28 +44,40 @@ final class Inspector: Sendable {
     /// One VM's dead file server must not keep the others from starting.
     private static let registerTimeout = TimeSpan.seconds(3)
 
-    init(watch: LibvirtWatch, ownStore: String, runDirectory: String?) throws(SystemError) {
-        (self.watch, self.ownStore, self.runDirectory) = (watch, ownStore, runDirectory)
+    init(watch: LibvirtWatch, _ settings: DriverSettings, runDirectory: String?) throws(SystemError) {
+        (self.watch, self.ownStore, self.runDirectory) = (watch, settings.directory, runDirectory)
+        needWatch = NeedWatch(watch: watch, keyedDigest: settings.keyedDigest)
         waker = try Waker()
         _ = try PlatformThread.start(name: "hf-inspect") { [self] in
             while !shared.withLock({ $0.isClosed }) {
                 while let connection = watch.connection, let vm = next() { inspect(vm, connection) }
-                _ = waker.wait(
-                    until: BootClock().now() + (hasInspectedAll ? Inspector.retryInterval : .seconds(1))
-                )
+                let now = BootClock().now()
+                let due = shared.withLock { $0.due.values.min() } ?? .distantFuture
+                _ = waker.wait(until: min(max(due, now + .seconds(1)), now + Inspector.retryInterval))
             }
         }
+        try needWatch.begin(runDirectory: runDirectory) { [weak self] in self?.checkAgain($0) }
     }
 
-    var inspection: Inspection { shared.withLock { $0.inspection } }
+    var inspection: Inspection {
+        var inspection = shared.withLock { $0.inspection }
+        needWatch.add(to: &inspection)
+        return inspection
+    }
 
     var volumes: [String: VolumePlace] { shared.withLock { $0.volumes } }
     var hasInspectedAll: Bool { shared.withLock { $0.changed.isEmpty } }
     func plan(of uuid: String) -> FirmwarePlan? { shared.withLock { $0.vms[uuid]?.firmware } }
     func startsEarly(_ uuid: String) -> Bool { shared.withLock { $0.vms[uuid]?.startsEarly == true } }
-    func close() { shared.withLock { $0.isClosed = true } }
+
+    func close() {
+        shared.withLock { $0.isClosed = true }
+        needWatch.close()
+    }
 
     func track(_ vms: [TrackedVM], disks: PoolDisks) {
+        let waiting = Set(vms.filter(\.isWantedOn).map(\.uuid)).subtracting(disks.ordered)
+        needWatch.track(Set(vms.map(\.uuid)), waiting: waiting)
         shared.withLock { shared in
             shared.knowledge.pool = disks
             let former = exchange(&shared.knowledge.vms, with: Dictionary(vms.map { ($0.uuid, $0) }) { $1 })
@@ -171,6 +184,37 @@ final class Inspector: Sendable {
         )
     }
 
+    private func obstacle(
+        to vm: TrackedVM,
+        _ recorded: DomainXML,
+        runsHere: Bool,
+        _ connection: LibvirtConnection
+    )
+        -> String?
+    {
+        let domain: DomainXML
+        do throws(DomainXMLError) { domain = try recorded.replacingDevices(vm.deviceMap) } catch {
+            return "cannot run its definition: \(error)"
+        }
+        let checks = StartChecks(
+            domain: vm.hookProvidesDisks ? domain.withoutHostDisks : domain,
+            connection: connection
+        )
+        var needs = checks.domain.hostNeeds + (runsHere ? [] : checks.fileNeeds)
+        if vm.hookProvidesDisks { needs += domain.secrets.map(HostNeed.secret) }
+        let isExclusive = !runsHere && !(domain.claims.isEmpty && domain.ties.isEmpty)
+        let outcomes = needWatch.outcomes(of: needs + (isExclusive ? [.neighbors] : []), for: vm, connection)
+        let texts = isExclusive ? watch.sight?.texts ?? [:] : [:]
+        let running = texts.sorted { $0.key < $1.key }.compactMap { try? DomainXML($0.value.live) }
+        let knowledge = knowledge(connection)
+        let planned = running.filter { knowledge.vms[$0.uuid] != nil }.flatMap(\.claims)
+        let lack = zip(needs, outcomes).lazy.compactMap { need, outcome -> String? in
+            need.claim.map(planned.contains) == true ? nil : outcome.lack
+        }.first
+        let rivalry = checks.rivalry(with: running) { knowledge.vms[$0] != nil }
+        return checks.obstacle(runsHere: runsHere, lack: rivalry ?? lack, knowledge)
+    }
+
     private func inspect(_ vm: TrackedVM, _ connection: LibvirtConnection) {
         let domain = try? DomainXML(vm.definition)
         let runsHere = watch.sight?.domain(vm.uuid) != nil
@@ -178,7 +222,7 @@ final class Inspector: Sendable {
         let volumes = checks?.volumes() ?? [:]
         // Noted first, because the other checks read the disks and may hang.
         note(volumes)
-        let obstacle = checks?.obstacle(runsHere: runsHere, knowledge(connection))
+        let obstacle = domain.flatMap { self.obstacle(to: vm, $0, runsHere: runsHere, connection) }
         let files = checks?.diskFiles ?? []
         var homes = runsHere ? vm.ownRun : nil
         if homes != nil { homes?.files = checks?.diskHomes ?? [:] }
@@ -188,7 +232,7 @@ final class Inspector: Sendable {
 
         let mobility = checks.flatMap { runsHere || obstacle == nil ? self.mobility(of: vm.uuid, $0) : nil }
         let isFit =
-            obstacle == nil && !isSaved && volumes.values.allSatisfy(\.isListed)
+            obstacle == nil && !isSaved && (vm.hookProvidesDisks || volumes.values.allSatisfy(\.isListed))
             && serials.allSatisfy { $1 >= vm.firmware.serials[$0] ?? 0 }
         let next =
             BootClock().now() + (isFit || !vm.isWantedOn ? Inspector.interval : Inspector.retryInterval)
@@ -210,6 +254,15 @@ final class Inspector: Sendable {
 }
 
 extension DomainXML {
+    /// The domain without the disks that are files, devices or volumes of its host.
+    fileprivate var withoutHostDisks: DomainXML {
+        var tree = tree
+        tree["devices"]?.children.removeAll {
+            $0.name == "disk" && (DomainDisk($0).path != nil || DomainDisk($0).volume != nil)
+        }
+        return (try? DomainXML(tree.document)) ?? self
+    }
+
     fileprivate func diskPaths(volumes: [String: VolumePlace]) -> [(path: String, isRaw: Bool)] {
         disks.compactMap { disk in
             (disk.path ?? disk.identity.flatMap { volumes[$0]?.target }).map { ($0, disk.format == "raw") }

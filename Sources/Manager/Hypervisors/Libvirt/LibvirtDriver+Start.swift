@@ -14,6 +14,9 @@ extension LibvirtDriver {
         takeAnswers()
         let definition = try definition(of: order)
         guard let run = runs[definition.uuid] else {
+            if let failure = failures.removeValue(forKey: definition.uuid), failure.orderID == order.orderID {
+                throw failure.error
+            }
             try begin(order, definition, permit)
             throw .preparing(name: order.name, reason: "libvirt is creating its domain")
         }
@@ -59,9 +62,6 @@ extension LibvirtDriver {
     )
         throws(HypervisorError)
     {
-        if let failure = failures.removeValue(forKey: definition.uuid), failure.orderID == order.orderID {
-            throw failure.error
-        }
         let now = clock.now()
         guard let connection = watch.connection, watch.error(now: now) == nil else {
             throw silence(order.name, now)
@@ -70,6 +70,7 @@ extension LibvirtDriver {
         if let other = watch.sight?.domain(definition.uuid) {
             throw .stillRuns(name: order.name, detail: "as the domain '\(other.name)', which has its uuid")
         }
+        let definition = try adapted(definition, for: order)
         try LeaseCheck.require(for: order.name, permit, now: clock.now)
         let record = DomainRecord(
             order,
@@ -121,6 +122,20 @@ extension LibvirtDriver {
             answers.put(Answers.Letter(uuid: record.uuid, orderID: record.orderID, answer: .made(result)))
             watch.look()
         }
+    }
+
+    /// The definition with this host's devices, and with a console port that is free here.
+    private func adapted(_ recorded: DomainXML, for order: GuestSpec) throws(HypervisorError) -> DomainXML {
+        let mapped: DomainXML
+        do throws(DomainXMLError) { mapped = try recorded.replacingDevices(order.deviceMap) } catch {
+            throw .failed(name: order.name, reason: error.description)
+        }
+        guard order.isProtected else { return mapped }
+        let (domain, taken) = mapped.yieldingConsolePorts()
+        notices += taken.map {
+            "'\(order.name)' starts with another console port, because \($0) is in use; see 'virsh domdisplay'"
+        }
+        return domain
     }
 
     func definition(of order: GuestSpec) throws(HypervisorError) -> DomainXML {

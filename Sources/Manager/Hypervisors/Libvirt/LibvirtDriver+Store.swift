@@ -44,9 +44,12 @@ extension LibvirtDriver: DefinitionStore {
         let (store, chores) = (settings.directory, chores)
         let isRunning = known?[vm.uuid]?.isRunning == true
         let chore = perform("define \(token)", vm.uuid, "define") { work throws(LibvirtError) in
-            guard let recorded = RecordedDomain(text: vm.definition),
+            guard var recorded = RecordedDomain(text: vm.definition),
                 let domain = try? DomainXML(vm.definition)
             else { throw LibvirtError(.definition, "the recorded definition is not domain XML") }
+            do throws(DomainXMLError) { try recorded.replaceDevices(vm.deviceMap) } catch {
+                throw LibvirtError(.definition, error.description)
+            }
             if !isRunning {
                 try work.prepare(domain, firmware: domain.firmwareFiles(vm.firmware, ownStore: store))
             }
@@ -109,7 +112,7 @@ extension LibvirtDriver: DefinitionStore {
         let undefined = watch.takeUndefined()
         undefined.forEach(inspector.checkAgain)
         return (carrier.takeSentences() + exchange(&notices, with: [])).map { .warning($0) }
-            + undefined.map { .undefined(uuid: $0) }
+            + inspector.needWatch.takeSentences().map { .notice($0) } + undefined.map { .undefined(uuid: $0) }
             + chores.news.withLock { exchange(&$0, with: []) }
     }
 

@@ -95,7 +95,7 @@ package final class LibvirtDriver: HypervisorDriver {
             diskQueue = try CallQueue(threadCount: 1)
             inspector = try Inspector(
                 watch: watch,
-                ownStore: settings.directory,
+                settings,
                 runDirectory: address.runDirectory
             )
             carrier = try FirmwareCarrier { [inspector] in inspector.checkAgain($0) }

@@ -94,8 +94,12 @@ extension DomainXML {
         (needs.cpuCount, needs.cpuModel, needs.storages, needs.networks) = (
             cpuCount, cpuModel, storages + diskServers + volumes.compactMap(\.identity), networks
         )
-        needs.migrationBlocker = ties.first.map { "it has a \($0)" }
-        needs.firmware = firmware.isEmpty ? nil : firmware
+        func list(_ items: [String]) -> [String]? { items.isEmpty ? nil : items }
+        needs.devices = list(ties.map(\.description))
+        needs.migrationBlocker = needs.devices?.first.map { "it has a passed-through device, \($0)" }
+        (needs.claims, needs.notChecked) = (list(claims), list(notChecked))
+        (needs.secrets, needs.macAddresses) = (list(secrets), list(macAddresses))
+        needs.firmware = list(firmware)
         needs.disks = disks.reduce(into: [:]) { uses, disk in
             for base in disk.chain.dropFirst() { uses[base] = .read }
             if let identity = disk.identity {

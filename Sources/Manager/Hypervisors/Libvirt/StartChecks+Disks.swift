@@ -61,7 +61,7 @@ extension StartChecks {
         for other in knowledge.pool.histories.values {
             search.left.merge(other.left ?? [:], uniquingKeysWith: max)
         }
-        search.folders = connection.activePoolTexts().compactMap {
+        search.folders = connection.poolTexts(.active).compactMap {
             (try? XMLTree(parsing: $0))?["target"]?["path"]?.text
         }
         for (disk, path) in written {

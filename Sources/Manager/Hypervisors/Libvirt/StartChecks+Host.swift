@@ -1,37 +1,39 @@
-import LinuxPlatform
-
-/// What a definition needs of the host besides disks and memory.
-///
-/// libvirt's own check of a definition sets nothing up, so it finds none of this.
+/// What a definition needs of the host besides the right disks and memory.
 extension StartChecks {
-    /// What this host lacks, as a sentence about the host; nil if nothing is known.
-    func hostLack() -> String? {
-        let firmware =
-            domain.hasVariablesFile(isMissing: DiskImages.isMissing) ? [] : domain.variablesTemplate
-        if let path = (domain.hostPaths + firmware).first(where: DiskImages.isMissing) {
-            return "does not reach \(path)"
-        }
-        if let networks = try? connection.activeNetworks(),
-            let name = domain.attachments(of: "network").first(where: { !networks.contains($0) })
-        {
-            return "has no active network '\(name)'"
-        }
-        if let table = StartChecks.text("/proc/self/net/dev") {
-            let links = table.split(separator: "\n").map { $0.drop { $0 == " " }.prefix { $0 != ":" } }
-            let wanted = domain.attachments(of: "bridge") + domain.attachments(of: "direct")
-            if let name = wanted.first(where: { !links.contains($0[...]) }) {
-                return "has no interface \(name)"
+    /// The files that the emulator opens at a start.
+    var fileNeeds: [HostNeed] {
+        var needs = domain.storages.filter { !listedBases.contains($0) }.map(HostNeed.path)
+        for disk in domain.disks where !disk.isOptional && disk.tree.attributes["type"] != "dir" {
+            guard let path = try? path(of: disk) else { continue }
+            let labels = (disk.tree["source"]?.all("seclabel") ?? []) + domain.tree.all("seclabel")
+            let isRelabeled = !labels.contains {
+                $0.attributes["model"] == "dac" && $0.attributes["relabel"] == "no"
+            }
+            needs += [.path(path), .disk(path, isWritten: disk.isWritable, isRelabeled: isRelabeled)]
+            let bases =
+                disk.format == "qcow2" && !StartChecks.isVolume(path) ? DiskImages.chain(of: path) : []
+            needs += bases.dropFirst().flatMap {
+                [.path($0), .disk($0, isWritten: false, isRelabeled: isRelabeled)]
             }
         }
-        if let name = domain.networkFilters.first(where: connection.lacksNetworkFilter) {
-            return "has no network filter '\(name)'"
-        }
-        if let address = domain.consoleAddresses.first(where: StartChecks.lacksAddress) {
-            return "does not have the address \(address), on which the VM's console listens"
-        }
-        let online = SmallFile.firstLine(of: "/sys/devices/system/cpu/online").flatMap(DomainXML.highestCPU)
-        if let online, let pinned = domain.highestPinnedCPU, pinned > online {
-            return "has no processor \(pinned), to which the VM is pinned"
+        let templates =
+            domain.hasVariablesFile(isMissing: DiskImages.isMissing) ? [] : domain.variablesTemplate
+        return needs + templates.map(HostNeed.path)
+    }
+
+    /// The images themselves say what they build on, so these may be out of date.
+    var listedBases: [String] { domain.disks.flatMap { $0.chain.dropFirst() } }
+
+    /// Says which of the running domains has what only one can have; nil if none does.
+    ///
+    /// The pool plans with the claims of its own VMs, so those do not count.
+    func rivalry(with running: [DomainXML], isInPool: (String) -> Bool) -> String? {
+        for other in running {
+            let held = other.ties.map { "the device \($0)" } + (isInPool(other.uuid) ? [] : other.claims)
+            let wanted = domain.ties.map { "the device \($0)" } + domain.claims
+            if let both = wanted.first(where: held.contains) {
+                return "runs '\(other.name)', which has \(both)"
+            }
         }
         return nil
     }
@@ -51,17 +53,5 @@ extension StartChecks {
             if isSure { return error.description }
         }
         return nil
-    }
-
-    /// The kernel's routing table has a line `|-- ADDRESS` and then `/32 host LOCAL` for each own address.
-    private static func lacksAddress(_ address: String) -> Bool {
-        guard let lines = text("/proc/self/net/fib_trie")?.split(separator: "\n") else { return false }
-        return !zip(lines, lines.dropFirst()).contains {
-            $0.hasSuffix(" " + address) && $1.hasSuffix("LOCAL")
-        }
-    }
-
-    private static func text(_ path: String) -> String? {
-        (try? SmallFile.read(path, limit: 1 << 20)).map { String(decoding: $0, as: UTF8.self) }
     }
 }

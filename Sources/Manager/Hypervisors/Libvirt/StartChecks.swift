@@ -9,10 +9,10 @@ struct StartChecks {
     let connection: LibvirtConnection
 
     /// Why a start would fail on this host, as a sentence about the host; nil if nothing is known against it.
-    func obstacle(runsHere: Bool, _ knowledge: DiskKnowledge) -> String? {
-        // The images themselves say what they build on.
-        let listed = domain.disks.flatMap { $0.chain.dropFirst() }
-        var paths = domain.storages.filter { !listed.contains($0) }
+    ///
+    /// `lack` is what the host lacks of the domain's `HostNeed`s.
+    func obstacle(runsHere: Bool, lack: String?, _ knowledge: DiskKnowledge) -> String? {
+        var paths = domain.storages.filter { !listedBases.contains($0) }
         for disk in domain.disks where !disk.isOptional {
             do throws(LibvirtError) {
                 // Until a start, this host's device of a logical volume may show other data.
@@ -32,12 +32,7 @@ struct StartChecks {
         if let wrong = wrongDisk(knowledge) { return wrong }
         guard !runsHere else { return nil }
         if let firmwareRival { return firmwareRival }
-        if let size = domain.hugePageMiB, case let free = StartChecks.freeHugeMiB(size),
-            free < domain.memoryMiB
-        {
-            return "has \(free) MiB in free huge pages, \(domain.memoryMiB) are needed"
-        }
-        return hostLack() ?? emulatorRefusal(of: domain.tree).map { "cannot run its definition: \($0)" }
+        return lack ?? emulatorRefusal(of: domain.tree).map { "cannot run its definition: \($0)" }
     }
 
     /// Where this host has the domain's volumes, by their identities.
@@ -121,16 +116,6 @@ struct StartChecks {
             path = "/dev/\(group)/\(volume.name)"
         }
         return path.hasPrefix("/") ? path : nil
-    }
-
-    private static func freeHugeMiB(_ size: Int) -> Int {
-        let lines = String(decoding: (try? SmallFile.read("/proc/meminfo")) ?? [], as: UTF8.self).split(
-            separator: "\n"
-        )
-        let usual = lines.first { $0.hasPrefix("Hugepagesize:") }.flatMap { Int($0.filter(\.isNumber)) } ?? 0
-        let kibibytes = size == 0 ? usual : size << 10
-        let free = SmallFile.firstLine(of: "/sys/kernel/mm/hugepages/hugepages-\(kibibytes)kB/free_hugepages")
-        return (free.flatMap { Int($0) } ?? 0) * kibibytes / 1024
     }
 }
 

@@ -22,12 +22,22 @@ extension LibvirtConnection {
         return names
     }
 
-    /// What `virsh pool-dumpxml` shows for each active storage pool.
+    package enum PoolChoice {
+        case active
+        /// Inactive, although marked to start at the boot.
+        case awaitingAutostart
+    }
+
+    /// What `virsh pool-dumpxml` shows for each of these storage pools.
     ///
     /// The corresponding C function is `virConnectListAllStoragePools`.
-    package func activePoolTexts() -> [String] {
+    package func poolTexts(_ choice: PoolChoice) -> [String] {
         var found: UnsafeMutablePointer<virStoragePoolPtr?>?
-        let flags = VIR_CONNECT_LIST_STORAGE_POOLS_ACTIVE.rawValue
+        let flags =
+            choice == .active
+            ? VIR_CONNECT_LIST_STORAGE_POOLS_ACTIVE.rawValue
+            : VIR_CONNECT_LIST_STORAGE_POOLS_INACTIVE.rawValue
+                | VIR_CONNECT_LIST_STORAGE_POOLS_AUTOSTART.rawValue
         let count = unsafe virConnectListAllStoragePools(connection, &found, flags)
         guard count >= 0, let list = unsafe found else { return [] }
         // This function must free each of the `count` pools, and then the list.

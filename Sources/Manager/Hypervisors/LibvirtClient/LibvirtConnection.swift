@@ -104,6 +104,10 @@ import ManagerAPI
         try unsafe list(0) { unsafe LibvirtConnection.uuid(of: $0) }
     }
 
+    package func activeUUIDs() throws(LibvirtError) -> [String] {
+        try unsafe list(VIR_CONNECT_LIST_DOMAINS_ACTIVE.rawValue) { unsafe LibvirtConnection.uuid(of: $0) }
+    }
+
     func list<Item>(_ flags: UInt32, _ take: (OpaquePointer) -> Item?) throws(LibvirtError) -> [Item] {
         var found: UnsafeMutablePointer<virDomainPtr?>?
         let count = unsafe virConnectListAllDomains(connection, &found, flags)

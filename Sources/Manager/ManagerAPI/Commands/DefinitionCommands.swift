@@ -41,6 +41,10 @@ package struct PoolCheckReport: Codable, Sendable, Equatable {
             case earlyStart
             /// It is not in the pool.
             case unprotected
+            /// No host can check a part of it before a start.
+            case notChecked
+            /// Another VM has one of its MAC addresses.
+            case duplicateMAC
         }
 
         package init(vm: String, text: String, kind: Kind) {

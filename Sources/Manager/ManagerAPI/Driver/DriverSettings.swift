@@ -8,6 +8,8 @@ package struct DriverSettings: Sendable {
     package var guestCgroup: String?
     /// Memory of this host for guests, in MiB.
     package var totalMiB: Int
+    /// Without it, hosts compare no secrets.
+    package var keyedDigest: KeyedDigest?
 
     package init(boot: String, directory: String, guestCgroup: String?, totalMiB: Int) {
         self.boot = boot
@@ -17,3 +19,8 @@ package struct DriverSettings: Sendable {
     }
 
 }
+
+/// Gives a mark of the pool's key and a digest of the bytes under that key, with a space between them.
+///
+/// Nobody can test a guess of the bytes without the key.
+package typealias KeyedDigest = @Sendable ([UInt8]) -> String

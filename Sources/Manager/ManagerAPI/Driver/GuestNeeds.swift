@@ -30,10 +30,13 @@ package struct GuestNeeds: Codable, Hashable, Sendable {
     ///
     /// Operators write them in the same way in `holdfast host set HOST device.NAME=ADDRESS`.
     package var devices: [String]?
-    /// What only one VM on a host can have, such as `the console port 5901`.
+    /// What only one VM on a host can have, such as `the TCP port 5901`.
     package var claims: [String]?
     /// The parts of its definition that no host can check beforehand.
-    package var unchecked: [String]?
+    package var notChecked: [String]?
+    /// The hypervisor's secrets that open its disks or its TPM, by UUID or usage.
+    package var secrets: [String]?
+    package var macAddresses: [String]?
 
     package enum DiskUse: String, Codable, Sendable {
         case read, write, share

@@ -86,6 +86,8 @@ package struct TrackedVM: Hashable, Sendable {
     package var ownRun: DiskHomes?
     /// As in `GuestSpec`.
     package var deviceMap: [String: String] = [:]
+    /// Its disks appear on a host only at its start there.
+    package var hookProvidesDisks = false
 
     package init(uuid: String, definition: String, isWantedOn: Bool, firmware: FirmwarePlan) {
         (self.uuid, self.definition, self.isWantedOn, self.firmware) = (
@@ -128,6 +130,8 @@ package struct Inspection: Codable, Hashable, Sendable {
     package var jobs: [String: String]?
     /// The `GuestNeeds.networks` that had a cable on this host and have lost it, sorted.
     package var deadUplinks: [String]?
+    /// By their names in `GuestNeeds.secrets`: a `KeyedDigest` of each value; empty if it is private.
+    package var secrets: [String: String]?
 
     package init() {}
 }

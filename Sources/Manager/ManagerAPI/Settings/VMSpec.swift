@@ -110,6 +110,12 @@ extension VMSpec: SettingsTable {
             "Overrides the pool's setting of this name."
         ),
         SettingRow(
+            "hook-provides-disks",
+            \.watching.hookProvidesDisks,
+            SettingKind.truth.optional(default: false),
+            "True says that a libvirt hook makes its disks appear at each start, so hosts do not look for them."
+        ),
+        SettingRow(
             "early-start",
             \.watching.earlyStart,
             SettingKind.word.optional(default: .off),
@@ -178,6 +184,8 @@ package struct VMPolicy: Codable, Hashable, Sendable {
     package var storageLossSeconds: Int?
     /// The default is `off`.
     package var earlyStart: EarlyStart?
+    /// Its disks appear on a host only at its start there; the default is false.
+    package var hookProvidesDisks: Bool?
 
     package static let defaultReadyTimeoutSeconds = 300
     package static let defaultRestartBudget = 3

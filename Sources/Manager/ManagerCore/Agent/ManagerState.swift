@@ -42,6 +42,7 @@ package struct AreaWrite: Hashable, Sendable {
 package struct ManagerState: Sendable {
     /// The part that every host has.
     package private(set) var agent: HostAgent
+    private var renewal = NeedsRenewal()
     /// What this host does about the record.
     package private(set) var role = MasterRole.none
     /// The newest liveset that the daemon reported; nil before its first answer.
@@ -274,7 +275,7 @@ package struct ManagerState: Sendable {
             now: now,
             wallSeconds: wallSeconds
         )
-        input.silent = silentHosts
+        (input.silent, input.renewedNeeds) = (silentHosts, renewal.renewed)
         input.doubtedBefore = isRecordComplete ? nil : takenOver
         (input.budget, input.mutation) = (budget, agent.mutation)
         let decision = decider.decide(input)
@@ -282,6 +283,12 @@ package struct ManagerState: Sendable {
         guard !hasDecided else { return }
         self.part = decision.record
         journal += decision.changes
+    }
+
+    /// As master, finds the VMs whose needs an earlier version has recorded.
+    mutating func renewNeeds(_ needs: (String) -> GuestNeeds) {
+        guard case .acting = role, let part else { return renewal = NeedsRenewal() }
+        if renewal.advance(in: part, needs: needs) { hasDecided = false }
     }
 
     /// Renews the sign of life in the report when it is due.

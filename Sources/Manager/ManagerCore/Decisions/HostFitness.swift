@@ -8,7 +8,7 @@ struct HostFitness {
     ///
     /// If every reporting host lacks something, the probe is assumed to be wrong and the gap is ignored.
     private let gaps: [HostGaps]
-    private let inspections: [Inspection?]
+    let inspections: [Inspection?]
 
     /// Uses the newest reports, including those of dead hosts, so what only a dead host had counts as
     /// missing.
@@ -60,7 +60,7 @@ struct HostFitness {
 
     /// Why the driver of `host` expects a start to fail.
     func warning(_ vm: VMEntry, on host: Int) -> String? {
-        vm.uuid.flatMap { inspections[host]?.obstacles[$0] }
+        vm.uuid.flatMap { inspections[host]?.obstacles[$0] } ?? secretWarning(vm, on: host)
     }
 
     /// Why the driver of `host` expects a migration of the running VM to fail.

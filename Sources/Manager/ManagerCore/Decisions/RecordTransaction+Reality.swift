@@ -10,6 +10,7 @@ extension RecordTransaction {
     /// The last report of a dead host counts too.
     mutating func followDefinitions() {
         let reports = input.reports.sorted { $0.key < $1.key }
+        renewNeeds()
         followEdits()
         endHolds()
         let drifts = reports.flatMap { host, report in (report.hypervisor?.drifts ?? []).map { (host, $0) } }

@@ -22,6 +22,8 @@ package struct DecisionInput: Sendable {
     package var now: MonotonicInstant
     /// Seconds since 1970, for display.
     package var wallSeconds: Int64
+    /// As in `NeedsRenewal`.
+    var renewedNeeds: [String: GuestNeeds] = [:]
     var mutation = Mutation()
 
     package init(

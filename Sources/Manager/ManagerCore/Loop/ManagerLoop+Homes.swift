@@ -238,5 +238,6 @@ extension TrackedVM {
             firmware: record.firmwarePlan(of: vm)
         )
         (name, startsEarly, homes) = (vm.name, vm.startsEarly, vm.diskHomes)
+        hookProvidesDisks = vm.hookProvidesDisks
     }
 }

@@ -28,6 +28,7 @@ extension ManagerLoop {
                 (digest.own + digest.unreported).compactMap { drift(of: $0, $1, in: record) } + others
         }
         guard let tracker else { return hypervisor.checked = digest.checkedFrom }
+        core?.renewNeeds(driver.needs)
         if checking == nil, hypervisor.checked < digest.checkedFrom { checking = (digest.checkedFrom, now) }
         if let (version, since) = checking, tracker.hasListed(since: since),
             tracker.hasInspectedAll || now - since > ManagerLoop.inspectionLimit

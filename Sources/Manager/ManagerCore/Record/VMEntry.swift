@@ -81,6 +81,7 @@ extension VMEntry {
     /// Its identity, which never changes; nil if its driver knows only names.
     package var uuid: String? { needs?.uuid }
     package var id: String { uuid ?? name }
+    var hookProvidesDisks: Bool { spec.policy?.hookProvidesDisks == true }
     var startsEarly: Bool { spec.policy?.earlyStart == .linksDown }
     /// It should run, and every copy that may still run is shut out of its disks.
     var needsEarlyStart: Bool {

@@ -27,6 +27,10 @@ extension ReportBuilder {
         var mounts: [String: [NFSMount]] = [:]
         for row in hosts { mounts[self.name(row)] = transaction.input.reports[row]?.facts?.nfsMounts }
         let users = DiskUsers(transaction, vms: transaction.record.vms)
+        var owners: [String: [String]] = [:]
+        for vm in transaction.record.vms {
+            for address in Set(vm.needs?.macAddresses ?? []) { owners[address, default: []].append(vm.name) }
+        }
         for vm in vms {
             func add(_ kind: PoolCheckReport.Finding.Kind, _ text: String) {
                 report.findings.append(PoolCheckReport.Finding(vm: vm.name, text: text, kind: kind))
@@ -50,6 +54,13 @@ extension ReportBuilder {
             }
             if let reason = self.vm(vm).earlyStartObstacle {
                 add(.earlyStart, "it cannot start early: \(reason)")
+            }
+            for address in vm.needs?.macAddresses ?? [] {
+                guard let other = owners[address]?.first(where: { $0 != vm.name }) else { continue }
+                add(.duplicateMAC, "the VM '\(other)' has its MAC address \(address) too")
+            }
+            if let parts = transaction.uncheckedParts(of: vm, on: hosts) {
+                add(.notChecked, "not checked: \(parts)")
             }
             for text in NFSFindings.about(disks: vm.needs?.storages ?? [], mounts: mounts) { add(.nfs, text) }
         }
@@ -95,6 +106,13 @@ extension RecordTransaction {
     /// One sentence for each of `hosts` that could not start the VM.
     fileprivate func obstacles(to vm: VMEntry, on hosts: [Int]) -> [String] {
         hosts.compactMap { row in fitness.obstacle(vm, on: row).map { "\(name(row)) \($0)" } }
+    }
+
+    fileprivate func uncheckedParts(of vm: VMEntry, on hosts: [Int]) -> String? {
+        let parts =
+            (vm.needs?.notChecked ?? []) + (vm.hookProvidesDisks ? ["the disks that a hook provides"] : [])
+            + fitness.privateSecrets(of: vm, on: hosts).map { "the value of the private secret \($0)" }
+        return parts.isEmpty ? nil : parts.joined(separator: ", ")
     }
 
     /// Warns before a first start that keeps firmware state in libvirt's own folders.

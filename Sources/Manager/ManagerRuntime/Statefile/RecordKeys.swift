@@ -1,3 +1,4 @@
+import ByteFormat
 package import LinuxPlatform
 package import MessageAuthentication
 
@@ -10,6 +11,16 @@ package struct RecordKeys: Sendable {
 
     package init(_ live: LiveValue<KeySet>, refresh: @escaping @Sendable () -> [String]?) {
         (self.live, self.refresh) = (live, refresh)
+    }
+
+    /// A `KeyedDigest`; it is too short to pass for the code of a message.
+    package func digest(of bytes: [UInt8]) -> String {
+        var authenticator = HMACAuthenticator(current: live.value.current)
+        return [([], 4), (bytes, 8)].map { (bytes: [UInt8], count: Int) in
+            let message = Array("holdfast digest ".utf8) + bytes
+            let code = authenticator.code(of: message.span)
+            return HexDigits.text((0..<count).map { code[$0] })
+        }.joined(separator: " ")
     }
 
     /// Creates keys that never change; nil if one is not 32 bytes long.

@@ -39,6 +39,8 @@ struct hf_spawn {
 };
 /* Makes the process this user, with no other group and no way back; returns 0 or -errno. */
 int hf_become(uint32_t user, uint32_t group);
+/* Asks as this user whether `path` allows `mode` (of access(2)), and opens nothing; returns 0 or -errno. */
+int hf_access_as(uint32_t user, uint32_t group, const char *path, int mode);
 /* Looks an account up; the corresponding C function is getpwnam_r. */
 bool hf_find_user(const char *name, uint32_t *user, uint32_t *group);
 

@@ -1,0 +1,180 @@
+import LinuxPlatform
+import ManagerAPI
+
+/// Looks whether this host has what domains need.
+///
+/// libvirt's own check of a definition sets nothing up, so it finds none of this. Every call may block.
+struct HostProbe: Sendable {
+    struct Outcome: Equatable, Sendable {
+        /// What is wrong, as a sentence about the host.
+        var lack: String?
+        /// The interfaces that lead from a network or bridge to other hosts.
+        var uplinks: [String] = []
+        /// A secret's digest, or whatever else shows a change.
+        var stamp: String?
+    }
+
+    let connection: LibvirtConnection
+    private let keyedDigest: KeyedDigest?
+    /// Empty if libvirt does not say.
+    private let securityModels: [String]
+    /// The emulator's user.
+    private let account: Account
+    private let changesOwners: Bool
+
+    /// Reads the settings that change only with a restart of libvirt.
+    init(_ connection: LibvirtConnection, keyedDigest: KeyedDigest?) {
+        (self.connection, self.keyedDigest) = (connection, keyedDigest)
+        let models = (try? XMLTree(parsing: connection.capabilities()))?["host"]?.all("secmodel") ?? []
+        securityModels = models.compactMap { $0["model"]?.text }
+        let label = models.first { $0["model"]?.text == "dac" }?["baselabel"]?.text ?? ""
+        let ids = label.split(separator: ":").compactMap { UInt32($0) }
+        account = ids.count == 2 ? Account(user: ids[0], group: ids[1]) : Account(user: 0, group: 0)
+        changesOwners = !HostProbe.lines("/etc/libvirt/qemu.conf").contains {
+            $0.filter { !$0.isWhitespace }.hasPrefix("dynamic_ownership=0")
+        }
+    }
+
+    func outcome(of need: HostNeed) -> Outcome {
+        func lacking(_ isLacking: Bool, _ sentence: String) -> Outcome {
+            Outcome(lack: isLacking ? sentence : nil)
+        }
+        switch need {
+        case .path(let path):
+            return lacking(
+                DiskImages.isMissing(path) && !StartChecks.isVolume(path),
+                "does not reach \(path)"
+            )
+        case .disk(let path, let isWritten, let isRelabeled):
+            return Outcome(lack: refusal(of: path, isWritten: isWritten, isRelabeled: isRelabeled))
+        case .folder(let path):
+            guard let error = Account(user: 0, group: 0).refusal(toUse: path, .write) else {
+                return Outcome()
+            }
+            guard error.name != "EROFS" else {
+                return Outcome(lack: "has \(path) on a read-only file system")
+            }
+            return lacking(error.name == "ENOENT", "does not reach \(path)")
+        case .pipe(let path):
+            return lacking([path, path + ".in"].allSatisfy(DiskImages.isMissing), "does not reach \(path)")
+        case .tapName(let name):
+            return lacking(HostProbe.lack(ofLink: name) == nil, "has an interface \(name) already")
+        // libvirt's validation judges it.
+        case .emulator(let path): return Outcome(stamp: (try? FileStatus.of(path)).map { "\($0.modified)" })
+        case .storagePool(let name):
+            return lacking(!connection.hasActivePool(name), "has no active storage pool '\(name)'")
+        case .network(let name, let portGroup): return network(name, portGroup: portGroup)
+        case .bridge(let name):
+            return Outcome(lack: HostProbe.lack(ofLink: name, isBridge: true), uplinks: [name])
+        case .link(let name): return Outcome(lack: HostProbe.lack(ofLink: name), uplinks: [name])
+        case .networkFilter(let name):
+            return lacking(connection.lacksNetworkFilter(name), "has no network filter '\(name)'")
+        case .address(let address):
+            let sentence = "does not have the address \(address), on which the VM listens"
+            return lacking(HostPorts.lacks(address: address), sentence)
+        case .port(let port): return lacking(HostPorts.isTaken(port), "has another program on \(port)")
+        case .secret(let name):
+            do throws(LibvirtError) {
+                let value = try connection.value(ofSecret: name)
+                return Outcome(
+                    stamp: value.flatMap { keyedDigest?(Array("secret \(name) ".utf8) + $0) } ?? ""
+                )
+            } catch { return Outcome(lack: "cannot read the secret \(name): \(error)") }
+        case .neighbors: return Outcome(stamp: (try? connection.activeUUIDs())?.sorted().joined())
+        case .device(let device): return Outcome(lack: HostProbe.lack(of: device))
+        case .processor(let number):
+            let highest = DomainXML.highest(in: [SmallFile.firstLine(of: "/sys/devices/system/cpu/online")])
+            return lacking(number > highest ?? .max, "has no processor \(number), to which the VM is pinned")
+        case .memoryNode(let number):
+            let highest = DomainXML.highest(in: [SmallFile.firstLine(of: "/sys/devices/system/node/online")])
+            return lacking(number > highest ?? 0, "has no NUMA node \(number), to which the VM is pinned")
+        case .hugePages(let size, let total):
+            let free = HostProbe.freeHugeMiB(size)
+            return lacking(free < total, "has \(free) MiB in free huge pages, \(total) are needed")
+        case .securityModel(let name):
+            let isLacking = !securityModels.isEmpty && !securityModels.contains(name)
+            return lacking(isLacking, "does not have the security driver '\(name)' of its <seclabel>")
+        }
+    }
+
+    private func refusal(of path: String, isWritten: Bool, isRelabeled: Bool) -> String? {
+        // Another check reports a missing disk, and a start activates a logical volume.
+        guard let status = try? FileStatus.of(path) else { return nil }
+        let flag = "/sys/dev/block/\(status.device.major):\(status.device.minor)/ro"
+        if isWritten, status.kind == .block, SmallFile.firstLine(of: flag) == "1" {
+            return "has \(path) as a read-only device"
+        }
+        guard let error = account.refusal(toUse: path, isWritten ? .write : .read) else { return nil }
+        // libvirt gives the file to the emulator's user, if root may change it. It leaves folders as they are.
+        if changesOwners, isRelabeled, account.refusal(toUse: path, .reach) == nil,
+            Account(user: 0, group: 0).refusal(toUse: path, .write) == nil
+        {
+            return nil
+        }
+        return "does not let the emulator (user \(account.user)) \(isWritten ? "write" : "read") \(path):"
+            + " \(SystemError.text(of: error.code))"
+    }
+
+    private func network(_ name: String, portGroup: String?) -> Outcome {
+        guard let state = connection.network(name), state.isActive,
+            let tree = try? XMLTree(parsing: state.text)
+        else { return Outcome(lack: "has no active network '\(name)'") }
+        let (groups, bridge) = (tree.all("portgroup"), tree["bridge"]?.attributes["name"])
+        let cards = tree["forward"]?.children.compactMap { $0.attributes["dev"] } ?? []
+        // libvirt's own bridges have no cable.
+        let isOwn = [nil, "nat", "route", "open"].contains(tree["forward"]?.attributes["mode"])
+        var outcome = Outcome(uplinks: isOwn ? [] : bridge.map { [$0] } ?? cards)
+        let isPlain = ([tree] + groups).allSatisfy { $0["virtualport"] == nil }
+        let lack =
+            bridge.map { HostProbe.lack(ofLink: $0, isBridge: isPlain) }
+            ?? cards.lazy.compactMap { HostProbe.lack(ofLink: $0) }.first
+        outcome.lack = lack.map { "\($0), which its network '\(name)' needs" }
+        if let portGroup, !groups.contains(where: { $0.attributes["name"] == portGroup }) {
+            outcome.lack = "has no port group '\(portGroup)' in its network '\(name)'"
+        }
+        return outcome
+    }
+
+    private static func lack(ofLink name: String, isBridge: Bool = false) -> String? {
+        guard SmallFile.exists("/sys/class/net/\(name)") else { return "has no interface \(name)" }
+        return isBridge && !SmallFile.exists("/sys/class/net/\(name)/bridge") ? "has no bridge \(name)" : nil
+    }
+
+    private static func lack(of device: HostDevice) -> String? {
+        func hasUSB(_ files: [String], _ numbers: [Int], radix: Int) -> Bool {
+            ((try? Folder.names(in: "/sys/bus/usb/devices")) ?? []).contains { name in
+                let texts = files.compactMap { SmallFile.firstLine(of: "/sys/bus/usb/devices/\(name)/\($0)") }
+                return texts.map { Int($0, radix: radix) } == numbers
+            }
+        }
+        let isThere =
+            switch device {
+            case .pci: SmallFile.exists("/sys/bus/pci/devices/\(device)")
+            case .usbProduct(let ids): hasUSB(["idVendor", "idProduct"], ids, radix: 16)
+            case .usbPlace(let numbers): hasUSB(["busnum", "devnum"], numbers, radix: 10)
+            case .scsi: SmallFile.exists("/sys/bus/scsi/devices/\("\(device)".dropFirst("scsi:".count))")
+            case .mediated(let uuid): SmallFile.exists("/sys/bus/mdev/devices/\(uuid)")
+            case .file(let path): SmallFile.exists(path)
+            case .link(let name): lack(ofLink: name) == nil
+            case .other: true
+            }
+        guard isThere else { return "does not have the device \(device)" }
+        guard case .pci = device, !SmallFile.exists("/sys/bus/pci/devices/\(device)/iommu_group") else {
+            return nil
+        }
+        return "has no IOMMU for the device \(device); switch it on in the firmware and the kernel"
+    }
+
+    private static func freeHugeMiB(_ size: Int) -> Int {
+        let line = lines("/proc/meminfo").first { $0.hasPrefix("Hugepagesize:") }
+        let kibibytes = size == 0 ? line.flatMap { Int($0.filter(\.isNumber)) } ?? 0 : size << 10
+        let free = SmallFile.firstLine(of: "/sys/kernel/mm/hugepages/hugepages-\(kibibytes)kB/free_hugepages")
+        return (free.flatMap { Int($0) } ?? 0) * kibibytes / 1024
+    }
+
+    static func lines(_ path: String) -> [String] {
+        ((try? SmallFile.read(path, limit: 16 << 20)) ?? []).split(separator: 10).map {
+            String(decoding: $0, as: UTF8.self)
+        }
+    }
+}

@@ -1,0 +1,191 @@
+import LinuxPlatform
+import ManagerAPI
+import PoolModel
+import Synchronization
+
+/// Notices when this host changes in a way that matters to a VM, and has that VM inspected again.
+///
+/// An inspection is too costly to repeat often. But it notes the outcome of each `HostNeed`, and those are
+/// cheap, and shared by many VMs. Each duty has its own thread, because files and libvirt can hang.
+final class NeedWatch: Sendable {
+    /// What the last inspection of a VM has found.
+    struct Entry: Sendable {
+        var outcomes: [HostNeed: HostProbe.Outcome]
+        var isWantedOn: Bool
+    }
+
+    private struct SharedState {
+        /// By UUID.
+        var entries: [String: Entry] = [:]
+        /// The VMs that should run, and have no host.
+        var waiting: Set<String> = []
+        var probe: HostProbe?
+        var jobs: [String: String] = [:]
+        var deadUplinks: [String] = []
+        var secrets: [String: String] = [:]
+        var sentences: [String] = []
+        var isClosed = false
+    }
+
+    private let shared = Mutex(SharedState())
+    private let watch: LibvirtWatch
+    private let keyedDigest: KeyedDigest?
+
+    init(watch: LibvirtWatch, keyedDigest: KeyedDigest?) {
+        (self.watch, self.keyedDigest) = (watch, keyedDigest)
+    }
+
+    /// `changed` is called with the UUID of a VM whose inspection is out of date.
+    func begin(runDirectory: String?, changed: @escaping @Sendable (String) -> Void) throws(SystemError) {
+        try every(.seconds(2), "hf-needs", state: ()) { [self] _ in
+            compare(changed) { need, _ in !need.isFile }
+        }
+        try every(.seconds(2), "hf-need-files", state: 0) { [self] round in
+            round += 1
+            compare(changed) { [round] need, entry in need.isFile && (entry.isWantedOn || round % 5 == 0) }
+        }
+        try every(.seconds(2), "hf-autostart", state: Set<String>()) { [self] in startAwaited(&$0, changed) }
+        try every(.seconds(1), "hf-uplinks", state: (Uplinks(), DomainJobs(folder: runDirectory))) { [self] in
+            let (uplinks, jobs) = ($0.0.dead(among: networks), $0.1.read(watch.sight?.domains ?? []))
+            shared.withLock { ($0.deadUplinks, $0.jobs) = (uplinks, jobs) }
+        }
+    }
+
+    func close() { shared.withLock { $0.isClosed = true } }
+    func takeSentences() -> [String] { shared.withLock { exchange(&$0.sentences, with: []) } }
+
+    func track(_ uuids: Set<String>, waiting: Set<String>) {
+        shared.withLock { shared in
+            (shared.entries, shared.waiting) = (shared.entries.filter { uuids.contains($0.key) }, waiting)
+            guard !shared.secrets.isEmpty else { return }
+            let needs = Set(shared.entries.values.flatMap(\.outcomes.keys))
+            shared.secrets = shared.secrets.filter { needs.contains(.secret($0.key)) }
+        }
+    }
+
+    /// Looks for each need of a VM now, and keeps watching them.
+    func outcomes(of needs: [HostNeed], for vm: TrackedVM, _ connection: LibvirtConnection) -> [HostProbe
+        .Outcome]
+    {
+        let outcomes = needs.map(probe(connection).outcome)
+        let entry = Entry(outcomes: Dictionary(zip(needs, outcomes)) { $1 }, isWantedOn: vm.isWantedOn)
+        shared.withLock { shared in
+            shared.entries[vm.uuid] = entry
+            for case (.secret(let name), let outcome) in entry.outcomes {
+                shared.secrets[name] = outcome.stamp
+            }
+        }
+        return outcomes
+    }
+
+    func add(to inspection: inout Inspection) {
+        shared.withLock { shared in
+            inspection.jobs = shared.jobs.isEmpty ? nil : shared.jobs
+            inspection.deadUplinks = shared.deadUplinks.isEmpty ? nil : shared.deadUplinks
+            inspection.secrets = shared.secrets.isEmpty ? nil : shared.secrets
+        }
+    }
+
+    /// Repeats `duty`, and pauses longer if it would otherwise take more than a thirtieth of the time.
+    private func every<State: Sendable>(
+        _ interval: TimeSpan,
+        _ name: String,
+        state: State,
+        _ duty: @escaping @Sendable (inout State) -> Void
+    ) throws(SystemError) {
+        _ = try PlatformThread.start(name: name) { [self] in
+            var state = state
+            let clock = BootClock()
+            while !shared.withLock({ $0.isClosed }) {
+                let begun = clock.now()
+                duty(&state)
+                let pause = TimeSpan.milliseconds((clock.now() - begun).inMilliseconds * 30)
+                clock.sleep(until: clock.now() + min(max(interval, pause), .seconds(8)))
+            }
+        }
+    }
+
+    private func probe(_ connection: LibvirtConnection) -> HostProbe {
+        if let probe = shared.withLock({ $0.probe }), probe.connection === connection { return probe }
+        let probe = HostProbe(connection, keyedDigest: keyedDigest)
+        shared.withLock { $0.probe = probe }
+        return probe
+    }
+
+    private func compare(_ changed: (String) -> Void, where isDue: (HostNeed, Entry) -> Bool) {
+        let entries = shared.withLock { $0.entries }
+        guard !entries.isEmpty, let probe = watch.connection.map(probe) else { return }
+        var found: [HostNeed: HostProbe.Outcome] = [:]
+        for (uuid, entry) in entries {
+            for (need, former) in entry.outcomes where isDue(need, entry) {
+                let outcome = found[need] ?? probe.outcome(of: need)
+                found[need] = outcome
+                guard outcome != former, probe.connection.isAlive else { continue }
+                // The host's list of networks must follow too.
+                if !outcome.uplinks.isEmpty || need.networkName != nil { watch.look() }
+                changed(uuid)
+            }
+        }
+    }
+
+    /// The interfaces below each of `GuestNeeds.networks`.
+    private var networks: [String: [String]] {
+        shared.withLock { $0.entries }.values.reduce(into: [:]) { networks, entry in
+            for (need, outcome) in entry.outcomes where !outcome.uplinks.isEmpty {
+                networks[need.networkName ?? outcome.uplinks[0]] = outcome.uplinks
+            }
+        }
+    }
+
+    /// Starts the storage pools and networks that libvirt could not start at the boot, for VMs that wait.
+    ///
+    /// `owed` keeps a VM that has found another host meanwhile, so that this one can be its next.
+    private func startAwaited(_ owed: inout Set<String>, _ changed: (String) -> Void) {
+        let (entries, waiting) = shared.withLock { ($0.entries, $0.waiting) }
+        func lacks(_ uuid: String) -> [HostNeed] {
+            entries[uuid].flatMap { $0.isWantedOn ? $0.outcomes : nil }?.filter { $1.lack != nil }.map(\.key)
+                ?? []
+        }
+        owed = owed.union(waiting).filter { !lacks($0).isEmpty }
+        let needs = Set(owed.flatMap(lacks))
+        guard !needs.isEmpty, let connection = watch.connection else { return }
+        var started: [String] = []
+        for name in Set(needs.compactMap(\.networkName)) {
+            guard let state = connection.network(name), state.autostarts, !state.isActive else { continue }
+            if connection.startNetwork(name) { started.append("network '\(name)'") }
+        }
+        for pool in connection.poolTexts(.awaitingAutostart).compactMap({ try? XMLTree(parsing: $0) }) {
+            guard let name = pool["name"]?.text else { continue }
+            let holdsPath = needs.contains { need in
+                guard case .path(let path) = need, let folder = pool["target"]?["path"]?.text else {
+                    return false
+                }
+                return path.hasPrefix(folder + "/")
+            }
+            if holdsPath || needs.contains(.storagePool(name)), connection.startPool(name) {
+                started.append("storage pool '\(name)'")
+            }
+        }
+        guard !started.isEmpty else { return }
+        shared.withLock {
+            $0.sentences += started.map { "libvirt's \($0) was started, because a VM waits for it" }
+        }
+        watch.look()
+        owed.forEach(changed)
+    }
+}
+
+extension HostNeed {
+    /// Whether a look at it can hang with a file server.
+    fileprivate var isFile: Bool {
+        switch self {
+        case .path, .disk, .folder, .pipe, .emulator: true
+        case .storagePool, .network, .bridge, .link, .tapName, .networkFilter, .address, .port, .secret,
+            .device,
+            .processor, .memoryNode, .hugePages, .securityModel, .neighbors:
+            false
+        }
+    }
+
+    fileprivate var networkName: String? { if case .network(let name, _) = self { name } else { nil } }
+}
