@@ -112,6 +112,8 @@ package enum EventKind: String, Sendable, CaseIterable {
     case vmAtRisk = "machine-at-risk"
     /// Checkpoints of a VM were dropped, so its next backup must be a full one.
     case checkpointsLost = "checkpoints-lost"
+    /// A VM runs with an empty drive, because its host cannot read the medium.
+    case mediumMissing = "medium-missing"
     /// A member's manager shows no sign of life.
     case managerSilent = "manager-silent"
     /// That manager works again.
@@ -201,6 +203,7 @@ package enum EventKind: String, Sendable, CaseIterable {
         case .managerSilent: "e2ec7a9e1bc342a69f3f1976860c4f8e"
         case .vmAtRisk: "0f5dc263f4d54d7195b13eb4575a375f"
         case .checkpointsLost: "6b1e4c07a9d3482f95c0d27e8a41f3b6"
+        case .mediumMissing: "9d47b1e6c2a84f0395e7a16c08bd53f2"
         case .overcommitted: "2c95e8d7f1064ab1b3a8c47d60fe59b2"
         case .planHolds: "f4a6130bd78e4d9c9e21b05c8fd3a76e"
         case .hostFenced: "46e8746b2ac5459394134706fce98246"

@@ -18,7 +18,7 @@ struct RecordSettingsTests {
         var change = PoolSettingsChange([
             "ha-host-failures-to-tolerate": "1", "ha-allow-overcommit": "true", "parallel-moves": "3",
             "stop-grace": "9s", "migration-limit": "8s", "guest-state-directory": "/s",
-            "on-guest-storage-loss": "wait", "protect-new-vms": "true",
+            "on-guest-storage-loss": "wait", "protect-new-vms": "true", "test-failover-after": "never",
         ])
         change.alerts = mail(to: "a@x")
         #expect(Set(change.settings.keys) == Set(RecordSettings.keys))

@@ -4,7 +4,7 @@ import { adminButton, badge, button, card, input, message, select, table } from 
 import { changed, state } from "./state.js";
 import { judgeVM } from "./verdicts.js";
 import { editVM, explainVM, migrateVM, protectVM, startVM, stopVM } from "./vm-dialogs.js";
-import { PRIORITIES, count, memory } from "./words.js";
+import { PRIORITIES, count, memory, moment } from "./words.js";
 
 const PAGE_SIZE = 50;
 const byName = new Intl.Collator("en", { numeric: true }).compare;
@@ -15,13 +15,20 @@ function filter(change) {
     changed();
 }
 
+/** When other hosts last started a stand-in for the VM. */
+function proofs(vm) {
+    const lines = Object.entries(vm.provedOn ?? {}).filter(([host]) => host !== vm.host).sort(([one], [two]) => byName(one, two));
+    return lines.length > 0 && h("div", { class: "faint" },
+        `Proved to start on ${lines.map(([host, seconds]) => `${host} (${moment(seconds * 1000)})`).join(", ")}`);
+}
+
 function row({ vm, verdict }) {
     return {
         key: vm.isOutside ? `${vm.uuid} ${vm.home}` : vm.name,
         cells: [
             vm.name, badge(verdict.tone, verdict.word), vm.host ?? vm.home ?? "–",
             h("span", { class: vm.haRestartPriority ? "whole" : "whole faint" }, PRIORITIES[vm.haRestartPriority]),
-            vm.order === -1 ? "last" : vm.order, memory(vm.memoryMiB), h("div", { class: "note" }, message(verdict.note)),
+            vm.order === -1 ? "last" : vm.order, memory(vm.memoryMiB), h("div", { class: "note" }, message(verdict.note), proofs(vm)),
             vm.isOutside ? adminButton("Protect", vm.name, () => protectVM(vm)) : [
                 button("Why", vm.name, () => explainVM(vm.name)),
                 adminButton("Edit", vm.name, () => editVM(vm)),

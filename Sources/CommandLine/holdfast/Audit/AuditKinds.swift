@@ -48,6 +48,19 @@ extension AuditFinding.Kind {
         "Newer commands and settings may not work yet.",
         remedy: "Upgrade the other hosts, one after the other."
     )
+    static let mixedHypervisors = Self(
+        "mixed-hypervisors",
+        .warning,
+        "Some VMs cannot migrate between these hosts, and one that is defined on a newer host may fit no older one.",
+        remedy: "Finish the upgrade (docs/LIBVIRT.md), and define new VMs on an older host until then."
+    )
+    static let vmMedium = Self(
+        "vm-medium",
+        .warning,
+        "On that host the VM runs with an empty drive. A cloud-init guest can lose its address.",
+        remedy:
+            "Put the medium on shared storage, eject it with --config, or give it startupPolicy='mandatory'."
+    )
     static let clockApart = Self(
         "clock-apart",
         .warning,

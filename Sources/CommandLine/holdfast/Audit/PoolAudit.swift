@@ -164,19 +164,32 @@ struct PoolAudit {
 extension AuditFinding {
     /// What keeps VMs from starting or migrating.
     static func of(_ report: PoolCheckReport) -> [AuditFinding] {
-        report.findings.map { finding in
-            let kind: Kind =
-                switch finding.kind {
-                case .doubt: .vmInDoubt
-                case .unprotected: .vmUnprotected
-                case .notChecked: .vmNotChecked
-                case .duplicateMAC: .duplicateMAC
-                case .nfs: .nfsMount
-                case .earlyStart: .noEarlyStart
-                case .migration: .vmCannotMigrate
-                case .obstacle, nil: report.unstartable.contains(finding.vm) ? .vmCannotStart : .vmObstacle
-                }
-            return AuditFinding(kind, vm: finding.vm, finding.text)
+        mixed(report.versions ?? [:])
+            + report.findings.map { finding in
+                let kind: Kind =
+                    switch finding.kind {
+                    case .doubt: .vmInDoubt
+                    case .unprotected: .vmUnprotected
+                    case .notChecked: .vmNotChecked
+                    case .duplicateMAC: .duplicateMAC
+                    case .medium: .vmMedium
+                    case .nfs: .nfsMount
+                    case .earlyStart: .noEarlyStart
+                    case .migration: .vmCannotMigrate
+                    case .obstacle, nil:
+                        report.unstartable.contains(finding.vm) ? .vmCannotStart : .vmObstacle
+                    }
+                return AuditFinding(kind, vm: finding.vm, finding.text)
+            }
+    }
+
+    /// Patch releases do not count.
+    private static func mixed(_ versions: [String: HypervisorVersions]) -> [AuditFinding] {
+        guard Set(versions.values.map { [$0.libvirt.prefix(2), $0.qemu.prefix(2)] }).count > 1 else {
+            return []
+        }
+        return versions.sorted { $0.key < $1.key }.map {
+            AuditFinding(.mixedHypervisors, hosts: [$0.key], "it has \($0.value)")
         }
     }
 

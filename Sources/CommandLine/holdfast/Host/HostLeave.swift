@@ -80,6 +80,7 @@ struct HostLeave: DaemonOrder {
                 // Stopping the VMs may have used up the whole timeout.
                 if !hasStopped { deadline = max(deadline, now + min(wait, 30)) }
                 hasStopped = true
+                awaitStandIn()
                 // After an evacuation the manager asks to leave too.
                 if try connection.ask(.daemon, StatusCommand()).phase == .member {
                     try order(LeaveCommand(by: asker.name))
@@ -90,6 +91,16 @@ struct HostLeave: DaemonOrder {
                 if now >= deadline { return try fence(status.host, error) }
                 usleep(1_000_000)
             }
+        }
+    }
+
+    /// The daemon cannot tell a stand-in from a guest. It is gone within moments.
+    private func awaitStandIn() {
+        while (try? connection.ask(.daemon, StatusCommand()))?.hasGuests == true,
+            let status = try? connection.ask(.manager, ManagerStatusCommand()), status.hasStandIn == true,
+            status.daemonAgeMilliseconds ?? .max < 5000
+        {
+            usleep(200_000)
         }
     }
 

@@ -22,8 +22,14 @@ struct VMList: ParsableCommand {
 /// The VMs as a table.
 enum VMListText {
     static func of(_ report: VMListReport, _ ink: Ink) -> String {
-        var table = TextTable(["MACHINE", "STATE", "HOST", "PRIORITY", "ORDER", "DELAY", "MEMORY", "NOTE"])
-        for vm in report.vms + (report.outside ?? []) { table.add(row(of: vm)) }
+        // Only libvirt's VMs are tried.
+        let proved = report.outside == nil ? [] : ["PROVED"]
+        var table = TextTable(
+            ["MACHINE", "STATE", "HOST", "PRIORITY", "ORDER", "DELAY", "MEMORY"] + proved + ["NOTE"]
+        )
+        for vm in report.vms + (report.outside ?? []) {
+            table.add(row(of: vm) + proved.map { _ in .init(proofs(of: vm)) } + [.init(vm.note)])
+        }
         let warnings = report.warnings.map { ink.warning("! ") + $0 }
         let isEmpty = report.vms.isEmpty && (report.outside ?? []).isEmpty
         let none =
@@ -45,8 +51,16 @@ enum VMListText {
             .init("\(vm.order)"),
             .init("\(vm.startDelaySeconds) s"),
             .init("\(vm.memoryMiB) MiB"),
-            .init(vm.note),
         ]
+    }
+
+    /// The other hosts that have started a stand-in, and the oldest of their times.
+    private static func proofs(of vm: VMReport) -> String {
+        let proofs = (vm.provedOn ?? [:]).filter { $0.key != vm.host }
+        guard let oldest = proofs.values.min() else { return "-" }
+        let hosts = proofs.keys.sorted()
+        return
+            "\(hosts.prefix(3).joined(separator: ","))\(hosts.count > 3 ? ",..." : "") \(TimeText.minute(oldest))Z"
     }
 
     private static func paint(_ text: String, _ vm: VMReport, _ ink: Ink) -> String {

@@ -37,15 +37,7 @@ extension VMRequest {
     func handIn<Command: AdminCommand>(_ command: Command, wait limit: Double) throws(CommandFailure)
         -> RequestStatus
     where Command.Reply == RequestStatus {
-        let client = connection.client(of: .manager)
-        var status = try client.ask(.manager, command)
-        var waited = 0.0
-        while status.state == .pending, waited < limit {
-            usleep(100_000)
-            waited += 0.1
-            status = try client.ask(.manager, VMRequestCommand(id: status.id))
-        }
-        return status
+        try connection.handIn(command, wait: limit)
     }
 
     /// Prints the request's status, and fails if it is still pending after the wait.
@@ -57,5 +49,21 @@ extension VMRequest {
             "the request still waits for the master after \(waiting.wait) s. It will run once a master is"
                 + " available. 'holdfast status' shows the master, and 'holdfast vm list' shows the result"
         )
+    }
+}
+
+extension Connection {
+    func handIn<Command: AdminCommand>(_ command: Command, wait limit: Double) throws(CommandFailure)
+        -> RequestStatus
+    where Command.Reply == RequestStatus {
+        let client = client(of: .manager)
+        var status = try client.ask(.manager, command)
+        var waited = 0.0
+        while status.state == .pending, waited < limit {
+            usleep(100_000)
+            waited += 0.1
+            status = try client.ask(.manager, VMRequestCommand(id: status.id))
+        }
+        return status
     }
 }

@@ -8,7 +8,8 @@ package struct DomainDisk {
     package var format: String? { (tree["driver"] ?? tree["format"])?.attributes["type"] }
     package var isRemovable: Bool { ["cdrom", "floppy"].contains(tree.attributes["device"]) }
     /// The VM starts without it.
-    package var isOptional: Bool { isRemovable || source["startupPolicy"] == "optional" }
+    package var isOptional: Bool { startupPolicy.map { $0 == "optional" } ?? isRemovable }
+    var startupPolicy: String? { source["startupPolicy"] }
     package var isWritable: Bool {
         tree["readonly"] == nil && tree["transient"] == nil && tree.attributes["device"] != "cdrom"
     }
@@ -38,16 +39,6 @@ package struct DomainDisk {
 
     /// The servers of a network disk, as `DiskServers` writes them.
     package var servers: String? { DiskServers.text(source["protocol"], tree["source"]) }
-
-    /// libvirt can leave out only a file or a volume.
-    fileprivate var asOptionalMedium: XMLTree {
-        guard isRemovable, ["file", "volume"].contains(tree.attributes["type"]), identity != nil else {
-            return tree
-        }
-        var tree = tree
-        tree["source"]?.attributes["startupPolicy"] = "optional"
-        return tree
-    }
 
     private var source: [String: String] { tree["source"]?.attributes ?? [:] }
 }
@@ -148,16 +139,14 @@ extension DomainXML {
 
     /// The definition as it is given to libvirt, with the defaults that keep a guest's data and uptime.
     package func forStart(named name: String, isProtected: Bool) -> XMLTree {
-        var tree = renamed(name)
+        var tree = renamed(name).withPartialCPUCheck.withOptionalMedia(recorded: tree)
         tree["devices"]?.changeAll("tpm") { tpm in
             if tpm["backend"]?.attributes["type"] == "emulator" {
                 tpm["backend"]?.attributes["persistent_state"] = "yes"
             }
         }
         tree["devices"]?.changeAll("disk") { disk in
-            if DomainDisk(disk).isRemovable {
-                disk = DomainDisk(disk).asOptionalMedium
-            } else if isProtected, disk["driver"]?.attributes["error_policy"] == nil,
+            if isProtected, !DomainDisk(disk).isRemovable, disk["driver"]?.attributes["error_policy"] == nil,
                 disk.attributes["type"] != "vhostuser"
             {
                 var driver = disk["driver"] ?? XMLTree("driver")
@@ -165,13 +154,6 @@ extension DomainXML {
                 disk["driver"] = driver
             }
         }
-        return tree
-    }
-
-    /// The definition with drives that may be empty where their media are missing.
-    package var withOptionalMedia: XMLTree {
-        var tree = tree
-        tree["devices"]?.changeAll("disk") { $0 = DomainDisk($0).asOptionalMedium }
         return tree
     }
 

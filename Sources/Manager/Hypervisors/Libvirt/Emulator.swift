@@ -25,7 +25,9 @@ struct Emulator {
     func domains() -> [String] {
         guard let runDirectory else { return [] }
         let files = (try? FileManager.default.contentsOfDirectory(atPath: runDirectory)) ?? []
-        return files.filter { $0.hasSuffix(".xml") }.map { String($0.dropLast(4)) }.sorted()
+        return files.filter { $0.hasSuffix(".xml") && $0 != StandIn.name + ".xml" }.map {
+            String($0.dropLast(4))
+        }.sorted()
     }
 
     /// The UUID of a running domain according to libvirt's files.

@@ -75,13 +75,13 @@ extension LibvirtDriver {
         (run.record, run.step, run.isAwaited, run.changedAt) = (record, .migratingOut, true, now)
         let (answers, watch, uuid, orderID) = (answers, watch, record.uuid, record.orderID)
         let work = Housekeeping(uuid: uuid, connection: connection, folders: self.address.folders)
-        let recorded = sight?.stored[uuid]?.history
+        let (recorded, media) = (sight?.stored[uuid]?.history, media)
         queue.add {
             var failure: LibvirtError?
-            // A domain that somebody else started would need its ISO on the destination.
-            let live = try? DomainXML(connection.text(of: uuid, .live))
-            let lenient = live.flatMap {
-                $0.withOptionalMedia == $0.tree ? nil : $0.withOptionalMedia.document
+            // The destination may lack a medium.
+            let lenient = (try? XMLTree(parsing: connection.text(of: uuid, .live))).flatMap { live in
+                live.optionalMedia.isEmpty
+                    ? nil : live.withOptionalMedia(recorded: media.recorded(uuid) ?? live).document
             }
             do throws(LibvirtError) {
                 // libvirt migrates no domain with snapshots. The next home gets them from the pool record.

@@ -89,12 +89,12 @@ extension LibvirtDriver {
         runs[definition.uuid] = run
         let (answers, watch, gate, inspector) = (answers, watch, run.gate, inspector)
         let firmware = definition.firmwareFiles(order.firmware, ownStore: settings.directory)
-        let (emulator, findFence, folders) = (emulator, findFence, address.folders)
+        let (emulator, findFence, folders, media) = (emulator, findFence, address.folders, media)
         queue.add {
             let checks = StartChecks(domain: definition, connection: connection)
             let result = Result { () throws(HypervisorError) in
                 let knowledge = inspector.knowledge(connection)
-                let xml = try checks.prepare(order, firmware: firmware, knowledge: knowledge)
+                let xml = try checks.prepare(order, firmware: firmware, knowledge: knowledge, media: media)
                 guard connection.isAlive, gate.pass() else {
                     let reason =
                         connection.isAlive

@@ -18,6 +18,15 @@ extension LibvirtDriver: GuestTracker {
         return recorded?.text ?? domain.tree.document
     }
 
+    package func portable(_ definition: String, aliases: [String: String]) -> (
+        text: String, changes: [String]
+    ) {
+        guard let (tree, changes) = (try? XMLTree(parsing: definition))?.portable(aliases: aliases),
+            !changes.isEmpty
+        else { return (definition, []) }
+        return (tree.document, changes)
+    }
+
     /// Finds XML that libvirt cannot read, and another VM's disk under any name.
     ///
     /// Every start checks again.
@@ -41,7 +50,13 @@ extension LibvirtDriver: GuestTracker {
         return reason ?? nil
     }
 
-    package func track(_ vms: [TrackedVM], disks: PoolDisks) { inspector.track(vms, disks: disks) }
+    package func track(_ vms: [TrackedVM], disks: PoolDisks) {
+        inspector.track(vms, disks: disks)
+        let byUUID = Dictionary(vms.map { ($0.uuid, $0) }) { $1 }
+        trials.change { ($0.vms, $0.hasChanged) = (byUUID, true) }
+        media.track(byUUID)
+    }
+
     package func track(processors: [String: String]) { inspector.track(processors: processors) }
 
     package var inspection: Inspection {
@@ -55,6 +70,7 @@ extension LibvirtDriver: GuestTracker {
             own
         }
         if !unmovable.isEmpty { inspection.unmovable = unmovable }
+        addFindings(to: &inspection)
         return inspection
     }
     package var volumes: [String: VolumePlace] { inspector.volumes }
@@ -140,6 +156,8 @@ extension LibvirtDriver: GuestTracker {
 
         }
         carrier.set(jobs)
+        // A migration must find the drives as it has described them.
+        media.follow(owed: Set(lives.filter { $0.value.owesMedia && runs[$0.key]?.step == .running }.keys))
         if carrier.beginsToHang(now: now) { sideQueue.add { [carrier] in carrier.outdateCopies() } }
 
     }

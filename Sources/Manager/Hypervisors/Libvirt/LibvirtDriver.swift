@@ -24,6 +24,8 @@ package final class LibvirtDriver: HypervisorDriver {
     let findFence: DiskFenceFinder
     let inspector: Inspector
     let carrier: FirmwareCarrier
+    let trials: TrialRunner
+    let media: MediaWatch
     let chores = Chores()
     /// The list that `runs` reflects, and its domains.
     var sight: Sight?
@@ -98,6 +100,8 @@ package final class LibvirtDriver: HypervisorDriver {
                 settings,
                 runDirectory: address.runDirectory
             )
+            trials = try TrialRunner(address, watch: watch, directory: settings.directory)
+            media = try MediaWatch(watch: watch)
             carrier = try FirmwareCarrier { [inspector] in inspector.checkAgain($0) }
         } catch {
             throw .unusable("no threads for libvirt: \(error)")
@@ -111,6 +115,8 @@ package final class LibvirtDriver: HypervisorDriver {
         diskQueue.close()
         inspector.close()
         carrier.close()
+        trials.change { $0.isClosed = true }
+        media.close()
         for peer in peers.values { peer.close() }
     }
 

@@ -24,6 +24,9 @@ final class LiveDomain {
 
     /// The newest state in which it was seen running.
     private(set) var state: DomainXML?
+    /// Of `state`.
+    private(set) var owesMedia = false
+    private(set) var lacksHTFlag = false
     private var texts: DomainTexts?
     /// `texts` are from an early start, whose links are no part of the definition.
     private var hasLinksDown = false
@@ -35,6 +38,7 @@ final class LiveDomain {
         (self.texts, self.hasLinksDown) = (texts, hasLinksDown)
         guard let texts else { return false }
         state = try? DomainXML(texts.state)
+        (owesMedia, lacksHTFlag) = (state?.tree.owedMedia.isEmpty == false, state?.tree.lacksHTFlag == true)
         return true
     }
 
@@ -65,7 +69,11 @@ final class LiveDomain {
         if let texts {
             guard var live = try? XMLTree(parsing: texts.live) else { return nil }
             if hasLinksDown, let former { live = live.withLinks(of: former.next) }
-            result?.follow(live, state: state, isStoredCurrent: inputs.stored != nil)
+            result?.follow(
+                live.withMedia(of: former?.next),
+                state: state,
+                isStoredCurrent: inputs.stored != nil
+            )
             for disk in state?.disks ?? [] {
                 guard let mirror = disk.tree["mirror"] else { continue }
                 doubt =

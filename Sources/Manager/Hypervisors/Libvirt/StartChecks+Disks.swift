@@ -12,8 +12,6 @@ struct DiskKnowledge: Sendable {
 
 /// Whether the disks in a definition are the VM's own and current ones.
 extension StartChecks {
-    private static let mediumTimeout = TimeSpan.seconds(3)
-
     /// Each fixed disk that is a file or device of this host.
     private var placedDisks: [(disk: DomainDisk, path: String)] {
         domain.disks.filter { !$0.isRemovable }.compactMap { disk in (try? path(of: disk)).map { (disk, $0) }
@@ -68,27 +66,5 @@ extension StartChecks {
             if let doubt = search.doubt(about: path, isQCOW2: disk.format == "qcow2") { return doubt }
         }
         return nil
-    }
-
-    /// Whether the medium in a drive can be read soon; otherwise the VM starts without it.
-    static func isReadable(_ medium: DomainDisk) -> Bool {
-        if let servers = medium.servers {
-            return servers.split(separator: " or ").contains { server in
-                guard let colon = server.lastIndex(of: ":"), let port = UInt16(server[colon...].dropFirst())
-                else { return true }
-                return TCPPort.accepts(String(server[..<colon].dropFirst("tcp:".count)), port)
-            }
-        }
-        guard let path = medium.path, medium.tree.attributes["type"] != "dir" else { return true }
-        let answer = BoundedCall.within(mediumTimeout) {
-            do throws(SystemError) {
-                _ = try Descriptor.open(path, .read).read(512, at: 0, path: path)
-                return true
-            } catch {
-                // Root may be denied what the emulator's user can open.
-                return error.name == "EACCES" || error.name == "EPERM"
-            }
-        }
-        return answer == true
     }
 }

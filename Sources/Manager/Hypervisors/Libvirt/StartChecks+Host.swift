@@ -40,10 +40,7 @@ extension StartChecks {
 
     /// Why this host's emulator refuses the definition; nil if it does not.
     func emulatorRefusal(of definition: XMLTree) -> String? {
-        var tree = definition
-        // Only a running emulator does the full check. The partial one finds missing features beforehand.
-        if tree["cpu"]?.attributes["check"] == "full" { tree["cpu"]?.attributes["check"] = "partial" }
-        do throws(LibvirtError) { try connection.validate(tree.document) } catch {
+        do throws(LibvirtError) { try connection.validate(definition.withPartialCPUCheck.document) } catch {
             // Other errors also occur for good definitions, because nothing is really set up.
             let isSure =
                 error.kind == .definition || error.kind == .unsupported

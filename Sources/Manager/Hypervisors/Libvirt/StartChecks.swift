@@ -51,7 +51,7 @@ struct StartChecks {
     }
 
     /// Puts the firmware state in place, makes sure that the disks are current, and returns the XML to start.
-    func prepare(_ order: GuestSpec, firmware: [FirmwareFile], knowledge: DiskKnowledge)
+    func prepare(_ order: GuestSpec, firmware: [FirmwareFile], knowledge: DiskKnowledge, media: MediaWatch)
         throws(HypervisorError)
         -> String
     {
@@ -74,11 +74,15 @@ struct StartChecks {
                 throw .failed(name: order.name, reason: "this host does not have the current \(file.path)")
             }
         }
+        let unreadable = domain.disks.filter { $0.isRemovable && !media.isReadable($0, connection) }
+        if let medium = unreadable.first(where: { !$0.isOptional })?.identity {
+            throw .failed(name: order.name, reason: "this host cannot read the mandatory medium \(medium)")
+        }
         let name = order.uuid == nil ? order.name : connection.freeName(order.name, for: domain.uuid)
         var tree = domain.forStart(named: name, isProtected: order.isProtected)
         tree["devices"]?.changeAll("disk") { element in
             let disk = DomainDisk(element)
-            if disk.isRemovable, !StartChecks.isReadable(disk) {
+            if disk.isRemovable, unreadable.contains(where: { $0.identity == disk.identity }) {
                 (element["source"], element["backingStore"], element["auth"]) = (nil, nil, nil)
                 return element.attributes["type"] = "file"
             }

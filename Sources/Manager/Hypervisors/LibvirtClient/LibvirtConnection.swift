@@ -108,6 +108,7 @@ import ManagerAPI
         try unsafe list(VIR_CONNECT_LIST_DOMAINS_ACTIVE.rawValue) { unsafe LibvirtConnection.uuid(of: $0) }
     }
 
+    /// It leaves out a stand-in, which is no guest.
     func list<Item>(_ flags: UInt32, _ take: (OpaquePointer) -> Item?) throws(LibvirtError) -> [Item] {
         var found: UnsafeMutablePointer<virDomainPtr?>?
         let count = unsafe virConnectListAllDomains(connection, &found, flags)
@@ -117,7 +118,9 @@ import ManagerAPI
         var items: [Item] = []
         for index in 0..<Int(count) {
             guard let domain = unsafe list[index] else { continue }
-            if let item = unsafe take(domain) { items.append(item) }
+            if unsafe !LibvirtConnection.isStandIn(domain), let item = unsafe take(domain) {
+                items.append(item)
+            }
             unsafe virDomainFree(domain)
         }
         return items

@@ -39,6 +39,8 @@ package struct PoolCheckReport: Codable, Sendable, Equatable {
             case nfs
             /// It has `early-start = links-down`, and would not start early.
             case earlyStart
+            /// One host would start it with an empty drive.
+            case medium
             /// It is not in the pool.
             case unprotected
             /// No host can check a part of it before a start.
@@ -60,6 +62,8 @@ package struct PoolCheckReport: Codable, Sendable, Equatable {
     package var bound: [String]?
     /// The hosts that have not checked the newest definitions.
     package var unanswered: [String] = []
+    /// By host.
+    package var versions: [String: HypervisorVersions]?
 
     package init() {}
 }
@@ -88,6 +92,17 @@ package struct VMProtectionCommand: AdminCommand {
     package var by: String?
 
     package init(_ change: ProtectionRequest) { self.change = change }
+}
+
+/// `vm-test-failover`: hosts start a stand-in for a VM; each answer holds a `TrialOutcome`.
+package struct VMTestFailoverCommand: AdminCommand {
+    package typealias Reply = RequestStatus
+    package static let name = "vm-test-failover"
+    package var vm: String
+    /// Only this host; nil for all.
+    package var host: String?
+
+    package init(vm: String, host: String?) { (self.vm, self.host) = (vm, host) }
 }
 
 /// `vm-admit`: the libvirt hook asks whether this host may start a VM; a refusal comes as an error.

@@ -10,6 +10,8 @@ package struct HostAnswer: Codable, Hashable, Sendable {
     package var isUnknownVM: Bool?
     /// What the host has measured for an audit.
     package var audit: HostAudit?
+    /// How its stand-in has fared.
+    package var trial: TrialOutcome?
     /// For the operator who asked hosts: what each of them has answered, by name.
     package var byHost: [String: HostAnswer]?
 

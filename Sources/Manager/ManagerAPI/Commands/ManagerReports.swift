@@ -42,6 +42,8 @@ package struct VMReport: Codable, Sendable, Equatable {
     package var doubt: String?
     /// It runs, and its readiness check has not passed yet.
     package var awaitsReadiness: Bool?
+    /// When each host last started a stand-in for it, in seconds since 1970; the eight newest, in `vm list`.
+    package var provedOn: [String: Int64]?
 
     /// Creates an empty value.
     package init() {}
@@ -143,6 +145,8 @@ package struct ManagerStatusReport: Codable, Sendable, Equatable {
     package var epoch: UInt64 = 0
     /// What runs here.
     package var running: [RunningGuest] = []
+    /// A trial is under way, whose stand-in the daemon takes for a guest.
+    package var hasStandIn: Bool?
     /// Why orders wait here, by VM.
     package var waiting: [String: String] = [:]
     /// Memory for guests on this host, in MiB.

@@ -17,6 +17,10 @@ package protocol GuestTracker: DefinitionStore {
     ///
     /// This call alone may wait, for at most 2 s in 10 s.
     func objection(to definition: String) -> String?
+    /// An operator's definition in the form that suits every host, and sentences about what was changed.
+    ///
+    /// `aliases` are the `HypervisorVersions.aliases` of the oldest host.
+    func portable(_ definition: String, aliases: [String: String]) -> (text: String, changes: [String])
 
     /// Names the pool's VMs.
     ///
@@ -120,6 +124,15 @@ package struct Inspection: Codable, Hashable, Sendable {
     package var unmanaged: [UnmanagedGuest]?
     /// The UUIDs of the VMs whose memory the hypervisor has saved, to resume them later.
     package var saved: [String]?
+    package var proofs: TrialTimes?
+    /// Nil from a manager that knows no trials.
+    package var versions: HypervisorVersions?
+    /// The UUIDs of this host's guests that have several cores and must not get the CPU flag `ht`.
+    package var withoutHTFlag: [String]?
+    /// By UUID: the media without which this host would start the VM.
+    package var unreadableMedia: [String: String]?
+    /// By UUID: the media without which a guest of this host runs.
+    package var missingMedia: [String: String]?
     /// By UUID: why a guest of this host cannot migrate for the time being.
     package var unmovable: [String: String]?
     /// The processors that the hypervisor has chosen for this host's guests, each with their UUIDs.

@@ -24,15 +24,22 @@ package struct RecordSettings: Codable, Hashable, Sendable {
     package var migrationLimitSeconds: Int?
     /// Each VM that somebody defines is protected.
     package var protectsNewVMs: Bool?
+    /// How long after a change the hosts try a VM by themselves, in seconds; 0: never.
+    package var trialDelaySeconds: Int?
     /// The section `[alerts]` as TOML; nil until it is set for the first time.
     package var alerts: String?
 
     package static let defaultParallelMoves = 2
     package static let defaultStorageLossSeconds = 60
     private static let defaultMigrationLimitSeconds = 600
+    private static let defaultTrialDelaySeconds = 600
     private static let alertsLimitBytes = 16 << 10
 
     package var migrationLimit: Int { migrationLimitSeconds ?? RecordSettings.defaultMigrationLimitSeconds }
+    /// Nil if the hosts try no VM by themselves.
+    package var trialDelay: Int? {
+        trialDelaySeconds == 0 ? nil : trialDelaySeconds ?? RecordSettings.defaultTrialDelaySeconds
+    }
     /// systemd forces a reboot after 30 minutes, and guests must have stopped well before.
     package var shutdownMigrationLimit: Int { min(migrationLimit, 1400 - stopGraceSeconds) }
 
@@ -55,6 +62,7 @@ package struct RecordSettings: Codable, Hashable, Sendable {
         try read(.storageLossSeconds, into: &storageLossSeconds)
         try read(.migrationLimitSeconds, into: &migrationLimitSeconds)
         try read(.protectsNewVMs, into: &protectsNewVMs)
+        try read(.trialDelaySeconds, into: &trialDelaySeconds)
         try read(.alerts, into: &alerts)
     }
 }
@@ -108,6 +116,12 @@ extension RecordSettings: SettingsTable {
             \.protectsNewVMs,
             SettingKind.truth.optional(default: false),
             "Each libvirt VM that is defined from then on is protected."
+        ),
+        SettingRow(
+            "test-failover-after",
+            \.trialDelaySeconds,
+            SettingKind.seconds(1...86_400).or("never", for: 0).optional(default: defaultTrialDelaySeconds),
+            "How long after a change of a libvirt VM or a host the pool tries the VM with a stand-in."
         ),
     ]
 

@@ -23,7 +23,7 @@ package struct PoolAlert: Hashable, Sendable {
         .hostLost: .error, .hostFenced: .error, .hostStorageLost: .error, .vmDown: .error,
         .managerSilent: .error,
         .vmAtRisk: .warning, .checkpointsLost: .warning, .overcommitted: .warning,
-        .fenceAgentFailed: .warning, .locksKept: .warning,
+        .fenceAgentFailed: .warning, .locksKept: .warning, .mediumMissing: .warning,
     ]
 }
 

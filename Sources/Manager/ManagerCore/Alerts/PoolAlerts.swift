@@ -55,7 +55,7 @@ package struct PoolAlerts: Sendable {
             self = PoolAlerts()
             return []
         }
-        let events = hosts.look(status, now: now) + lostHosts(liveset, record) + lostCheckpoints(record)
+        let events = hosts.look(status, now: now) + lostHosts(liveset, record) + ledgerEvents(record)
         var states = silentManagers(core, liveset, now)
         if !view.isIdle || view.busyTurns != activity.turns { activity = (view.busyTurns, now) }
         // In an idle pool, every condition of a VM has been reported by then.
@@ -110,11 +110,17 @@ package struct PoolAlerts: Sendable {
         }
     }
 
-    private mutating func lostCheckpoints(_ record: PoolRecord) -> [PoolAlert] {
+    private mutating func ledgerEvents(_ record: PoolRecord) -> [PoolAlert] {
         defer { ledgerCount = record.ledger.count }
+        let kinds: [String: EventKind] = [
+            PoolRecord.lostCheckpointWords: .checkpointsLost,
+            RecordTransaction.missingMediumWords: .mediumMissing,
+        ]
         return record.ledger.entries.reversed().prefix { $0.number > ledgerCount }
-            .filter { $0.text.hasPrefix(PoolRecord.lostCheckpointWords) }
-            .map { PoolAlert(.checkpointsLost, $0.vm, "\($0.vm): \($0.text)") }
+            .compactMap { line in
+                let kind = kinds.first { line.text.hasPrefix($0.key) }?.value
+                return kind.map { PoolAlert($0, line.vm, "\(line.vm): \(line.text)") }
+            }
     }
 
     private mutating func downVMs(_ transaction: RecordTransaction, _ now: MonotonicInstant) -> [PoolAlert] {

@@ -66,7 +66,7 @@ struct HostFitness {
     /// Why the driver of `host` expects a migration of the running VM to fail.
     func arrivalWarning(_ vm: VMEntry, on host: Int) -> String? {
         guard vm.startOrders.first?.isRunning == true else { return nil }
-        return vm.uuid.flatMap { inspections[host]?.unreceivable?[$0] }
+        return vm.uuid.flatMap { inspections[host]?.unreceivable?[$0] } ?? versionWarning(vm, on: host)
     }
 
     /// The objection, or else the warning.

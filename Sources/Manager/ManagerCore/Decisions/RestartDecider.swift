@@ -77,6 +77,7 @@ package struct RestartDecider: Sendable {
         for case .redefine(let name, _) in transaction.changes
         where transaction.record.vm(name)?.startOrders.isEmpty == true { pacing.forgive(name) }
         transaction.followFirmware()
+        transaction.followMedia()
         transaction.followDiskHomes()
         transaction.endEarlyTakeover()
         settleStartOrders(&transaction)

@@ -32,6 +32,9 @@ extension ManagerLoop {
         }
     }
 
+    /// Whether a process may be in the guests' cgroup, or appear there.
+    var mayRunGuests: Bool { !driver.guests().isEmpty || !homes.handStarts.isEmpty || trials.current != nil }
+
     func listed() -> [ListedGuest] {
         driver.guests().map { guest in
             var listed = ListedGuest(guest)
@@ -162,7 +165,7 @@ extension ManagerLoop {
             }
         }
         // Return an unused permit at once, so that a fence need not allow for a late start.
-        log(running: !driver.guests().isEmpty || !homes.handStarts.isEmpty)
+        log(running: mayRunGuests)
     }
 
     /// Reports why an order waits; a disk lock outranks any other reason.
@@ -211,7 +214,7 @@ extension ManagerLoop {
     private static let leavingInterval = TimeSpan.seconds(5)
 
     private func leave(_ by: String) {
-        guard host.now() >= nextLeaving else { return }
+        guard host.now() >= nextLeaving, trials.current == nil else { return }
         nextLeaving = host.now() + ManagerLoop.leavingInterval
         // The daemon leaves only when it knows that no guest runs here.
         log(running: false)

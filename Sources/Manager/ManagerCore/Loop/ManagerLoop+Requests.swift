@@ -29,7 +29,18 @@ extension ManagerLoop {
         }
     }
 
+    /// This loop's answers to the requests of all hosts.
+    var ownAnswers: [HostAnswer] {
+        (homes.tasks.values.compactMap(\.answer) + trials.tasks.values.compactMap(\.answer)).sorted {
+            $0.id < $1.id
+        }
+    }
+
     private func finish(_ request: HostRequest, _ answer: HostAnswer) {
+        var answer = answer
+        if let changes = remarks.removeValue(forKey: request.id), answer.isAccepted {
+            answer.text = ([answer.text] + changes).joined(separator: "; ")
+        }
         // The operator's next question must see what the request has changed.
         publish()
         operators.settle(answer)
@@ -70,9 +81,13 @@ extension ManagerLoop {
         request.by = String(request.by.unicodeScalars.prefix(100))
         try checkLength(request.vm)
         switch request.kind {
-        case .register(let requested):
+        case .register(var requested):
+            let oldest = view.hypervisorVersions.values.min { $0.qemu.lexicographicallyPrecedes($1.qemu) }
+            let portable = tracker?.portable(requested.definition, aliases: oldest?.aliases ?? [:])
+            requested.definition = portable?.text ?? requested.definition
             let checked = try check(requested)
             try consult(about: checked.definition, of: requested.name)
+            remarks[request.id] = portable?.changes
             request.kind = .register(checked)
         case .restore(var backup):
             backup.vms = try backup.vms.map(check)

@@ -38,6 +38,9 @@ package final class ManagerLoop {
     let tracker: (any GuestTracker)?
     let definitions: (any DefinitionStore)?
     var homes = HomeState()
+    var trials = TrialState()
+    /// By request: what this host has changed in its definition, for the answer.
+    var remarks: [String: [String]] = [:]
     /// Nil where no VM starts early.
     let shutOuts: (any ShutOutPort)?
     let copies: (any LocalCopyPort)?
@@ -125,6 +128,7 @@ package final class ManagerLoop {
         keepHomes(now)
         followHypervisor(now)
         answerHandStarts(now)
+        runTrials(now)
         keepCopy()
         let missing = digest.needs.missing(places: tracker?.volumes ?? [:], probe: host.missingStorages)
         supervise(missing, now)
@@ -136,13 +140,13 @@ package final class ManagerLoop {
             newsCount: core?.newsCount,
             silent: core?.silentHosts,
             facts: facts(services.facts, missing),
-            answers: services.answers + homes.tasks.values.compactMap(\.answer).sorted { $0.id < $1.id },
+            answers: services.answers + ownAnswers,
             hypervisor: hypervisor,
             errors: errors
         )
         let isSettled =
             digest.isSettled && homes.handStarts.isEmpty && homes.tasks.isEmpty && core?.hasDecided == true
-            && core?.requests.isEmpty == true
+            && core?.requests.isEmpty == true && trials.tasks.isEmpty && trials.current == nil
         view.isIdle = rest.isIdle(inputs, isSettled: isSettled, now: now)
         if view.isIdle {
             core?.keepBeating(now: now, wallSeconds: host.wallSeconds)
@@ -330,7 +334,7 @@ package final class ManagerLoop {
     }
 
     private func reportGuests(_ now: MonotonicInstant) {
-        let running = !driver.guests().isEmpty || !homes.handStarts.isEmpty
+        let running = mayRunGuests
         guard running != reportedRunning || now - reportedRunningAt > ManagerLoop.retellInterval else {
             return
         }
@@ -373,6 +377,7 @@ package final class ManagerLoop {
     /// Hands the present view to the other threads.
     package func publish() {
         (view.core, view.errors, view.turnedAt) = (core, errors, host.now())
+        view.hasStandIn = trials.current != nil
         (view.guests, view.totalMiB) = (driver.guests().map { RunningGuest($0) }, driver.totalMiB)
         operators.publish(view)
     }

@@ -17,6 +17,8 @@ package struct ManagerView: Sendable {
     package var liveset: LivesetSnapshot?
     /// What runs here.
     package var guests: [RunningGuest] = []
+    /// A trial is under way.
+    package var hasStandIn = false
     /// Memory for guests.
     package var totalMiB = 0
     /// When the daemon last answered.

@@ -49,6 +49,8 @@ struct RecordDigest {
     private(set) var earlyHosts: Set<Int> = []
     /// The hosts that have an order.
     private(set) var busyHosts: Set<Int> = []
+    /// Some host is starting or receiving a VM.
+    private(set) var hasPendingStarts = false
     /// Every VM is where it should be.
     private(set) var isSettled = false
 
@@ -64,6 +66,7 @@ struct RecordDigest {
         checkedFrom = record.vms.compactMap(\.checkedFrom).max() ?? .zero
         earlyHosts = Set(record.vms.filter(\.startsEarly).compactMap(\.startOrders.first?.host))
         busyHosts = Set(record.vms.compactMap(\.startOrders.first?.host))
+        hasPendingStarts = record.vms.contains { !$0.startOrders.allSatisfy(\.isRunning) }
         isSettled =
             record.maintenance(of: host) == nil
             && record.vms.allSatisfy { vm in

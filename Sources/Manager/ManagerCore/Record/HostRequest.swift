@@ -70,6 +70,7 @@ package struct HostRequest: Codable, Hashable, Sendable {
         case .audit, .trial: .everyHost
         case .drill(let order): .host(order.host)
         case .protection(let request): .host(request.host)
+        case .standIn(_, let host): host.map { .host($0) } ?? .everyHost
         case .handStart: .hook
         }
     }
@@ -136,6 +137,8 @@ package enum HostTask: Codable, Hashable, Sendable {
     case drill(DrillOrder)
     /// Protect or release some of its VMs.
     case protection(ProtectionRequest)
+    /// Start a stand-in for a VM, on one host or on all.
+    case standIn(uuid: String, host: String?)
     /// Say whether its hypervisor may start a VM. This request never leaves the host.
     case handStart(uuid: String)
 }

@@ -7,6 +7,7 @@ extension VMEntry: Codable {
         case startOrders, release, failures, note, needs, moveTo
         case movedFrom, doubt, overrides, search, checkedFrom, firmwareSerials
         case heartbeatRestarts, diskHistory, diskHomes, unreportedOrder, home, autostarts
+        case missingMedia
     }
 
     package init(from decoder: any Decoder) throws {
@@ -34,6 +35,7 @@ extension VMEntry: Codable {
         heartbeatRestarts = try fields.decodeIfPresent([Int64].self, forKey: .heartbeatRestarts)
         diskHistory = try fields.decodeIfPresent(DiskHistory.self, forKey: .diskHistory)
         diskHomes = try fields.decodeIfPresent(DiskHomes.self, forKey: .diskHomes)
+        missingMedia = try fields.decodeIfPresent(String.self, forKey: .missingMedia)
         home = try fields.decodeIfPresent(Home.self, forKey: .home)
         autostarts = try fields.decodeIfPresent(Bool.self, forKey: .autostarts)
     }
@@ -63,6 +65,7 @@ extension VMEntry: Codable {
         try fields.encodeIfPresent(heartbeatRestarts, forKey: .heartbeatRestarts)
         try fields.encodeIfPresent(diskHistory, forKey: .diskHistory)
         try fields.encodeIfPresent(diskHomes, forKey: .diskHomes)
+        try fields.encodeIfPresent(missingMedia, forKey: .missingMedia)
         try fields.encodeIfPresent(home, forKey: .home)
         try fields.encodeIfPresent(autostarts, forKey: .autostarts)
     }

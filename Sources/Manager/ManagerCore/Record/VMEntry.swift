@@ -55,6 +55,8 @@ package struct VMEntry: Hashable, Sendable {
     package var home: Home?
     /// Its hypervisor started it at boot until it joined the pool.
     package var autostarts: Bool?
+    /// The media without which it runs, because its host cannot read them.
+    package var missingMedia: String?
 
     package enum Search: String, Codable, Sendable {
         /// Before its first start: every host that may be on.

@@ -6,6 +6,7 @@ extension ReportBuilder {
     /// What would keep one VM, or any, from starting on each host.
     package func check(_ name: String?) -> PoolCheckReport {
         var report = PoolCheckReport()
+        report.versions = view.hypervisorVersions
         guard let record else { return report }
         var transaction = transaction(record)
         transaction.followFirmware()
@@ -51,6 +52,12 @@ extension ReportBuilder {
             for row in hosts {
                 guard let reason = transaction.fitness.arrivalWarning(vm, on: row) else { continue }
                 add(.migration, "it cannot migrate to \(self.name(row)), which \(reason)")
+            }
+            for row in hosts {
+                guard let media = reports[row]?.hypervisor?.inspection.unreadableMedia?[vm.id] else {
+                    continue
+                }
+                add(.medium, "\(self.name(row)) cannot read the medium \(media)")
             }
             if let reason = self.vm(vm).earlyStartObstacle {
                 add(.earlyStart, "it cannot start early: \(reason)")

@@ -32,6 +32,7 @@ package struct ReportBuilder {
         (report.startDelaySeconds, report.failures) = (entry.spec.startDelaySeconds, entry.failures)
         (report.isWantedOn, report.affinity) = (entry.isWantedOn, entry.spec.affinity.map(name))
         (report.uuid, report.policy, report.doubt) = (entry.uuid, entry.spec.policy, entry.doubt)
+        if let media = entry.missingMedia { report.note += "; its drive lacks \(media)" }
         report.home = entry.home.map { name($0.host) }
         if let own = entry.home.flatMap({ reports[$0.host] }),
             own.seen < record?.version ?? .zero || own.homes?.unsettled.contains(entry.id) == true
@@ -72,6 +73,7 @@ package struct ReportBuilder {
     package func list() -> VMListReport {
         var report = VMListReport()
         report.vms = record?.vms.map(vm) ?? []
+        addProofs(to: &report.vms)
         (report.outside, report.unlistedHosts) = (outside, unlistedHosts)
         report.record = record?.version ?? .zero
         report.master = liveset.master.map(name)
@@ -80,6 +82,18 @@ package struct ReportBuilder {
             record?.settings.stopGraceSeconds, record?.awaitedHosts
         )
         return report
+    }
+
+    private func addProofs(to vms: inout [VMReport]) {
+        let hosts = liveset.rows.compactMap { row in
+            reports[row]?.hypervisor?.inspection.proofs.map { (name: name(row), times: $0.byKey) }
+        }
+        for index in vms.indices where !hosts.isEmpty {
+            guard let key = vms[index].uuid.map(TrialTimes.key) else { continue }
+            let found = hosts.compactMap { host in host.times[key].map { (host.name, $0) } }
+            guard !found.isEmpty else { continue }
+            vms[index].provedOn = Dictionary(found.sorted { $0.1 > $1.1 }.prefix(8)) { first, _ in first }
+        }
     }
 
     /// The record with the changes that hosts have reported; no master takes them over while HA is off.
@@ -206,6 +220,7 @@ package struct ReportBuilder {
             "its manager has shown epoch \(report.epoch) and acts on record \(report.seen); it has"
                 + " \(report.totalMiB) MiB for guests and reports \(report.running.count) running"
         ]
+        if let versions = view.hypervisorVersions[name(row)] { sentences.append("it has \(versions)") }
         if let objection = record.flatMap({ transaction($0).targetObjection(row) }) {
             sentences.append("it takes no further VMs: it \(objection)")
         }
@@ -229,7 +244,7 @@ package struct ReportBuilder {
     package func status(now: MonotonicInstant) -> ManagerStatusReport {
         var report = ManagerStatusReport()
         report.host = view.host
-        report.running = view.guests
+        (report.running, report.hasStandIn) = (view.guests, view.hasStandIn ? true : nil)
         report.totalMiB = view.totalMiB
         report.freeMiB = view.totalMiB - view.guests.reduce(0) { $0 + $1.memoryMiB }
         func age(_ instant: MonotonicInstant?) -> Int64? {

@@ -26,7 +26,7 @@ struct TaskDecider {
                 if begun.insert(id).inserted { orders.append(.begin(.trial(id: id, trial))) }
             case .drill(let order): drill(order, id: id, seen, into: &orders)
             // The loop that owns the driver answers these.
-            case .protection, .handStart: break
+            case .protection, .standIn, .handStart: break
             }
         }
         guard !audits.isEmpty, audited == nil else { return }

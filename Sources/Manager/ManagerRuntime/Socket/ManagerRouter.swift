@@ -122,6 +122,20 @@ package enum ManagerRouter {
             }
             return try ask(.task(.protection(change)), command.by, peer, shared)
         }
+        router.on(VMTestFailoverCommand.self) { command, peer throws(AdminFailure) in
+            let view = shared.view
+            guard let vm = try reports(shared).followedRecord?.vm(command.vm) else {
+                throw unknown(command.vm)
+            }
+            if let host = command.host { _ = try row(host, view) }
+            if let host = view.hostWithoutTrials {
+                throw AdminFailure(
+                    .notReady,
+                    "the manager of \(host) is from an earlier version, or has no libvirt; upgrade it first"
+                )
+            }
+            return try ask(.task(.standIn(uuid: vm.id, host: command.host)), nil, peer, shared)
+        }
         router.on(VMAdmitCommand.self) { command, peer throws(AdminFailure) in
             guard command.uuid != StartHook.probeUUID else {
                 throw AdminFailure(.refusedByMaster, StartHook.probeRefusal)

@@ -1,0 +1,58 @@
+import ArgumentParser
+import ManagerAPI
+
+/// `holdfast vm test-failover`.
+struct VMTestFailover: ParsableCommand {
+    static let configuration = CommandConfiguration(
+        commandName: "test-failover",
+        abstract: "Prove that other hosts can start a libvirt VM, with a paused stand-in.",
+        discussion: """
+            The stand-in has the VM's emulator, machine type, CPU, firmware and emulated devices. It has scratch \
+            disks and no network, never runs, and is removed at once. The VM itself is not touched.
+
+            The exit status is 3 unless every host that was asked could start the VM.
+
+            EXAMPLE: holdfast vm test-failover web
+            EXAMPLE: holdfast vm test-failover web --host lab2 --json
+            """
+    )
+
+    @Argument(help: "The VM.") var name: String
+    @Option(help: "Only on this host.") var host: String?
+    @OptionGroup var connection: Connection
+    @OptionGroup var output: Output
+
+    func run() throws {
+        // The manager ends the request after a minute.
+        let status = try connection.handIn(VMTestFailoverCommand(vm: name, host: host), wait: 70)
+        let check = try connection.check(name)
+        let hosts = try connection.ask(.manager, HostListCommand()).hosts.map(\.name).filter {
+            !$0.isEmpty && $0 == host ?? $0
+        }
+        var outcomes: [String: TrialOutcome] = [:]
+        for host in hosts {
+            var outcome = status.answers?[host]?.trial ?? TrialOutcome(.notTried, "has not answered")
+            // A stand-in does not need the VM's disks and firmware state, so the other checks count too.
+            let found = check.findings.first { $0.kind == .obstacle && $0.text.hasPrefix(host + " ") }
+            if let found, outcome.result != .failed {
+                (outcome.result, outcome.text) = (.failed, String(found.text.dropFirst(host.count + 1)))
+            }
+            outcomes[host] = outcome
+        }
+        try output.show(["hosts": outcomes]) { ink in
+            var table = TextTable(["HOST", "RESULT", "NOTE"])
+            for (host, outcome) in outcomes.sorted(by: { $0.key < $1.key }) {
+                let isProved = outcome.result == .proved
+                let word = TextTable.Cell(outcome.result.rawValue) { ink in
+                    { isProved ? ink.good($0) : ink.bad($0) }
+                }
+                table.add([.init(host), word, .init(outcome.text)])
+            }
+            let untried = Set(outcomes.values.flatMap(\.untried)).sorted().joined(separator: ", ")
+            return table.text(ink) + (untried.isEmpty ? "" : "\n\(ink.warning("~ "))not tried: \(untried)")
+        }
+        if outcomes.values.contains(where: { $0.result != .proved }) {
+            throw ExitCode(ExitStatus.reduced.rawValue)
+        }
+    }
+}

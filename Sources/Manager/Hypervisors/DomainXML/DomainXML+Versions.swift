@@ -1,0 +1,52 @@
+/// What differs between versions of libvirt and QEMU.
+extension XMLTree {
+    /// A definition from an operator in the form that suits every host, and what was changed for that.
+    ///
+    /// `aliases` has the machine type for each alias.
+    package func portable(aliases: [String: String]) -> (tree: XMLTree, changes: [String]) {
+        var (tree, changes) = (self, [String]())
+        let type = self["os"]?["type"]?.attributes ?? [:]
+        let alias = type["machine"] ?? (type["arch"] ?? "x86_64" == "x86_64" ? "pc" : "")
+        if let machine = aliases[alias] {
+            tree["os"]?["type"]?.attributes["machine"] = machine
+            changes.append("its machine type is \(machine), the newest '\(alias)' that all hosts have")
+        }
+        // Each q35 machine has this watchdog. libvirt 11 writes it down, and libvirt 9.0 refuses that.
+        let watchdog = XMLTree("watchdog", ["model": "itco", "action": "reset"])
+        if alias.contains("q35"), tree["devices"]?.children.contains(watchdog) == true {
+            tree["devices"]?.children.removeAll { $0 == watchdog }
+            changes.append("its built-in itco watchdog is not written down, because libvirt 9.0 refuses that")
+        }
+        return (tree, changes)
+    }
+
+    /// The domain with the CPU check that a host can make before a start.
+    ///
+    /// libvirt writes `full` into the XML of every running domain. That also refuses the features that a
+    /// newer QEMU adds.
+    var withPartialCPUCheck: XMLTree {
+        var tree = self
+        if tree["cpu"]?.attributes["check"] == "full" { tree["cpu"]?.attributes["check"] = "partial" }
+        return tree
+    }
+
+    /// Whether this running domain has several threads in a socket, and libvirt insists on a CPU without `ht`.
+    package var lacksHTFlag: Bool {
+        guard let cpu = self["cpu"], cpu.attributes["check"] == "full",
+            let shape = cpu["topology"]?.attributes,
+            self["os"]?["type"]?.attributes["arch"] == "x86_64"
+        else { return false }
+        return ["dies", "cores", "threads"].contains { shape[$0] ?? "1" != "1" }
+            && !cpu.all("feature").contains { $0.attributes["name"] == "ht" }
+    }
+
+    /// From `virsh capabilities`: the machine type for each alias of the host's own architecture.
+    package var machineAliases: [String: String] {
+        let own = all("guest").compactMap { $0["arch"] }.filter {
+            $0.attributes["name"] == self["host"]?["cpu"]?["arch"]?.text
+        }
+        return own.flatMap { $0.all("machine") }.reduce(into: [:]) {
+            $0[$1.text] = $1.attributes["canonical"]
+        }
+    }
+}

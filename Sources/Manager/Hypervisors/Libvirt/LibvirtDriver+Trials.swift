@@ -1,0 +1,76 @@
+import LinuxPlatform
+package import ManagerAPI
+package import PoolModel
+import Synchronization
+
+extension LibvirtDriver: FailoverTester {
+    /// After this time the stand-in is killed, and after 5 s more nothing waits for libvirt any longer.
+    private static let trialLimit = TimeSpan.seconds(30)
+    /// What the kernel must have available. A guest that never runs does not touch its own memory.
+    private static let standInMiB = 512
+
+    package func dueTrial(after delay: TimeSpan) -> String? {
+        let due = trials.shared.withLock { $0.book.due(after: delay, now: clock.now()) }
+        guard !due.isEmpty, hostRefusal == nil else { return nil }
+        let (obstacles, freeMiB) = (inspector.inspection.obstacles, freeMiB)
+        let sizes = trials.shared.withLock { $0.sizes }
+        return due.first { runs[$0] == nil && obstacles[$0] == nil && sizes[$0] ?? 0 <= freeMiB }
+    }
+
+    package func refusal(ofTrial uuid: String) -> TrialOutcome? {
+        if runs[uuid] != nil { return TrialOutcome(.proved, "runs it") }
+        if let reason = hostRefusal { return TrialOutcome(.notTried, reason) }
+        if let obstacle = inspector.inspection.obstacles[uuid] { return TrialOutcome(.failed, obstacle) }
+        guard let size = trials.shared.withLock({ $0.sizes[uuid] }), size > freeMiB else { return nil }
+        return TrialOutcome(.notTried, "has \(max(freeMiB, 0)) MiB free, and the VM needs \(size)")
+    }
+
+    private var freeMiB: Int { totalMiB - runs.values.reduce(0) { $0 + $1.record.memoryMiB } }
+
+    private var hostRefusal: String? {
+        guard error == nil, trials.shared.withLock({ $0.trial == nil }) else {
+            return "gets no answer from its libvirt"
+        }
+        guard address.folders != nil else { return "does not share its files with libvirt" }
+        let lines = String(decoding: (try? SmallFile.read("/proc/meminfo")) ?? [], as: UTF8.self)
+        let line = lines.split(separator: "\n").first { $0.hasPrefix("MemAvailable:") }
+        let available = (line.flatMap { Int($0.filter(\.isNumber)) } ?? 0) / 1024
+        return available < LibvirtDriver.standInMiB ? "has only \(available) MiB of memory available" : nil
+    }
+
+    package func beginTrial(of uuid: String, isAwaited: Bool) {
+        let now = clock.now()
+        trials.change {
+            ($0.trial, $0.isAborted) = ((uuid, isAwaited, now), false)
+            $0.outcome = TrialOutcome(.notTried, "gets no answer from its libvirt")
+        }
+    }
+
+    package var isTrying: Bool {
+        guard let begun = trials.shared.withLock({ $0.trial?.begun }) else { return false }
+        let age = clock.now() - begun
+        if age > LibvirtDriver.trialLimit { abortTrial() }
+        return age < LibvirtDriver.trialLimit + .seconds(5)
+    }
+
+    package func abortTrial() {
+        trials.shared.withLock { $0.isAborted = true }
+        // An old pid file can name any process.
+        let pid = emulator.process(of: StandIn.name)?.pid
+        guard pid != nil else { return }
+        Emulator.kill(Emulator.processes(uuid: trials.uuid).first { $0.pid == pid })
+    }
+
+    package var lastTrial: TrialOutcome { trials.shared.withLock { $0.outcome } }
+
+    /// Adds what trials, versions and drives show.
+    func addFindings(to inspection: inout Inspection) {
+        trials.shared.withLock { shared in
+            inspection.obstacles.merge(shared.failures.filter { runs[$0.key] == nil }) { own, _ in own }
+            (inspection.proofs, inspection.versions) = (shared.proofs, shared.versions)
+        }
+        (inspection.unreadableMedia, inspection.missingMedia) = media.findings
+        let uuids = lives.filter { $0.value.lacksHTFlag && runs[$0.key] != nil }.keys
+        if !uuids.isEmpty { inspection.withoutHTFlag = uuids.sorted() }
+    }
+}

@@ -1,0 +1,60 @@
+import ManagerAPI
+import PoolModel
+
+/// What this host has tried, and what it tries next.
+struct TrialBook {
+    /// A trial's result, which is kept on disk.
+    struct Entry: Codable, Equatable {
+        /// It counts only while the VM has this `Subject.fingerprint`.
+        var fingerprint: UInt64
+        var wallSeconds: Int64
+        /// Why the stand-in did not start; nil if it did.
+        var error: String?
+    }
+
+    /// A VM as it would be tried now.
+    struct Subject {
+        /// A hash of the stand-in and the host's software.
+        var fingerprint: UInt64
+        /// The last change or trial.
+        var since: MonotonicInstant
+        /// The trials in a row that have proved nothing.
+        var misses = 0
+    }
+
+    /// Both by UUID.
+    var entries: [String: Entry] = [:]
+    private(set) var subjects: [String: Subject] = [:]
+
+    private static let longestWait = TimeSpan.seconds(86_400)
+
+    /// Takes the fingerprints of all VMs.
+    mutating func follow(_ fingerprints: [String: UInt64], now: MonotonicInstant) {
+        subjects = fingerprints.reduce(into: [:]) { new, item in
+            let former = subjects[item.key]
+            new[item.key] =
+                former?.fingerprint == item.value ? former : Subject(fingerprint: item.value, since: now)
+        }
+    }
+
+    /// `entry` is nil for a trial without a result.
+    mutating func note(_ entry: Entry?, of uuid: String, now: MonotonicInstant) {
+        entries = entries.filter { subjects[$0.key] != nil }
+        if let entry { entries[uuid] = entry }
+        guard var subject = subjects[uuid] else { return }
+        (subject.since, subject.misses) = (now, entry != nil && entry?.error == nil ? 0 : subject.misses + 1)
+        subjects[uuid] = subject
+    }
+
+    /// The results that still count.
+    var current: [String: Entry] { entries.filter { subjects[$0.key]?.fingerprint == $0.value.fingerprint } }
+
+    /// Failed ones come first, because they keep VMs off this host.
+    func due(after delay: TimeSpan, now: MonotonicInstant) -> [String] {
+        let current = current
+        return subjects.filter { uuid, subject in
+            let wait = min(delay * (1 << min(max(subject.misses - 1, 0), 12)), TrialBook.longestWait)
+            return current[uuid].map { $0.error != nil } ?? true && now - subject.since >= wait
+        }.keys.map { (current[$0] == nil ? 1 : 0, $0) }.sorted(by: <).map(\.1)
+    }
+}

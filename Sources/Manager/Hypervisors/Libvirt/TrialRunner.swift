@@ -1,0 +1,204 @@
+import FoundationEssentials
+import LinuxPlatform
+import ManagerAPI
+import PoolModel
+import Synchronization
+
+/// Starts and removes stand-ins, and follows the versions of this host's software, on a thread of its own.
+final class TrialRunner: Sendable {
+    struct SharedState {
+        var vms: [String: TrackedVM] = [:]
+        var hasChanged = false
+        var book = TrialBook()
+        /// The memory that each VM needs with its emulator, in MiB.
+        var sizes: [String: Int] = [:]
+        var versions = HypervisorVersions()
+        /// The trial that is ordered or under way.
+        var trial: (uuid: String, isAwaited: Bool, begun: MonotonicInstant)?
+        var isAborted = false
+        var outcome = TrialOutcome(.notTried, "has made no trial")
+        /// What this host reports, and since when.
+        var proofs: TrialTimes?
+        var failures: [String: String] = [:]
+        var publishedAt = MonotonicInstant.distantPast
+        var isClosed = false
+
+        mutating func publish(now: MonotonicInstant) {
+            let current = book.current
+            let times = current.filter { $0.value.error == nil }.mapValues(\.wallSeconds)
+            (proofs, publishedAt) = (times.isEmpty ? nil : TrialTimes(times), now)
+            failures = current.compactMapValues(\.error)
+        }
+    }
+
+    /// What the thread has worked out of one definition.
+    private struct Shape {
+        let definition: String
+        let hash: UInt64
+        let software: [String]
+        let memoryMiB: Int
+    }
+
+    let shared = Mutex(SharedState())
+    private let waker: Waker
+    private let watch: LibvirtWatch
+    private let uri: String
+    private let directory: String
+    let uuid: String
+    private let clock = BootClock()
+
+    private static let bookName = "trials.json"
+    private static let softwareInterval = TimeSpan.seconds(60)
+    /// Each change of a report wakes every manager of the pool.
+    private static let batchInterval = TimeSpan.seconds(600)
+
+    /// QEMU's user reaches this place, and libvirt's security drivers permit it.
+    private var folder: String { "/var/lib/libvirt/qemu/\(StandIn.name)-\(uuid.suffix(12))" }
+
+    init(_ address: LibvirtAddress, watch: LibvirtWatch, directory: String) throws(SystemError) {
+        (uri, self.watch, self.directory) = (address.uri, watch, directory)
+        uuid =
+            StandIn.uuidPrefix + String(TrialTimes.hash(address.migrationURI) | 1 << 63, radix: 16).suffix(12)
+        waker = try Waker()
+        _ = try PlatformThread.start(name: "hf-trials") { [self] in run() }
+    }
+
+    func change(_ body: (inout SharedState) -> Void) {
+        shared.withLock { body(&$0) }
+        waker.wake()
+    }
+
+    private func run() {
+        // Without the file, every VM is tried again.
+        let bytes = (try? SmallFile.read("\(directory)/\(TrialRunner.bookName)", limit: 16 << 20)) ?? []
+        let entries = (try? JSONDecoder().decode([String: TrialBook.Entry].self, from: Data(bytes))) ?? [:]
+        shared.withLock { $0.book.entries = entries }
+        var (shapes, lookedAt) = ([String: Shape](), MonotonicInstant.distantPast)
+        weak var known: LibvirtConnection?
+        while !shared.withLock({ $0.isClosed }) {
+            let trial = shared.withLock { $0.trial }
+            if let connection = watch.connection {
+                let isNew = exchange(&known, with: connection) !== connection
+                if isNew { clear(connection) }
+                if shared.withLock({ exchange(&$0.hasChanged, with: false) }) || isNew || trial != nil
+                    || clock.now() - lookedAt >= TrialRunner.softwareInterval
+                {
+                    look(connection, &shapes, isNew: isNew)
+                    lookedAt = clock.now()
+                }
+            }
+            if let trial { carryOut(trial.uuid, isAwaited: trial.isAwaited) }
+            _ = waker.wait(until: clock.now() + (known == nil ? .milliseconds(200) : .seconds(10)))
+        }
+    }
+
+    /// Brings versions and fingerprints up to date.
+    private func look(_ connection: LibvirtConnection, _ shapes: inout [String: Shape], isNew: Bool) {
+        let (vms, former) = shared.withLock { ($0.vms, $0.versions) }
+        var versions = connection.versions() ?? former
+        versions.aliases = former.aliases
+        if versions != former || isNew, let text = try? connection.capabilities() {
+            versions.aliases = (try? XMLTree(parsing: text))?.machineAliases ?? [:]
+        }
+        shared.withLock { [versions] in $0.versions = versions }
+        shapes = vms.compactMapValues { [shapes] vm in
+            if let shape = shapes[vm.uuid], shape.definition == vm.definition { return shape }
+            guard let domain = try? DomainXML(vm.definition) else { return nil }
+            let standIn = StandIn(for: domain, uuid: uuid, folder: folder)
+            return Shape(
+                definition: vm.definition,
+                hash: TrialTimes.hash(standIn.tree.document),
+                software: standIn.software,
+                memoryMiB: domain.memoryMiB + domain.overheadMiB
+            )
+        }
+        // A distribution's update often keeps the version.
+        let times = Set(shapes.values.flatMap(\.software)).reduce(into: [String: Int64]()) {
+            $0[$1] = try? FileStatus.of($1).modified
+        }
+        let software = versions.description
+        let fingerprints = shapes.mapValues {
+            TrialTimes.hash("\($0.hash) \(software) \($0.software.map { times[$0] ?? 0 })")
+        }
+        let (sizes, now) = (shapes.mapValues(\.memoryMiB), clock.now())
+        let running = watch.sight?.domains.filter { $0.state == .running }.map(\.uuid) ?? []
+        shared.withLock { shared in
+            let before = shared.book.current
+            shared.book.follow(fingerprints, now: now)
+            // A VM that runs here refutes its trial.
+            for uuid in running where before[uuid]?.error != nil { shared.book.entries[uuid] = nil }
+            shared.sizes = sizes
+            if shared.book.current != before || now - shared.publishedAt >= TrialRunner.batchInterval {
+                shared.publish(now: now)
+            }
+        }
+    }
+
+    private func carryOut(_ vm: String, isAwaited: Bool) {
+        let (text, fingerprint) = shared.withLock {
+            ($0.vms[vm]?.definition, $0.book.subjects[vm]?.fingerprint)
+        }
+        let outcome =
+            (try? DomainXML(text ?? "")).map { attempt(StandIn(for: $0, uuid: uuid, folder: folder)) }
+            ?? TrialOutcome(.notTried, "does not have the VM's definition")
+        let entry = (outcome.result == .notTried ? nil : fingerprint).map {
+            TrialBook.Entry(
+                fingerprint: $0,
+                wallSeconds: WallClock.secondsSince1970,
+                error: outcome.result == .failed ? outcome.text : nil
+            )
+        }
+        let now = clock.now()
+        let entries = shared.withLock { shared in
+            shared.book.note(entry, of: vm, now: now)
+            let isLast = shared.book.due(after: .zero, now: now).allSatisfy { watch.sight?.domain($0) != nil }
+            if isAwaited || isLast || entry?.error != shared.failures[vm] { shared.publish(now: now) }
+            (shared.trial, shared.outcome) = (nil, outcome)
+            return shared.book.entries
+        }
+        guard let data = try? JSONEncoder().encode(entries) else { return }
+        // If this fails, the next run of the manager repeats the trial.
+        try? WholeFile.write([Array(data)], as: TrialRunner.bookName, in: directory)
+    }
+
+    private func attempt(_ standIn: StandIn) -> TrialOutcome {
+        let gaveWay = TrialOutcome(.notTried, "has broken the trial off; try again")
+        guard let connection = try? LibvirtConnection(uri: uri) else {
+            return TrialOutcome(.notTried, "does not reach its libvirt")
+        }
+        clear(connection)
+        defer { clear(connection) }
+        do throws(SystemError) {
+            try Folder.make(folder)
+            for name in standIn.disks {
+                try WholeFile.write([[UInt8](repeating: 0, count: 4096)], as: name, in: folder)
+            }
+        } catch { return TrialOutcome(.notTried, "cannot make scratch disks: \(error)") }
+        guard !shared.withLock({ $0.isAborted }) else { return gaveWay }
+        let begun = clock.now()
+        do throws(LibvirtError) { try connection.createStandIn(standIn.tree.document) } catch {
+            guard connection.isAlive, !shared.withLock({ $0.isAborted }) else { return gaveWay }
+            let reason = error.description.split(separator: "\n").joined(separator: " ").prefix(260)
+            // These say nothing about the VM, which has its own files and is known to the operator's hooks.
+            let own = ["Hook script", "Cannot allocate memory", "master var store", folder, standIn.template]
+            let isOwn = own.contains { $0.map { error.description.contains($0) } == true }
+            return isOwn || error.kind == .busy
+                ? TrialOutcome(.notTried, "cannot make a stand-in: \(reason)")
+                : TrialOutcome(.failed, "has failed to start a stand-in: \(reason)")
+        }
+        var outcome = TrialOutcome(
+            .proved,
+            "has started a stand-in in \((clock.now() - begun).inMilliseconds) ms"
+        )
+        outcome.untried = standIn.untried
+        return outcome
+    }
+
+    /// Removes a stand-in with its files, also one of an earlier run.
+    private func clear(_ connection: LibvirtConnection) {
+        connection.removeStandIn()
+        for path in [folder, "/var/lib/libvirt/swtpm/" + uuid] {
+            try? FileManager.default.removeItem(atPath: path)
+        }
+    }
+}

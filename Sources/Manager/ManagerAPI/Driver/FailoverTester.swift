@@ -1,0 +1,94 @@
+package import PoolModel
+
+/// What a driver offers in addition if it can prove a start with a *stand-in*: a paused copy without data.
+///
+/// There is one trial at a time. No call blocks. The thread that owns the driver makes all of them.
+package protocol FailoverTester: AnyObject {
+    /// A tracked VM that can be tried now, and has not been since a change that is at least `delay` old.
+    ///
+    /// A failed trial is due again after `delay`, and then after twice as long each time.
+    func dueTrial(after delay: TimeSpan) -> String?
+    /// Why this host does not try the VM now; nil if it can.
+    func refusal(ofTrial uuid: String) -> TrialOutcome?
+    /// The result of a trial that somebody waits for is reported at once, and others in batches.
+    func beginTrial(of uuid: String, isAwaited: Bool)
+    /// Whether a stand-in may exist.
+    var isTrying: Bool { get }
+    /// Kills the stand-in, so that the trial ends without a result.
+    func abortTrial()
+    /// How the last trial has ended, once `isTrying` is false.
+    var lastTrial: TrialOutcome { get }
+}
+
+package struct TrialOutcome: Codable, Hashable, Sendable {
+    package enum Result: String, Codable, Sendable {
+        case proved, failed
+        case notTried = "not-tried"
+    }
+
+    package var result: Result
+    /// A sentence about the host, without its name.
+    package var text: String
+    /// The parts of the definition that the stand-in did not have.
+    package var untried: [String] = []
+
+    package init(_ result: Result, _ text: String) { (self.result, self.text) = (result, text) }
+}
+
+/// When one host has last proved each VM.
+///
+/// It is one text with 14 characters for each VM, because every host reports it for all VMs of the pool.
+package struct TrialTimes: RawRepresentable, Codable, Hashable, Sendable {
+    package let rawValue: String
+
+    private static let digits = (key: 8, minute: 6)
+
+    package init(rawValue: String) { self.rawValue = rawValue }
+
+    /// Takes seconds since 1970 by UUID, and keeps whole minutes.
+    package init(_ times: [String: Int64]) {
+        func padded(_ number: UInt64, _ count: Int) -> String {
+            String((String(repeating: "0", count: count) + String(number, radix: 32)).suffix(count))
+        }
+        rawValue = times.map {
+            padded(TrialTimes.key(of: $0.key), TrialTimes.digits.key)
+                + padded(UInt64(clamping: $0.value / 60), TrialTimes.digits.minute)
+        }.sorted().joined()
+    }
+
+    /// Seconds since 1970, by `key(of:)`.
+    package var byKey: [UInt64: Int64] {
+        let (bytes, width) = (Array(rawValue.utf8), TrialTimes.digits.key + TrialTimes.digits.minute)
+        func number(_ range: Range<Int>) -> UInt64? {
+            UInt64(String(decoding: bytes[range], as: UTF8.self), radix: 32)
+        }
+        return stride(from: width, through: bytes.count, by: width).reduce(into: [:]) { times, end in
+            let middle = end - TrialTimes.digits.minute
+            guard let key = number(end - width..<middle), let minute = number(middle..<end) else { return }
+            times[key] = Int64(minute) * 60
+        }
+    }
+
+    package static func key(of uuid: String) -> UInt64 { hash(uuid) & (1 << 40 - 1) }
+
+    /// FNV-1a, which is the same in every process.
+    package static func hash(_ text: String) -> UInt64 {
+        text.utf8.reduce(0xcbf2_9ce4_8422_2325) { ($0 ^ UInt64($1)) &* 0x100_0000_01b3 }
+    }
+}
+
+/// The versions of a host's libvirt and QEMU; empty until libvirt has answered.
+package struct HypervisorVersions: Codable, Hashable, Sendable, CustomStringConvertible {
+    /// Major, minor and patch.
+    package var libvirt: [Int] = []
+    package var qemu: [Int] = []
+    /// The machine type for each alias, such as `q35`.
+    package var aliases: [String: String] = [:]
+
+    package init() {}
+
+    package var description: String {
+        let texts = [libvirt, qemu].map { $0.map { "\($0)" }.joined(separator: ".") }
+        return "libvirt \(texts[0]) and QEMU \(texts[1])"
+    }
+}

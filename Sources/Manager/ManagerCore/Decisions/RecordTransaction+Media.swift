@@ -1,0 +1,26 @@
+import ManagerAPI
+
+extension RecordTransaction {
+    /// How the ledger's line about a medium that was left out begins.
+    static let missingMediumWords = "runs without its medium"
+
+    /// Notes which media the running VMs lack.
+    mutating func followMedia() {
+        for vm in record.vms {
+            let order = vm.startOrders.first
+            let missing = order.flatMap {
+                input.reports[$0.host]?.hypervisor?.inspection.missingMedia?[vm.id]
+            }
+            guard missing != vm.missingMedia else { continue }
+            var text: String?
+            if let missing, let order {
+                text =
+                    "\(RecordTransaction.missingMediumWords) \(missing), which \(name(order.host)) cannot read;"
+                    + " it stays in the definition, and is put back as soon as it can be read"
+            } else if let former = vm.missingMedia, let order, evidence.guest(of: vm)?.state == .running {
+                text = "no longer lacks its medium \(former) on \(name(order.host))"
+            }
+            amend(vm.name, text) { $0.missingMedia = missing }
+        }
+    }
+}
