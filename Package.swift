@@ -378,7 +378,7 @@ let package = Package(
         tests("Manager/DomainXMLTests", ["Hypervisors"]),
         tests(
             "Manager/FailoverPlannerTests",
-            ["FailoverPlanner", "PoolModel", "RuntimeFakes", "SlowSuites"]
+            ["FailoverPlanner", "ManagerAPI", "PoolModel", "RuntimeFakes", "SlowSuites"]
         ),
         tests(
             "Manager/FastRecoveryTests",

@@ -146,6 +146,6 @@ def test_volumes_are_refreshed_before_each_start_and_migration(pool, request):
     guest.ask("migrate", "--host", "lab3")
     within(60, "it runs on lab3", lambda: guest.host == "lab3" and guest.entry["state"] == "running")
     guest.counts_on()
-    pool.holdfast("vm", "set", "db", "affinity=lab1")
+    pool.holdfast("rule", "add", "first", "db", "--hosts", "lab1")
     guest.fail_over()
     guest.counts_on()

@@ -174,7 +174,7 @@ def test_second_copies(pool):
     guest.says("waits for lab3")
     pool.heal()
     within(30, "the pool takes libvirt's name", lambda: guest.entry["name"] == "by-hand")
-    guest.ask("set", "affinity=lab1")
+    pool.holdfast("rule", "add", "first", guest.entry["name"], "--hosts", "lab1")
     guest.settles()
     guest.virsh("destroy")
     pool.virsh("lab3", "start", guest.uuid)

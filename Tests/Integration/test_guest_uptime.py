@@ -41,7 +41,7 @@ def test_failed_starts(pool):
     expect(0 < orders < 10, f"a failing start is ordered a few times in 20 s, not {orders} times")
     bad.says("does not support machine type")
     guest = Guest(pool, "good").start("lab2")
-    guest.ask("set", "affinity=lab3")
+    pool.holdfast("rule", "add", "third", "good", "--hosts", "lab3")
     daemon = pool.pid("lab3", "libvirtd")
     run("kill", "-STOP", daemon)
     try:
@@ -222,11 +222,12 @@ def test_reboot(pool):
     waiter.ask("set", "on-host-shutdown=wait")
     waiter.counts_on()
     units = TREE / "systemd"
-    text = ""
+    text = pool.holdfast("host", "evacuate", "--dry-run", on="lab1").stdout
     for unit in ("evacuate", "leave"):
         words = re.search("ExecStop=(.*)", (units / f"holdfast-{unit}.service").read_text())[1].split()
         text += pool.holdfast(*words[1:], on="lab1").stdout
-    for phrase in ("mover migrates to", "stuck is shut down, and restarted on", "when lab1 is back", "takes at most"):
+    for phrase in ("mover migrates to", "stuck is shut down, and restarted on", "when lab1 is back", "takes at most",
+                   "mover has migrated to", "stuck was shut down"):
         expect(phrase in text, f"'{phrase}' in: {text}")
     pool.power_off("lab1")
     for guest in (mover, stuck):

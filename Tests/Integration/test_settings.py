@@ -17,14 +17,16 @@ def settings(pool, on=None):
 
 
 def test_settings_change_whole_and_come_back_from_a_backup(pool):
-    pool.holdfast("vm", "register", "extra", "--memory", "64", "--order", "-1", "--set", "affinity=lab3", "--no-start",
+    pool.holdfast("vm", "register", "extra", "--memory", "64", "--order", "-1", "--set", "devices=wan", "--no-start",
                   "--", "/bin/sleep", "600")
     changes = [pool.begin(pool.command(host, "vm", "set", "extra", one))
                for host, one in (("lab2", "restart-budget=5"), ("lab3", "ready-timeout=1min"))]
     assert [change.wait() for change in changes] == [0, 0]
     pool.refuses("is not in 0s ... 3600s", "vm", "set", "extra", "order=1", "start-delay=2000min")
-    pool.refuses("there is no host 'lab9'", "vm", "set", "extra", "order=1", "affinity=lab9")
-    spec = {"memory": "64MiB", "order": "-1", "affinity": "lab3", "restart-budget": "5", "ready-timeout": "60s"}
+    pool.refuses("holdfast rule add", "vm", "set", "extra", "order=1", "affinity=lab3")
+    pool.holdfast("rule", "add", "third", "extra", "--hosts", "lab3:2,lab1", "--required")
+    rules = pool.ask("rule", "list")
+    spec = {"memory": "64MiB", "order": "-1", "devices": "wan", "restart-budget": "5", "ready-timeout": "60s"}
     within(30, "the VM has its settings", lambda: pool.vm("extra")["settings"] == spec)
 
     before = settings(pool)
@@ -46,7 +48,7 @@ def test_settings_change_whole_and_come_back_from_a_backup(pool):
     pool.set("stop-grace=", "fencing.agent-check-interval=", "alerts.receivers.ops=", timeout=300)
     assert settings(pool) == before
     pool.holdfast("pool", "import", backup, "--yes", timeout=300)
-    assert settings(pool) == saved and pool.vm("extra")["settings"] == spec
+    assert settings(pool) == saved and pool.vm("extra")["settings"] == spec and pool.ask("rule", "list") == rules
 
 
 @pytest.mark.ci

@@ -198,7 +198,7 @@ def test_a_reboot_moves_the_vm_and_a_nowayout_watchdog_is_fed(site, lab1, lab2):
     wait_for_vm(lab1, 2)
     lab2.boot()
     site.wait_until_whole(90)
-    assert "web2 migrates to lab1" in lab2.journal("holdfast-evacuate", "-o", "cat")
+    assert "web2 has migrated to lab1" in lab2.journal("holdfast-evacuate", "-o", "cat")
 
     lab2.run("systemctl", "stop", "holdfastd")
     assert has_feeder()
@@ -208,6 +208,16 @@ def test_a_reboot_moves_the_vm_and_a_nowayout_watchdog_is_fed(site, lab1, lab2):
     lab2.run("systemctl", "start", "holdfastd")
     within(60, "both hosts are members", lambda: lab1.is_member() and lab2.is_member())
     assert not has_feeder(), "only the daemon feeds the watchdog of a member"
+
+
+def test_a_pool_shutdown_powers_the_hosts_off(site, lab1, lab2):
+    assert "all VMs are off" in lab1.run("holdfast", "pool", "shutdown", "--yes").stdout
+    within(90, "both hosts go down", lambda: not lab1.is_on() and not lab2.is_on())
+    for host in site.hosts:
+        expect(host.container.returncode == 0 and not host.was_reset(), f"{host} powers off, and is not reset")
+        host.boot()
+    site.wait_until_whole(120)
+    within(60, "both VMs run again", lambda: all(vm(lab1, number) or vm(lab2, number) for number in (1, 2)))
 
 
 def test_a_host_that_cannot_leave_fences_itself(lab1, lab2):

@@ -28,6 +28,8 @@ tests:
       - {series: 'holdfast_problem{kind="machine-twice",subject="e"}', values: "1"}
       - {series: 'holdfast_problem{kind="machine-at-risk",subject="f"}', values: "1"}
       - {series: 'holdfast_problem{kind="fence-agent-lied",subject="g"}', values: "1"}
+      - {series: 'holdfast_problem{kind="machine-cut-off",subject="h"}', values: "1"}
+      - {series: 'holdfast_problem{kind="rule-broken",subject="i"}', values: "1"}
       - {series: 'holdfast_problem{kind="statefile-lost"}', values: "1"}
       - {series: 'holdfast_problem{kind="cannot-fail-over"}', values: "1"}
       - {series: 'holdfast_problem{kind="over-committed"}', values: "1"}
@@ -42,6 +44,8 @@ tests:
           - {labels: '{alertname="HoldfastVMRunsTwice",subject="e"}', value: 1}
           - {labels: '{alertname="HoldfastVMAtRisk",subject="f"}', value: 1}
           - {labels: '{alertname="HoldfastFenceAgentLied",subject="g"}', value: 1}
+          - {labels: '{alertname="HoldfastVMCutOff",subject="h"}', value: 1}
+          - {labels: '{alertname="HoldfastRuleBroken",subject="i"}', value: 1}
           - {labels: '{alertname="HoldfastStatefileLost"}', value: 1}
           - {labels: '{alertname="HoldfastCannotFailOver"}', value: 1}
           - {labels: '{alertname="HoldfastOvercommitted"}', value: 1}

@@ -62,6 +62,20 @@ groups:
           summary: "{{ $labels.subject }} would not be restarted"
           description: "No other host could start it. Run 'holdfast pool check'."
           runbook_url: file:///usr/share/holdfast/OPERATING.md#holdfastvmatrisk
+      - alert: HoldfastVMCutOff
+        expr: max by (job, pool, subject) (holdfast_problem{kind="machine-cut-off"}) == 1
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.subject }} has lost its uplink"
+          description: "Its network has no cable on its host. Run 'holdfast pool check --vms'."
+          runbook_url: file:///usr/share/holdfast/OPERATING.md#holdfastvmcutoff
+      - alert: HoldfastRuleBroken
+        expr: max by (job, pool, subject) (holdfast_problem{kind="rule-broken"}) == 1
+        labels: {severity: warning}
+        annotations:
+          summary: "The placement rule {{ $labels.subject }} is broken"
+          description: "Run 'holdfast pool rebalance --dry-run'."
+          runbook_url: file:///usr/share/holdfast/OPERATING.md#holdfastrulebroken
       - alert: HoldfastManagerSilent
         expr: max by (job, pool, subject) (holdfast_problem{kind="manager-silent"}) == 1
         labels: {severity: critical}

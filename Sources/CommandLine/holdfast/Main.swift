@@ -16,7 +16,8 @@ struct Holdfast: ParsableCommand {
         version: HoldfastVersion.text,
         subcommands: [
             Status.self, Events.self, Why.self, Statefile.self, Plan.self, TimingCommand.self, Flight.self,
-            VM.self, Host.self, FenceCommands.self, Watchdog.self, PoolCommands.self, XAPI.self,
+            VM.self, RuleCommands.self, Host.self, FenceCommands.self, Watchdog.self, PoolCommands.self,
+            XAPI.self,
             Feed.self, SupportBundle.self,
             Drill.self, Storage.self,
             PrintMetrics.self, Alerts.self,

@@ -22,6 +22,7 @@ struct BreachInquiry {
             isProven: true,
             witness: Array(witness),
             vms: shortage.vms,
+            isByRule: shortage.isByRule,
             missing: shortage.missing,
             remedies: remedies(shortage.missing)
         )
@@ -86,19 +87,21 @@ struct BreachInquiry {
     // MARK: what has no place
 
     /// The VMs that do not fit if the witness hosts fail together; empty if only a sequence breaks the plan.
-    private mutating func shortage(without hosts: HostSet) -> (vms: [String], missing: Int) {
+    private mutating func shortage(without hosts: HostSet) -> (vms: [String], missing: Int, isByRule: Bool) {
         var after = load.without(hosts)
-        guard hosts.count <= failures, verdict(after, 0) == .breaks else { return ([], 0) }
+        guard hosts.count <= failures, verdict(after, 0) == .breaks else { return ([], 0, false) }
         let missing = CapacityBound.missing(after)
         var left: [String] = []
         // The largest are placed first: what is left over is what an operator would have to find room for.
-        for vm in after.homeless {
-            let best = after.alive.filter { after.fits(vm, on: $0) }.max {
-                after.free[$0.row] < after.free[$1.row]
+        for vm in after.homeless where after.homes[vm] == nil {
+            if let best = after.bestHost(for: vm) {
+                after.place(vm, on: best)
+            } else {
+                left.append(after.vms[vm].name)
             }
-            if let best { after.place(vm, on: best) } else { left.append(after.vms[vm].name) }
         }
-        return (left, missing)
+        let lawless = PoolLoad(alive: load.alive, free: load.free, vms: load.vms).without(hosts)
+        return (left, missing, !load.kinds.bound.isEmpty && verdict(lawless, 0) == .holds)
     }
 
     // MARK: remedies

@@ -1,3 +1,4 @@
+import ManagerAPI
 import PoolModel
 
 /// Decides from memory totals, without placing VMs, that a plan certainly breaks or certainly holds.
@@ -7,7 +8,7 @@ import PoolModel
 /// its reach. Each reach has its own balances.
 enum CapacityBound {
     /// The maximum number of reaches to examine.
-    private static let mostReaches = 64
+    static let mostReaches = 64
     /// The approximate number of VM sizes for which a balance is computed.
     private static let mostSizes = 16
 
@@ -16,8 +17,7 @@ enum CapacityBound {
     /// A VM must end up within its reach, on a host with enough room. For every size, the VMs of at least
     /// that size must therefore fit on the hosts that have at least that much room.
     static func breaking(_ load: PoolLoad, failures: Int, among targets: HostSet) -> HostSet? {
-        for reach in reaches(load) {
-            let kept = load.kinds.largestFirst.filter { load.reach(of: $0).isSubset(of: reach) }
+        for (reach, kept) in reaches(load) {
             var (counts, memory) = (Balance(load), Balance(load))
             var next = 0
             for (place, vm) in kept.enumerated() {
@@ -44,8 +44,34 @@ enum CapacityBound {
     /// A VM finds no host only if VMs from failed hosts have filled its whole reach. That cannot happen if
     /// those VMs are too few or too small.
     static func surelyHolds(_ load: PoolLoad, failures: Int, among targets: HostSet) -> Bool {
-        guard load.kinds.reaches.count <= mostReaches else { return false }
+        guard load.kinds.reaches.count <= mostReaches, load.bonds.all.allSatisfy({ movesAsOne($0, load) })
+        else { return false }
         return load.kinds.reaches.indices.allSatisfy { findsAlways($0, load, failures, targets) }
+    }
+
+    /// Whether VMs that must run together are always lost together, and then have the same choice.
+    private static func movesAsOne(_ bond: Bond, _ load: PoolLoad) -> Bool {
+        guard bond.isRequired, bond.kind == .together else { return true }
+        let isTorn = bond.members.contains {
+            load.bonds.required(of: $0).contains { other in
+                other.kind != .together && other.members.count(where: bond.members.contains) > 1
+            }
+        }
+        return !isTorn && Set(load.places(in: bond)).count <= 1
+            && Set(bond.members.map { load.kinds.reachOf[$0] }).count <= 1
+    }
+
+    /// The memory of a VM's group, and from how many hosts other VMs can keep it at most.
+    private static func demand(of vm: Int, _ load: PoolLoad) -> (size: Int, closed: Int) {
+        guard load.bonds.binds(vm) else { return (load.vms[vm].size, 0) }
+        let mates = load.bonds.mates(of: vm)
+        let closed = mates.flatMap(load.bonds.required).filter { $0.kind != .together }.reduce(0) {
+            sum,
+            bond in
+            let width = bond.kind == .racksApart ? load.bonds.racks.map(\.count).max() ?? 1 : 1
+            return sum + width * (bond.members.count + bond.anchors.count - 1)
+        }
+        return (mates.reduce(0) { $0 + load.vms[$1].size }, closed)
     }
 
     /// Checks `surelyHolds` for the VMs of one reach.
@@ -57,27 +83,30 @@ enum CapacityBound {
     ) -> Bool {
         let reach = load.kinds.reaches[number].intersection(load.alive)
         var (counts, memory) = (Balance(load), Balance(load))
-        var (largest, largestRival) = (1, 1)
+        var (largest, largestRival, closed) = (1, 1, 0)
         for vm in load.vms.indices {
             let isOwn = load.kinds.reachOf[vm] == number
             guard isOwn || !load.reach(of: vm).intersection(reach).isEmpty else { continue }
             // A VM without a size still needs a host.
             let size = max(1, load.vms[vm].size)
-            if isOwn { largest = max(largest, size) }
-            largestRival = max(largestRival, size)
+            if isOwn {
+                let demand = demand(of: vm, load)
+                (largest, closed) = (max(largest, demand.size), max(closed, demand.closed))
+            }
+            largestRival = max(largestRival, largest, size)
             counts.add(1, on: load.homes[vm])
             memory.add(size, on: load.homes[vm])
         }
         memory.bear(on: reach) { max(0, load.room(on: $0) - largest + 1) }
-        if memory.worst(failures, of: targets).missing <= 0 { return true }
+        if memory.worst(failures, of: targets).missing + memory.strongest(closed) <= 0 { return true }
         counts.bear(on: reach) { load.room(on: $0) / largestRival }
-        return counts.worst(failures, of: targets).missing <= 0
+        return counts.worst(failures, of: targets).missing + counts.strongest(closed) <= 0
     }
 
     /// A lower bound on the memory that unplaced VMs lack within their reach; zero if the total is enough.
     static func missing(_ load: PoolLoad) -> Int {
         let homeless = load.homeless
-        return reaches(load).reduce(0) { most, reach in
+        return reaches(load).map(\.hosts).reduce(0) { most, reach in
             var missing = 0
             for vm in homeless where load.reach(of: vm).isSubset(of: reach) {
                 missing += load.vms[vm].size
@@ -87,14 +116,12 @@ enum CapacityBound {
         }
     }
 
-    /// The set of all live hosts, followed by the distinct reaches.
-    private static func reaches(_ load: PoolLoad) -> [HostSet] {
-        var sets = [load.alive]
-        for reach in load.kinds.reaches.prefix(mostReaches) {
-            let left = reach.intersection(load.alive)
-            if !sets.contains(left) { sets.append(left) }
-        }
-        return sets
+    /// The set of all live hosts, followed by the narrower reaches; each with the VMs that cannot leave it.
+    private static func reaches(_ load: PoolLoad) -> [(hosts: HostSet, vms: [Int])] {
+        [(load.alive, load.kinds.largestFirst)]
+            + zip(load.kinds.reaches, load.kinds.confined).map { ($0.intersection(load.alive), $1) }.filter {
+                $0.0 != load.alive
+            }
     }
 }
 
@@ -126,6 +153,9 @@ private struct Balance {
             self.strength += strengths[host.row]
         }
     }
+
+    /// The capacity of the `count` strongest hosts.
+    func strongest(_ count: Int) -> Int { count == 0 ? 0 : strengths.sorted().suffix(count).reduce(0, +) }
 
     /// Finds at most `failures` of `targets` whose loss causes the largest shortfall.
     ///

@@ -1,63 +1,139 @@
-import PoolModel
+package import PoolModel
 
-/// Decides which host takes which VM: the one with the most free memory, the largest VM first.
+/// Decides which host takes which VM now.
 ///
-/// This rule ("biggest fit decreasing") packs well and keeps the load even. The planner first tries all VMs
-/// together. If one does not fit, it places them rank by rank, so that a best-effort VM never displaces a
-/// protected one. Ties are broken by VM name and host row. It never moves or stops a running VM.
-package enum FailoverPlanner {
-    /// A plan for `vms` on `hosts`.
-    package static func plan(_ vms: [PlannerVM], on hosts: [PlannerHost]) -> RestartPlan {
-        let together = pack([vms], on: hosts)
-        guard !together.unplaced.isEmpty else { return together }
-        return pack(byRank(vms), on: hosts)
-    }
+/// Protected VMs are placed first, so that the pool still tolerates `failures` more. The others get what is
+/// left. Without rules or scarcity, the largest VM goes to the host with the most free memory. Ties are
+/// broken by VM name and host row. The planner never moves or stops a running VM.
+package struct FailoverPlanner {
+    package var hosts: [PlannerHost]
+    package var rules = RuleBook()
+    /// The hosts that run each VM of a rule, or are about to.
+    package var places: [String: [HostIndex]] = [:]
+    package var failures = 0
+    /// The running VMs that must survive those failures.
+    package var protected: [LoadedVM] = []
 
-    /// The VMs in groups of equal rank, the first rank first.
-    static func byRank(_ vms: [PlannerVM]) -> [[PlannerVM]] {
-        Dictionary(grouping: vms, by: \.rank).sorted { $0.key < $1.key }.map(\.value)
-    }
+    /// How much the exact search may try while a restart waits for it.
+    private static let budget = 200_000
 
-    private static func pack(_ groups: [[PlannerVM]], on hosts: [PlannerHost]) -> RestartPlan {
-        var left = hosts
+    package init(hosts: [PlannerHost]) { self.hosts = hosts }
+
+    /// Which host takes which VM, and why the others find none.
+    ///
+    /// A VM's first choice and a working uplink outrank the failures to tolerate.
+    package func plan(_ vms: [PlannerVM]) -> RestartPlan {
+        let vms = vms.sorted { $0.name < $1.name }.map { barringSources($0, among: vms) }
+        var after = self
         var plan = RestartPlan()
-        for group in groups {
-            for vm in group.sorted(by: isLarger) {
-                guard let place = bestPlace(for: vm, among: left) else {
-                    plan.unplaced.append(unplaced(vm, among: left))
+        for vm in vms { after.places[vm.name] = nil }
+        for isBestEffort in [false, true] {
+            let stage = vms.filter { $0.rank.isBestEffort == isBestEffort }
+            guard !stage.isEmpty else { continue }
+            if isBestEffort { (after.failures, after.protected) = (0, []) }
+            let placed = after.place(stage)
+            for vm in stage {
+                guard let host = placed[vm.name], let row = hosts.firstIndex(where: { $0.index == host })
+                else {
                     continue
                 }
-                left[place].freeMiB -= vm.memoryMiB
-                plan.placements[vm.name] = left[place].index
+                after.hosts[row].freeMiB -= vm.memoryMiB
+                (after.places[vm.name], plan.placements[vm.name]) = ([host], host)
+            }
+            plan.unplaced += stage.filter { placed[$0.name] == nil }.sorted { $0.rank < $1.rank }.map {
+                after.explain($0, among: stage, placed)
             }
         }
         return plan
     }
 
-    private static func isLarger(_ left: PlannerVM, _ right: PlannerVM) -> Bool {
-        left.memoryMiB == right.memoryMiB ? left.name < right.name : left.memoryMiB > right.memoryMiB
-    }
-
-    private static func bestPlace(for vm: PlannerVM, among hosts: [PlannerHost]) -> Int? {
-        let fitting = hosts.indices.filter {
-            hosts[$0].freeMiB >= vm.memoryMiB && vm.barred[hosts[$0].index] == nil
-        }
-        for preferred in [vm.preferred, vm.affinity].compactMap(\.self) {
-            if let place = fitting.first(where: { hosts[$0].index == preferred }) { return place }
-        }
-        return fitting.min { left, right in
-            hosts[left].freeMiB == hosts[right].freeMiB
-                ? hosts[left].index < hosts[right].index : hosts[left].freeMiB > hosts[right].freeMiB
-        }
-    }
-
-    private static func unplaced(_ vm: PlannerVM, among hosts: [PlannerHost]) -> UnplacedVM {
-        let refusals = hosts.map { host in
-            if let reason = vm.barred[host.index] {
-                return HostRefusal.barred(host: host.name, reason: reason)
+    /// A migration can fail, so no VM may count on the place that another one is only about to leave.
+    private func barringSources(_ vm: PlannerVM, among vms: [PlannerVM]) -> PlannerVM {
+        guard rules.names(vm.name) else { return vm }
+        var vm = vm
+        let moving = Set(vms.map(\.name))
+        for host in hosts where vm.barred[host.index] == nil {
+            vm.barred[host.index] = rules.conflict(of: vm.name, on: host.index) {
+                moving.contains($0) ? places[$0] ?? [] : []
             }
-            return HostRefusal.notEnoughMemory(host: host.name, freeMiB: host.freeMiB)
         }
-        return UnplacedVM(name: vm.name, memoryMiB: vm.memoryMiB, refusals: refusals)
+        return vm
+    }
+
+    /// Gives up first choices, and then working uplinks, only if more VMs get a host that way.
+    private func place(_ vms: [PlannerVM]) -> [String: HostIndex] {
+        var best: [String: HostIndex] = [:]
+        for avoids in vms.allSatisfy(\.avoided.isEmpty) ? [true] : [true, false] {
+            for honours in vms.allSatisfy({ $0.preferred == nil }) ? [true] : [true, false] {
+                let placed = place(vms, avoidsUplinks: avoids, honoursChoices: honours)
+                if placed.count == vms.count { return placed }
+                if placed.count > best.count { best = placed }
+            }
+        }
+        return best
+    }
+
+    private func place(_ vms: [PlannerVM], avoidsUplinks: Bool, honoursChoices: Bool) -> [String: HostIndex] {
+        var free = [Int](repeating: 0, count: (hosts.map(\.index.row).max() ?? -1) + 1)
+        for host in hosts { free[host.index.row] = host.freeMiB }
+        let alive = HostSet(rows: hosts.filter(\.isInService).map(\.index.row))
+        let all =
+            vms.map { vm in
+                let open = HostSet(rows: alive.filter { vm.barred[$0] == nil }.map(\.row))
+                let good = open.subtracting(vm.avoided)
+                var loaded = LoadedVM(
+                    name: vm.name,
+                    size: vm.memoryMiB,
+                    home: nil,
+                    allowed: avoidsUplinks && !good.isEmpty ? good : open
+                )
+                loaded.order = vm.rank.order
+                loaded.penalties = rules.penalties(of: vm.name, avoiding: vm.avoided, rowCount: free.count)
+                return loaded
+            } + protected
+        var load = PoolLoad(
+            alive: alive,
+            free: free,
+            vms: all,
+            bonds: rules.bonds(among: all) { places[$0] ?? [] }
+        )
+        for (index, vm) in vms.enumerated() where honoursChoices && load.homes[index] == nil {
+            guard let host = vm.preferred, load.openHosts(for: index).contains(host) else { continue }
+            load.place(index, on: host)
+        }
+        var placed = RestartAssignment(load, failures: failures, budget: Self.budget).hosts
+        for (vm, home) in zip(vms, load.homes) where home != nil { placed[vm.name] = home }
+        return placed
+    }
+
+    private func explain(_ vm: PlannerVM, among vms: [PlannerVM], _ placed: [String: HostIndex]) -> UnplacedVM
+    {
+        // What later restart groups have taken was not enough for it either.
+        let later = vms.filter { vm.rank < $0.rank }
+        let names = rules.group(of: vm.name)
+        let mates = vms.filter { $0.name != vm.name && names.contains($0.name) }
+        func obstacle(_ vm: PlannerVM, _ host: HostIndex) -> String? {
+            vm.barred[host] ?? rules.conflict(of: vm.name, on: host) { places[$0] ?? [] }
+        }
+        let refusals = hosts.map { host -> HostRefusal in
+            let ofMate = mates.lazy.compactMap { mate in
+                obstacle(mate, host.index).map { "cannot take \(mate.name), with which it must run: \($0)" }
+            }
+            let reason =
+                obstacle(vm, host.index) ?? rules.separation(of: vm.name, on: host.index) { places[$0] ?? [] }
+                ?? ofMate.first
+            let free = later.filter { placed[$0.name] == host.index }.reduce(host.freeMiB) {
+                $0 + $1.memoryMiB
+            }
+            return reason.map { .barred(host: host.name, reason: $0) }
+                ?? .notEnoughMemory(host: host.name, freeMiB: free)
+        }
+        var missing = UnplacedVM(
+            name: vm.name,
+            memoryMiB: mates.reduce(vm.memoryMiB) { $0 + $1.memoryMiB },
+            refusals: refusals
+        )
+        missing.mates = mates.map(\.name)
+        return missing
     }
 }

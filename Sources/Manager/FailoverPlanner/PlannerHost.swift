@@ -8,6 +8,8 @@ package struct PlannerHost: Hashable, Sendable {
     package var name: String
     /// Memory not taken by any VM that runs or may run there, in MiB; below zero when overcommitted.
     package var freeMiB: Int
+    /// It is a member and not in maintenance, so later failures and restarts can concern it.
+    package var isInService = true
 
     /// The host with this much memory left.
     package init(index: HostIndex, name: String, freeMiB: Int) {
@@ -27,8 +29,8 @@ package struct PlannerVM: Hashable, Sendable {
     package var rank: PlannerRank
     /// The first choice: the host that the operator named for this start, or the VM's previous host.
     package var preferred: HostIndex?
-    /// The second choice, used if it costs nothing.
-    package var affinity: HostIndex?
+    /// The last choice: hosts on which one of its networks has lost its cable.
+    package var avoided = HostSet()
     /// Hosts it must not go to for now, each with the reason in words.
     package var barred: [HostIndex: String]
 
@@ -38,14 +40,13 @@ package struct PlannerVM: Hashable, Sendable {
         memoryMiB: Int,
         rank: PlannerRank,
         preferred: HostIndex? = nil,
-        affinity: HostIndex? = nil,
+
         barred: [HostIndex: String] = [:]
     ) {
         self.name = name
         self.memoryMiB = memoryMiB
         self.rank = rank
         self.preferred = preferred
-        self.affinity = affinity
         self.barred = barred
     }
 }

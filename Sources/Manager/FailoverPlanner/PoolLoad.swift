@@ -10,6 +10,10 @@ package struct LoadedVM: Hashable, Sendable {
     package var home: HostIndex?
     /// The hosts that have its storage, its networks and enough CPUs.
     package var allowed: HostSet
+    /// Its restart group, which decides who gets scarce memory.
+    var order = 0
+    /// By row, how much it dislikes each host; it may be empty.
+    var penalties: [Int] = []
 
     /// The VM with these needs.
     package init(name: String, size: Int, home: HostIndex?, allowed: HostSet) {
@@ -23,7 +27,7 @@ package struct LoadedVM: Hashable, Sendable {
 /// The hosts that can take VMs, what is free on them, and the VMs that must survive.
 ///
 /// Unprotected VMs appear only as used memory, and are lost with their host. Constraints other than memory
-/// are in `LoadedVM.allowed`.
+/// are in `LoadedVM.allowed` and `bonds`.
 package struct PoolLoad: Hashable, Sendable {
     /// The hosts that live and take VMs.
     package private(set) var alive: HostSet
@@ -36,14 +40,18 @@ package struct PoolLoad: Hashable, Sendable {
     /// What can be known of VMs and hosts before any is placed.
     let kinds: VMKinds
     private var loads: [Int]
+    let bonds: Bonds
+    /// The hosts that have failed since the load was made.
+    private(set) var failed = HostSet()
 
     /// A pool with these hosts; `free` has an entry for each row up to the last host's.
-    package init(alive: HostSet, free: [Int], vms: [LoadedVM]) {
+    package init(alive: HostSet, free: [Int], vms: [LoadedVM], bonds: Bonds = Bonds()) {
         precondition(alive.allSatisfy { $0.row < free.count }, "each host has its free memory")
         self.alive = alive
         self.free = free
         self.vms = vms
-        kinds = VMKinds(vms, on: alive, rowCount: free.count)
+        self.bonds = bonds
+        kinds = VMKinds(vms, on: alive, rowCount: free.count, bonds: bonds)
         homes = vms.map { vm in
             vm.home.flatMap { alive.contains($0) ? $0 : nil }
         }
@@ -56,6 +64,12 @@ package struct PoolLoad: Hashable, Sendable {
     /// The VMs that have no host, largest first.
     package var homeless: [Int] { largestFirst { $0 == nil } }
 
+    /// The same VMs, with those in front that cannot go everywhere.
+    func restrictedFirst(_ list: [Int]) -> [Int] {
+        func isFree(_ vm: Int) -> Bool { !bonds.binds(vm) && reach(of: vm) == alive }
+        return list.allSatisfy(isFree) ? list : list.filter { !isFree($0) } + list.filter(isFree)
+    }
+
     /// The VMs on `host`, largest first.
     func vms(on host: HostIndex) -> [Int] { largestFirst { $0 == host } }
 
@@ -64,12 +78,6 @@ package struct PoolLoad: Hashable, Sendable {
 
     /// The free memory on `host`, or zero if the host is overcommitted.
     func room(on host: HostIndex) -> Int { max(0, free[host.row]) }
-
-    /// Whether the VM could be put there now.
-    func fits(_ vm: Int, on host: HostIndex) -> Bool {
-        alive.contains(host) && vms[vm].allowed.contains(host)
-            && free[host.row] >= vms[vm].size
-    }
 
     /// The hosts on which a VM could run now, whatever memory they have.
     func reach(of vm: Int) -> HostSet { kinds.reaches[kinds.reachOf[vm]].intersection(alive) }
@@ -80,6 +88,7 @@ package struct PoolLoad: Hashable, Sendable {
     /// Whether the same VMs could run on both hosts, and as many.
     func areTwins(_ one: HostIndex, _ other: HostIndex) -> Bool {
         free[one.row] == free[other.row] && kinds.twins[one.row] == kinds.twins[other.row]
+            && !kinds.bound.contains { homes[$0] == one || homes[$0] == other }
     }
 
     /// Whether the VMs on both hosts are the same except for their names.
@@ -90,8 +99,13 @@ package struct PoolLoad: Hashable, Sendable {
         return vms(on: one).map { kinds.kinds[$0] } == vms(on: other).map { kinds.kinds[$0] }
     }
 
-    /// Puts a VM without a host there.
+    /// Puts a VM without a host there, with its group.
     mutating func place(_ vm: Int, on host: HostIndex) {
+        guard bonds.binds(vm) else { return put(vm, on: host) }
+        for member in group(of: vm) { put(member, on: host) }
+    }
+
+    private mutating func put(_ vm: Int, on host: HostIndex) {
         precondition(homes[vm] == nil, "a VM is placed once")
         homes[vm] = host
         free[host.row] -= vms[vm].size
@@ -109,6 +123,7 @@ package struct PoolLoad: Hashable, Sendable {
     /// The host is gone; its VMs have no host any more.
     package mutating func fail(_ host: HostIndex) {
         alive.remove(host)
+        failed.insert(host)
         for place in homes.indices where homes[place] == host { homes[place] = nil }
         loads[host.row] = 0
     }
@@ -122,13 +137,13 @@ package struct PoolLoad: Hashable, Sendable {
 
     /// The same pool without these VMs.
     func without(_ names: Set<String>) -> PoolLoad {
-        var left: [LoadedVM] = []
-        for (vm, home) in zip(vms, homes) where !names.contains(vm.name) {
-            var vm = vm
-            vm.home = home
-            left.append(vm)
+        let kept = vms.indices.filter { !names.contains(vms[$0].name) }
+        let left = kept.map { index in
+            var vm = vms[index]
+            vm.home = homes[index]
+            return vm
         }
-        return PoolLoad(alive: alive, free: free, vms: left)
+        return PoolLoad(alive: alive, free: free, vms: left, bonds: bonds.keeping(kept)).without(failed)
     }
 
     /// The same pool with `memory` added to `host`.

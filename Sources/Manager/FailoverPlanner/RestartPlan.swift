@@ -23,6 +23,8 @@ package struct UnplacedVM: Hashable, Sendable {
     package var memoryMiB: Int
     /// One reason for each host that was looked at.
     package var refusals: [HostRefusal]
+    /// The VMs that must start on one host with it; `memoryMiB` includes them.
+    package var mates: [String] = []
 
     /// The VM with these refusals.
     package init(name: String, memoryMiB: Int, refusals: [HostRefusal]) {
@@ -36,7 +38,8 @@ package struct UnplacedVM: Hashable, Sendable {
         guard !refusals.isEmpty else {
             return "needs \(memoryMiB) MiB; no host can take VMs at the moment"
         }
-        return "needs \(memoryMiB) MiB; " + refusals.map(\.sentence).joined(separator: ", ")
+        let group = mates.isEmpty ? "" : " together with \(mates.joined(separator: ", "))"
+        return "needs \(memoryMiB) MiB\(group); " + refusals.map(\.sentence).joined(separator: ", ")
     }
 }
 

@@ -48,6 +48,7 @@ package struct ToleranceQuestion: Sendable {
                 isProven: false,
                 witness: [],
                 vms: [],
+                isByRule: false,
                 missing: 0,
                 remedies: []
             )

@@ -97,7 +97,9 @@ struct ToleranceSearch {
     }
 
     private mutating func surelyBreaks(_ load: PoolLoad, _ failures: Int) -> Bool {
-        budget -= (1 + load.kinds.reaches.count) * (Self.stepCost + load.vms.count / 4)
+        budget -= load.kinds.confined.reduce(Self.stepCost + load.vms.count / 4) {
+            $0 + Self.stepCost + $1.count / 4
+        }
         let targets = load.alive.intersection(mayFail)
         return CapacityBound.breaking(load, failures: failures, among: targets) != nil
     }
@@ -110,9 +112,13 @@ struct ToleranceSearch {
         failures: Int
     ) -> ToleranceVerdict {
         guard let vm = left.first else { return withstands(load, failures: failures) }
+        guard load.homes[vm] == nil else {
+            return search(&load, left.dropFirst(), after: nil, failures: failures)
+        }
+        let group = load.group(of: vm)
         var verdict = ToleranceVerdict.breaks
         var tried: [HostIndex] = []
-        for host in load.alive where load.fits(vm, on: host) {
+        for host in load.openHosts(for: vm) {
             guard budget > 0 else { return .unknown }
             if let former, host < former.host, load.isAlike(former.vm, vm) { continue }
             if tried.contains(where: { isAlike($0, host, load, failures) }) { continue }
@@ -122,7 +128,7 @@ struct ToleranceSearch {
             let next = search(&load, left.dropFirst(), after: (vm, host), failures: failures)
             // Keep the successful placement, so that the caller can read it.
             if case .holds = next { return .holds }
-            load.lift(vm)
+            for member in group { load.lift(member) }
             if case .unknown = next { verdict = .unknown }
         }
         return verdict
@@ -152,9 +158,9 @@ private enum PackingPolicy: CaseIterable {
 
     func pack(_ load: PoolLoad, _ homeless: [Int]) -> PoolLoad? {
         var packed = load
-        for vm in homeless {
+        for vm in load.restrictedFirst(homeless) where packed.homes[vm] == nil {
             var best: HostIndex?
-            for host in packed.alive where packed.fits(vm, on: host) {
+            for host in packed.openHosts(for: vm) {
                 guard let chosen = best else {
                     best = host
                     continue

@@ -1,3 +1,4 @@
+import ManagerAPI
 import PoolModel
 
 /// Groups equivalent VMs and hosts, so that a search can skip symmetric cases.
@@ -12,8 +13,12 @@ struct VMKinds: Hashable, Sendable {
     let reachOf: [Int]
     /// By row, the first of the hosts on which the same VMs can run.
     let twins: [HostIndex]
+    /// The VMs that have a required bond; each is a kind of its own.
+    let bound: [Int]
+    /// For the first `reaches`: the VMs that can run only there, largest first.
+    let confined: [[Int]]
 
-    init(_ vms: [LoadedVM], on hosts: HostSet, rowCount: Int) {
+    init(_ vms: [LoadedVM], on hosts: HostSet, rowCount: Int, bonds: Bonds) {
         var (reaches, numbers) = ([HostSet](), [HostSet: Int]())
         var reachOf: [Int] = []
         for vm in vms {
@@ -30,11 +35,15 @@ struct VMKinds: Hashable, Sendable {
         }
         var kinds = Array(repeating: 0, count: vms.count)
         for (one, next) in zip(sorted, sorted.dropFirst()) {
-            let isAlike = vms[one].size == vms[next].size && reachOf[one] == reachOf[next]
+            let isAlike =
+                vms[one].size == vms[next].size && reachOf[one] == reachOf[next] && !bonds.binds(one)
+                && !bonds.binds(next)
             kinds[next] = kinds[one] + (isAlike ? 0 : 1)
         }
         var groups = [hosts]
-        for reach in reaches {
+        let required = bonds.all.filter(\.isRequired)
+        let racks = required.contains { $0.kind == .racksApart } ? Set(bonds.racks) : []
+        for reach in reaches + racks + Set(required.flatMap(\.anchors)).map(HostSet.init) {
             groups = groups.flatMap { [$0.intersection(reach), $0.subtracting(reach)] }
                 .filter { !$0.isEmpty }
         }
@@ -44,5 +53,9 @@ struct VMKinds: Hashable, Sendable {
         }
         (self.reaches, self.reachOf, self.kinds, self.twins) = (reaches, reachOf, kinds, twins)
         largestFirst = sorted
+        bound = vms.indices.filter(bonds.binds)
+        confined = reaches.prefix(CapacityBound.mostReaches).map { reach in
+            sorted.filter { reaches[reachOf[$0]].isSubset(of: reach) }
+        }
     }
 }

@@ -23,6 +23,20 @@ package struct LinuxHost: HostPort {
         readiness.hasPassed(check, vm: vm, orderID: orderID)
     }
     package func showLife() { watchdog.feed(now: now()) }
+
+    package func powerOff() -> String? {
+        // In a namespace without its own systemd, systemctl could reach that of the machine around it.
+        guard SmallFile.firstLine(of: "/proc/1/comm") == "systemd" else {
+            return "systemd does not run it; switch it off yourself"
+        }
+        let child = try? ChildProcess.start(
+            "/bin/systemctl",
+            ["--no-block", "start", "poweroff.target", "--job-mode=replace-irreversibly"],
+            environment: []
+        )
+        return child?.ending(deadline: now() + .seconds(2)) == .exited(status: 0)
+            ? nil : "systemctl has failed; see 'journalctl -b'"
+    }
 }
 
 extension LoopLog {

@@ -82,7 +82,12 @@ extension ManagerService {
     private static func plan(_ shared: ManagerSharedState) {
         let view = shared.view
         guard let liveset = view.liveset, let record = view.core?.newestRecord else { return }
-        let pool = SavedPool(expecting: record, liveset: liveset, reports: view.reports)
+        let pool = SavedPool(
+            expecting: record,
+            liveset: liveset,
+            reports: view.reports,
+            silent: view.core?.silentHosts ?? []
+        )
         let failures = record.failuresToTolerateNow
         if let known = shared.outlook, known.pool == pool, known.failuresToTolerate == failures { return }
         if let outlook = PoolOutlook(pool, failuresToTolerate: failures) { shared.note(outlook) }

@@ -110,6 +110,10 @@ package enum EventKind: String, Sendable, CaseIterable {
     case vmTwice = "machine-twice"
     /// A protected VM would not be restarted if its host failed.
     case vmAtRisk = "machine-at-risk"
+    /// The network of a protected VM has lost its cable on the VM's host.
+    case vmCutOff = "machine-cut-off"
+    /// The running VMs do not follow a placement rule.
+    case ruleBroken = "rule-broken"
     /// Checkpoints of a VM were dropped, so its next backup must be a full one.
     case checkpointsLost = "checkpoints-lost"
     /// A VM runs with an empty drive, because its host cannot read the medium.
@@ -202,6 +206,8 @@ package enum EventKind: String, Sendable, CaseIterable {
         case .managerBack: "0dc44240b48b46b6b96d31d4de75cd78"
         case .managerSilent: "e2ec7a9e1bc342a69f3f1976860c4f8e"
         case .vmAtRisk: "0f5dc263f4d54d7195b13eb4575a375f"
+        case .vmCutOff: "86ebe02b57364d3fbb2512e8c7e99dad"
+        case .ruleBroken: "c396249723c246b59224141dc45e1692"
         case .checkpointsLost: "6b1e4c07a9d3482f95c0d27e8a41f3b6"
         case .mediumMissing: "9d47b1e6c2a84f0395e7a16c08bd53f2"
         case .overcommitted: "2c95e8d7f1064ab1b3a8c47d60fe59b2"

@@ -54,7 +54,7 @@ struct TextTests {
             _ = try VMRegister.parse(words.split(separator: " ").map(String.init))
         }
         try parse("db --memory 1GiB --ha-restart-priority none --order -1 --start-delay 2min -- /bin/db")
-        try parse("db --set memory=1GiB --set affinity=lab2 -- /bin/db")
+        try parse("db --set memory=1GiB --set order=2 -- /bin/db")
         for wrong in [
             "--ha-restart-priority sometimes", "--start-delay 1h", "--set order", "--set colour=red",
         ] {

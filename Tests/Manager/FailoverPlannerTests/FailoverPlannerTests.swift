@@ -4,6 +4,10 @@ import Testing
 
 @Suite("The planner places lost VMs")
 struct FailoverPlannerTests {
+    private func plan(_ vms: [PlannerVM], on hosts: [PlannerHost]) -> RestartPlan {
+        FailoverPlanner(hosts: hosts).plan(vms)
+    }
+
     private func host(_ row: Int, _ freeMiB: Int) -> PlannerHost {
         PlannerHost(index: HostIndex(row), name: "lab\(row + 1)", freeMiB: freeMiB)
     }
@@ -27,28 +31,28 @@ struct FailoverPlannerTests {
 
     @Test("a VM goes to the host with the most free memory")
     func emptiestHost() {
-        let plan = FailoverPlanner.plan([vm("a", 100)], on: [host(0, 200), host(1, 400), host(2, 300)])
+        let plan = plan([vm("a", 100)], on: [host(0, 200), host(1, 400), host(2, 300)])
         #expect(plan.placements == ["a": HostIndex(1)])
     }
 
     @Test("equal VMs spread over equal hosts, the lowest row first")
     func spread() {
         let vms = ["a", "b", "c"].map { vm($0, 100) }
-        let plan = FailoverPlanner.plan(vms, on: [host(0, 300), host(1, 300), host(2, 300)])
+        let plan = plan(vms, on: [host(0, 300), host(1, 300), host(2, 300)])
         #expect(plan.placements == ["a": HostIndex(0), "b": HostIndex(1), "c": HostIndex(2)])
     }
 
     @Test("the largest VM is placed first, so that small ones do not take its place")
     func largestFirst() {
         let vms = [vm("small", 100), vm("large", 300)]
-        let plan = FailoverPlanner.plan(vms, on: [host(0, 300), host(1, 200)])
+        let plan = plan(vms, on: [host(0, 300), host(1, 200)])
         #expect(plan.placements == ["large": HostIndex(0), "small": HostIndex(1)])
     }
 
     @Test("when memory is scarce, restart comes before best-effort however large that is")
     func bestEffortLast() {
         let vms = [vm("big", 400, bestEffort: true), vm("a", 300), vm("b", 100)]
-        let plan = FailoverPlanner.plan(vms, on: [host(0, 500)])
+        let plan = plan(vms, on: [host(0, 500)])
         #expect(plan.placements == ["a": HostIndex(0), "b": HostIndex(0)])
         #expect(plan.unplaced.map(\.name) == ["big"])
     }
@@ -58,7 +62,7 @@ struct FailoverPlannerTests {
         let vms = [
             vm("late", 400, order: -1), vm("second", 400, order: 2), vm("first", 200),
         ]
-        let plan = FailoverPlanner.plan(vms, on: [host(0, 650)])
+        let plan = plan(vms, on: [host(0, 650)])
         #expect(plan.placements == ["first": HostIndex(0), "second": HostIndex(0)])
         #expect(plan.unplaced.map(\.name) == ["late"])
     }
@@ -66,7 +70,7 @@ struct FailoverPlannerTests {
     @Test("a VM that fits nowhere says what it needs and what each host has")
     func reasons() {
         let stuck = vm("db", 512, barred: [HostIndex(2): "its start failed there 3 s ago"])
-        let plan = FailoverPlanner.plan([stuck], on: [host(1, 300), host(2, 900)])
+        let plan = plan([stuck], on: [host(1, 300), host(2, 900)])
         #expect(
             plan.unplaced.first?.sentence
                 == "needs 512 MiB; lab2 has 300 MiB free, lab3: its start failed there 3 s ago"
@@ -75,13 +79,13 @@ struct FailoverPlannerTests {
 
     @Test("with no host at all the reason says so")
     func noHosts() {
-        let plan = FailoverPlanner.plan([vm("db", 512)], on: [])
+        let plan = plan([vm("db", 512)], on: [])
         #expect(plan.unplaced.first?.sentence == "needs 512 MiB; no host can take VMs at the moment")
     }
 
     @Test("an overcommitted host has nothing free and takes nothing")
     func overcommitted() {
-        let plan = FailoverPlanner.plan([vm("a", 1)], on: [host(0, -100)])
+        let plan = plan([vm("a", 1)], on: [host(0, -100)])
         #expect(plan.unplaced.first?.sentence == "needs 1 MiB; lab1 has 0 MiB free")
     }
 
@@ -89,18 +93,13 @@ struct FailoverPlannerTests {
     func preferred() {
         let hosts = [host(0, 500), host(1, 200)]
         #expect(
-            FailoverPlanner.plan([vm("a", 100, preferred: 1)], on: hosts).placements["a"] == HostIndex(1)
+            plan([vm("a", 100, preferred: 1)], on: hosts).placements["a"] == HostIndex(1)
         )
         #expect(
-            FailoverPlanner.plan([vm("a", 300, preferred: 1)], on: hosts).placements["a"] == HostIndex(0)
+            plan([vm("a", 300, preferred: 1)], on: hosts).placements["a"] == HostIndex(0)
         )
         let barred = vm("a", 100, preferred: 1, barred: [HostIndex(1): "no"])
-        #expect(FailoverPlanner.plan([barred], on: hosts).placements["a"] == HostIndex(0))
-        var settled = vm("a", 100)
-        settled.affinity = HostIndex(1)
-        #expect(FailoverPlanner.plan([settled], on: hosts).placements["a"] == HostIndex(1))
-        settled.preferred = HostIndex(0)
-        #expect(FailoverPlanner.plan([settled], on: hosts).placements["a"] == HostIndex(0))
+        #expect(plan([barred], on: hosts).placements["a"] == HostIndex(0))
     }
 
     @Test("no host ever gets more than it has, and nobody is left out who fits on an untouched host")
@@ -117,7 +116,7 @@ struct FailoverPlannerTests {
                     bestEffort: Bool.random(using: &random)
                 )
             }
-            let plan = FailoverPlanner.plan(vms, on: hosts)
+            let plan = plan(vms, on: hosts)
             var used: [HostIndex: Int] = [:]
             for vm in vms {
                 if let place = plan.placements[vm.name] { used[place, default: 0] += vm.memoryMiB }

@@ -1,3 +1,4 @@
+import ManagerAPI
 import PoolModel
 import RuntimeFakes
 import SlowSuites
@@ -11,9 +12,26 @@ private struct BruteForce {
     var sizes: [Int]
     var allowed: [HostSet]
     var mayFail: HostSet
+    var bonds: Bonds
+
+    /// Whether the required rules let the VM join the others on `host`.
+    func obeys(_ vm: Int, _ host: HostIndex, _ homes: [Int?], alive: HostSet, first: [Int?]) -> Bool {
+        bonds.all.filter { $0.isRequired && $0.members.contains(vm) }.allSatisfy { bond in
+            let others =
+                bond.members.compactMap { homes[$0] } + bond.anchors.filter(alive.contains).map(\.row)
+            switch bond.kind {
+            case .together:
+                // Those that were lost together do not split up between two hosts of a broken group.
+                let lost = bond.members.filter { first[$0] == nil }.compactMap { homes[$0] }
+                return (others.isEmpty || others.contains(host.row)) && lost.allSatisfy { $0 == host.row }
+            case .racksApart: return !others.contains { bonds.racks[$0].contains(host) }
+            case .apart, .hosts: return !others.contains(host.row)
+            }
+        }
+    }
 
     /// Whether every order of this many failures comes out well.
-    func holds(alive: HostSet, free: [Int], homes: [Int?], failures: Int) -> Bool {
+    func holds(alive: HostSet, free: [Int], homes: [Int?], failures: Int, first: [Int?]? = nil) -> Bool {
         guard let vm = homes.indices.first(where: { homes[$0] == nil }) else {
             if failures == 0 { return true }
             let targets = alive.intersection(mayFail)
@@ -24,11 +42,13 @@ private struct BruteForce {
             }
         }
         return alive.contains { host in
-            guard allowed[vm].contains(host), free[host.row] >= sizes[vm] else { return false }
+            guard allowed[vm].contains(host), free[host.row] >= sizes[vm],
+                obeys(vm, host, homes, alive: alive, first: first ?? homes)
+            else { return false }
             var (after, room) = (homes, free)
             after[vm] = host.row
             room[host.row] -= sizes[vm]
-            return holds(alive: alive, free: room, homes: after, failures: failures)
+            return holds(alive: alive, free: room, homes: after, failures: failures, first: first ?? homes)
         }
     }
 
@@ -37,6 +57,7 @@ private struct BruteForce {
     }
 
     init(_ load: PoolLoad, mayFail: HostSet? = nil) {
+        bonds = load.bonds
         sizes = load.vms.map(\.size)
         allowed = load.vms.map(\.allowed)
         self.mayFail = mayFail ?? load.alive
@@ -45,7 +66,7 @@ private struct BruteForce {
 
 @Suite("How many failures a pool can take, against brute force", .enabled(if: Slow.runs, "\(Slow.reason)"))
 struct ToleranceBruteForceTests {
-    /// A small random pool: up to 5 hosts and 6 VMs, sizes small enough that everything is tight.
+    /// A small random pool: up to 5 hosts and 6 VMs, half of them with rules, and everything is tight.
     static func pool(_ random: inout SeededGenerator) -> PoolLoad {
         let hosts = 1 + random.below(5)
         let alive = HostSet(first: hosts)
@@ -59,7 +80,26 @@ struct ToleranceBruteForceTests {
                 allowed: isRestricted ? HostSet(bits: UInt64(random.below(1 << hosts))) : alive
             )
         }
-        return PoolLoad(alive: alive, free: free, vms: vms)
+        guard vms.count > 1, random.below(2) == 0 else { return PoolLoad(alive: alive, free: free, vms: vms) }
+        let names = (0..<hosts).map { "h\($0)" }
+        let rules = (0...random.below(3)).map { number in
+            // The last name stands for a VM that is not protected.
+            let members = Set((0..<2 + random.below(2)).map { _ in "vm\(random.below(vms.count + 1))" })
+            return PlacementRule(
+                "r\(number)",
+                PlacementRule.Kind.allCases[random.below(3)],
+                vms: members.sorted(),
+                isRequired: random.below(6) > 0
+            )
+        }
+        let book = RuleBook(rules, hosts: names, racks: names.map { _ in "rack\(random.below(3))" })
+        let anchor = HostIndex(random.below(hosts))
+        return PoolLoad(
+            alive: alive,
+            free: free.map { $0 * 2 },
+            vms: vms,
+            bonds: book.bonds(among: vms) { _ in [anchor] }
+        )
     }
 
     @Test("20,000 random pools: never a wrong yes, never a wrong no, and each witness checks out")

@@ -1,3 +1,4 @@
+import ManagerAPI
 import PoolModel
 import RuntimeFakes
 import Testing
@@ -167,20 +168,36 @@ struct RestartAssignmentTests {
         )
     }
 
-    @Test("VMs of one group are kept apart where memory allows it, though that is less even")
-    func groups() {
-        let pool = load(free: [20, 9, 9], [2, 2, 2], homes: [nil, nil, nil])
-        let apart = RestartAssignment(pool, failures: 0, groups: ["web", "web", "web"], orders: [0, 0, 0])
-        #expect(Set(apart.hosts.values).count == 3)
-        let together = RestartAssignment(pool, failures: 0, groups: [nil, nil, nil], orders: [0, 0, 0])
-        #expect(Set(together.hosts.values) == [HostIndex(0)])
+    /// The pool with a preferred rule that keeps all its VMs apart.
+    private func spread(_ pool: PoolLoad) -> PoolLoad {
+        let bond = Bond(kind: .apart, isRequired: false, members: Array(pool.vms.indices))
+        return PoolLoad(
+            alive: pool.alive,
+            free: pool.free,
+            vms: pool.vms,
+            bonds: Bonds([bond], racks: [], vmCount: pool.vms.count)
+        )
     }
 
-    @Test("failure tolerance takes priority over groups")
+    private func changing(_ pool: PoolLoad, _ change: (Int, inout LoadedVM) -> Void) -> PoolLoad {
+        var vms = pool.vms
+        for index in vms.indices { change(index, &vms[index]) }
+        return PoolLoad(alive: pool.alive, free: pool.free, vms: vms, bonds: pool.bonds)
+    }
+
+    @Test("VMs of a preferred rule are kept apart where memory allows it, though that is less even")
+    func groups() {
+        let pool = load(free: [20, 9, 9], [2, 2, 2], homes: [nil, nil, nil])
+        #expect(Set(RestartAssignment(spread(pool), failures: 0).hosts.values).count == 3)
+        #expect(Set(RestartAssignment(pool, failures: 0).hosts.values) == [HostIndex(0)])
+    }
+
+    @Test("failure tolerance takes priority over a preferred rule")
     func groupsGiveWay() {
-        // Apart, 5 and 5 leave no hole of 5 on either host; together on the large host they do.
-        let pool = load(free: [10, 5, 5], [5, 5], homes: [nil, nil])
-        let plan = RestartAssignment(pool, failures: 1, groups: ["db", "db"], orders: [0, 0])
+        let plan = RestartAssignment(
+            spread(load(free: [10, 5, 5], [5, 5], homes: [nil, nil])),
+            failures: 1
+        )
         #expect(plan.keepsTolerance && plan.unplaced.isEmpty)
     }
 
@@ -188,14 +205,10 @@ struct RestartAssignmentTests {
     func preferences() {
         let rows = (0..<3).map { HostIndex($0) }
         func place(_ pool: PoolLoad, failures: Int, _ preferences: [HostIndex?]) -> [String: HostIndex] {
-            let count = preferences.count
-            return RestartAssignment(
-                pool,
-                failures: failures,
-                groups: Array(repeating: nil, count: count),
-                orders: Array(repeating: 0, count: count),
-                preferences: preferences
-            ).hosts
+            let choosy = changing(pool) { index, vm in
+                vm.penalties = preferences[index].map { own in rows.map { $0 == own ? 0 : 1 } } ?? []
+            }
+            return RestartAssignment(choosy, failures: failures).hosts
         }
         let roomy = load(free: [20, 9, 9], [2], homes: [nil])
         #expect(place(roomy, failures: 1, [rows[1]]) == ["vm0": rows[1]])
@@ -211,7 +224,7 @@ struct RestartAssignmentTests {
     @Test("when room is scarce the lower order gets it, and a negative order comes last")
     func orders() {
         let pool = load(free: [5], [4, 4, 4], homes: [nil, nil, nil])
-        let plan = RestartAssignment(pool, failures: 0, groups: [nil, nil, nil], orders: [-1, 2, 1])
+        let plan = RestartAssignment(changing(pool) { $1.order = [-1, 2, 1][$0] }, failures: 0)
         #expect(plan.hosts == ["vm2": HostIndex(0)])
         #expect(plan.unplaced == ["vm1", "vm0"])
         #expect(!plan.keepsTolerance)
@@ -221,20 +234,15 @@ struct RestartAssignmentTests {
     func random() {
         var random = SeededGenerator(seed: 9)
         for _ in 0..<3000 {
-            let pool = ToleranceBruteForceTests.pool(&random)
-            let count = pool.vms.count
-            let plan = RestartAssignment(
-                pool,
-                failures: 1,
-                groups: (0..<count).map { _ in random.below(2) == 0 ? "g" : nil },
-                orders: (0..<count).map { _ in random.below(3) }
-            )
+            let pool = changing(ToleranceBruteForceTests.pool(&random)) { $1.order = random.below(3) }
+            let plan = RestartAssignment(pool, failures: 1)
             let homeless = pool.homeless.map { pool.vms[$0].name }
             #expect(Set(homeless) == Set(plan.hosts.keys).union(plan.unplaced))
             var after = pool
             for place in pool.homeless {
                 guard let host = plan.hosts[pool.vms[place].name] else { continue }
-                #expect(after.fits(place, on: host))
+                guard after.homes[place] == nil else { continue }
+                #expect(after.openHosts(for: place).contains(host))
                 after.place(place, on: host)
             }
             if plan.keepsTolerance { #expect(ToleranceQuestion(after).holds(1)) }

@@ -82,6 +82,11 @@ struct FitnessTests {
         fixture.remove(0)
         fixture.certify(0)
         fixture.decide(&decider)
+        // The checks may be wrong, so each host tries once.
+        for _ in 0..<2 {
+            fixture.end("db", outcome: .failed)
+            fixture.decide(&decider)
+        }
         #expect(fixture.place("db") == nil)
         let note = fixture.record.vm("db")?.note ?? ""
         #expect(note.contains("lab2: does not reach /srv/db.img"), Comment(rawValue: note))
@@ -99,7 +104,7 @@ struct FitnessTests {
         var gaps = HostGaps()
         (gaps.networks, gaps.cpuModels) = (["br0"], ["Skylake"])
         let (fixture, _) = pool(needs { $0.cpuCount = 2 }, [HostGaps(), gaps, HostGaps()])
-        let fitness = HostFitness(fixture.reports, hostCount: 3)
+        let fitness = HostFitness(fixture.reports, hosts: fixture.liveset.hosts, record: fixture.record)
         #expect(fitness.objection(needs { $0.networks = ["br0"] }, on: 1) == "is not on the network br0")
         #expect(
             fitness.objection(needs { $0.cpuModel = "Skylake" }, on: 1)

@@ -45,7 +45,7 @@ struct HostLossTests {
         add("web", 200, order: 1)
         add("cache", 100, order: 1)
         add("batch", 50, .bestEffort)
-        let foretold = try #require(ReportBuilder(pool.view).loss(of: 1))
+        let foretold = try #require(ReportBuilder(pool.view).loss(of: [1]))
         #expect(foretold.restarts.count == 4)
         pool.remove(1)
         pool.certify(1)
@@ -60,7 +60,7 @@ struct HostLossTests {
         add("db", 100, delay: 30)
         for name in ["web1", "web2", "web3"] { add(name, 100, order: 1) }
         pool.record.settings.parallelStarts = 2
-        let restarts = try #require(ReportBuilder(pool.view).loss(of: 1)).restarts
+        let restarts = try #require(ReportBuilder(pool.view).loss(of: [1])).restarts
         #expect(restarts.map(\.vm) == ["db", "web1", "web2", "web3"])
         #expect(restarts.map(\.wave) == [1, 2, 2, 3])
         #expect(restarts.map(\.afterSeconds) == [1, 32, 32, 33])
@@ -72,7 +72,7 @@ struct HostLossTests {
         add("right", 600, host: 2)
         add("db", 500)
         add("scratch", 100, .unprotected)
-        let report = try #require(ReportBuilder(pool.view).loss(of: 1))
+        let report = try #require(ReportBuilder(pool.view).loss(of: [1]))
         #expect(report.restarts.isEmpty)
         #expect(report.losses.map(\.isProtected) == [true, false])
         #expect(report.losses.first?.reason.contains("lab1 has 400 MiB free") == true)

@@ -49,12 +49,16 @@ struct PlanTests {
         #expect(answer.planExists && answer.assignments == ["db": "c", "u": "d"])
     }
 
-    @Test("a VM goes to the host of its affinity where nothing is lost by it")
-    func affinity() throws {
+    @Test("a VM goes to the host of its rule where nothing is lost by it")
+    func rule() throws {
         let hosts = #",{"id":"c","memory_total_bytes":99999999999}"#
-        let vm = #",{"id":"x","memory_bytes":1048576,"ha_restart_priority":"restart","affinity":"b"}"#
-        let answer = try PoolQuestion(pool(vm, hosts: hosts)).answer(failures: 1)
-        #expect(answer.assignments == ["x": "b"])
+        let vm = #",{"id":"x","memory_bytes":1048576,"ha_restart_priority":"restart"}"#
+        var saved = try pool(vm, hosts: hosts)
+        saved.rules = try JSONDecoder().decode(
+            [PlacementRule].self,
+            from: Data(#"[{"name":"r","kind":"hosts","vms":["x"],"hosts":{"b":0}}]"#.utf8)
+        )
+        #expect(try PoolQuestion(saved).answer(failures: 1).assignments == ["x": "b"])
     }
 
     @Test("VMs that are too large to be added up are refused, and the largest that are not are planned")

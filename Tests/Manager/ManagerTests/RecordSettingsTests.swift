@@ -18,7 +18,9 @@ struct RecordSettingsTests {
         var change = PoolSettingsChange([
             "ha-host-failures-to-tolerate": "1", "ha-allow-overcommit": "true", "parallel-moves": "3",
             "stop-grace": "9s", "migration-limit": "8s", "guest-state-directory": "/s",
-            "on-guest-storage-loss": "wait", "protect-new-vms": "true", "test-failover-after": "never",
+            "on-guest-storage-loss": "wait", "protect-new-vms": "true", "shutdown-limit": "50s",
+            "on-uplink-loss": "stay",
+            "test-failover-after": "never",
         ])
         change.alerts = mail(to: "a@x")
         #expect(Set(change.settings.keys) == Set(RecordSettings.keys))

@@ -9,7 +9,7 @@ struct VMSpecTests {
     /// A value other than the default for every key.
     private static let texts = [
         "ha-restart-priority": "best-effort", "order": "-1", "start-delay": "30s", "memory": "4096MiB",
-        "on-guest-shutdown": "stay-off", "anti-affinity-group": "web", "affinity": "2", "agile": "false",
+        "on-guest-shutdown": "stay-off", "devices": "wan,gpu", "agile": "false",
         "ready": "agent", "ready-timeout": "20s", "guest-heartbeat": "40s", "restart-budget": "5",
         "on-host-shutdown": "wait", "on-guest-storage-loss": "wait", "early-start": "links-down",
         "hook-provides-disks": "true",

@@ -74,6 +74,24 @@ extension AuditFinding.Kind {
         "Some protected VMs would stay down after a host failure.",
         remedy: "'holdfast pool status' says what would help."
     )
+    static let ruleBroken = Self(
+        "rule-broken",
+        .warning,
+        "The VMs do not run where the operator wants them.",
+        remedy: "Run 'holdfast pool rebalance'."
+    )
+    static let rackNotTolerated = Self(
+        "rack-not-tolerated",
+        .warning,
+        "One failure can keep protected VMs down.",
+        remedy: "'holdfast host what-if RACK' says why."
+    )
+    static let deadUplink = Self(
+        "dead-uplink",
+        .warning,
+        "On that host the VM is cut off from its network. The host is its last choice.",
+        remedy: "Check the cable and the switch port; 'ip link' shows NO-CARRIER."
+    )
     static let noRoomReserved = Self(
         "no-room-reserved",
         .note,

@@ -165,6 +165,7 @@ extension AuditFinding {
     /// What keeps VMs from starting or migrating.
     static func of(_ report: PoolCheckReport) -> [AuditFinding] {
         mixed(report.versions ?? [:])
+            + (report.brokenRules ?? []).map { AuditFinding(.ruleBroken, $0.text) }
             + report.findings.map { finding in
                 let kind: Kind =
                     switch finding.kind {
@@ -173,6 +174,7 @@ extension AuditFinding {
                     case .notChecked: .vmNotChecked
                     case .duplicateMAC: .duplicateMAC
                     case .medium: .vmMedium
+                    case .uplink: .deadUplink
                     case .nfs: .nfsMount
                     case .earlyStart: .noEarlyStart
                     case .migration: .vmCannotMigrate
@@ -195,11 +197,21 @@ extension AuditFinding {
 
     /// What is wrong with the room for failures.
     static func of(_ plan: PoolPlanReport, vmCount: Int) -> [AuditFinding] {
+        var findings = (plan.answer.rackLosses ?? [:]).filter { !$0.value.isEmpty }.sorted { $0.key < $1.key }
+            .map {
+                AuditFinding(
+                    .rackNotTolerated,
+                    "if the rack \($0.key) fails, \($0.value.prefix(8).joined(separator: ", ")) would stay down"
+                )
+            }
         if plan.isOvercommitted {
-            return [AuditFinding(.overCommitted, "the pool cannot tolerate the configured host failures")]
+            findings.append(
+                AuditFinding(.overCommitted, "the pool cannot tolerate the configured host failures")
+            )
+        } else if vmCount > 0, plan.failuresToTolerate ?? 0 == 0 {
+            findings.append(AuditFinding(.noRoomReserved, "no memory is reserved for host failures"))
         }
-        guard vmCount > 0, plan.failuresToTolerate ?? 0 == 0 else { return [] }
-        return [AuditFinding(.noRoomReserved, "no memory is reserved for host failures")]
+        return findings
     }
 }
 

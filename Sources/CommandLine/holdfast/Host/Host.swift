@@ -6,7 +6,8 @@ struct Host: ParsableCommand {
     static let configuration = CommandConfiguration(
         abstract: "List hosts, take them out of the liveset, or confirm that they are dead.",
         subcommands: [
-            HostList.self, HostMaintenance.self, HostWhatIf.self, HostFence.self, HostLeave.self,
+            HostList.self, HostSetting.self, HostMaintenance.self, HostWhatIf.self, HostFence.self,
+            HostLeave.self,
             HostEvacuate.self,
             HostStay.self,
             HostConfirmDead.self,

@@ -53,7 +53,11 @@ struct ShutdownEvacuation {
         var report = try look()
         let (total, seconds) = (report.steps.count, report.shutdownSeconds ?? 0)
         try output.show(report) { _ in
-            let lines = report.steps.map { "\($0.vm) \($0.atShutdown ?? "")" }
+            // The other hosts may be about to shut down too, so only a dry run predicts.
+            let lines =
+                isDry
+                ? report.steps.map { "\($0.vm) \($0.atShutdown ?? "")" }
+                : ["emptying \(host) of \(report.steps.map(\.vm).joined(separator: ", "))"]
             return total == 0
                 ? "no VM of the pool runs on \(host)"
                 : (lines + ["this takes at most \(seconds) s"]).joined(separator: "\n")
@@ -63,7 +67,7 @@ struct ShutdownEvacuation {
         var command = HostMaintenanceCommand(host: host, isOn: true)
         (command.isShutdown, command.by) = (true, by)
         _ = try connection.ask(.manager, command)
-        var progress = ProgressBar(output)
+        var shown: Set<String> = []
         let begun = BootClock().now()
         while true {
             let held = report.heldVMs ?? []
@@ -82,9 +86,11 @@ struct ShutdownEvacuation {
             usleep(300_000)
             // The manager may be restarting.
             report = (try? look()) ?? report
-            let done = max(0, total - report.steps.count)
-            guard total > 0 else { continue }
-            progress.show("\(ProgressBar.bar(done, of: total))  \(done) of \(total) VMs have left")
+            for (vm, outcome) in (report.outcomes ?? [:]).sorted(by: { $0.key < $1.key })
+            where shown.insert(vm).inserted && !output.json {
+                print("\(vm) \(outcome)")
+                fflush(nil)
+            }
         }
     }
 

@@ -53,8 +53,14 @@ enum HostListText {
         }
     }
 
-    /// The host's problems or, if it has none, why it accepts no VMs.
+    /// The host's problems or, if it has none, why it accepts no VMs; then its settings.
     private static func note(of host: HostSummary, among hosts: [HostSummary]) -> String {
+        let settings = (host.settings ?? [:]).sorted { $0.key > $1.key }.map { "\($0.key)=\($0.value)" }
+        return [remark(on: host, among: hosts), settings.joined(separator: " ")].filter { !$0.isEmpty }
+            .joined(separator: "; ")
+    }
+
+    private static func remark(on host: HostSummary, among hosts: [HostSummary]) -> String {
         if host.isInMaintenance { return "is in maintenance" }
         let check = EnableCheck.Host(host, among: hosts)
         let errors = check.obstacles + check.remarks

@@ -13,6 +13,9 @@ struct HostMaintenance: VMRequest {
             request is refused if a VM cannot migrate, or if the pool could no longer tolerate the configured \
             failures. The refusal names each affected VM. A host in maintenance counts as one failure. \
             --dry-run makes the same checks and changes nothing.
+            A migration waits for a running backup. If one fails three times, the command shows why and ends. \
+            With --restart, a VM that cannot migrate is shut down and restarted on another host.
+
             off: the host joins again; with --move-back its VMs return.
 
             EXAMPLE: holdfast host maintenance on lab2 --dry-run
@@ -35,6 +38,8 @@ struct HostMaintenance: VMRequest {
     @Flag(help: "Show where each VM would go, and change nothing.")
     var dryRun = false
 
+    @Flag(help: "With 'on': shut down the VMs that cannot migrate, and restart them on other hosts.")
+    var restart = false
     @Flag(help: "With 'off': migrate the evacuated VMs back.")
     var moveBack = false
 
@@ -55,15 +60,17 @@ struct HostMaintenance: VMRequest {
     @OptionGroup var output: Output
 
     func validate() throws {
-        guard !dryRun || state == .on else {
-            throw ValidationError("--dry-run works only with 'on'")
+        guard !(dryRun || restart) || state == .on else {
+            throw ValidationError("--dry-run and --restart work only with 'on'")
         }
     }
 
     func run() throws {
         let name = try host ?? connection.ask(.manager, ManagerStatusCommand()).host
         if dryRun {
-            let report = try connection.ask(.manager, HostEvacuationCommand(host: name))
+            var question = HostEvacuationCommand(host: name)
+            question.restarts = restart
+            let report = try connection.ask(.manager, question)
             try output.show(report) { EvacuationText.of(report, $0) }
             if report.refusal != nil || report.steps.contains(where: { $0.target == nil }) {
                 throw ExitCode(ExitStatus.refused.rawValue)
@@ -72,6 +79,7 @@ struct HostMaintenance: VMRequest {
         }
         var command = HostMaintenanceCommand(host: name, isOn: state == .on)
         command.movesBack = moveBack
+        command.restarts = restart ? true : nil
         command.by = asker.name
         try request(command)
         if state == .on, untilLeft > 0, !noWait, waiting.wait > 0 { try waitUntilLeft(name) }
@@ -90,6 +98,16 @@ struct HostMaintenance: VMRequest {
             most = max(most, report.steps.count)
             let line = EvacuationText.progress(report, of: most)
             progress.show(line)
+            if !restart, let step = report.steps.first(where: { $0.isGivenUp == true }),
+                !report.steps.contains(where: \.isMoving)
+            {
+                throw CommandFailure(
+                    .refused,
+                    "\(step.vm) does not migrate: \(step.failure ?? ""). \(name) stays in maintenance."
+                        + " Remove the cause and repeat the command,"
+                        + " or add --restart to shut the VM down and restart it elsewhere"
+                )
+            }
             guard waited < untilLeft else {
                 throw CommandFailure(
                     .timedOut,
@@ -106,7 +124,11 @@ struct HostMaintenance: VMRequest {
 enum EvacuationText {
     static func of(_ report: EvacuationReport, _ ink: Ink) -> String {
         var lines = report.steps.map { step in
-            if let target = step.target { return "\(ink.strong(step.vm)) goes to \(target)" }
+            if let target = step.target {
+                let how = step.isRestart == true ? "is shut down, and restarted on" : "goes to"
+                return "\(ink.strong(step.vm)) \(how) \(target)"
+                    + (step.waitsFor.map { ", once \($0) has ended" } ?? "")
+            }
             return ink.bad("! ") + "\(step.vm) cannot leave: \(step.reason ?? "no host can run it")"
         }
         if lines.isEmpty { lines.append("no VM runs on \(report.host)") }
@@ -124,6 +146,15 @@ enum EvacuationText {
         var line = "\(ProgressBar.bar(done, of: most))  \(done) of \(most) VMs moved"
         if !moving.isEmpty { line += "; moving: \(moving.joined(separator: ", "))" }
         if !stuck.isEmpty { line += "; cannot move: \(stuck.joined(separator: "; "))" }
+        for step in report.steps where !step.isMoving && step.target != nil {
+            if step.isRestart == true {
+                line += "; \(step.vm) is shut down for a restart"
+            } else if let job = step.waitsFor {
+                line += "; \(step.vm) waits for \(job)"
+            } else if let failure = step.failure {
+                line += "; the migration of \(step.vm) has failed: \(failure)"
+            }
+        }
         if report.steps.isEmpty { line += "; leaving the liveset" }
         return line
     }

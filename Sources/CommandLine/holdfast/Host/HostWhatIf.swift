@@ -17,7 +17,7 @@ struct HostWhatIf: ParsableCommand {
             """
     )
 
-    @Argument(help: "The host.")
+    @Argument(help: "The host, or a rack.")
     var host: String
 
     @OptionGroup var connection: Connection

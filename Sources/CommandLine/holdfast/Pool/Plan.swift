@@ -35,7 +35,9 @@ struct Plan: ParsableCommand {
     @Option(help: ArgumentHelp("How many failures the pool must tolerate.", valueName: "n"))
     var failures = 0
 
-    @Option(help: ArgumentHelp("Comma-separated hosts that count as already failed.", valueName: "hosts"))
+    @Option(
+        help: ArgumentHelp("Comma-separated hosts or racks that count as already failed.", valueName: "hosts")
+    )
     var fail: String?
 
     @Flag(help: "Show why the pool cannot tolerate one more failure, and what would help.")

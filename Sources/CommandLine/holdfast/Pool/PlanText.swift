@@ -8,7 +8,21 @@ struct PlanText {
     let ink: Ink
 
     var text: String {
-        ([verdict, tolerance] + assignments + refusals + explanation).joined(separator: "\n")
+        ([verdict, tolerance] + assignments + refusals + Self.racksAndRules(answer, ink) + explanation)
+            .joined(separator: "\n")
+    }
+
+    static func racksAndRules(_ answer: PoolAnswer, _ ink: Ink) -> [String] {
+        let racks = (answer.rackLosses ?? [:]).sorted { $0.key < $1.key }
+        let safe = racks.filter(\.value.isEmpty).map(\.key)
+        return
+            (safe.isEmpty ? [] : ["racks that it can lose, one at a time: \(safe.joined(separator: ", "))"])
+            + racks.filter { !$0.value.isEmpty }.map { rack, vms in
+                let more = vms.count > 8 ? " and \(vms.count - 8) more" : ""
+                return ink.warning("~ ")
+                    + "if the rack \(rack) fails, \(vms.prefix(8).joined(separator: ", "))\(more) would stay down"
+            }
+            + (answer.brokenRules ?? []).map { ink.warning("! ") + $0.text }
     }
 
     private var verdict: String {

@@ -49,8 +49,8 @@ struct PoolImport: VMRequest {
         discussion: """
             VMs that the pool already has are not changed, so it is safe to repeat this command. An imported \
             VM that should run is started once every host of the export has joined and reported that it does \
-            not run it, or is confirmed off with 'holdfast host confirm-off'. An affinity \
-            for a host that is no longer in the pool is dropped.
+            not run it, or is confirmed off with 'holdfast host confirm-off'. Rules are imported as \
+            they are; the racks and devices of hosts that the pool does not have are dropped.
 
             The pool keeps its own heartbeat networks and addresses. If other settings of the daemons differ, the \
             command asks first, and changes them after the VMs are imported.

@@ -10,7 +10,8 @@ struct PoolCommands: ParsableCommand {
             PoolHistory.self,
             PoolAddress.self,
             PoolNetwork.self, PoolVersions.self,
-            PoolStatus.self, PoolCheck.self, PoolComputeMax.self, PoolExport.self,
+            PoolStatus.self, PoolCheck.self, PoolComputeMax.self, PoolRebalance.self, PoolShutDown.self,
+            PoolExport.self,
             PoolImport.self, PoolRecover.self, PoolRehearsal.self,
             PoolDisable.self, PoolEnable.self, PoolSetMaster.self, PoolForceForm.self, PoolKeyCommands.self,
         ]

@@ -7,8 +7,9 @@ struct PoolStatus: ParsableCommand {
         commandName: "status",
         abstract: "Show how many host failures the pool can tolerate, what limits that, and what would help.",
         discussion: """
-            The exit status is 3 if the pool cannot tolerate the configured number of failures, or if a \
-            protected VM is bound to its host and would stay down.
+            The exit status is 3 if the pool cannot tolerate the configured number of failures, if a \
+            protected VM is bound to its host and would stay down, or if a rule is broken. If hosts name their \
+            racks, it also says whether the pool survives the loss of each rack.
 
             EXAMPLE: holdfast pool status
             """
@@ -20,7 +21,7 @@ struct PoolStatus: ParsableCommand {
     func run() throws {
         let report = try connection.ask(.manager, PoolPlanCommand())
         try output.show(report) { PoolStatusText(report: report, ink: $0).text }
-        if report.isOvercommitted || !report.exceptions.isEmpty {
+        if report.isOvercommitted || !report.exceptions.isEmpty || report.answer.brokenRules != nil {
             throw ExitCode(ExitStatus.reduced.rawValue)
         }
     }
@@ -48,6 +49,7 @@ struct PoolStatusText {
         lines += bound.map { vm in
             ink.warning("~ ") + "\(vm): \(report.answer.reasons[vm] ?? "it is not agile")"
         }
+        lines += PlanText.racksAndRules(report.answer, ink)
         if let breach = report.answer.breach {
             lines.append("what breaks it \(breach.occasion): \(breach.sentence)")
             lines += breach.remedies.map { "what would help: \($0)" }

@@ -157,9 +157,7 @@ struct VMProtect: VMRequest {
         }
         outcome.refusals += try ask(homesOf: new) { host, uuids in
             var command = VMProtectionCommand(ProtectionRequest(host: host, uuids: uuids, spec: spec))
-            (command.affinity, command.by) = (
-                set.byKey[VMSpec.affinityKey].flatMap { $0.isEmpty ? nil : $0 }, asker.name
-            )
+            command.by = asker.name
             return command
         }
         let old = before.vms.filter(choice.includes)

@@ -95,7 +95,7 @@ struct VMRegister: VMRequest {
     func run() throws {
         let text: String? = if let definition { try TextFile.read(definition) } else { nil }
         var command = VMRegisterCommand(vm: name, spec: try VMSpec(settings))
-        command.affinity = settings.byKey[VMSpec.affinityKey].flatMap { $0.isEmpty ? nil : $0 }
+
         command.host = host
         command.start = start
         command.by = asker.name

@@ -40,10 +40,10 @@ struct VMSet: VMRequest {
 }
 
 extension VMSpec {
-    /// The defaults with these settings, apart from the affinity: only the manager knows the hosts.
+    /// The defaults with these settings.
     init(_ settings: [Assignment]) throws(ValidationError) {
         do throws(SettingError) {
-            self = try VMSpec().applying(settings.byKey.filter { $0.key != VMSpec.affinityKey })
+            self = try VMSpec().applying(settings.byKey)
         } catch { throw ValidationError(error.description) }
     }
 }

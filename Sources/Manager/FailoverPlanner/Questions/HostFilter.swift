@@ -12,9 +12,11 @@ package struct HostFilter {
         var networks: Set<String>?
     }
     private let offers: [Offer]
+    let rules: RuleBook
 
-    package init(_ hosts: [SavedPool.Host]) {
-        offers = hosts.map { host in
+    package init(_ pool: SavedPool) {
+        rules = RuleBook(pool.rules ?? [], hosts: pool.hosts.map(\.id), racks: pool.hosts.map(\.rack))
+        offers = pool.hosts.map { host in
             Offer(
                 name: host.id,
                 cpuCount: host.cpuCount,
@@ -47,7 +49,7 @@ package struct HostFilter {
         if let has = offer.cpuModels, let needs = vm.cpuModel, !has.contains(needs) {
             return Self.noModel(needs)
         }
-        return vm.obstacles?[offer.name]
+        return vm.obstacles?[offer.name] ?? rules.objection(to: vm.id, on: row)
     }
 
     /// Why no second host could take a VM over; nil when one could, if it had the memory.
@@ -55,11 +57,11 @@ package struct HostFilter {
         guard vm.agile else {
             return vm.agileObstacle ?? "it is not agile (local disk, or a device passed through)"
         }
+        guard offers.count > 1, allowed(vm).count < 2 else { return nil }
         let obstacles = offers.indices.compactMap { row in
             obstacle(vm, on: row).map { "\(offers[row].name) \($0)" }
         }
-        guard offers.count > 1, obstacles.count >= offers.count - 1 else { return nil }
-        return obstacles.joined(separator: "; ")
+        return obstacles.prefix(8).joined(separator: "; ")
     }
 
     package static func noStorage(_ storage: String) -> String { "does not reach \(storage)" }

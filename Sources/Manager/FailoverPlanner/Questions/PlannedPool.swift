@@ -16,11 +16,15 @@ struct PlannedPool {
     private(set) var starts: [String: HostIndex] = [:]
     /// Which hosts a VM could run on.
     let filter: HostFilter
-    private let hosts: [SavedPool.Host]
+    let hosts: [SavedPool.Host]
+    /// All VMs of the file.
+    let vms: [SavedPool.VM]
+    /// The hosts of the running VMs, by name.
+    private(set) var places: [String: HostIndex] = [:]
 
     /// Converts a saved pool that has been validated.
     init(_ pool: SavedPool) {
-        let filter = HostFilter(pool.hosts)
+        let filter = HostFilter(pool)
         var rows: [String: HostIndex] = [:]
         for (row, host) in pool.hosts.enumerated() { rows[host.id] = HostIndex(row) }
         func home(_ vm: SavedPool.VM) -> HostIndex? {
@@ -28,9 +32,11 @@ struct PlannedPool {
         }
         var free = pool.hosts.map { $0.memoryTotalBytes - $0.memoryOverheadBytes }
         var (movable, bound, others) = ([SavedPool.VM](), [SavedPool.VM](), [SavedPool.VM]())
+        var places: [String: HostIndex] = [:]
         for vm in pool.vms {
             let home = home(vm)
             if let home { free[home.row] -= vm.sizeBytes }
+            if let home, pool.hosts[home.row].live { places[vm.id] = home }
             // A host that lives and takes no VMs is being emptied.
             let leaves = home.map { pool.hosts[$0.row].live && !pool.hosts[$0.row].enabled } ?? false
             let isBound = (vm.isProtected || leaves) && filter.migrationBlocker(of: vm) != nil
@@ -42,14 +48,27 @@ struct PlannedPool {
             if vm.haAlwaysRun, home == nil || (leaves && !isBound) { others.append(vm) }
         }
         let vms = movable.map { vm in
-            LoadedVM(
+            var loaded = LoadedVM(
                 name: vm.id,
                 size: vm.sizeBytes,
                 home: home(vm),
                 allowed: filter.allowed(vm)
             )
+            let avoided = HostSet(rows: (vm.avoided ?? []).compactMap { rows[$0]?.row })
+            loaded.order = vm.order
+            loaded.penalties = filter.rules.penalties(of: vm.id, avoiding: avoided, rowCount: free.count)
+            return loaded
         }
-        load = PoolLoad(alive: Self.alive(pool.hosts), free: free, vms: vms)
+        // The VMs of a host that is being emptied are no reason for others to come.
+        let alive = Self.alive(pool.hosts)
+        let staying = places.filter { alive.contains($0.value) }
+        load = PoolLoad(
+            alive: alive,
+            free: free,
+            vms: vms,
+            bonds: filter.rules.bonds(among: vms) { staying[$0].map { [$0] } ?? [] }
+        )
+        (self.places, self.vms) = (places, pool.vms)
         (self.movable, self.bound, self.filter, hosts) = (movable, bound, filter, pool.hosts)
         if !others.isEmpty { start(others) }
     }
@@ -61,9 +80,11 @@ struct PlannedPool {
     }
 
     private mutating func start(_ others: [SavedPool.VM]) {
-        var left = load.free
+        var (left, all) = (load.free, places.filter { load.alive.contains($0.value) })
+        func place(_ vm: String) -> [HostIndex] { all[vm].map { [$0] } ?? [] }
         if !load.homeless.isEmpty {
             let first = assignment(failures: 0).hosts
+            all.merge(first) { $1 }
             for vm in load.vms { first[vm.name].map { left[$0.row] -= vm.size } }
         }
         var taken = load.free
@@ -77,29 +98,36 @@ struct PlannedPool {
                 let isElsewhere = !vm.agile && (vm.residentOn ?? name(host)) != name(host)
                 return !isElsewhere && left[host.row] >= vm.sizeBytes
                     && filter.obstacle(vm, on: host.row) == nil
+                    && filter.rules.conflict(of: vm.id, on: host, place) == nil
+                    && filter.rules.separation(of: vm.id, on: host, place) == nil
             }
-            let preferred = self.preferred(of: vm).flatMap { fitting.contains($0) ? $0 : nil }
-            guard let host = preferred ?? fitting.max(by: { left[$0.row] < left[$1.row] }) else { continue }
+            guard let host = fitting.max(by: { left[$0.row] < left[$1.row] }) else { continue }
+            all[vm.id] = host
             left[host.row] -= vm.sizeBytes
             taken[host.row] -= vm.sizeBytes
             starts[vm.id] = host
         }
-        load = PoolLoad(alive: load.alive, free: taken, vms: load.vms)
+        load = PoolLoad(
+            alive: load.alive,
+            free: taken,
+            vms: load.vms,
+            bonds: filter.rules.bonds(among: load.vms, place)
+        )
+    }
+
+    /// The load after these running VMs have migrated, which leaves `free` on the hosts.
+    func load(moving moved: [String: HostIndex], free: [Int]) -> PoolLoad {
+        var vms = load.vms
+        for index in vms.indices { vms[index].home = moved[vms[index].name] ?? vms[index].home }
+        let bonds = filter.rules.bonds(among: vms) { vm in
+            (moved[vm] ?? starts[vm] ?? places[vm]).flatMap { load.alive.contains($0) ? [$0] : nil } ?? []
+        }
+        return PoolLoad(alive: load.alive, free: free, vms: vms, bonds: bonds)
     }
 
     /// Where the VMs of the load that have no host are to go.
     func assignment(failures: Int) -> RestartAssignment {
-        RestartAssignment(
-            load,
-            failures: failures,
-            groups: movable.map(\.antiAffinityGroup),
-            orders: movable.map(\.order),
-            preferences: movable.map(preferred)
-        )
-    }
-
-    private func preferred(of vm: SavedPool.VM) -> HostIndex? {
-        vm.affinity.flatMap { preferred in load.alive.first { name($0) == preferred } }
+        RestartAssignment(load, failures: failures)
     }
 
     /// Whether a bound VM neither runs nor has a host to be started on.

@@ -7,25 +7,38 @@ package struct PoolQuestion {
     private let before: PlannedPool
     /// The pool after the named hosts have failed; nil where none was named.
     private let after: PlannedPool?
+    private let racks: [String?]
+
     private var now: PlannedPool { after ?? before }
 
-    /// The question about `pool` where the hosts with these names have failed.
+    /// The question about `pool` where the hosts or racks with these names have failed.
     package init(_ pool: SavedPool, failing names: [String] = []) throws(SavedPoolError) {
         try pool.check()
         var later = pool
         for name in names {
-            guard let row = pool.hosts.firstIndex(where: { $0.id == name }) else {
-                throw .noSuchHost(name, known: pool.hosts.map(\.id))
-            }
-            later.hosts[row].live = false
+            let named = pool.hosts.indices.filter { pool.hosts[$0].id == name }
+            let rows = named.isEmpty ? pool.hosts.indices.filter { pool.hosts[$0].rack == name } : named
+            guard !rows.isEmpty else { throw .noSuchHost(name, known: pool.hosts.map(\.id)) }
+            for row in rows { later.hosts[row].live = false }
         }
         before = PlannedPool(pool)
+        racks = pool.hosts.map(\.rack)
         after = names.isEmpty ? nil : PlannedPool(later)
     }
 
     /// What breaks the pool with `failures` more failures; nil when it can take them.
     package func breach(failures: Int, budget: Int) -> PoolAnswer.Explanation? {
         ToleranceQuestion(now.load, budget: budget).breach(failures).map(explain)
+    }
+
+    /// The fewest migrations found that mend rules, leave dead uplinks and restore `failures`.
+    package func rebalancing(failures: Int) -> Rebalancing {
+        Rebalancer(now, failures: failures, budget: 1_500_000).plan()
+    }
+
+    /// One migration of these VMs that is an improvement by itself; nil if there is none.
+    package func improvement(among vms: Set<String>, failures: Int) -> Rebalancing.Move? {
+        Rebalancer(now, failures: failures, budget: 200_000).step(among: vms)
     }
 
     /// The answer, for `failures` more failures.
@@ -46,7 +59,22 @@ package struct PoolQuestion {
         }
         answer.breach = breach.map(explain)
         answer.witness = answer.breach?.hosts ?? []
+        let broken = now.filter.rules.broken(usable: now.load.alive) { now.places[$0] }
+        answer.brokenRules = broken.isEmpty ? nil : broken
+        for rack in Set(racks.compactMap(\.self)) {
+            answer.rackLosses = (answer.rackLosses ?? [:]).merging([rack: losses(with: rack)]) { $1 }
+        }
         return answer
+    }
+
+    /// The protected VMs that stay down if all hosts of the rack fail at once.
+    private func losses(with rack: String) -> [String] {
+        let hosts = HostSet(rows: racks.indices.filter { racks[$0] == rack })
+        let bound = now.bound.map(\.id).filter {
+            (now.places[$0] ?? now.starts[$0]).map(hosts.contains) ?? true
+        }
+        return (RestartAssignment(now.load.without(hosts), failures: 0, budget: 200_000).unplaced + bound)
+            .sorted()
     }
 
     /// Where VMs without a host are to go, and why others find none.
@@ -68,12 +96,21 @@ package struct PoolQuestion {
     private func refusal(_ vm: SavedPool.VM, _ assignment: RestartAssignment) -> String {
         var left = now.load.free
         for other in now.load.vms { assignment.hosts[other.name].map { left[$0.row] -= other.size } }
+        func place(_ vm: String) -> [HostIndex] {
+            (assignment.hosts[vm] ?? now.places[vm]).map { [$0] } ?? []
+        }
+        let rules = now.filter.rules
+        let mates = now.movable.filter {
+            $0.id != vm.id && assignment.unplaced.contains($0.id) && rules.group(of: vm.id).contains($0.id)
+        }
+        let group = mates.isEmpty ? "" : " on one host with \(mates.map(\.id).joined(separator: ", "))"
         let reasons = now.load.alive.map { host in
-            now.filter.obstacle(vm, on: host.row).map { "\(now.name(host)) \($0)" }
+            (now.filter.obstacle(vm, on: host.row) ?? rules.conflict(of: vm.id, on: host, place)
+                ?? rules.separation(of: vm.id, on: host, place)).map { "\(now.name(host)) \($0)" }
                 ?? "\(now.name(host)) has \(MemoryText.of(max(0, left[host.row]))) left"
         }
         let hosts = reasons.isEmpty ? "no host is left" : reasons.joined(separator: "; ")
-        return "it needs \(MemoryText.of(vm.sizeBytes)); \(hosts)"
+        return "it needs \(MemoryText.of(vm.sizeBytes))\(group); \(hosts)"
     }
 
     private func obstacle(_ vm: SavedPool.VM) -> String {
@@ -83,7 +120,7 @@ package struct PoolQuestion {
     }
 
     private func explain(_ breach: Breach) -> PoolAnswer.Explanation {
-        PoolAnswer.Explanation(
+        var explanation = PoolAnswer.Explanation(
             failures: breach.failures,
             isProven: breach.isProven,
             hosts: breach.witness.map(now.name),
@@ -99,5 +136,15 @@ package struct PoolQuestion {
                 }
             }
         )
+        let rules = Set(
+            breach.vms.flatMap(now.filter.rules.rules(of:)).filter { $0.isRequired && $0.kind != .hosts }
+        )
+        if breach.isByRule, !rules.isEmpty {
+            let words = rules.map {
+                $0.isClaim == true ? "another VM needs \($0.name)" : "the rule '\($0.name)' leaves no host"
+            }
+            explanation.rule = words.sorted().prefix(3).joined(separator: ", ")
+        }
+        return explanation
     }
 }

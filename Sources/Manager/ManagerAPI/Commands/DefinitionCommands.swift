@@ -41,6 +41,8 @@ package struct PoolCheckReport: Codable, Sendable, Equatable {
             case earlyStart
             /// One host would start it with an empty drive.
             case medium
+            /// One of its networks has lost its cable on a host.
+            case uplink
             /// It is not in the pool.
             case unprotected
             /// No host can check a part of it before a start.
@@ -60,6 +62,7 @@ package struct PoolCheckReport: Codable, Sendable, Equatable {
     package var unstartable: [String] = []
     /// The VMs that no host but their home can start.
     package var bound: [String]?
+    package var brokenRules: [BrokenRule]?
     /// The hosts that have not checked the newest definitions.
     package var unanswered: [String] = []
     /// By host.
@@ -86,8 +89,7 @@ package struct VMProtectionCommand: AdminCommand {
     package typealias Reply = RequestStatus
     package static let name = "vm-protection"
     package var change: ProtectionRequest
-    /// The preferred host, by name; the manager puts its row into the spec.
-    package var affinity: String?
+
     /// The operator, for the ledger.
     package var by: String?
 

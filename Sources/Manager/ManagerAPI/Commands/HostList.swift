@@ -45,6 +45,8 @@ package struct HostSummary: Codable, Sendable, Equatable {
     package var clockAheadSeconds: Int64?
     /// What it reports about itself; nil while its manager is silent, or does not report it.
     package var facts: HostFacts?
+    /// What `host set` has set; nil if nothing.
+    package var settings: [String: String]?
     /// Why it takes no VMs; nil when it does.
     package var objection: String?
 

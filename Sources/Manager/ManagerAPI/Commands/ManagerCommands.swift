@@ -64,14 +64,13 @@ package struct VMRegisterCommand: AdminCommand {
     package var host: String?
     /// False: it is registered and stays off.
     package var start: Bool?
-    /// The preferred host, by name; the manager puts its row into the spec.
-    package var affinity: String?
+
     /// The operator, for the ledger.
     package var by: String?
 
     // `command` on the wire is the request's own word.
     private enum CodingKeys: String, CodingKey {
-        case vm, spec, definition, host, start, affinity, by
+        case vm, spec, definition, host, start, by
         case command = "program"
     }
 

@@ -16,8 +16,7 @@ package struct VMReport: Codable, Sendable, Equatable {
     package var startDelaySeconds = 0
     /// The memory it takes, in MiB.
     package var memoryMiB = 0
-    /// The preferred host; nil for none.
-    package var affinity: String?
+
     /// It should run.
     package var isWantedOn = false
     /// The order that it runs by: `e7-12`.
@@ -40,6 +39,8 @@ package struct VMReport: Codable, Sendable, Equatable {
     package var earlyStartObstacle: String?
     /// Why it is not started without `vm start --force`.
     package var doubt: String?
+    /// It migrates, or is about to.
+    package var isMoving: Bool?
     /// It runs, and its readiness check has not passed yet.
     package var awaitsReadiness: Bool?
     /// When each host last started a stand-in for it, in seconds since 1970; the eight newest, in `vm list`.
@@ -161,8 +162,9 @@ package struct ManagerStatusReport: Codable, Sendable, Equatable {
     package var writeAgeMilliseconds: Int64?
     /// Hosts whose manager is silent.
     package var silent: [String] = []
-    /// What keeps this manager or another member's from restarting VMs.
+    /// What keeps this manager or another member's from restarting VMs, and the broken rules.
     package var faults: [String]?
+
     /// How many VMs of the pool's hosts are not protected, as a sentence; nil while that is not known.
     package var unprotected: String?
     /// What is wrong, as text; empty when all is well.

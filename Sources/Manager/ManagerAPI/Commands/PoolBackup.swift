@@ -35,6 +35,7 @@ package struct PoolBackup: Codable, Hashable, Sendable {
             matched.vms[index].host = vm.host.flatMap(newRow)
             matched.vms[index].spec.affinity = vm.spec.affinity.flatMap(newRow)
         }
+        matched.settings?.hosts = settings?.hosts?.filter { names.contains($0.key) }
         if let failures = settings?.failuresToTolerate {
             matched.settings?.failuresToTolerate = min(failures, names.count - 1)
         }

@@ -8,8 +8,11 @@ package struct PoolPlanCommand: AdminQuestion {
     package typealias Reply = PoolPlanReport
     /// The command name on the wire.
     package static let name = "pool-plan"
-    /// Creates the command.
-    package init() {}
+
+    /// Only `PoolPlanReport.pool` and the failures to tolerate are wanted, as of this moment.
+    package var isFresh: Bool?
+
+    package init(isFresh: Bool? = nil) { self.isFresh = isFresh }
 }
 
 /// `pool-set`: change settings of the pool; what is left out stays as it is.
@@ -119,6 +122,10 @@ package struct HostMaintenanceCommand: AdminCommand {
     package var isShutdown: Bool?
     /// Only notes that the host, if it is in maintenance, is switched off.
     package var confirmsOff: Bool?
+    /// VMs that cannot migrate are shut down, and restarted on other hosts.
+    package var restarts: Bool?
+    /// All hosts shut down, or no longer do so.
+    package var poolShutdown: PoolShutdown?
     /// For `fence verify`: the host is emptied, and stays a member.
     package var staysMember: Bool?
     /// The operator, for the ledger.
@@ -139,6 +146,9 @@ package struct HostEvacuationCommand: AdminCommand {
     package static let name = "host-evacuation"
     /// The host, by name.
     package var host: String
+    /// As in `HostMaintenanceCommand`.
+    package var restarts: Bool?
+
     /// Asks about `host`.
     package init(host: String) { self.host = host }
 }
@@ -183,6 +193,14 @@ package struct EvacuationReport: Codable, Sendable, Equatable {
         package var isMoving: Bool
         /// What a shutdown of the host does to it.
         package var atShutdown: String?
+        /// It is shut down, and restarted on `target`.
+        package var isRestart: Bool?
+        /// What must end before it migrates.
+        package var waitsFor: String?
+        /// Why its last migration has failed.
+        package var failure: String?
+        /// The pool does not try to migrate it again.
+        package var isGivenUp: Bool?
 
         package init(vm: String, target: String?, reason: String?, isMoving: Bool = false) {
             (self.vm, self.target, self.reason, self.isMoving) = (vm, target, reason, isMoving)
@@ -203,6 +221,8 @@ package struct EvacuationReport: Codable, Sendable, Equatable {
     package var heldVMs: [String]?
     /// Its shutdown has been announced.
     package var isShuttingDown: Bool?
+    /// By VM: how each has left since the maintenance began, to follow its name.
+    package var outcomes: [String: String]?
 
     /// Creates an empty value.
     package init() {}

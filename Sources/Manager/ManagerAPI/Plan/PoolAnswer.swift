@@ -14,9 +14,11 @@ package struct PoolAnswer: Codable, Equatable, Sendable {
         package var missingBytes: Int
         /// What would help, the cheapest first.
         package var remedies: [String]
+        /// How rules keep those VMs from the hosts that have room; nil if they do not.
+        package var rule: String?
 
         enum CodingKeys: String, CodingKey {
-            case failures, hosts, vms, remedies
+            case failures, hosts, vms, remedies, rule
             case isProven = "is_proven"
             case missingBytes = "missing_bytes"
         }
@@ -74,6 +76,9 @@ package struct PoolAnswer: Codable, Equatable, Sendable {
     package var assignments: [String: String] = [:]
     /// What breaks the plan; nil if nothing does, because no protected VM can move.
     package var breach: Explanation?
+    package var brokenRules: [BrokenRule]?
+    /// By rack: the protected VMs that stay down if all its hosts fail; nil if no host names a rack.
+    package var rackLosses: [String: [String]]?
 
     package init() {}
 
@@ -85,6 +90,8 @@ package struct PoolAnswer: Codable, Equatable, Sendable {
         case maxFailuresAfter = "max_failures_after"
         case notRestartable = "not_restartable"
         case notAgile = "not_agile"
+        case brokenRules = "broken_rules"
+        case rackLosses = "rack_losses"
     }
 }
 
@@ -113,6 +120,9 @@ extension PoolAnswer.Explanation {
             case 1: "\(names) fails"
             default: "\(names) fail"
             }
+        if !vms.isEmpty, let rule {
+            return "\(cause), then no place for \(vms.joined(separator: ", ")): \(rule)"
+        }
         guard !vms.isEmpty else {
             return "\(cause), one after the other, the next one chosen by where the VMs were put"
         }

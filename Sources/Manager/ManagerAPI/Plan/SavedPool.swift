@@ -23,6 +23,8 @@ package struct SavedPool: Codable, Equatable, Sendable {
         package var storages: [String]?
         /// The networks that it is on; nil: all.
         package var networks: [String]?
+        /// The group of hosts that can fail together with it.
+        package var rack: String?
 
         package init(
             id: String,
@@ -73,10 +75,12 @@ package struct SavedPool: Codable, Equatable, Sendable {
         package var startDelay: Int
         /// `Running`, `Halted`, `Paused` or `Suspended`.
         package var powerState: String
-        /// VMs of one group are kept apart where that is possible.
-        package var antiAffinityGroup: String?
-        /// The preferred host.
-        package var affinity: String?
+        /// The hosts on which one of its networks has lost its cable.
+        package var avoided: [String]?
+        /// The hosts to which it cannot migrate now, although it could start there.
+        package var unreceiving: [String]?
+        /// Why it cannot migrate at all now.
+        package var hindrance: String?
         /// How many CPUs it needs.
         package var cpuCount: Int?
         /// The CPU model that it needs.
@@ -107,8 +111,7 @@ package struct SavedPool: Codable, Equatable, Sendable {
             order: Int,
             startDelay: Int,
             powerState: String,
-            antiAffinityGroup: String? = nil,
-            affinity: String? = nil,
+
             cpuCount: Int? = nil,
             cpuModel: String? = nil,
             storages: [String],
@@ -125,8 +128,7 @@ package struct SavedPool: Codable, Equatable, Sendable {
             self.order = order
             self.startDelay = startDelay
             self.powerState = powerState
-            self.antiAffinityGroup = antiAffinityGroup
-            self.affinity = affinity
+
             self.cpuCount = cpuCount
             self.cpuModel = cpuModel
             self.storages = storages
@@ -138,6 +140,8 @@ package struct SavedPool: Codable, Equatable, Sendable {
     package var hosts: [Host]
     /// The VMs.
     package var vms: [VM]
+    /// The placement rules.
+    package var rules: [PlacementRule]?
 
     /// A pool with these parts.
     package init(hosts: [Host], vms: [VM]) {
@@ -148,7 +152,7 @@ package struct SavedPool: Codable, Equatable, Sendable {
 
 extension SavedPool.Host: Codable {
     enum CodingKeys: String, CodingKey {
-        case id, enabled, live, storages, networks
+        case id, enabled, live, storages, networks, rack
         case memoryTotalBytes = "memory_total_bytes"
         case memoryOverheadBytes = "memory_overhead_bytes"
         case cpuCount = "cpu_count"
@@ -167,12 +171,13 @@ extension SavedPool.Host: Codable {
         cpuModels = try fields.decodeIfPresent([String].self, forKey: .cpuModels)
         storages = try fields.decodeIfPresent([String].self, forKey: .storages)
         networks = try fields.decodeIfPresent([String].self, forKey: .networks)
+        rack = try fields.decodeIfPresent(String.self, forKey: .rack)
     }
 }
 
 extension SavedPool.VM: Codable {
     enum CodingKeys: String, CodingKey {
-        case id, agile, order, affinity, storages, networks
+        case id, agile, order, storages, networks, obstacles, avoided, unreceiving, hindrance
         case memoryBytes = "memory_bytes"
         case overheadBytes = "overhead_bytes"
         case residentOn = "resident_on"
@@ -181,7 +186,6 @@ extension SavedPool.VM: Codable {
         case agileObstacle = "agile_obstacle"
         case startDelay = "start_delay"
         case powerState = "power_state"
-        case antiAffinityGroup = "anti_affinity_group"
         case cpuCount = "cpu_count"
         case cpuModel = "cpu_model"
     }
@@ -202,8 +206,10 @@ extension SavedPool.VM: Codable {
         startDelay = try fields.wholeIfPresent(.startDelay) ?? 0
         let usual = residentOn == nil ? "Halted" : "Running"
         powerState = try fields.decodeIfPresent(String.self, forKey: .powerState) ?? usual
-        antiAffinityGroup = try fields.decodeIfPresent(String.self, forKey: .antiAffinityGroup)
-        affinity = try fields.decodeIfPresent(String.self, forKey: .affinity)
+        obstacles = try fields.decodeIfPresent([String: String].self, forKey: .obstacles)
+        avoided = try fields.decodeIfPresent([String].self, forKey: .avoided)
+        unreceiving = try fields.decodeIfPresent([String].self, forKey: .unreceiving)
+        hindrance = try fields.decodeIfPresent(String.self, forKey: .hindrance)
         cpuCount = try fields.wholeIfPresent(.cpuCount)
         cpuModel = try fields.decodeIfPresent(String.self, forKey: .cpuModel)
         storages = try fields.decodeIfPresent([String].self, forKey: .storages) ?? []

@@ -14,12 +14,15 @@ package enum SavedPoolError: Error, Equatable, Sendable, CustomStringConvertible
     case unknownHost(vm: String, host: String)
     /// A host that was named and is not there.
     case noSuchHost(String, known: [String])
+    /// A rule is malformed.
+    case rule(String)
     /// A value is not one of the allowed words.
     case word(vm: String, field: String, value: String, allowed: [String])
 
     /// The message, with what is allowed.
     package var description: String {
         switch self {
+        case .rule(let defect): "rules: \(defect)"
         case .tooManyHosts(let count): "hosts: \(count) of them; a pool has 1 to 64"
         case .hostTwice(let name): "hosts: '\(name)' appears twice; ids must be unique"
         case .vmTwice(let name): "vms: '\(name)' appears twice; ids must be unique"
@@ -46,6 +49,7 @@ extension SavedPool {
     /// Throws the first thing that is wrong.
     package func check() throws(SavedPoolError) {
         guard (1...64).contains(hosts.count) else { throw .tooManyHosts(hosts.count) }
+        if let defect = rules?.lazy.compactMap(\.defect).first { throw .rule(defect) }
         var names = Set<String>()
         for host in hosts {
             guard names.insert(host.id).inserted else { throw .hostTwice(host.id) }

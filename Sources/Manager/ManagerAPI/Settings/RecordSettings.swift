@@ -28,7 +28,15 @@ package struct RecordSettings: Codable, Hashable, Sendable {
     package var trialDelaySeconds: Int?
     /// The section `[alerts]` as TOML; nil until it is set for the first time.
     package var alerts: String?
+    /// How long all VMs together may take to stop when the whole pool shuts down, in seconds.
+    package var shutdownLimitSeconds: Int?
+    /// Protected VMs stay on a host whose network for them has lost its cable.
+    package var staysWithoutUplink: Bool?
+    package var rules: [PlacementRule]?
+    /// By the host's name.
+    package var hosts: [String: HostSpec]?
 
+    package static let defaultShutdownLimitSeconds = 180
     package static let defaultParallelMoves = 2
     package static let defaultStorageLossSeconds = 60
     private static let defaultMigrationLimitSeconds = 600
@@ -64,6 +72,10 @@ package struct RecordSettings: Codable, Hashable, Sendable {
         try read(.protectsNewVMs, into: &protectsNewVMs)
         try read(.trialDelaySeconds, into: &trialDelaySeconds)
         try read(.alerts, into: &alerts)
+        try read(.shutdownLimitSeconds, into: &shutdownLimitSeconds)
+        try read(.staysWithoutUplink, into: &staysWithoutUplink)
+        try read(.rules, into: &rules)
+        try read(.hosts, into: &hosts)
     }
 }
 
@@ -100,6 +112,22 @@ extension RecordSettings: SettingsTable {
             "When a migration is cancelled."
         ),
         SettingRow(
+            "shutdown-limit",
+            \.shutdownLimitSeconds,
+            SettingKind.seconds(5...1200).optional(default: defaultShutdownLimitSeconds),
+            "How long all VMs together may take to stop when the whole pool shuts down."
+        ),
+        SettingRow(
+            "on-uplink-loss",
+            \.staysWithoutUplink,
+            SettingKind(
+                syntax: "migrate or stay",
+                parse: { ["migrate": false, "stay": true][$0] },
+                text: { $0 ? "stay" : "migrate" }
+            ).optional(default: false),
+            "What a protected VM does when its network has lost its cable on its host."
+        ),
+        SettingRow(
             "guest-state-directory",
             \.guestStateDirectory,
             SettingKind.text("an absolute path") { $0.hasPrefix("/") }.optional(),
@@ -128,6 +156,15 @@ extension RecordSettings: SettingsTable {
     /// These settings after a change.
     package func applying(_ change: PoolSettingsChange) throws(SettingError) -> RecordSettings {
         var settings = try applying(change.settings)
+        for (name, texts) in change.hosts ?? [:] {
+            var all = settings.hosts ?? [:]
+            let spec = try (all[name] ?? HostSpec()).applying(texts)
+            all[name] = spec == HostSpec() ? nil : spec
+            settings.hosts = all.isEmpty ? nil : all
+        }
+        let dropped = (change.removedRules ?? []) + (change.rules ?? []).map(\.name)
+        let rules = (rules ?? []).filter { !dropped.contains($0.name) } + (change.rules ?? [])
+        settings.rules = rules.isEmpty ? nil : rules.sorted { $0.name < $1.name }
         guard let text = change.alerts else { return settings }
         guard text.utf8.count <= RecordSettings.alertsLimitBytes else {
             throw SettingError(
@@ -155,9 +192,17 @@ package struct PoolSettingsChange: Codable, Hashable, Sendable {
     package var formerAlerts: String?
     /// The master only says whether it would accept the change.
     package var isTrial: Bool?
+    /// New rules; each replaces the rule of its name.
+    package var rules: [PlacementRule]?
+    package var removedRules: [String]?
+    /// By the host's name: new values for the keys of a `HostSpec`.
+    package var hosts: [String: [String: String]]?
 
     package init(_ settings: [String: String] = [:]) { self.settings = settings }
 
     /// The change that gives a pool all of these settings.
-    package init(to goal: RecordSettings) { (settings, alerts) = (goal.texts, goal.alerts) }
+    package init(to goal: RecordSettings) {
+        (settings, alerts) = (goal.texts, goal.alerts)
+        (rules, hosts) = (goal.rules, goal.hosts?.mapValues(\.texts))
+    }
 }

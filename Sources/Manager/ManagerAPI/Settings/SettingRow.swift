@@ -57,6 +57,12 @@ extension SettingsTable {
         var values = self
         for (key, text) in texts.sorted(by: { $0.key < $1.key }) {
             guard let setting = Self.table.first(where: { $0.key == key }) else {
+                if key.contains("affinity") {
+                    throw SettingError(
+                        description:
+                            "placement rules have replaced '\(key.prefix(80))'; see 'holdfast rule add --help'"
+                    )
+                }
                 let known = Self.keys.joined(separator: ", ")
                 throw SettingError(description: "there is no setting '\(key.prefix(80))'; known: \(known)")
             }

@@ -13,15 +13,19 @@ package struct VMSpec: Codable, Hashable, Sendable {
     package var startDelaySeconds = 0
     /// What happens when its guest shuts itself down; nil: it is started again.
     package var onGuestShutdown: GuestShutdownRule?
-    /// VMs of one group are kept on different hosts where that is possible.
+    /// From an earlier version; the master turns it into a rule.
     package var antiAffinityGroup: String?
-    /// The row of the preferred host; nil for none.
+    /// The same for the row of the preferred host.
     package var affinity: Int?
+    /// The names of its passed-through devices, with commas between them; see `HostSpec.devices`.
+    package var devices: String?
     /// The operator's reason why it cannot run on another host.
     package var migrationBlocker: String?
     package var policy: VMPolicy?
 
     package init() {}
+
+    package var deviceNames: [String] { devices?.split(separator: ",").map(String.init) ?? [] }
 
     private var isAgile: Bool {
         get { migrationBlocker == nil }
@@ -35,8 +39,6 @@ package struct VMSpec: Codable, Hashable, Sendable {
 }
 
 extension VMSpec: SettingsTable {
-    /// The key whose value is a host's name, until the manager that takes the command replaces it by the row.
-    package static let affinityKey = "affinity"
 
     package static let table: [SettingRow<VMSpec>] = [
         SettingRow(
@@ -60,16 +62,12 @@ extension VMSpec: SettingsTable {
             "What happens when the guest shuts itself down."
         ),
         SettingRow(
-            "anti-affinity-group",
-            \.antiAffinityGroup,
-            SettingKind.text("a name").optional(),
-            "VMs of one group are kept on different hosts where that is possible."
-        ),
-        SettingRow(
-            affinityKey,
-            \.affinity,
-            SettingKind(syntax: "a host", parse: { Int($0) }, text: { "\($0)" }).optional(),
-            "The preferred host, used when that does not reduce protection."
+            "devices",
+            \.devices,
+            SettingKind.text("names with commas between them") {
+                $0.split(separator: ",", omittingEmptySubsequences: false).allSatisfy(HostSpec.isName)
+            }.optional(),
+            "The names of its passed-through devices. It may restart on hosts that map them; see 'holdfast host set'."
         ),
         SettingRow("agile", \.isAgile, .truth, "False binds the VM to its host."),
         SettingRow(

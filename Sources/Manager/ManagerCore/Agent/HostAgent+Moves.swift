@@ -54,6 +54,12 @@ extension HostAgent {
             return hasAskedToLeave && liveset.phase == "left" ? .rejoin : nil
         }
         guard !entry.isOver else { return liveset.phase == "left" ? .rejoin : nil }
+        if let shutdown = entry.poolShutdown {
+            // A host may serve the disks of other hosts' VMs.
+            let isQuiet = !record.vms.contains { $0.startOrders.contains { liveset.members[$0.host] != nil } }
+            return shutdown.powersOff && (isQuiet || shutdown.isOverdue == true)
+                ? .powerOff(by: entry.by) : nil
+        }
         guard entry.staysMember != true else { return liveset.phase == "left" ? .rejoin : nil }
         guard liveset.phase == "member", running.isEmpty, record.version.epoch == epoch else { return nil }
         let isNamed = record.vms.contains { vm in vm.startOrders.contains { $0.host == host } }

@@ -21,6 +21,8 @@ package enum AgentAction: Hashable, Sendable {
     case raiseLinks(GuestSpec)
     /// This host is in maintenance and empty: leave the liveset.
     case leave(by: String)
+    /// The pool shuts down, and its VMs have stopped.
+    case powerOff(by: String)
     /// Its maintenance is over: join again.
     case rejoin
 }
@@ -170,8 +172,8 @@ package struct HostAgent: Sendable {
                 return .kill(vm: listed.guest.id, why: "the operator stops it by force")
             }
             guard listed.guest.state != .stopping else { return nil }
-            let grace = record.settings.stopGraceSeconds
-            let why = vm.isWantedOn ? "this host shuts down" : "the operator stops it"
+            let grace = order.graceSeconds ?? record.settings.stopGraceSeconds
+            let why = vm.isWantedOn ? "this host is being emptied" : "the operator stops it"
             return .stop(vm: listed.guest.id, graceSeconds: grace, why: why)
         }
     }
@@ -216,6 +218,7 @@ package struct HostAgent: Sendable {
         }
         var guest = GuestSpec(vm, startOrder, definition: definition)
         guest.firmware = record.firmwarePlan(of: vm)
+        guest.deviceMap = record.settings.deviceMap(of: vm, on: liveset.name(host))
         return startOrder.arrival == nil ? .start(guest, startOrder) : .prepareIncoming(guest, startOrder)
     }
 

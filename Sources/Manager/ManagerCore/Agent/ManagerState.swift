@@ -279,8 +279,8 @@ package struct ManagerState: Sendable {
         input.doubtedBefore = isRecordComplete ? nil : takenOver
         (input.budget, input.mutation) = (budget, agent.mutation)
         let decision = decider.decide(input)
-        hasDecided = decision.changes.isEmpty
-        guard !hasDecided else { return }
+        hasDecided = decision.changes.isEmpty && !decider.failback.isWaiting
+        guard !decision.changes.isEmpty else { return }
         self.part = decision.record
         journal += decision.changes
     }

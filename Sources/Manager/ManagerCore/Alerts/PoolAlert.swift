@@ -22,8 +22,10 @@ package struct PoolAlert: Hashable, Sendable {
         .cannotFailOver: .critical,
         .hostLost: .error, .hostFenced: .error, .hostStorageLost: .error, .vmDown: .error,
         .managerSilent: .error,
-        .vmAtRisk: .warning, .checkpointsLost: .warning, .overcommitted: .warning,
-        .fenceAgentFailed: .warning, .locksKept: .warning, .mediumMissing: .warning,
+        .vmCutOff: .error, .ruleBroken: .warning, .vmAtRisk: .warning, .checkpointsLost: .warning,
+        .overcommitted: .warning,
+        .fenceAgentFailed: .warning, .locksKept: .warning,
+        .mediumMissing: .warning,
     ]
 }
 

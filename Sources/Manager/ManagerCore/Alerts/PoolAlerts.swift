@@ -23,6 +23,7 @@ package struct PoolAlerts: Sendable {
     private var ledgerCount: UInt64 = 0
     private var risks = OngoingCondition()
     private var managers = OngoingCondition()
+    private var placement = PlacementAlerts()
     /// The loop's `busyTurns` at the last look, and when it last grew.
     private var activity = (turns: -1, at: MonotonicInstant.distantPast)
 
@@ -68,6 +69,7 @@ package struct PoolAlerts: Sendable {
                     alert.uuid = record.vm(alert.subject)?.uuid
                     return alert
                 }
+            states += placement.look(transaction, now: now)
         }
         states += plan(outlook, now)
         var next = lasting
@@ -83,6 +85,7 @@ package struct PoolAlerts: Sendable {
         case .vmDown: vm.map { $0.spec.priority == .restart && down.wasReported($0.id) } ?? false
         case .vmAtRisk: vm.map { $0.spec.priority == .restart && risks.wasReported($0.id) } ?? false
         case .vmTwice: vm.map { doubles.wasReported($0.name) } ?? false
+        case .vmCutOff, .ruleBroken: placement.lasts(alert)
         case .managerSilent: managers.wasReported(alert.subject)
         case .overcommitted: promise.value.isBroken
         case .hostStorageLost: hosts.storageLosses.contains(alert)

@@ -5,7 +5,7 @@ import PoolModel
 /// Checks that the pool still tolerates the configured failures after a request.
 enum Admission {
     /// How much the search may try while an operator waits.
-    private static let budget = 800_000
+    private static let budget = 1_500_000
 
     /// Why the failover plan rules out `request`; nil if it does not.
     ///
@@ -67,7 +67,8 @@ enum Admission {
     }
 
     private static func isPromise(_ request: HostRequest) -> Bool {
-        if case .pool = request.kind { true } else { false }
+        guard case .pool(let change) = request.kind else { return false }
+        return change.rules == nil && change.hosts == nil
     }
 
     /// Whether the request increases the demand on the pool.
@@ -81,10 +82,12 @@ enum Admission {
             return new.priority == .restart && old.priority != .restart
                 || max(new.memoryMiB, settings.definition?.needs?.memoryMiB ?? 0) > old.memoryMiB
         case .pool(let requested):
-            return ((try? record.settings.applying(requested))?.failuresToTolerate ?? -1)
-                > (record.settings.failuresToTolerate ?? -1)
+            return requested.rules?.contains(where: \.isRequired) == true || requested.hosts != nil
+                || ((try? record.settings.applying(requested))?.failuresToTolerate ?? -1)
+                    > (record.settings.failuresToTolerate ?? -1)
         case .maintenance(let requested):
-            return requested.isOn && requested.endingBoot == nil && requested.confirmsOff != true
+            return requested.isOn && requested.endingBoot == nil && requested.poolShutdown == nil
+                && requested.confirmsOff != true
                 && !record.isInMaintenance(requested.host)
         case .stop, .remove, .move, .restore, .note, .task: return false
         }

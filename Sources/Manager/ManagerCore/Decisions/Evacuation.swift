@@ -11,6 +11,8 @@ package struct Evacuation: Codable, Hashable, Sendable {
         package var target: Int?
         /// Why it cannot move; nil when it can.
         package var reason: String?
+        /// It cannot migrate, so it is shut down and restarted on `target`.
+        package var isRestart = false
     }
     /// The host's VMs that must keep running, in migration order.
     package var steps: [Step]
@@ -21,20 +23,37 @@ package struct Evacuation: Codable, Hashable, Sendable {
     /// The plan for `host` as things are.
     ///
     /// A VM that is being stopped need not move.
-    init(of host: Int, _ transaction: RecordTransaction) {
+    init(of host: Int, _ transaction: RecordTransaction, restarts: Bool) {
         let vms = transaction.record.vms(toLeave: host).sorted(by: Evacuation.isEarlier)
         var reasons: [String: String] = [:]
-        for vm in vms { reasons[vm.name] = transaction.hindrance(of: vm) }
-        let needs = vms.filter { reasons[$0.name] == nil }.map {
-            transaction.migrationNeed(of: $0, barred: [host: "is the host that it leaves"])
+        for vm in vms {
+            reasons[vm.name] = transaction.hindrance(of: vm)
+            if restarts, reasons[vm.name] == nil { reasons[vm.name] = vm.failedMoves?.text }
         }
-        let plan = Placement(transaction).plan(needs)
+        var plan = transaction.plan(
+            vms.filter { reasons[$0.name] == nil }.map { transaction.migrationNeed(of: $0) }
+        )
         for missing in plan.unplaced { reasons[missing.name] = missing.sentence }
+        let stuck = restarts ? Set(reasons.keys.flatMap(transaction.fitness.rules.group)) : []
+        if !stuck.isEmpty {
+            plan = transaction.plan(
+                vms.map {
+                    stuck.contains($0.name)
+                        ? transaction.need(of: $0, barred: [host: "is the host that it leaves"])
+                        : transaction.migrationNeed(of: $0)
+                }
+            )
+            reasons = Dictionary(uniqueKeysWithValues: plan.unplaced.map { ($0.name, $0.sentence) })
+            // It would be stopped, and not started again.
+            for vm in vms where stuck.contains(vm.name) { reasons[vm.name] = vm.doubt ?? reasons[vm.name] }
+        }
         steps = vms.map { vm in
-            Step(
+            let target = reasons[vm.name] == nil ? plan.placements[vm.name]?.row : nil
+            return Step(
                 vm: vm.name,
-                target: plan.placements[vm.name]?.row,
-                reason: reasons[vm.name]
+                target: target,
+                reason: reasons[vm.name],
+                isRestart: stuck.contains(vm.name)
             )
         }
         // Unmanaged guests also keep the host from leaving.
@@ -62,6 +81,11 @@ extension PoolRecord {
 }
 
 extension RecordTransaction {
+    /// The job that must end before a running VM can migrate; nil if it has none.
+    func job(of vm: VMEntry) -> String? {
+        vm.startOrders.first.flatMap { input.reports[$0.host]?.hypervisor?.inspection.jobs?[vm.id] }
+    }
+
     /// Why a running VM cannot leave its host as things are; nil when it can.
     func hindrance(of vm: VMEntry) -> String? {
         if let blocker = migrationBlocker(of: vm) ?? migrationRefusal(of: vm) { return blocker }

@@ -4,8 +4,13 @@ extension SavedPool {
     /// The pool after all current migrations, which is the basis for the failures to tolerate.
     ///
     /// A migrating VM briefly uses memory on both hosts, and that should not raise an alert.
-    package init(expecting record: PoolRecord, liveset: LivesetSnapshot, reports: [Int: AgentReport]) {
-        self.init(record.withMovesDone, liveset: liveset, reports: reports)
+    package init(
+        expecting record: PoolRecord,
+        liveset: LivesetSnapshot,
+        reports: [Int: AgentReport],
+        silent: Set<Int> = []
+    ) {
+        self.init(record.withMovesDone, liveset: liveset, reports: reports, silent: silent)
     }
 }
 

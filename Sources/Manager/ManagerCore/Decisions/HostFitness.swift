@@ -1,7 +1,10 @@
 import FailoverPlanner
 import ManagerAPI
 
-/// Which hosts could run which VM, whatever memory they have.
+/// The one verdict on whether a VM can run on a host, whatever memory the host has.
+///
+/// Plans, reports, alerts and the master all ask `obstacle`. `RuleBook.conflict` adds what other VMs rule
+/// out.
 struct HostFitness {
     private let facts: [HostFacts?]
     /// By row, what a host does not have and another one has.
@@ -9,10 +12,18 @@ struct HostFitness {
     /// If every reporting host lacks something, the probe is assumed to be wrong and the gap is ignored.
     private let gaps: [HostGaps]
     let inspections: [Inspection?]
+    /// The hosts' names by row.
+    let hosts: [String]
+    private(set) var rules = RuleBook()
+    private(set) var settings = RecordSettings()
+    /// The VMs that are bound to a host and must run together with others, by name.
+    private(set) var boundMates: [String: VMEntry] = [:]
 
     /// Uses the newest reports, including those of dead hosts, so what only a dead host had counts as
     /// missing.
-    init(_ reports: [Int: AgentReport], hostCount: Int) {
+    init(_ reports: [Int: AgentReport], hosts: [String], record: PoolRecord) {
+        let hostCount = hosts.count
+        self.hosts = hosts
         facts = (0..<hostCount).map { reports[$0]?.facts }
         inspections = (0..<hostCount).map { reports[$0]?.hypervisor?.inspection }
         var nowhere: HostGaps?
@@ -33,6 +44,21 @@ struct HostFitness {
             gaps.networks.removeAll(where: nowhere.networks.contains)
             gaps.cpuModels.removeAll(where: nowhere.cpuModels.contains)
             return gaps
+        }
+        follow(record)
+    }
+
+    /// Takes the rules and settings of a changed record.
+    mutating func follow(_ record: PoolRecord) {
+        settings = record.settings
+        rules = RuleBook(
+            record.placementRules,
+            hosts: hosts,
+            racks: hosts.map { record.settings.hosts?[$0]?.rack }
+        )
+        boundMates = [:]
+        for vm in record.vms where vm.agileObstacle != nil && rules.group(of: vm.name).count > 1 {
+            boundMates[vm.name] = vm
         }
     }
 
@@ -55,12 +81,13 @@ struct HostFitness {
 
     /// Why `host` must not start the VM, ignoring memory; nil if it may.
     func objection(to vm: VMEntry, on host: Int) -> String? {
-        objection(vm.needs, on: host) ?? firmwareObjection(vm, on: host)
+        restriction(of: vm, on: host) ?? firmwareObjection(vm, on: host)
     }
 
-    /// Why the driver of `host` expects a start to fail.
+    /// Why the checks of `host` expect a start to fail.
     func warning(_ vm: VMEntry, on host: Int) -> String? {
-        vm.uuid.flatMap { inspections[host]?.obstacles[$0] } ?? secretWarning(vm, on: host)
+        objection(vm.needs, on: host) ?? vm.uuid.flatMap { inspections[host]?.obstacles[$0] }
+            ?? secretWarning(vm, on: host)
     }
 
     /// Why the driver of `host` expects a migration of the running VM to fail.
@@ -88,9 +115,9 @@ struct HostFitness {
     /// The newest serial of a firmware file that any host has reported.
     func newestSerial(of path: String) -> Int? { inspections.compactMap { $0?.firmware[path] }.max() }
 
-    /// How many processors a host has; nil when it does not say.
-    func cpuCount(of host: Int) -> Int? { facts[host]?.cpuCount }
-
-    /// What a host does not have and another one has.
-    func gaps(of host: Int) -> HostGaps { gaps[host] }
+    /// The VM's network that has lost its cable on `host`; nil if none has.
+    func deadUplink(of vm: VMEntry, on host: Int) -> String? {
+        guard inspections.indices.contains(host) else { return nil }
+        return inspections[host]?.deadUplinks?.first { vm.needs?.networks.contains($0) == true }
+    }
 }

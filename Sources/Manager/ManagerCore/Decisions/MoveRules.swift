@@ -32,15 +32,13 @@ enum MoveRules {
         if let host, let objection = transaction.targetObjection(host) {
             return "\(transaction.name(host)) \(objection)"
         }
-        var barred = [startOrder.host: "is where it runs"]
-        if let host {
-            for other in transaction.input.liveset.hosts.indices
-            where other != host && other != startOrder.host {
-                barred[other] = "was not asked for"
-            }
+        let mates = transaction.placedMates(of: entry).filter { $0.startOrders.first?.host != host }
+        for mate in mates {
+            guard let reason = transaction.hindrance(of: mate) else { continue }
+            return "'\(name)' must run with '\(mate.name)', which cannot migrate: \(reason)"
         }
-        let plan = Placement(transaction).plan([transaction.migrationNeed(of: entry, barred: barred)])
-        return plan.unplaced.first.map { "no host can take '\(name)': it \($0.sentence)" }
+        let plan = transaction.plan(([entry] + mates).map { transaction.migrationNeed(of: $0, to: host) })
+        return plan.unplaced.first.map { "no host can take '\($0.name)': it \($0.sentence)" }
     }
 
     /// Why a host cannot be taken into maintenance, or back from it; nil when it can.
@@ -48,6 +46,14 @@ enum MoveRules {
         let liveset = transaction.input.liveset
         if let reason = RequestRules.wrongHost(request.host, liveset) { return reason }
         let name = transaction.name(request.host)
+        if let shutdown = request.poolShutdown {
+            if !request.isOn,
+                transaction.record.maintenance?.contains(where: { $0.poolShutdown != nil }) != true
+            {
+                return "the pool does not shut down"
+            }
+            return (5...1200).contains(shutdown.limitSeconds ?? 5) ? nil : "the limit is not in 5s ... 1200s"
+        }
         // A shutdown happens in any case.
         guard request.isOn, request.endingBoot == nil, request.confirmsOff != true else { return nil }
         guard !transaction.record.isInMaintenance(request.host) else { return nil }
@@ -59,12 +65,14 @@ enum MoveRules {
             $0 != request.host && transaction.targetObjection($0) == nil
         }
         guard !others.isEmpty else { return "no other host could take the VMs of \(name)" }
-        let stuck = Evacuation(of: request.host, transaction).stuck
+        let stuck = Evacuation(of: request.host, transaction, restarts: request.restarts == true).stuck
         guard stuck.isEmpty else {
             let words = stuck.map { "\($0.vm) (\($0.reason ?? "no host takes it"))" }
             return
-                "\(name) cannot be emptied: \(words.joined(separator: "; ")). Stop these VMs, or make room, then"
+                "\(name) cannot be emptied: \(words.joined(separator: "; ")). Stop these VMs or make room, then"
                 + " ask again"
+                + (request.restarts == true
+                    ? "" : "; --restart shuts down what cannot migrate, and restarts it elsewhere")
         }
         return nil
     }
@@ -72,6 +80,9 @@ enum MoveRules {
     /// What happens now, as text.
     static func acceptance(_ request: MaintenanceRequest, _ transaction: RecordTransaction) -> String {
         let name = transaction.name(request.host)
+        if request.poolShutdown != nil {
+            return request.isOn ? "the pool shuts down" : "the shutdown is cancelled, and the VMs start again"
+        }
         if request.confirmsOff == true { return "first starts no longer wait for \(name)" }
         if request.endingBoot != nil { return "\(name) is being emptied for its shutdown" }
         guard request.isOn else {

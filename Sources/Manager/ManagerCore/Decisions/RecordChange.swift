@@ -24,6 +24,8 @@ package enum RecordChange: Hashable, Sendable {
     case returned(host: Int)
     /// A host has booted, and stays in maintenance.
     case booted(host: Int)
+    /// The hosts of a pool that shuts down wait for its VMs no longer.
+    case shutdownOverdue
     /// Every host has said what it runs since VMs came from a backup.
     case restored
     /// Why it is where it is, or why it does not run.
@@ -38,6 +40,8 @@ package enum RecordChange: Hashable, Sendable {
     case rename(vm: String, to: String)
     /// A host's change about one of its VMs is carried out or dropped.
     case homeChange(host: Int, HomeChange, isAccepted: Bool)
+    /// The placement rules are these from now on.
+    case rules([PlacementRule])
     /// Other fields of a VM's entry change; `text` explains that in the ledger.
     case amend(VMEntry, text: String?)
 }
@@ -89,11 +93,11 @@ extension PoolRecord {
         case .returned(let host):
             maintenance?.removeAll { $0.host == host }
             if maintenance?.isEmpty == true { maintenance = nil }
-        case .booted(let host):
-            maintenance = maintenance?.map {
-                $0.host == host ? Maintenance(host: host, by: $0.by, wallSeconds: $0.wallSeconds) : $0
-            }
+        case .booted(let host): restartMaintenance(of: host)
+        case .shutdownOverdue:
+            for index in (maintenance ?? []).indices { maintenance?[index].poolShutdown?.isOverdue = true }
         case .restored: (restoredIn, awaitedHosts) = (nil, nil)
+        case .rules(let rules): settings.rules = rules.isEmpty ? nil : rules
         case .note(let vm, let text):
             update(vm) { $0.note = text }
         case .answer(let request, let answer):
@@ -113,6 +117,12 @@ extension PoolRecord {
         }
     }
 
+    private mutating func restartMaintenance(of host: Int) {
+        maintenance = maintenance?.map {
+            $0.host == host ? Maintenance(host: host, by: $0.by, wallSeconds: $0.wallSeconds) : $0
+        }
+    }
+
     /// The maximum number of stored answers.
     ///
     /// At this limit no further request is answered, so that none is carried out twice.
@@ -129,7 +139,7 @@ extension PoolRecord {
                 == true,
             "a VM that may be writing is not ordered again"
         )
-        update(vm) { ($0.startOrders, $0.search) = ([startOrder] + $0.startOrders, nil) }
+        update(vm) { ($0.startOrders, $0.search, $0.failedMoves) = ([startOrder] + $0.startOrders, nil, nil) }
         let how = startOrder.isEarly == true ? " with its links down" : ""
         ledger.add(
             .ordered,

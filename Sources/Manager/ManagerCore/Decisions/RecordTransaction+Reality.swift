@@ -90,10 +90,13 @@ extension RecordTransaction {
                 + " \(vm.home.map { name($0.host) } ?? "its home"), or confirm them with"
                 + " 'holdfast vm start --force'"
         }
-        if vm.spec.policy?.onHostShutdown == .wait || vm.agileObstacle != nil, vm.release?.cause == .moved,
+        if vm.spec.policy?.onHostShutdown == .wait || fitness.tie(of: vm) != nil, vm.release?.cause == .moved,
             let host = vm.release?.host, isShuttingDown(host)
         {
             return "waits until \(name(host)) has booted"
+        }
+        if let mate = placedMates(of: vm).first(where: { $0.startOrders.contains { $0.arrival != nil } }) {
+            return "waits until \(mate.name), with which it must run, has migrated"
         }
         // A disk can be attached by hand after the registration.
         if vm.uuid != nil, vm.overrides?.trustsRecord != true {

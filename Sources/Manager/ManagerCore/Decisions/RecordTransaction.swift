@@ -7,14 +7,14 @@ import PoolModel
 struct RecordTransaction {
     let input: DecisionInput
     let evidence: Evidence
-    let fitness: HostFitness
+    private(set) var fitness: HostFitness
     var record: PoolRecord
     private(set) var changes: [RecordChange] = []
 
     init(_ input: DecisionInput) {
         self.input = input
         evidence = Evidence(liveset: input.liveset, reports: input.reports, mutation: input.mutation)
-        fitness = HostFitness(input.reports, hostCount: input.liveset.hosts.count)
+        fitness = HostFitness(input.reports, hosts: input.liveset.hosts, record: input.record)
         record = input.record
         record.version = input.record.version.next
     }
@@ -31,6 +31,10 @@ struct RecordTransaction {
     mutating func add(_ change: RecordChange) {
         record.apply(change, wallSeconds: input.wallSeconds, name: input.liveset.name)
         changes.append(change)
+        switch change {
+        case .answer, .rules, .redefine, .rename, .homeChange: fitness.follow(record)
+        default: break
+        }
     }
 
     /// Changes fields of a VM's entry, if that makes a difference.
@@ -114,7 +118,9 @@ struct RecordTransaction {
     /// The hosts with the memory that no start order and no guest takes.
     func plannerHosts() -> [PlannerHost] {
         input.liveset.hosts.indices.map { row in
-            PlannerHost(index: HostIndex(row), name: name(row), freeMiB: freeMiB(row))
+            var host = PlannerHost(index: HostIndex(row), name: name(row), freeMiB: freeMiB(row))
+            host.isInService = input.liveset.members[row] != nil && !record.isInMaintenance(row)
+            return host
         }
     }
 

@@ -1,3 +1,4 @@
+import FailoverPlanner
 import ManagerAPI
 
 extension PoolRecord {
@@ -16,7 +17,13 @@ extension PoolRecord {
                 (entry.moveTo, entry.movedFrom, entry.overrides) = (nil, nil, nil)
             }
         case .remove(let name): remove(name)
-        case .move(let name, let host): move(name, to: host)
+        case .move(let name, let host):
+            move(name, to: host)
+            // VMs that must run together move together.
+            let group = RuleBook(settings.rules ?? [], hosts: [], racks: []).group(of: name)
+            for mate in group.compactMap({ vm($0) }) where mate.name != name && vm(name)?.moveTo != nil {
+                if let order = mate.startOrders.first, order.host != host { move(mate.name, to: host) }
+            }
         case .pool(let requested): set(requested)
         case .maintenance(let requested): setMaintenance(requested, by: request.by, wallSeconds)
         case .restore(let backup): restore(backup)
@@ -35,7 +42,7 @@ extension PoolRecord {
         let token = "\(version)"
         update(name) { entry in
             guard let host, entry.home != nil, entry.startOrders.isEmpty else {
-                return entry.moveTo = MoveRequest(host: host)
+                return (entry.moveTo, entry.failedMoves) = (MoveRequest(host: host), nil)
             }
             (entry.home, entry.homeHost) = (Home(host: host, token: token), nil)
         }
@@ -61,16 +68,19 @@ extension PoolRecord {
             if settings.cancelsMove == true { entry.cancelMove("the operator cancelled it") }
             // `RequestRules` has refused a change that cannot be applied.
             entry.spec = (try? entry.spec.applying(settings.settings)) ?? entry.spec
-            // A new affinity also replaces the host chosen for the next start.
-            if settings.settings[VMSpec.affinityKey]?.isEmpty == false { entry.homeHost = nil }
+
         }
     }
 
     private mutating func start(_ name: String, on host: Int?, _ overrides: StartOverrides?) {
-        let version = self.version
+        let (version, prefersHosts) = (self.version, prefersHosts(name))
         update(name) { entry in
-            // A named host applies to one start; the next start follows the VM's affinity.
-            if host != nil || entry.spec.affinity != nil { entry.homeHost = host }
+            // A named host applies to one start; the next start follows the VM's rule.
+            if entry.agileObstacle != nil {
+                entry.homeHost = host ?? entry.boundHost
+            } else if host != nil || prefersHosts {
+                entry.homeHost = host
+            }
             if !entry.isWantedOn { entry.release = nil }
             if entry.startOrders.isEmpty {
                 entry.overrides = overrides
@@ -91,9 +101,17 @@ extension PoolRecord {
     private mutating func set(_ request: PoolSettingsChange) {
         // `RequestRules` has refused a change that cannot be applied.
         settings = (try? settings.applying(request)) ?? settings
+        for name in (request.rules ?? []).filter({ $0.kind == .hosts }).flatMap(\.vms) {
+            // The rule replaces the host that was chosen for the next start.
+            update(name) { if $0.agileObstacle == nil { $0.homeHost = nil } }
+        }
     }
 
     private mutating func setMaintenance(_ request: MaintenanceRequest, by: String, _ wallSeconds: Int64) {
+        if let shutdown = request.poolShutdown {
+            return shutDown(request.isOn ? shutdown : nil, request, by: by, wallSeconds)
+        }
+        for vm in vms(toLeave: request.host) { update(vm.name) { $0.failedMoves = nil } }
         guard request.confirmsOff != true else {
             if let index = maintenance?.firstIndex(where: { $0.host == request.host }) {
                 maintenance?[index].isConfirmedOff = true
@@ -123,7 +141,35 @@ extension PoolRecord {
         entries.append(Maintenance(host: request.host, by: by, wallSeconds: wallSeconds))
         entries[entries.count - 1].endingBoot = request.endingBoot
         entries[entries.count - 1].staysMember = request.staysMember
+        entries[entries.count - 1].restarts = request.restarts
         maintenance = entries
+    }
+
+    /// Announces the shutdown of every host that runs, or takes it back.
+    private mutating func shutDown(
+        _ shutdown: PoolShutdown?,
+        _ request: MaintenanceRequest,
+        by: String,
+        _ wallSeconds: Int64
+    ) {
+        for (row, boot) in (request.boots ?? [:]).sorted(by: { $0.key < $1.key }) where shutdown != nil {
+            var own = MaintenanceRequest(host: row, isOn: true)
+            own.endingBoot = boot
+            setMaintenance(own, by: by, wallSeconds)
+            if let index = maintenance?.firstIndex(where: { $0.host == row }) {
+                maintenance?[index].poolShutdown = shutdown
+            }
+        }
+        for (index, entry) in (maintenance ?? []).enumerated()
+        where shutdown == nil && entry.poolShutdown != nil {
+            maintenance?[index].poolShutdown = nil
+            if entry.outlastsBoot == true {
+                maintenance?[index].endingBoot = nil
+                maintenance?[index].outlastsBoot = nil
+            } else {
+                maintenance?[index].isOver = true
+            }
+        }
     }
 
     /// Imports the VMs that are missing; existing VMs are not changed.
@@ -153,7 +199,12 @@ extension HostRequest {
         case .stop(_, let isForced): isForced ? "stop it by force" : "stop it"
         case .remove: "take it out of the pool"
         case .move: "move it to another host"
+        case .pool(let change) where change.rules != nil || change.removedRules != nil:
+            "change the rule "
+                + (change.removedRules ?? change.rules?.map(\.name) ?? []).joined(separator: ", ")
         case .pool: "change the pool's settings"
+        case .maintenance(let request) where request.poolShutdown != nil:
+            request.isOn ? "shut the pool down" : "cancel the pool's shutdown"
         case .note(let text): text
         case .task: "a task for hosts"
         case .maintenance(let request):

@@ -29,8 +29,10 @@ package enum RequestRules {
                 DefinitionRules.refusal(settings, of: $0, transaction)
             }
             accepted = DefinitionRules.acceptance(settings)
-        case .start(let name, let host, _):
-            refusal = wrongHost(host, liveset)
+        case .start(let name, let host, let overrides):
+            refusal =
+                wrongHost(host, liveset)
+                ?? record.vm(name).flatMap { transaction.refusal(toStart: $0, on: host, overrides) }
             accepted = record.vm(name).map { startText($0, on: host, transaction) } ?? ""
         case .stop(let name, let isForced):
             accepted = record.vm(name).map { stopText($0, isForced: isForced, record.settings) } ?? ""
@@ -41,7 +43,11 @@ package enum RequestRules {
             refusal = MoveRules.refusal(name, to: host, transaction)
             accepted = "it is being moved; 'holdfast vm list' shows where it is"
         case .pool(let requested):
-            refusal = refusalOf(requested, record.settings, liveset)
+            refusal =
+                refusalOf(requested, record.settings, liveset)
+                ?? (try? record.settings.applying(requested)).flatMap {
+                    transaction.refusal(ofPlacement: requested, $0)
+                }
             accepted = "changed"
         case .maintenance(let requested):
             refusal = MoveRules.refusal(requested, transaction)
@@ -134,6 +140,9 @@ package enum RequestRules {
             let reason = refusalOf(PoolSettingsChange(to: goal), record.settings, liveset)
         {
             return reason
+        }
+        if let defect = backup.settings?.rules?.lazy.compactMap(\.defect).first {
+            return "\(defect); nothing was imported"
         }
         let added = backup.vms.filter { !record.has($0) }
         guard !added.isEmpty else { return nil }

@@ -24,14 +24,27 @@ extension RestartDecider {
         for vm in requests {
             if let hindrance = transaction.hindrance(of: vm) {
                 ordering.reasons[vm.name] = hindrance
+            } else if let failed = vm.failedMoves, transaction.hasGivenUp(vm) {
+                ordering.reasons[vm.name] = "\(failed.count) migrations have failed: \(failed.text)"
+            } else if let job = transaction.job(of: vm) {
+                ordering.delays[vm.name] = "\(job) has to end first"
             } else if pacing.mustStay(vm.name, now: now) {
                 ordering.delays[vm.name] =
-                    "its last move failed; 'holdfast vm ledger \(vm.name)' says why"
+                    "its last move failed: \(vm.failedMoves?.text ?? "see 'holdfast vm ledger'")"
             } else if isSteady(vm, transaction) {
                 ready.append(vm)
             }
         }
-        let plan = Placement(transaction).plan(
+        // A group leaves as one, so a VM waits for a mate that is only delayed.
+        for vm in ready {
+            let late = transaction.placedMates(of: vm).first { mate in
+                requests.contains { $0.name == mate.name } && ordering.reasons[mate.name] == nil
+                    && !ready.contains { $0.name == mate.name }
+            }
+            if let late { ordering.delays[vm.name] = "it moves together with \(late.name)" }
+        }
+        ready.removeAll { ordering.delays[$0.name] != nil }
+        let plan = transaction.plan(
             ready.map { need(toMove: $0, transaction) } + ordering.expected
         )
         let names = Set(ready.map(\.name))
@@ -40,11 +53,13 @@ extension RestartDecider {
         }
         let most = transaction.record.settings.parallelMoves ?? RecordSettings.defaultParallelMoves
         var underWay = transaction.record.vms.flatMap(\.startOrders).filter { $0.arrival != nil }.count
-        for vm in ready.sorted(by: Evacuation.isEarlier) where underWay < most {
+        var begun: Set<String> = []
+        for vm in ready.sorted(by: Evacuation.isEarlier) where underWay < most || begun.contains(vm.name) {
             guard let place = plan.placements[vm.name], begin(vm, to: place.row, &transaction) else {
                 continue
             }
             underWay += 1
+            begun.formUnion(transaction.fitness.rules.group(of: vm.name))
         }
         for vm in requests { giveUp(vm, ordering, &transaction) }
     }
@@ -67,18 +82,12 @@ extension RestartDecider {
     }
 
     private func need(toMove vm: VMEntry, _ transaction: RecordTransaction) -> PlannerVM {
-        let source = vm.startOrders.first?.host
         var barred: [Int: String] = [:]
-        if let target = vm.moveTo?.host {
-            for host in transaction.input.liveset.hosts.indices where host != target {
-                barred[host] = "was not asked for"
-            }
-        }
         for host in pacing.barredHosts(vm.name, now: transaction.input.now) {
-            barred[host] = "the last move to it failed, the next one waits"
+            barred[host] =
+                "the last move to it failed (\(vm.failedMoves?.text ?? "no reason is known")), the next one waits"
         }
-        if let source { barred[source] = "is the host that it leaves" }
-        return transaction.migrationNeed(of: vm, barred: barred)
+        return transaction.migrationNeed(of: vm, to: vm.moveTo?.host, barred: barred)
     }
 
     private mutating func begin(_ vm: VMEntry, to host: Int, _ transaction: inout RecordTransaction) -> Bool {
@@ -100,9 +109,8 @@ extension RestartDecider {
 
     /// An operator's migration is tried once; migrations for maintenance are retried.
     private func giveUp(_ vm: VMEntry, _ ordering: Ordering, _ transaction: inout RecordTransaction) {
-        guard let request = vm.moveTo, !request.isReturn, let reason = ordering.reasons[vm.name] else {
-            return
-        }
+        guard let request = vm.moveTo, let reason = ordering.reasons[vm.name] else { return }
+        guard transaction.hasGivenUp(vm) || !request.isReturn && !transaction.follows(vm) else { return }
         transaction.add(.move(vm: vm.name, .forgotten(reason)))
     }
 
@@ -155,7 +163,16 @@ extension RestartDecider {
             if source == nil { settle(vm, startOrder, standing, &transaction) }
         case .hostDead(let proof):
             if transaction.isActive { clear(vm, startOrder, proof.sentence, &transaction) }
-        case .done(let result): clear(vm, startOrder, result.text, &transaction)
+        case .done(let result):
+            // Only the source knows why a transfer broke off, and it may report that later.
+            let refusal = source.flatMap { transaction.evidence.refusal(of: startOrder, by: $0) }
+            if refusal == nil, source != nil, arrival.stage == .preparing, arrival.cancellation == nil,
+                transaction.evidence.guest(of: vm)?.state == .leaving,
+                pacing.mayWaitForReport(on: orderID, now: transaction.input.now)
+            {
+                return
+            }
+            clear(vm, startOrder, arrival.failure == nil ? refusal ?? result.text : result.text, &transaction)
         case .lapsed: clear(vm, startOrder, "the order to prepare for it is void", &transaction)
         case .withdrawn: clear(vm, startOrder, "the VM is to be off", &transaction)
         case .pending, .unknown:
@@ -199,9 +216,30 @@ extension RestartDecider {
         // The destination can report the end of a cancelled migration before the source says why.
         let text = startOrder.arrival?.cancellation.map { "\(text) (\($0))" } ?? text
         transaction.add(.move(vm: vm.name, .cleared(startOrder.orderID, text)))
+        let failed = FailedMoves(
+            count: (vm.failedMoves?.count ?? 0) + 1,
+            text: String((startOrder.arrival?.failure ?? text).prefix(400))
+        )
+        transaction.amend(vm.name) { $0.failedMoves = failed }
         let longest = transaction.record.settings.longestWaitSeconds
         pacing.moveFailed(vm.name, to: startOrder.host, longestSeconds: longest, now: transaction.input.now)
-        guard let request = vm.moveTo, !request.isReturn else { return }
+        guard let request = vm.moveTo, !request.isReturn,
+            !transaction.follows(vm) || startOrder.arrival?.cancellation != nil
+        else { return }
         transaction.add(.move(vm: vm.name, .forgotten(text)))
+    }
+}
+
+extension RecordTransaction {
+    /// Whether the pool has stopped trying to migrate the VM; nobody watches the verification of a fence
+    /// agent.
+    func hasGivenUp(_ vm: VMEntry) -> Bool {
+        guard let failed = vm.failedMoves, let host = vm.startOrders.first?.host else { return false }
+        return failed.count >= FailedMoves.limit && record.maintenance(of: host)?.staysMember != true
+    }
+
+    /// Whether a VM with which it must run has left its host, or is leaving.
+    fileprivate func follows(_ vm: VMEntry) -> Bool {
+        placedMates(of: vm).contains { $0.startOrders.last?.host != vm.startOrders.first?.host }
     }
 }

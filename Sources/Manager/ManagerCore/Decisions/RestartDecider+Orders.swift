@@ -30,6 +30,9 @@ extension RestartDecider {
         waiting.removeAll { ordering.reasons[$0.name] != nil }
         guard !waiting.isEmpty else { return ordering }
         let now = transaction.input.now
+        for vm in waiting {
+            pacing.liftBars(vm.name, now: now) { transaction.obstacle(to: vm, on: $0) != nil }
+        }
         let held = waiting.filter { pacing.mustWait($0.name, now: now) }
         for vm in held {
             ordering.reasons[vm.name] =
@@ -40,9 +43,16 @@ extension RestartDecider {
         let kept = keepRoom(ready, transaction)
         ready.removeAll { kept[$0.name] != nil }
         ordering.reasons.merge(kept) { _, reason in reason }
-        let plan = Placement(transaction).plan((ready + later).map { need(of: $0, transaction) })
+        let plan = transaction.plan((ready + later).map { need(of: $0, transaction) })
         for missing in plan.unplaced where !later.contains(where: { $0.name == missing.name }) {
             ordering.reasons[missing.name] = missing.sentence
+        }
+        // Under a promise, the first hosts to report in a new view must not get what only others can hold.
+        if transaction.record.failuresToTolerateNow ?? 0 > 0, !transaction.hasHeardAllMembers {
+            for vm in ready {
+                ordering.reasons[vm.name] = "waits until all hosts have reported"
+            }
+            return ordering
         }
         give(plan, to: ready, &transaction, &ordering)
         return ordering
@@ -124,13 +134,16 @@ extension RestartDecider {
     private func need(of vm: VMEntry, _ transaction: RecordTransaction) -> PlannerVM {
         var barred: [Int: String] = [:]
         for host in pacing.barredHosts(vm.name, now: transaction.input.now) {
-            barred[host] = "its start failed there, the next try there waits"
+            barred[host] =
+                transaction.fitness.obstacle(vm, on: host)
+                ?? "its start failed there, the next try there waits"
         }
+        let isFree = !transaction.record.prefersHosts(vm.name)
         var preferred: Int?
         switch vm.release?.cause {
-        case nil, .requested: preferred = vm.homeHost ?? (vm.spec.affinity == nil ? vm.home?.host : nil)
+        case nil, .requested: preferred = vm.homeHost ?? (isFree ? vm.home?.host : nil)
         case .crashed, .found:
-            preferred = vm.spec.affinity == nil || vm.search != nil ? vm.release?.host : nil
+            preferred = isFree || vm.search != nil ? vm.release?.host : nil
 
         case .moved: preferred = vm.release?.host
         case .hostLost, .failedStart, .orderVoid: preferred = nil

@@ -132,8 +132,13 @@ extension RestartDecider {
         case .stopped:
             var release = OrderRelease(cause: .requested, host: startOrder.host, text: text)
             if startOrder.mustStop == true {
+                // A host to which it could not migrate may well start it.
+                pacing.forgive(vm.name)
                 (release.cause, release.text) = (
-                    .moved, "it was stopped for the shutdown of \(transaction.name(startOrder.host))"
+                    .moved,
+                    "it was stopped for the "
+                        + (transaction.isShuttingDown(startOrder.host) ? "shutdown of " : "maintenance of ")
+                        + transaction.name(startOrder.host)
                 )
             }
             transaction.add(.release(vm: vm.name, startOrder.orderID, release, .stopped, failures: 0))

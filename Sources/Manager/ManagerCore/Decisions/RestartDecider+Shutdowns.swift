@@ -1,3 +1,4 @@
+import FailoverPlanner
 import ManagerAPI
 import PoolModel
 
@@ -9,6 +10,9 @@ extension RestartDecider {
     mutating func shutdowns(_ transaction: inout RecordTransaction, _ ordering: Ordering) {
         let now = transaction.input.now
         shutdownSince = shutdownSince.filter { transaction.isShuttingDown($0.key) }
+        restartStuckVMs(&transaction, ordering)
+        let isWholePool = transaction.isShuttingDownWhole
+        defer { if isWholePool { stopInReverseOrder(&transaction) } }
         for host in (transaction.record.maintenance ?? []).map(\.host) where transaction.isShuttingDown(host)
         {
             if shutdownSince[host] == nil {
@@ -29,6 +33,7 @@ extension RestartDecider {
                     }
                     continue
                 }
+                if isWholePool { continue }
                 // After a new view, every target is ruled out for a moment.
                 let isStuck = ordering.reasons[vm.name] != nil && transaction.hasHeardAllMembers
                 guard isLate || isStuck || !vm.migratesAtShutdown || pacing.failedMoveCount(vm.name) > 1
@@ -37,11 +42,68 @@ extension RestartDecider {
             }
         }
     }
+
+    /// Stops what cannot migrate off a host, if the operator has allowed that and another host can start it.
+    private func restartStuckVMs(_ transaction: inout RecordTransaction, _ ordering: Ordering) {
+        for entry in transaction.record.maintenance ?? []
+        where entry.restarts == true && !entry.isOver && transaction.hasHeardAllMembers {
+            let vms = transaction.record.vms(toLeave: entry.host)
+            guard vms.contains(where: { ordering.reasons[$0.name] != nil || $0.failedMoves != nil }),
+                vms.allSatisfy({ $0.startOrders.count == 1 })
+            else { continue }
+            for step in Evacuation(of: entry.host, transaction, restarts: true).steps
+            where step.isRestart && step.target != nil {
+                transaction.amend(step.vm) { ($0.startOrders[0].mustStop, $0.moveTo) = (true, nil) }
+            }
+        }
+    }
+
+    /// Stops the restart groups one after the other, the last one first.
+    ///
+    /// Each group has an equal share of the limit, and may use what the groups before it have left.
+    private func stopInReverseOrder(_ transaction: inout RecordTransaction) {
+        let (record, input) = (transaction.record, transaction.input)
+        let entries = (record.maintenance ?? []).filter { transaction.isShuttingDown($0.host) }
+        let limit =
+            entries.compactMap(\.poolShutdown?.limitSeconds).min() ?? record.settings.shutdownLimitSeconds
+            ?? RecordSettings.defaultShutdownLimitSeconds
+        // A new master has only the wall clock to go by.
+        let watched =
+            shutdownSince.values.max().map { Int((input.now - $0).nanoseconds / 1_000_000_000) } ?? 0
+        let begun = entries.filter { $0.outlastsBoot != true }.map(\.wallSeconds).max() ?? input.wallSeconds
+        let left = limit - max(watched, Int(clamping: input.wallSeconds &- begun))
+        if left < -20,
+            entries.contains(where: { $0.poolShutdown != nil && $0.poolShutdown?.isOverdue == nil })
+        {
+            transaction.add(.shutdownOverdue)
+        }
+        let running = record.vms.filter { $0.isWantedOn && !transaction.places(of: $0.name).isEmpty }
+        let waiting = running.filter { $0.startOrders[0].mustStop == nil }
+        guard let next = waiting.map(\.rank).max() else { return }
+        let share = limit / Set(record.vms.filter(\.isWantedOn).map(\.rank)).count
+        let count = Set(waiting.map(\.rank)).count
+        guard left <= count * share || !running.contains(where: { $0.rank > next }) else { return }
+        let grace = max(1, min(record.settings.stopGraceSeconds, left - (count - 1) * share))
+        for vm in waiting where vm.rank == next {
+            transaction.amend(vm.name) { entry in
+                guard entry.startOrders.count == 1 else { return entry.cancelMove("the pool shuts down") }
+                (entry.startOrders[0].mustStop, entry.startOrders[0].graceSeconds, entry.moveTo) = (
+                    true, grace, nil
+                )
+            }
+        }
+    }
 }
 
 extension RecordTransaction {
     func isShuttingDown(_ host: Int) -> Bool {
         record.isInMaintenance(host) && record.maintenance(of: host)?.endingBoot != nil
+    }
+
+    /// Some hosts shut down, and no member is left to take their VMs.
+    var isShuttingDownWhole: Bool {
+        input.liveset.members.keys.allSatisfy(record.isInMaintenance)
+            && input.liveset.members.keys.contains(where: isShuttingDown)
     }
 
     var hasHeardAllMembers: Bool {

@@ -25,6 +25,8 @@ package struct DecisionInput: Sendable {
     /// As in `NeedsRenewal`.
     var renewedNeeds: [String: GuestNeeds] = [:]
     var mutation = Mutation()
+    /// The decision is only shown, so it makes no start that the checks expect to fail.
+    var isForecast = false
 
     package init(
         liveset: LivesetSnapshot,
@@ -52,6 +54,7 @@ package struct RestartDecider: Sendable {
     var shutOuts = ShutOutBook()
     /// When this master first saw the shutdown of each host.
     var shutdownSince: [Int: MonotonicInstant] = [:]
+    var failback = FailbackWatch()
 
     package init() {}
 
@@ -72,6 +75,7 @@ package struct RestartDecider: Sendable {
         if liveset.isActingMaster {
             transaction.takeHomeChanges()
             answerRequests(&transaction)
+            transaction.convertAffinities()
         }
         transaction.followDefinitions()
         for case .redefine(let name, _) in transaction.changes
@@ -92,6 +96,7 @@ package struct RestartDecider: Sendable {
         var ordering = orders(&transaction)
         ordering.reasons.merge(unproved) { own, _ in own }
         if liveset.isActingMaster {
+            failBack(&transaction)
             moves(&transaction, &ordering)
             shutdowns(&transaction, ordering)
         }
@@ -121,7 +126,11 @@ package struct RestartDecider: Sendable {
                 switch request.kind {
                 case .start, .move: pacing.forgive(request.vm)
                 case .set(let change) where change.definition != nil: pacing.forgive(request.vm)
-                case .register, .set, .stop, .remove, .pool, .maintenance, .restore, .note, .task: break
+                case .maintenance(let request):
+                    for vm in transaction.record.vms(toLeave: request.host) {
+                        pacing.forgetFailedMoves(vm.name)
+                    }
+                case .register, .set, .stop, .remove, .pool, .restore, .note, .task: break
                 }
             }
         }
@@ -208,6 +217,10 @@ package struct RestartDecider: Sendable {
                             + (old.map { "stay down until \($0) is certified dead" } ?? "are being raised")
                     },
                     vm.doubt.map { "; it would not be restarted: \($0)" },
+                    transaction.fitness.deadUplink(of: vm, on: startOrder.host).map {
+                        "; \($0) has lost its uplink there"
+                    },
+                    stays.isEmpty ? vm.failedMoves.map { "; its last migration failed: \($0.text)" } : nil,
                     transaction.input.reports[startOrder.host]?.homes?.errors[vm.id].map {
                         "; libvirt does not define it: \($0)"
                     },

@@ -1,40 +1,45 @@
+import FailoverPlanner
 import ManagerAPI
 import PoolModel
 
 extension SavedPool {
     /// The pool as the planner sees it, made from the record and what the hosts report.
-    package init(_ record: PoolRecord, liveset: LivesetSnapshot, reports: [Int: AgentReport]) {
-        let evidence = Evidence(liveset: liveset, reports: reports)
-        let fitness = HostFitness(reports, hostCount: liveset.hosts.count)
-        let needs = PoolNeeds(record)
+    package init(
+        _ record: PoolRecord,
+        liveset: LivesetSnapshot,
+        reports: [Int: AgentReport],
+        silent: Set<Int> = []
+    ) {
+        var input = DecisionInput(
+            liveset: liveset,
+            record: record,
+            reports: reports,
+            now: .distantPast,
+            wallSeconds: 0
+        )
+        input.silent = silent
+        let transaction = RecordTransaction(input)
+        let evidence = transaction.evidence
         var hosts = liveset.hosts.indices.map { row in
             let report = evidence.report(of: row)
-            let gaps = fitness.gaps(of: row)
-            func all(_ wanted: Set<String>, but missing: [String]) -> [String]? {
-                missing.isEmpty ? nil : wanted.subtracting(missing).sorted()
-            }
-            return Host(
+            // While all hosts lack the statefile, the plan is for the time after.
+            let isAble =
+                report?.hypervisor?.isDown != true
+                && (liveset.storageLive.isEmpty || liveset.storageLive.contains(row) && !silent.contains(row))
+            var host = Host(
                 id: liveset.name(row),
                 memoryTotalBytes: (report?.totalMiB ?? 0) << 20,
                 // The host's own memory is no part of what its manager reports ([manager] memory).
-                memoryOverheadBytes: 0,
+                memoryOverheadBytes: isAble ? 0 : (report?.totalMiB ?? 0) << 20,
                 enabled: !record.isInMaintenance(row),
-                live: report != nil,
-                cpuCount: fitness.cpuCount(of: row),
-                cpuModels: all(needs.cpuModels, but: gaps.cpuModels),
-                storages: all(needs.storages, but: gaps.storages),
-                networks: all(needs.networks, but: gaps.networks)
+                live: report != nil
             )
+            host.rack = record.settings.hosts?[host.id]?.rack
+            return host
         }
         var vms: [VM] = []
         for entry in record.vms {
-            var vm = VM(entry, liveset, evidence)
-            for row in liveset.rows {
-                guard
-                    let reason = fitness.firmwareObjection(entry, on: row) ?? fitness.warning(entry, on: row)
-                else { continue }
-                vm.obstacles = (vm.obstacles ?? [:]).merging([liveset.name(row): reason]) { $1 }
-            }
+            let vm = VM(entry, transaction)
             vms.append(vm)
             // A VM that moves takes its memory on both hosts.
             for startOrder in entry.startOrders.dropFirst() where hosts.indices.contains(startOrder.host) {
@@ -48,14 +53,18 @@ extension SavedPool {
             }
         }
         self.init(hosts: liveset.rows.map { hosts[$0] }, vms: vms)
+        rules = transaction.fitness.rules.rules.isEmpty ? nil : transaction.fitness.rules.rules
     }
 }
 
 extension SavedPool.VM {
-    fileprivate init(_ entry: VMEntry, _ liveset: LivesetSnapshot, _ evidence: Evidence) {
+    fileprivate init(_ entry: VMEntry, _ transaction: RecordTransaction) {
+        let (liveset, evidence, fitness) = (
+            transaction.input.liveset, transaction.evidence, transaction.fitness
+        )
         let startOrder = entry.startOrders.first
         let guest = evidence.guest(of: entry)
-        let migrationBlocker = entry.doubt ?? entry.agileObstacle ?? guest?.migrationBlocker
+        let migrationBlocker = entry.doubt ?? fitness.tie(of: entry)
         self.init(
             id: entry.name,
             memoryBytes: entry.spec.memoryMiB << 20,
@@ -68,12 +77,23 @@ extension SavedPool.VM {
             order: entry.spec.order,
             startDelay: entry.spec.startDelaySeconds,
             powerState: startOrder == nil ? "Halted" : guest?.state == .paused ? "Paused" : "Running",
-            antiAffinityGroup: entry.spec.antiAffinityGroup,
-            affinity: entry.spec.affinity.map(liveset.name),
-            cpuCount: entry.needs?.cpuCount,
-            cpuModel: entry.needs?.cpuModel,
-            storages: entry.isWantedOn ? entry.needs?.storages ?? [] : [],
-            networks: entry.needs?.networks ?? []
+            storages: [],
+            networks: []
         )
+        guard entry.isWantedOn else { return }
+        for row in liveset.rows {
+            // The planner reads the rules itself.
+            if fitness.rules.objection(to: id, on: row) == nil, let reason = fitness.obstacle(entry, on: row)
+            {
+                obstacles = (obstacles ?? [:]).merging([liveset.name(row): reason]) { $1 }
+            }
+            if fitness.deadUplink(of: entry, on: row) != nil {
+                avoided = (avoided ?? []) + [liveset.name(row)]
+            }
+            if fitness.arrivalWarning(entry, on: row) != nil {
+                unreceiving = (unreceiving ?? []) + [liveset.name(row)]
+            }
+        }
+        hindrance = transaction.hindrance(of: entry) ?? transaction.job(of: entry).map { "it has \($0)" }
     }
 }

@@ -8,6 +8,8 @@ import PoolModel
 struct StartPacing: Sendable {
     private var notBefore: [String: MonotonicInstant] = [:]
     private var bars: [String: [Int: MonotonicInstant]] = [:]
+    /// The barred hosts that have reported an obstacle.
+    private var obstructed: [String: Set<Int>] = [:]
     private var settledAt: [String: MonotonicInstant] = [:]
     private var orderedAt: [StartOrderID: MonotonicInstant] = [:]
     private var awaitedSince: [StartOrderID: MonotonicInstant] = [:]
@@ -34,6 +36,13 @@ struct StartPacing: Sendable {
     ) {
         let wait = StartPacing.wait(failures: failures + 1, longestSeconds: longestSeconds)
         bars[vm, default: [:]][host] = now + wait
+    }
+
+    /// Ends the wait on each host whose obstacle has gone away.
+    mutating func liftBars(_ vm: String, now: MonotonicInstant, isObstructed: (Int) -> Bool) {
+        let present = Set(barredHosts(vm, now: now).filter(isObstructed))
+        for host in (obstructed[vm] ?? []).subtracting(present) { bars[vm]?[host] = nil }
+        obstructed[vm] = present.isEmpty ? nil : present
     }
 
     /// Its migration to `host` failed: it stays where it is for a while, and that host is left out for
@@ -118,6 +127,7 @@ struct StartPacing: Sendable {
     mutating func keep(vms: Set<String>, orderIDs: Set<StartOrderID>) {
         notBefore = notBefore.filter { vms.contains($0.key) }
         bars = bars.filter { vms.contains($0.key) }
+        obstructed = obstructed.filter { bars[$0.key] != nil }
         failedMoves = failedMoves.filter { vms.contains($0.key) }
         stayUntil = stayUntil.filter { vms.contains($0.key) }
         settledAt = settledAt.filter { vms.contains($0.key) }

@@ -134,10 +134,11 @@ extension RecordTransaction {
         if vm.home == nil, vm.search != .everyHost, let last {
             return amend(vm.name) { $0.home = Home(host: last, token: Home.converted) }
         }
-        let preferred = [vm.homeHost, vm.release?.host, vm.spec.affinity].compactMap(\.self)
+        let preferred = [vm.homeHost, vm.release?.host].compactMap(\.self)
         guard
             let host = (preferred + rows).first(where: {
                 input.reports[$0]?.homes != nil && targetObjection($0) == nil
+                    && fitness.binding(of: vm, on: $0) == nil
             })
         else { return }
         amend(vm.name) { $0.home = Home(host: host, token: "\(version)") }
@@ -151,7 +152,9 @@ extension RecordTransaction {
             return
                 "'\(vm.name)' has a managed save image on \(name(saver)), which cannot move; resume it first"
         }
-        return (targetObjection(host) ?? fitness.objection(to: vm, on: host)).map { "\(name(host)) \($0)" }
+        return
+            (targetObjection(host) ?? fitness.objection(to: vm, on: host)
+            ?? fitness.objection(vm.needs, on: host)).map { "\(name(host)) \($0)" }
     }
 }
 

@@ -40,6 +40,8 @@ extension Problem {
         .vmDown: ("HoldfastVMDown", "is down"),
         .vmTwice: ("HoldfastVMRunsTwice", "runs on two hosts"),
         .vmAtRisk: ("HoldfastVMAtRisk", "would not be restarted"),
+        .vmCutOff: ("HoldfastVMCutOff", "has lost its uplink"),
+        .ruleBroken: ("HoldfastRuleBroken", "is a broken rule"),
         .managerSilent: ("HoldfastManagerSilent", "has a silent manager"),
         .overcommitted: ("HoldfastOvercommitted", "The pool is over-committed"),
         .cannotFailOver: ("HoldfastCannotFailOver", "This pool cannot fail over"),

@@ -14,6 +14,10 @@ package protocol HostPort {
     func isReady(_ check: ReadinessCheck, vm: String, orderID: StartOrderID) -> Bool
     /// Tells the service manager that the loop is not hung.
     func showLife()
+    /// Asks the service manager to shut the host down; returns why it does not.
+    ///
+    /// It may wait for two seconds.
+    func powerOff() -> String?
 }
 
 package struct MissingStorages: Hashable, Sendable {

@@ -50,6 +50,7 @@ extension ManagerLoop {
     private func label(_ id: String) -> String { core?.agent.record?.vm(uuid: id)?.name ?? id }
 
     func dealWithGuests() {
+        if core?.agent.record?.maintenance == nil { errors["power-off"] = nil }
         let running = listed()
         for action in core?.actions(running) ?? earlyActions(running) {
             host.showLife()
@@ -71,6 +72,7 @@ extension ManagerLoop {
             case .raiseLinks(let spec): (driver as? any EarlyStarter)?.raiseLinks(spec)
             case .leave(let by): leave(by)
             case .rejoin: rejoin()
+            case .powerOff(let by): powerOff(by)
             }
         }
     }
@@ -123,6 +125,7 @@ extension ManagerLoop {
             let text = followed.record.definition(of: vm)
         {
             (spec.definition, spec.memoryMiB) = (text, vm.spec.memoryMiB)
+            spec.deviceMap = followed.record.settings.deviceMap(of: vm, on: settings.host)
         }
         carryOut(spec, order, deed) { () throws(HypervisorError) in
             if !hasBegun, let obstacle = obstacle(to: order, spec) { throw obstacle }
@@ -224,6 +227,18 @@ extension ManagerLoop {
         } catch {
             log.warning("this host cannot leave the liveset for its maintenance: \(error)")
         }
+    }
+
+    private func powerOff(_ by: String) {
+        guard host.now() >= nextLeaving else { return }
+        nextLeaving = host.now() + ManagerLoop.leavingInterval
+        if errors["power-off"] == nil {
+            log.notice("this host powers off, because \(by) shuts the pool down")
+        }
+        settle(
+            "power-off",
+            host.powerOff().map { "this host cannot power off for the pool's shutdown: \($0)" }
+        )
     }
 
     private func rejoin() {

@@ -124,7 +124,11 @@ extension ManagerLoop {
         if let doubt = vm.doubt {
             return "'\(vm.name)' may not have its newest disks: \(doubt); see 'holdfast why \(vm.name)'"
         }
-        let fitness = HostFitness(core.payloads.mapValues(\.report), hostCount: liveset.hosts.count)
+        let fitness = HostFitness(
+            core.payloads.mapValues(\.report),
+            hosts: liveset.hosts,
+            record: followed.record
+        )
         if liveset.hosts.indices.contains(own), let objection = fitness.firmwareObjection(vm, on: own) {
             return "this host \(objection)"
         }

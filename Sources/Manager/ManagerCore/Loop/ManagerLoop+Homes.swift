@@ -161,7 +161,9 @@ extension ManagerLoop {
     ) {
         switch chore {
         case .define(let uuid, let token):
-            guard let vm = followed.vms[uuid], let tracked = TrackedVM(vm, in: followed.record) else {
+            guard let vm = followed.vms[uuid],
+                let tracked = TrackedVM(vm, in: followed.record, on: settings.host)
+            else {
                 return
             }
             do throws(HypervisorError) {
@@ -229,7 +231,7 @@ extension ManagerLoop {
 }
 
 extension TrackedVM {
-    init?(_ vm: VMEntry, in record: PoolRecord) {
+    init?(_ vm: VMEntry, in record: PoolRecord, on host: String) {
         guard let uuid = vm.uuid, let text = record.definitions[vm.definitionHash] else { return nil }
         self.init(
             uuid: uuid,
@@ -239,5 +241,6 @@ extension TrackedVM {
         )
         (name, startsEarly, homes) = (vm.name, vm.startsEarly, vm.diskHomes)
         hookProvidesDisks = vm.hookProvidesDisks
+        deviceMap = record.settings.deviceMap(of: vm, on: host)
     }
 }

@@ -85,7 +85,9 @@ extension ManagerLoop {
             let oldest = view.hypervisorVersions.values.min { $0.qemu.lexicographicallyPrecedes($1.qemu) }
             let portable = tracker?.portable(requested.definition, aliases: oldest?.aliases ?? [:])
             requested.definition = portable?.text ?? requested.definition
-            let checked = try check(requested)
+            var checked = try check(requested)
+            // The definition names a device of the host on which the operator works.
+            if checked.needs?.migrationBlocker != nil, checked.host == nil { checked.host = core?.agent.host }
             try consult(about: checked.definition, of: requested.name)
             remarks[request.id] = portable?.changes
             request.kind = .register(checked)
@@ -108,6 +110,7 @@ extension ManagerLoop {
             request.kind = .set(change)
         case .pool(let requested):
             try check(requested.settings, for: RecordSettings(), of: request.vm)
+            for rule in requested.rules ?? [] { try checkLength(rule.name) }
         case .note(let text): try checkLength(text)
         case .maintenance(var requested) where requested.endingBoot != nil:
             requested.endingBoot = settings.boot
@@ -120,7 +123,13 @@ extension ManagerLoop {
     private func check(_ request: Registration) throws(HypervisorError) -> Registration {
         var request = request
         let spec = request.spec
-        try checkLength(request.name, spec.antiAffinityGroup, spec.migrationBlocker, spec.policy?.ready)
+        try checkLength(
+            request.name,
+            spec.antiAffinityGroup,
+            spec.devices,
+            spec.migrationBlocker,
+            spec.policy?.ready
+        )
         request.definition = try accept(request.definition, request.name)
         request.needs = driver.needs(of: request.definition)
         guard request.spec.memoryMiB == 0 else { return request }

@@ -70,7 +70,7 @@ extension ManagerLoop {
         homes.lookouts = homes.lookouts.filter { orderIDs.contains($0.key) }
         tracker?.track(
             record.vms.compactMap { vm in
-                guard var tracked = TrackedVM(vm, in: record) else { return nil }
+                guard var tracked = TrackedVM(vm, in: record, on: settings.host) else { return nil }
                 tracked.isHome = vm.diskHomes?.host == host
                 if let order = vm.startOrders.first, order.host == host, order.isRunning {
                     tracked.ownRun = DiskHomes(host: host, order: order.orderID.number)
@@ -142,8 +142,7 @@ extension ManagerLoop {
 
     /// Whether the master would restart the VM on a host that has `disk`.
     private func hasRefuge(_ vm: VMEntry, _ disk: String) -> Bool {
-        guard var liveset = view.liveset, let core, let record = core.agent.record, vm.doubt == nil,
-            vm.agileObstacle == nil
+        guard var liveset = view.liveset, let core, let record = core.agent.record, vm.doubt == nil
         else { return false }
         var reports = core.payloads.mapValues(\.report)
         if !liveset.storageLive.contains(liveset.own) {
@@ -164,11 +163,10 @@ extension ManagerLoop {
             wallSeconds: 0
         )
         input.silent = core.silentHosts
-        let transaction = RecordTransaction(input)
-        return FailoverPlanner.plan(
-            [transaction.need(of: vm, barred: barred)],
-            on: transaction.plannerHosts()
-        ).unplaced.isEmpty
+        // Only whether it fits counts here, and that is quick to answer.
+        var quick = RecordTransaction(input)
+        quick.record.settings.failuresToTolerate = nil
+        return quick.plan([quick.need(of: vm, barred: barred)]).unplaced.isEmpty
     }
 
     private func cancelMove(of vm: VMEntry, _ order: StartOrder, _ guest: Guest) {

@@ -58,3 +58,12 @@ extension ManagerView {
         return error ?? "the manager has not read it yet"
     }
 }
+
+extension ManagerView {
+    /// By row: the boot of each host that is a member, or whose manager works.
+    package var runningBoots: [Int: String] {
+        let silent = core?.silentHosts ?? []
+        return (core?.payloads ?? [:]).filter { liveset?.members[$0.key] != nil || !silent.contains($0.key) }
+            .mapValues(\.report.boot)
+    }
+}

@@ -120,6 +120,13 @@ package struct MaintenanceRequest: Codable, Hashable, Sendable {
     /// For a verification of its fence agents: it is emptied, and stays a member.
     package var staysMember: Bool?
 
+    /// VMs that cannot migrate are shut down, and restarted on other hosts.
+    package var restarts: Bool?
+    /// It is about all hosts of `boots`, and `host` only asks.
+    package var poolShutdown: PoolShutdown?
+    /// By row: the present boot of each host that runs.
+    package var boots: [Int: String]?
+
     /// Creates a request for `host`.
     package init(host: Int, isOn: Bool) {
         self.host = host

@@ -21,6 +21,8 @@ package struct Arrival: Codable, Hashable, Sendable {
     ///
     /// The destination waits on, because the transfer may complete first.
     package var cancellation: String?
+    /// Why it was withdrawn.
+    package var failure: String?
 
     /// A migration that begins.
     package init(of: StartOrderID, epoch: UInt64) {
@@ -65,12 +67,27 @@ package struct Maintenance: Codable, Hashable, Sendable {
     /// Its fence agents are verified, so it stays a member.
     package var staysMember: Bool?
 
+    /// As in `MaintenanceRequest`.
+    package var restarts: Bool?
+    /// The shutdown is part of that of the whole pool.
+    package var poolShutdown: PoolShutdown?
+
     /// The maintenance of `host`.
     package init(host: Int, by: String, wallSeconds: Int64) {
         self.host = host
         self.by = by
         self.wallSeconds = wallSeconds
     }
+}
+
+/// The failed migrations of a running VM.
+package struct FailedMoves: Codable, Hashable, Sendable {
+    package var count: Int
+    /// The hypervisor's reason for the last one.
+    package var text: String
+
+    /// The pool does not try again by itself after so many.
+    static let limit = 3
 }
 
 /// One step of a migration in the pool record.
@@ -130,12 +147,8 @@ extension PoolRecord {
             precondition(startOrders.count == 1, "a VM is moved from one host to one other")
             update(vm) { $0.startOrders.append(startOrder) }
             let from = startOrders.first.map { name($0.host) } ?? "?"
-            log(
-                .moving,
-                startOrder.host,
-                startOrder.orderID,
-                "is to move from \(from) to \(name(startOrder.host))"
-            )
+            let text = "is to move from \(from) to \(name(startOrder.host))"
+            log(.moving, startOrder.host, startOrder.orderID, text)
         case .renewed(let orderID):
             alter(vm, orderID) { startOrder in
                 startOrder.arrival?.epoch = epoch
@@ -147,14 +160,17 @@ extension PoolRecord {
             update(vm) { entry in
                 entry.startOrders.removeAll { $0.orderID == orderID }
                 if isEvacuated { entry.movedFrom = entry.movedFrom ?? source }
-                entry.moveTo = nil
+                (entry.moveTo, entry.failedMoves) = (nil, nil)
             }
             for startOrder in startOrders where startOrder.arrival?.of == orderID {
                 alter(vm, startOrder.orderID) { $0.arrival?.stage = .freed }
             }
             log(.moved, source, orderID, "\(source.map(name) ?? "its host") has completed the migration")
         case .withdrawn(let orderID, let reason):
-            alter(vm, orderID) { $0.arrival?.stage = .withdrawn }
+            alter(vm, orderID) {
+                $0.arrival?.stage = .withdrawn
+                $0.arrival?.failure = reason
+            }
             log(
                 .moveFailed,
                 host(orderID),

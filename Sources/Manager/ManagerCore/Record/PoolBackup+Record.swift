@@ -8,7 +8,8 @@ extension PoolBackup {
             let definition = record.definition(of: entry) ?? ""
             var request = Registration(name: entry.name, spec: entry.spec, definition: definition)
             (request.host, request.isStarted, request.needs) = (
-                entry.home?.host ?? entry.homeHost, entry.isWantedOn, entry.needs
+                entry.agileObstacle == nil ? entry.home?.host ?? entry.homeHost : entry.boundHost,
+                entry.isWantedOn, entry.needs
             )
             (request.firmwareSerials, request.doubt) = (entry.firmwareSerials, entry.doubt)
             return request

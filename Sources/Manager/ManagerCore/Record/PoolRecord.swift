@@ -105,6 +105,7 @@ package struct PoolRecord: Codable, Hashable, Sendable {
     mutating func remove(_ name: String) {
         if let vm = vm(name) { noteRelease(of: vm) }
         vms.removeAll { $0.name == name }
+        replaceInRules(name, by: nil)
         dropUnusedDefinitions()
     }
 
@@ -112,6 +113,7 @@ package struct PoolRecord: Codable, Hashable, Sendable {
         update(name) { $0.name = newName }
         vms.sort { $0.name < $1.name }
         ledger.rename(name, to: newName)
+        replaceInRules(name, by: newName)
     }
 
     /// Replaces a VM's definition.

@@ -52,6 +52,8 @@ package struct StartOrder: Codable, Hashable, Sendable {
     package var arrival: Arrival?
     /// Its host shuts down and the VM does not migrate, so the guest is stopped.
     package var mustStop: Bool?
+    /// How long it may take to shut down then, in seconds; nil for the pool's `stop-grace`.
+    package var graceSeconds: Int?
     /// Its host has failed, and storage has confirmed that the guest can no longer write.
     package var isShutOut: Bool?
     /// It was given while a guest that is shut out may still run.

@@ -6,7 +6,7 @@ extension VMEntry: Codable {
         case name, definitionHash, isWantedOn, wantedSince, isStopForced, homeHost
         case startOrders, release, failures, note, needs, moveTo
         case movedFrom, doubt, overrides, search, checkedFrom, firmwareSerials
-        case heartbeatRestarts, diskHistory, diskHomes, unreportedOrder, home, autostarts
+        case heartbeatRestarts, diskHistory, diskHomes, unreportedOrder, home, autostarts, failedMoves
         case missingMedia
     }
 
@@ -25,6 +25,7 @@ extension VMEntry: Codable {
         note = try fields.decode(String.self, forKey: .note)
         needs = try fields.decodeIfPresent(GuestNeeds.self, forKey: .needs)
         moveTo = try fields.decodeIfPresent(MoveRequest.self, forKey: .moveTo)
+        failedMoves = try fields.decodeIfPresent(FailedMoves.self, forKey: .failedMoves)
         movedFrom = try fields.decodeIfPresent(Int.self, forKey: .movedFrom)
         doubt = try fields.decodeIfPresent(String.self, forKey: .doubt)
         unreportedOrder = try fields.decodeIfPresent(StartOrder.self, forKey: .unreportedOrder)
@@ -55,6 +56,7 @@ extension VMEntry: Codable {
         try fields.encode(note, forKey: .note)
         try fields.encodeIfPresent(needs, forKey: .needs)
         try fields.encodeIfPresent(moveTo, forKey: .moveTo)
+        try fields.encodeIfPresent(failedMoves, forKey: .failedMoves)
         try fields.encodeIfPresent(movedFrom, forKey: .movedFrom)
         try fields.encodeIfPresent(doubt, forKey: .doubt)
         try fields.encodeIfPresent(unreportedOrder, forKey: .unreportedOrder)

@@ -31,6 +31,8 @@ package struct VMEntry: Hashable, Sendable {
     package var needs: GuestNeeds?
     /// A pending migration request.
     package var moveTo: MoveRequest?
+    /// The migrations of this run that have failed since the operator last asked for one.
+    package var failedMoves: FailedMoves?
     /// The host in maintenance that it was moved away from.
     package var movedFrom: Int?
     /// Why its disks may not be those of its definition.

@@ -32,13 +32,29 @@ extension ReportBuilder {
         for vm in transaction.record.vms {
             for address in Set(vm.needs?.macAddresses ?? []) { owners[address, default: []].append(vm.name) }
         }
+        if name == nil { report.brokenRules = transaction.brokenRules }
         for vm in vms {
             func add(_ kind: PoolCheckReport.Finding.Kind, _ text: String) {
                 report.findings.append(PoolCheckReport.Finding(vm: vm.name, text: text, kind: kind))
             }
             let obstacles = transaction.obstacles(to: vm, on: hosts)
-            if !hosts.isEmpty, obstacles.count == hosts.count { report.unstartable.append(vm.name) }
-            if let home = vm.home?.host, vm.agileObstacle != nil || transaction.risk(of: vm, on: home) != nil
+            let most = hosts.compactMap { reports[$0]?.totalMiB }.max() ?? 0
+            let isTooLarge = most > 0 && vm.spec.memoryMiB > most
+            if isTooLarge {
+                add(.obstacle, "it needs \(vm.spec.memoryMiB) MiB, and the largest host has \(most) MiB")
+            }
+            if !hosts.isEmpty,
+                isTooLarge || hosts.allSatisfy({ transaction.fitness.obstacle(vm, on: $0) != nil })
+            {
+                report.unstartable.append(vm.name)
+            }
+            for row in hosts {
+                guard let network = transaction.fitness.deadUplink(of: vm, on: row) else { continue }
+                let runs = vm.startOrders.first?.host == row ? ", where it runs" : ""
+                add(.uplink, "\(network) has lost its uplink on \(self.name(row))\(runs)")
+            }
+            if let home = vm.home?.host,
+                transaction.fitness.tie(of: vm) != nil || transaction.risk(of: vm, on: home) != nil
             {
                 report.bound = (report.bound ?? []) + [vm.name]
             }
@@ -99,8 +115,8 @@ extension ReportBuilder {
     /// What a shutdown of its host would do to a VM that finds `target`, or none.
     func atShutdown(_ vm: VMEntry, from row: Int, target: Int?, _ transaction: RecordTransaction) -> String {
         if vm.migratesAtShutdown, let target { return "migrates to \(name(target))" }
-        let plan = Placement(transaction).plan([transaction.need(of: vm, barred: [row: "shuts down"])])
-        guard vm.spec.policy?.onHostShutdown != .wait, vm.agileObstacle == nil,
+        let plan = transaction.plan([transaction.need(of: vm, barred: [row: "shuts down"])])
+        guard vm.spec.policy?.onHostShutdown != .wait,
             let host = plan.placements[vm.name]
         else {
             return "is shut down, and starts again when \(name(row)) is back"
@@ -111,8 +127,24 @@ extension ReportBuilder {
 
 extension RecordTransaction {
     /// One sentence for each of `hosts` that could not start the VM.
+    ///
+    /// What the operator has ruled out is no fault, as long as another host is left.
     fileprivate func obstacles(to vm: VMEntry, on hosts: [Int]) -> [String] {
-        hosts.compactMap { row in fitness.obstacle(vm, on: row).map { "\(name(row)) \($0)" } }
+        var sentences = hosts.filter { fitness.restriction(of: vm, on: $0) == nil }.compactMap { row in
+            (fitness.obstacle(vm, on: row)
+                ?? fitness.rules.conflict(of: vm.name, on: HostIndex(row), onlyClaims: true, places)).map {
+                    "\(name(row)) \($0)"
+                }
+        }
+        let own = vm.boundHost ?? -1
+        if sentences.isEmpty, vm.doubt == nil, vm.spec.priority != .unprotected || own < 0,
+            let risk = risk(of: vm, on: own)
+        {
+            sentences = [
+                (own < 0 ? "it cannot start: " : "it stays down while \(name(own)) is down: ") + risk
+            ]
+        }
+        return sentences
     }
 
     fileprivate func uncheckedParts(of vm: VMEntry, on hosts: [Int]) -> String? {
@@ -138,8 +170,8 @@ extension RecordTransaction {
     func risk(of vm: VMEntry, on host: Int) -> String? {
         if let doubt = vm.doubt { return doubt }
         let others = input.liveset.members.keys.sorted().filter { $0 != host }
-        let obstacles = obstacles(to: vm, on: others)
-        return others.isEmpty || obstacles.count < others.count
-            ? nil : obstacles.prefix(3).joined(separator: "; ")
+        guard !others.isEmpty, others.allSatisfy({ obstacle(to: vm, on: $0) != nil }) else { return nil }
+        return others.prefix(3).compactMap { row in obstacle(to: vm, on: row).map { "\(name(row)) \($0)" } }
+            .joined(separator: "; ")
     }
 }

@@ -17,6 +17,7 @@ extension ReportBuilder {
         let transaction = transaction(record)
         for (row, host) in transaction.plannerHosts().enumerated() {
             hosts[row].isInMaintenance = record.isInMaintenance(row)
+            hosts[row].settings = record.settings.hosts?[name(row)]?.texts
             hosts[row].objection = transaction.targetObjection(row)
             hosts[row].freeMiB = max(0, host.freeMiB)
         }

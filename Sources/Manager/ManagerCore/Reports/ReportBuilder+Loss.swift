@@ -6,22 +6,28 @@ extension ReportBuilder {
     /// The assumed time from a start order until the master sees the VM run.
     private static let startSeconds = 1
 
-    /// Runs the master's own decider on a copy of the record, with the host of `row` dead.
+    /// Runs the master's own decider on a copy of the record, with the hosts of `rows` dead.
     ///
-    /// Every start is assumed to succeed. The result is nil before the record was read.
-    package func loss(of row: Int) -> HostLossReport? {
+    /// A start is assumed to succeed unless a check says otherwise. The result is nil before the record was
+    /// read.
+    package func loss(of rows: [Int]) -> HostLossReport? {
         guard let record else { return nil }
-        var report = HostLossReport(host: name(row))
+        var report = HostLossReport(host: rows.map(name).joined(separator: " with "))
         report.warnings = warnings()
         var input = transaction(record).input
-        input.liveset.members[row] = nil
-        input.liveset.liveset.remove(row)
-        input.liveset.storageLive.remove(row)
+        for row in rows {
+            input.liveset.members[row] = nil
+            input.liveset.liveset.remove(row)
+            input.liveset.storageLive.remove(row)
+        }
+        input.isForecast = true
         input.liveset.poolState = .active
         input.record.awaitedLives = nil
         // Starts that are under way would otherwise hold back later restart groups.
         Self.completeStarts(&input.record)
-        let lost = record.vms.filter { $0.isWantedOn && $0.startOrders.first?.host == row }
+        let lost = record.vms.filter {
+            $0.isWantedOn && $0.startOrders.first.map { rows.contains($0.host) } == true
+        }
         var open = Set(lost.map(\.name))
         var (decider, seconds, wave) = (RestartDecider(), 0, 0)
         var reasons: [String: String] = [:]
@@ -63,7 +69,7 @@ extension ReportBuilder {
                 reason: reasons[vm.name] ?? reason
             )
         }
-        report.losses += (outside ?? []).filter { $0.host == name(row) }.map {
+        report.losses += (outside ?? []).filter { vm in rows.contains { name($0) == vm.host } }.map {
             HostLossReport.Loss(
                 vm: $0.name,
                 isProtected: false,

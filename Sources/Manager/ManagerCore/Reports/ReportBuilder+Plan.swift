@@ -17,8 +17,22 @@ extension ReportBuilder {
         return report
     }
 
+    /// The planner's input, without its answer.
+    package func presentPool() -> PoolPlanReport {
+        var report = PoolPlanReport()
+        guard let record else { return report }
+        report.pool = SavedPool(
+            expecting: record,
+            liveset: liveset,
+            reports: reports,
+            silent: view.core?.silentHosts ?? []
+        )
+        report.failuresToTolerateNow = record.failuresToTolerateNow
+        return report
+    }
+
     /// Where the VMs of a host go, or would.
-    package func evacuation(of row: Int) -> EvacuationReport? {
+    package func evacuation(of row: Int, restarts: Bool = false) -> EvacuationReport? {
         guard let record else { return nil }
         let transaction = transaction(record)
         var report = EvacuationReport()
@@ -29,7 +43,9 @@ extension ReportBuilder {
         report.isShuttingDown = transaction.isShuttingDown(row)
         report.isInMaintenance = record.isInMaintenance(row)
         report.isMember = liveset.members[row] != nil
-        report.steps = Evacuation(of: row, transaction).steps.map { step in
+        report.outcomes = outcomes(on: row, record)
+        let restarts = restarts || record.maintenance(of: row)?.restarts == true
+        report.steps = Evacuation(of: row, transaction, restarts: restarts).steps.map { step in
             let next = record.vm(step.vm)?.startOrders.first { $0.arrival != nil }
             var line = EvacuationReport.Step(
                 vm: step.vm,
@@ -38,19 +54,38 @@ extension ReportBuilder {
                 isMoving: next != nil
             )
             if let vm = record.vm(step.vm), vm.startOrders.first?.host == row {
+                (line.isRestart, line.failure) = (step.isRestart ? true : nil, vm.failedMoves?.text)
+                if next == nil, !step.isRestart {
+                    (line.waitsFor, line.isGivenUp) = (
+                        transaction.job(of: vm), transaction.hasGivenUp(vm) ? true : nil
+                    )
+                }
                 line.atShutdown = atShutdown(vm, from: row, target: next?.host ?? step.target, transaction)
             }
             return line
         }
-        report.refusal = refusal(ofMaintenance: row, record)
+        report.refusal = refusal(ofMaintenance: row, record, restarts: restarts)
         return report
     }
 
+    private func outcomes(on row: Int, _ record: PoolRecord) -> [String: String]? {
+        guard let since = record.maintenance(of: row)?.wallSeconds else { return nil }
+        var outcomes: [String: String] = [:]
+        for line in record.ledger.entries where line.host == row && line.wallSeconds >= since {
+            if line.kind == .stopped { outcomes[line.vm] = "was shut down" }
+            if line.kind == .moved, let order = record.vm(line.vm)?.startOrders.first {
+                outcomes[line.vm] = "has migrated to \(name(order.host))"
+            }
+        }
+        return outcomes
+    }
+
     /// Why the master's rules would refuse the maintenance; nil if they would not.
-    private func refusal(ofMaintenance row: Int, _ record: PoolRecord) -> String? {
+    private func refusal(ofMaintenance row: Int, _ record: PoolRecord, restarts: Bool) -> String? {
         guard !record.isInMaintenance(row) else { return nil }
         guard liveset.poolState != .disabled else { return RequestRules.whileDisabled }
-        let request = MaintenanceRequest(host: row, isOn: true)
+        var request = MaintenanceRequest(host: row, isOn: true)
+        request.restarts = restarts
         let answer = RequestRules.answer(
             HostRequest(id: "", by: "", kind: .maintenance(request)),
             transaction(record)

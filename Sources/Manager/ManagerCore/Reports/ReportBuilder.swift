@@ -30,7 +30,7 @@ package struct ReportBuilder {
         (report.name, report.memoryMiB, report.note) = (entry.name, entry.spec.memoryMiB, entry.note)
         (report.haRestartPriority, report.order) = (entry.spec.priority.rawValue, entry.spec.order)
         (report.startDelaySeconds, report.failures) = (entry.spec.startDelaySeconds, entry.failures)
-        (report.isWantedOn, report.affinity) = (entry.isWantedOn, entry.spec.affinity.map(name))
+        report.isWantedOn = entry.isWantedOn
         (report.uuid, report.policy, report.doubt) = (entry.uuid, entry.spec.policy, entry.doubt)
         if let media = entry.missingMedia { report.note += "; its drive lacks \(media)" }
         report.home = entry.home.map { name($0.host) }
@@ -40,7 +40,10 @@ package struct ReportBuilder {
             report.awaitsHome = true
         }
         report.settings = entry.spec.changedTexts
-        report.settings?[VMSpec.affinityKey] = report.affinity
+        if entry.moveTo != nil || entry.startOrders.contains(where: { $0.arrival != nil }) {
+            report.isMoving = true
+        }
+
         guard let startOrder = entry.startOrders.first else {
             report.state = !view.hasReadAreas ? "unknown" : entry.isWantedOn ? "waiting" : "off"
             return report
@@ -94,6 +97,14 @@ package struct ReportBuilder {
             guard !found.isEmpty else { continue }
             vms[index].provedOn = Dictionary(found.sorted { $0.1 > $1.1 }.prefix(8)) { first, _ in first }
         }
+    }
+
+    package func rules() -> RuleListReport {
+        var report = RuleListReport()
+        (report.rules, report.broken) = (
+            record?.settings.rules ?? [], record.map { transaction($0).brokenRules } ?? []
+        )
+        return report
     }
 
     /// The record with the changes that hosts have reported; no master takes them over while HA is off.
@@ -153,6 +164,11 @@ package struct ReportBuilder {
         } else if let release = entry.release {
             sentences.append("before that: \(release.text)")
         }
+        for rule in record?.settings.rules ?? [] where rule.vms.contains(entry.name) {
+            sentences.append(
+                "it is in the \(rule.isRequired ? "required" : "preferred") rule '\(rule.name)' (\(rule.kind.rawValue))"
+            )
+        }
         if entry.failures > 0 { sentences.append("\(entry.failures) failed starts or early exits in a row") }
         if entry.startsEarly, !entry.startOrders.isEmpty {
             sentences.append(
@@ -176,7 +192,7 @@ package struct ReportBuilder {
         }
         let transaction = transaction(record)
         if let objection = transaction.targetObjection(row)
-            ?? transaction.fitness.obstacle(entry, on: row)
+            ?? transaction.obstacle(to: entry, on: row)
         {
             return objection
         }
@@ -259,6 +275,9 @@ package struct ReportBuilder {
             list.vms = record.vms.filter { $0.spec.priority == .unprotected }.map(vm)
             (list.outside, list.unlistedHosts) = (outside, unlistedHosts)
             report.unprotected = list.unprotectedWords
+            if record.settings.rules != nil {
+                report.faults? += transaction(record).brokenRules.prefix(5).map(\.text)
+            }
         }
         report.warnings = warnings()
         guard let core = view.core else { return report }

@@ -77,11 +77,7 @@ package enum ManagerRouter {
             try ask(.register(try registration(command, shared.view)), command.by, peer, shared)
         }
         router.on(VMSetCommand.self) { command, peer throws(AdminFailure) in
-            var settings = command.change
-            if let host = settings.settings[VMSpec.affinityKey], !host.isEmpty {
-                settings.settings[VMSpec.affinityKey] = "\(try row(host, shared.view))"
-            }
-            return try ask(.set(settings), command.by, peer, shared)
+            try ask(.set(command.change), command.by, peer, shared)
         }
         router.on(VMStartCommand.self) { command, peer throws(AdminFailure) in
             var host: Int?
@@ -111,9 +107,9 @@ package enum ManagerRouter {
     private static func addHomes(_ router: inout AdminRouter, _ shared: ManagerSharedState) {
         router.on(VMProtectionCommand.self) { command, peer throws(AdminFailure) in
             let view = shared.view
-            var change = command.change
+            let change = command.change
             _ = try row(change.host, view)
-            if let name = command.affinity { change.spec?.affinity = try row(name, view) }
+
             if let host = view.hostWithoutHomes {
                 throw AdminFailure(
                     .notReady,
@@ -217,7 +213,7 @@ package enum ManagerRouter {
         }
         var request = Registration(name: command.vm, spec: command.spec, definition: definition)
         request.isStarted = command.start ?? true
-        if let name = command.affinity { request.spec.affinity = try row(name, view) }
+
         if let name = command.host { request.host = try row(name, view) }
         return request
     }

@@ -36,11 +36,15 @@ extension ManagerRouter {
 
     /// The commands about the pool, its hosts and moves.
     static func addPool(_ router: inout AdminRouter, _ shared: ManagerSharedState) {
-        router.on(PoolPlanCommand.self) { _, _ throws(AdminFailure) in
+        router.on(PoolPlanCommand.self) { command, _ throws(AdminFailure) in
+            if command.isFresh == true { return try reports(shared).presentPool() }
             guard let outlook = shared.outlook else {
                 throw AdminFailure(.notReady, "the plan of the pool is being made; ask again in a moment")
             }
             return ReportBuilder(shared.view).plan(outlook)
+        }
+        router.on(RuleListCommand.self) { _, _ throws(AdminFailure) in
+            try reports(shared).assumingArmed.rules()
         }
         router.on(PoolAuditCommand.self) { _, peer throws(AdminFailure) in
             try ask(.task(.audit), nil, peer, shared)
@@ -54,24 +58,7 @@ extension ManagerRouter {
         router.on(DrillNoteCommand.self) { command, peer throws(AdminFailure) in
             try ask(.note(command.text), command.by, peer, shared)
         }
-        router.on(HostEvacuationCommand.self) { command, _ throws(AdminFailure) in
-            let view = shared.view
-            guard view.readAt != nil,
-                let report = ReportBuilder(view).evacuation(of: try row(command.host, view))
-            else {
-                throw AdminFailure(.notReady, "the pool record was not read yet")
-            }
-            return report
-        }
-        router.on(HostLossCommand.self) { command, _ throws(AdminFailure) in
-            let view = shared.view
-            guard view.readAt != nil,
-                let report = ReportBuilder(view).assumingArmed.loss(of: try row(command.host, view))
-            else {
-                throw AdminFailure(.notReady, "the pool record was not read yet")
-            }
-            return report
-        }
+        addForecasts(&router, shared)
         router.on(PoolSetCommand.self) { command, peer throws(AdminFailure) in
             try ask(.pool(command.request), command.by, peer, shared)
         }
@@ -87,6 +74,8 @@ extension ManagerRouter {
             var request = MaintenanceRequest(host: try row(command.host, shared.view), isOn: command.isOn)
             request.movesBack = command.movesBack ?? false
             (request.confirmsOff, request.staysMember) = (command.confirmsOff, command.staysMember)
+            (request.restarts, request.poolShutdown) = (command.restarts, command.poolShutdown)
+            if command.poolShutdown != nil { request.boots = shared.view.runningBoots }
             if command.isShutdown == true {
                 guard command.host == shared.view.host else {
                     throw AdminFailure(.malformedRequest, "a host announces only its own shutdown")
@@ -95,6 +84,34 @@ extension ManagerRouter {
                 request.endingBoot = ""
             }
             return try ask(.maintenance(request), command.by, peer, shared)
+        }
+    }
+
+    private static func addForecasts(_ router: inout AdminRouter, _ shared: ManagerSharedState) {
+        router.on(HostEvacuationCommand.self) { command, _ throws(AdminFailure) in
+            let view = shared.view
+            guard view.readAt != nil,
+                let report = ReportBuilder(view).evacuation(
+                    of: try row(command.host, view),
+                    restarts: command.restarts == true
+                )
+            else {
+                throw AdminFailure(.notReady, "the pool record was not read yet")
+            }
+            return report
+        }
+        router.on(HostLossCommand.self) { command, _ throws(AdminFailure) in
+            let view = shared.view
+            let rack = view.hosts.indices.filter {
+                view.record?.settings.hosts?[view.hosts[$0]]?.rack == command.host
+            }
+            let rows =
+                rack.isEmpty || view.hosts.contains(command.host) ? [try row(command.host, view)] : rack
+            guard view.readAt != nil, let report = ReportBuilder(view).assumingArmed.loss(of: rows)
+            else {
+                throw AdminFailure(.notReady, "the pool record was not read yet")
+            }
+            return report
         }
     }
 }

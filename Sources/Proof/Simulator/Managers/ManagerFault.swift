@@ -17,6 +17,10 @@ package enum ManagerFault: String, CaseIterable, Sendable {
     /// `virsh start` for every definition that the host has, as soon as its manager can be asked.
     case startByHand = "start vms by hand on"
     case migrateVMs = "migrate vms of"
+    /// Racks, a promise, and random rules and sizes for the host's VMs and some others.
+    case addRules = "add rules for vms of"
+    /// Takes all that back, for every host.
+    case removeRules = "remove rules for vms of"
     case beginMaintenance = "begin maintenance of"
     case endMaintenance = "end maintenance of"
     /// All copies in the area become unreadable. Skipped unless another area holds the record.
@@ -29,7 +33,7 @@ package enum ManagerFault: String, CaseIterable, Sendable {
     case repairAgent = "repair fence agent of"
 
     package static let repairs: [ManagerFault] = [
-        .continueManager, .startHypervisor, .endMaintenance, .repairAgent,
+        .continueManager, .startHypervisor, .endMaintenance, .repairAgent, .removeRules,
     ]
 }
 
@@ -57,6 +61,8 @@ extension World {
             requests.handStarts.insert(host.index)
         case .startByHand: requests.handStarts.insert(host.index)
         case .migrateVMs: requests.requests += names.map { .move(name: $0, host: nil) }
+        case .addRules: addRules(for: names)
+        case .removeRules: requests.hasRules = false
         case .beginMaintenance: requests.maintenance.insert(host.index)
         case .endMaintenance: requests.maintenance = requests.maintenance.without(host.index)
         case .hangAgent: setAgents(of: row, .hangs)

@@ -22,6 +22,9 @@ struct OperatorIntents {
     var startsWhileDisabled = false
     var requestCount = 0
     var isRegistered = false
+    /// Otherwise the operator removes every rule.
+    var hasRules = false
+    var promise: SeenPromise?
 }
 
 /// The operator at the master, who registers the world's VMs and asks for what `OperatorIntents` holds.
@@ -36,6 +39,7 @@ final class SimulatedOperator: OperatorPort {
     /// The operator waits for this before the first start, so that the VMs spread over all hosts.
     private var haveAllReported = false
     private var isArmed = false
+    private var checkedVersion = RecordVersion.zero
     private var nextLook = MonotonicInstant.distantPast
     /// The record that this host's manager acts on.
     private var record: PoolRecord?
@@ -72,6 +76,7 @@ final class SimulatedOperator: OperatorPort {
         record = view.core?.agent.record
         servicePorts?.managerView = view
         isArmed = view.liveset?.poolState == .active
+        if host.isActing { world.checkRules(view, checked: &checkedVersion) }
         guard !world.requests.isRegistered, let core = view.core, let liveset = view.liveset else { return }
         haveAllReported =
             liveset.poolState == .active
@@ -127,6 +132,7 @@ final class SimulatedOperator: OperatorPort {
         where vm.startOrders.isEmpty && vm.doubt?.hasSuffix("lost its state directory") == true {
             kinds.append(.start(name: vm.name, host: nil, overrides: StartOverrides(trustsRecord: true)))
         }
+        if !world.requests.hasRules { kinds += world.removals(from: record) }
         for host in world.poolHosts {
             let isVerified = world.recovery.verifying.contains(host)
             let isWanted = world.requests.maintenance.contains(host) || isVerified

@@ -25,6 +25,7 @@ final class ManagerRun {
         func missingStorages(of wanted: Set<String>) -> MissingStorages { MissingStorages() }
         func isReady(_ check: ReadinessCheck, vm: String, orderID: StartOrderID) -> Bool { true }
         func showLife() {}
+        func powerOff() -> String? { "only a scenario switches a simulated host off" }
     }
 
     init(of host: SimulatedHost, _ hypervisor: SimulatedHypervisor, in world: World) {

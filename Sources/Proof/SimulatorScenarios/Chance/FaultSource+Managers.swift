@@ -21,6 +21,17 @@ extension FaultSource {
         act(.manager(.cycleByHand, host), after: .seconds(8))
     }
 
+    /// Rules come, failback has time to act, and then hosts fail.
+    mutating func rules(_ host: HostSet) {
+        act(.manager(.addRules, host))
+        let calm = span(.seconds(5), .seconds(60))
+        for victim in chance.oneIn(3) ? [host, anyHost()] : [host] {
+            let delay = calm + span(.zero, timing.certainlyDead)
+            fault(.powerOff, victim, after: delay)
+            fault(.powerOn, victim, after: delay + timing.certainlyDead + length())
+        }
+    }
+
     mutating func migration(_ host: HostSet) {
         act(.manager(.migrateVMs, host))
         disturb(anyHost(), within: .seconds(6))

@@ -132,6 +132,7 @@ struct FaultSource {
         case .vm: vmFault(host)
         case .migration: migration(host)
         case .maintenance: manager(host, .beginMaintenance, then: .endMaintenance)
+        case .rules: rules(host)
         case .recordArea: act(.manager(.spoilRecord, host))
         case .fenceAgent where chance.oneIn(4):
             act(.manager(.miswireAgent, host))

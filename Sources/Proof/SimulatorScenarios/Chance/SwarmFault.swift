@@ -92,6 +92,8 @@ package enum SwarmFault: String, CaseIterable, Sendable {
     case rehearsal
     /// The statefile is lost or restored, and often `pool recover` runs among other faults.
     case recovery
+    /// Racks, placement rules and a promise; then hosts fail.
+    case rules
 
     package static let ofManagers: [SwarmFault] = [
         .manager, .hypervisor, .vm, .migration, .maintenance, .recordArea,
@@ -101,6 +103,6 @@ package enum SwarmFault: String, CaseIterable, Sendable {
     ///
     /// A run that leaves them all out draws what it always drew, so the seeds that catch mutants stay valid.
     package static let ofMixedWorlds: [SwarmFault] = [
-        .wholeArray, .fenceAgent, .nfsLocks, .change, .portal, .rehearsal, .recovery,
+        .wholeArray, .fenceAgent, .nfsLocks, .change, .portal, .rehearsal, .recovery, .rules,
     ]
 }

@@ -6,7 +6,7 @@ import Testing
 @testable import ManagerCore
 
 @Suite("Where VMs should run, and where they start")
-struct AffinityTests {
+struct RuleTests {
     /// Four hosts of 1000 MiB; `db` runs on lab2.
     private func running(memoryMiB: Int = 100) -> (PoolFixture, RestartDecider) {
         var pool = PoolFixture(hostCount: 4)
@@ -17,22 +17,22 @@ struct AffinityTests {
         return (pool, decider)
     }
 
-    private func affinity(_ vm: String, _ host: Int) -> HostRequest.Kind {
-        .set(VMSettingsChange(name: vm, settings: ["affinity": host < 0 ? "" : "\(host)"]))
+    private func prefer(_ vm: String, _ host: Int) -> HostRequest.Kind {
+        .rule(PlacementRule("r", .hosts, vms: [vm], hosts: ["lab\(host + 1)": 0]))
     }
 
-    @Test("a lost VM is restarted on the host of its affinity, not on the emptiest")
+    @Test("a lost VM is restarted on the host of its rule, not on the emptiest")
     func afterLoss() {
         var (pool, decider) = running()
         pool.reports[3]?.totalMiB = 5000
-        #expect(pool.ask(affinity("db", 2), with: &decider)?.isAccepted == true)
+        #expect(pool.ask(prefer("db", 2), with: &decider)?.isAccepted == true)
         pool.remove(1)
         pool.certify(1)
         pool.decide(&decider)
         #expect(pool.place("db") == 2)
     }
 
-    @Test("failure tolerance takes priority over affinity")
+    @Test("failure tolerance takes priority over a preferred host")
     func belowThePlan() {
         // On lab3 db would take the room that big needs when lab1 fails; lab4 has none for big.
         var (pool, decider) = running(memoryMiB: 500)
@@ -42,7 +42,7 @@ struct AffinityTests {
         pool.decide(&decider)
         let promise = PoolSettingsChange(["ha-host-failures-to-tolerate": "1"])
         #expect(pool.ask(.pool(promise), with: &decider)?.isAccepted == true)
-        pool.ask(affinity("db", 2), with: &decider)
+        pool.ask(prefer("db", 2), with: &decider)
         pool.remove(1)
         pool.certify(1)
         pool.decide(&decider)
@@ -52,7 +52,7 @@ struct AffinityTests {
     @Test("a host that is named for one start counts once; the next start goes where the VM belongs")
     func starts() {
         var (pool, decider) = running()
-        pool.ask(affinity("db", 2), with: &decider)
+        pool.ask(prefer("db", 2), with: &decider)
         func restart(on host: Int?) -> Int? {
             pool.ask(.stop(name: "db", isForced: false), with: &decider)
             pool.end("db", outcome: .stopped)
@@ -65,17 +65,39 @@ struct AffinityTests {
         #expect(restart(on: nil) == 2)
         #expect(restart(on: 0) == 0)
         #expect(restart(on: nil) == 2)
-        pool.ask(affinity("db", -1), with: &decider)
-        #expect(pool.record.vm("db")?.spec.affinity == nil)
+
     }
 
-    @Test("a backup brings the affinity along, by the host's name")
-    func backup() {
+    @Test("the affinities of an earlier version become preferred rules")
+    func formerAffinities() {
         var (pool, decider) = running()
-        pool.ask(affinity("db", 2), with: &decider)
-        let backup = PoolBackup(pool.record, hosts: pool.liveset.hosts)
-        #expect(backup.matched(to: ["lab3", "lab1"]).vms.map(\.spec.affinity) == [0])
-        #expect(backup.matched(to: ["lab1", "lab2"]).vms.map(\.spec.affinity) == [nil])
+        pool.register("web", with: &decider)
+        pool.record.update("db") { ($0.spec.affinity, $0.spec.antiAffinityGroup) = (2, "pair") }
+        pool.record.update("web") { $0.spec.antiAffinityGroup = "pair" }
+        pool.decide(&decider)
+        #expect(
+            pool.record.settings.rules == [
+                PlacementRule("on-lab3", .hosts, vms: ["db"], hosts: ["lab3": 0]),
+                PlacementRule("pair", .apart, vms: ["db", "web"]),
+            ]
+        )
+        #expect(pool.decide(&decider).isEmpty)
+    }
+
+    @Test("rules follow a rename, a removal and a backup")
+    func following() {
+        var (pool, decider) = running()
+        pool.ask(prefer("db", 2), with: &decider)
+        var fresh = PoolFixture(hostCount: 4)
+        fresh.ask(
+            .restore(PoolBackup(pool.record, hosts: pool.liveset.hosts).matched(to: pool.liveset.hosts)),
+            with: &decider
+        )
+        #expect(fresh.record.settings.rules?.map(\.vms) == [["db"]])
+        pool.record.rename("db", to: "data")
+        #expect(pool.record.settings.rules?.map(\.vms) == [["data"]])
+        pool.record.remove("data")
+        #expect(pool.record.settings.rules == nil)
     }
 
     @Test("a start that would break the promise is refused, also of a VM that is bound to its host")

@@ -1,0 +1,224 @@
+import ManagerAPI
+import PoolModel
+
+/// Migrations that improve a pool, in the order in which they must be made.
+package struct Rebalancing: Codable, Equatable, Sendable {
+    package struct Move: Codable, Equatable, Sendable {
+        /// VMs that must run together move together.
+        package var vms: [String]
+        package var host: String
+        package var reason: String
+    }
+
+    package var moves: [Move] = []
+    /// What is still wrong afterwards, as sentences.
+    package var remaining: [String] = []
+}
+
+/// Searches for the fewest migrations that mend a pool.
+///
+/// It tries all sequences of migrations, the shortest first, until its work is used up. That is exact for
+/// small pools. In large ones it first takes single migrations that help. No step breaks a required rule.
+struct Rebalancer {
+    /// What is wrong with a pool, the worst first.
+    private struct Score: Comparable {
+        var required = 0
+        var uplinks = 0
+        /// How many of the failures are not tolerated.
+        var failures = 0
+        var preferred = 0
+
+        static func < (left: Score, right: Score) -> Bool {
+            (left.required, left.uplinks, left.failures, left.preferred)
+                < (right.required, right.uplinks, right.failures, right.preferred)
+        }
+    }
+
+    private struct State {
+        var moved: [String: HostIndex] = [:]
+        var free: [Int]
+        var steps: [(vms: [String], host: HostIndex)] = []
+        var score = Score()
+
+        var cost: Int { steps.reduce(0) { $0 + $1.vms.count } }
+    }
+
+    private let pool: PlannedPool
+    private let failures: Int
+    private let budget: Int
+    private let vms: [String: SavedPool.VM]
+    /// The running VMs that avoid some host.
+    private let choosy: [SavedPool.VM]
+    private var rules: RuleBook { pool.filter.rules }
+
+    /// The work of one search for a sequence, in the units of `ToleranceSearch`; it takes about a second.
+    private static let work = 6_000_000
+
+    /// `budget` limits each look at the failures to tolerate.
+    init(_ pool: PlannedPool, failures: Int, budget: Int) {
+        (self.pool, self.failures, self.budget) = (pool, failures, budget)
+        let running = pool.vms.filter { pool.places[$0.id] != nil }
+        vms = Dictionary(uniqueKeysWithValues: running.map { ($0.id, $0) })
+        choosy = running.filter { $0.avoided != nil }
+    }
+
+    private var start: State {
+        var (state, work) = (State(free: pool.load.free), 0)
+        state.score = ruleScore(state)
+        state.score.failures = missingFailures(state, &work)
+        return state
+    }
+
+    func plan() -> Rebalancing {
+        let start = start
+        var best = search(from: start)
+        if best.score > Score() {
+            var state = start
+            for vm in suspects(start) { state = bestMove(of: vm, state) ?? state }
+            if state.cost > 0 { state = search(from: state) }
+            if (state.score, state.cost) < (best.score, best.cost) { best = state }
+        }
+        var remaining = rules.broken(usable: pool.load.alive) { place($0, best) }.map(\.text)
+        remaining += cutOff(best).map { "\($0) has no uplink on its host" }
+        if best.score.failures > 0 {
+            remaining.append("the pool cannot tolerate \(PoolAnswer.Explanation.words(failures))")
+        }
+        return Rebalancing(moves: moves(of: best, from: start), remaining: remaining)
+    }
+
+    func step(among names: Set<String>) -> Rebalancing.Move? {
+        let start = start
+        let next = suspects(start).filter(names.contains).lazy.compactMap { bestMove(of: $0, start) }.first
+        return next.flatMap { moves(of: $0, from: start).first }
+    }
+
+    // MARK: Searching
+
+    private func search(from start: State) -> State {
+        let first = suspects(start)
+        let names = first + Set(vms.keys).subtracting(first).sorted(by: isLarger)
+        var (best, work) = (start, Self.work)
+        var (open, seen) = ([start.cost: [start]], Set([start.moved]))
+        while let cost = open.keys.min(), best.score > Score() || cost + 1 < best.cost {
+            for state in open.removeValue(forKey: cost) ?? [] {
+                for vm in names {
+                    for var next in successors(of: vm, state) where seen.insert(next.moved).inserted {
+                        work -= 100 + 30 * rules.rules.count
+                        guard work > 0 else { return best }
+                        next.score = ruleScore(next)
+                        open[next.cost, default: []].append(next)
+                        guard (next.score, next.cost) < (best.score, best.cost) else { continue }
+                        next.score.failures = missingFailures(next, &work)
+                        if (next.score, next.cost) < (best.score, best.cost) { best = next }
+                    }
+                }
+            }
+        }
+        return best
+    }
+
+    /// The best single migration of the VM; nil if none is an improvement.
+    private func bestMove(of vm: String, _ state: State) -> State? {
+        var work = 0
+        let options = successors(of: vm, state).map { next in
+            var next = next
+            next.score = ruleScore(next)
+            next.score.failures = state.score.failures
+            return next
+        }
+        for var next in options.filter({ $0.score < state.score }).sorted(by: { $0.score < $1.score }).prefix(
+            4
+        ) {
+            next.score.failures = missingFailures(next, &work)
+            if next.score < state.score { return next }
+        }
+        return nil
+    }
+
+    /// The states after the VM's group has moved to one host, the emptiest first.
+    private func successors(of name: String, _ state: State) -> [State] {
+        let group = rules.group(of: name).compactMap { vms[$0] }
+        return pool.load.alive.sorted { state.free[$0.row] > state.free[$1.row] }.compactMap { host in
+            var next = state
+            let movers = group.filter { place($0.id, state) != host }
+            for vm in movers {
+                guard vm.hindrance == nil, vm.agile, vm.unreceiving?.contains(pool.name(host)) != true,
+                    next.free[host.row] >= vm.sizeBytes, pool.filter.obstacle(vm, on: host.row) == nil,
+                    rules.conflict(of: vm.id, on: host, { place($0, next).map { [$0] } ?? [] }) == nil,
+                    let source = place(vm.id, state)
+                else { return nil }
+                next.free[source.row] += vm.sizeBytes
+                next.free[host.row] -= vm.sizeBytes
+                next.moved[vm.id] = host == pool.places[vm.id] ? nil : host
+            }
+            next.steps.append((movers.map(\.id), host))
+            return movers.isEmpty ? nil : next
+        }
+    }
+
+    // MARK: Judging
+
+    private func place(_ vm: String, _ state: State) -> HostIndex? { state.moved[vm] ?? pool.places[vm] }
+
+    private func isLarger(_ one: String, _ other: String) -> Bool {
+        (vms[other]?.sizeBytes ?? 0, one) < (vms[one]?.sizeBytes ?? 0, other)
+    }
+
+    private func weight(_ rule: PlacementRule, _ state: State) -> Int {
+        rules.weight(ofBreach: rule, usable: pool.load.alive) { place($0, state) }
+    }
+
+    private func cutOff(_ state: State) -> [String] {
+        choosy.filter { vm in place(vm.id, state).map { vm.avoided?.contains(pool.name($0)) == true } == true
+        }.map(\.id)
+    }
+
+    /// The VMs of broken rules and dead uplinks, the smallest first, because it migrates fastest.
+    private func suspects(_ state: State) -> [String] {
+        let names = rules.rules.filter { weight($0, state) > 0 }.flatMap(\.vms) + cutOff(state)
+        return Set(names).filter { vms[$0] != nil }.sorted { isLarger($1, $0) }
+    }
+
+    private func ruleScore(_ state: State) -> Score {
+        var score = Score(uplinks: cutOff(state).count)
+        for rule in rules.rules {
+            // The priorities of a required list of hosts are only a preference.
+            let hard =
+                rule.isRequired ? rules.weight(ofBreach: rule, usable: HostSet()) { place($0, state) } : 0
+            score.required += hard
+            if !rule.isRequired || rule.kind == .hosts { score.preferred += weight(rule, state) - hard }
+        }
+        return score
+    }
+
+    private func missingFailures(_ state: State, _ work: inout Int) -> Int {
+        guard failures > 0 || !pool.load.homeless.isEmpty else { return 0 }
+        let load = pool.load(moving: state.moved, free: state.free)
+        work -= 100 + 4 * load.vms.count
+        for wanted in (0...failures).reversed() {
+            var search = ToleranceSearch(budget: budget, mayFail: load.alive)
+            let verdict = search.verdict(load, failures: wanted)
+            work -= budget - search.budget
+            if verdict == .holds { return failures - wanted }
+        }
+        return failures + 1
+    }
+
+    private func moves(of goal: State, from start: State) -> [Rebalancing.Move] {
+        var state = start
+        return goal.steps.map { step in
+            let before = state
+            for vm in step.vms { state.moved[vm] = step.host }
+            let mended = step.vms.flatMap(rules.rules(of:)).first { weight($0, state) < weight($0, before) }
+            let reason =
+                cutOff(state).count < cutOff(before).count
+                ? "its host has no uplink for it"
+                : mended.map {
+                    $0.isClaim == true ? "another VM needs \($0.name)" : "for the rule '\($0.name)'"
+                }
+                    ?? (goal.score.failures < start.score.failures
+                        ? "to tolerate more failures" : "to make room")
+            return Rebalancing.Move(vms: step.vms, host: pool.name(step.host), reason: reason)
+        }
+    }
+}

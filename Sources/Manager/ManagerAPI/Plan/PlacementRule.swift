@@ -1,0 +1,80 @@
+/// Where some VMs must run, or should.
+package struct PlacementRule: Codable, Hashable, Sendable {
+    package enum Kind: String, Codable, Sendable, CaseIterable {
+        /// All on one host.
+        case together
+        /// Each on a host of its own.
+        case apart
+        /// Each in a rack of its own.
+        case racksApart = "racks-apart"
+        /// Each on one of `hosts`.
+        case hosts
+    }
+
+    package var name: String
+    package var kind: Kind
+    /// The VMs' names; a VM that is off does not count.
+    package var vms: [String]
+    /// For `hosts`: the priority of each host, by name; the highest comes first.
+    package var hosts: [String: Int]?
+    /// A VM stays down rather than break it; otherwise the rule is a preference.
+    package var isRequired = false
+    /// The pool migrates VMs by itself to mend it.
+    package var failsBack = false
+    /// The operator has not made it: `name` is something that only one VM on a host can have.
+    package var isClaim: Bool?
+
+    enum CodingKeys: String, CodingKey {
+        case name, kind, vms, hosts
+        case isRequired = "required"
+        case failsBack = "failback"
+        case isClaim = "claim"
+    }
+
+    package init(
+        _ name: String,
+        _ kind: Kind,
+        vms: [String],
+        hosts: [String: Int]? = nil,
+        isRequired: Bool = false
+    ) {
+        (self.name, self.kind, self.vms, self.hosts, self.isRequired) = (name, kind, vms, hosts, isRequired)
+    }
+
+    package init(from decoder: any Decoder) throws {
+        let fields = try decoder.container(keyedBy: CodingKeys.self)
+        name = try fields.decode(String.self, forKey: .name)
+        kind = try fields.decode(Kind.self, forKey: .kind)
+        vms = try fields.decode([String].self, forKey: .vms)
+        hosts = try fields.decodeIfPresent([String: Int].self, forKey: .hosts)
+        isRequired = try fields.decodeIfPresent(Bool.self, forKey: .isRequired) ?? false
+        failsBack = try fields.decodeIfPresent(Bool.self, forKey: .failsBack) ?? false
+        isClaim = try fields.decodeIfPresent(Bool.self, forKey: .isClaim)
+    }
+
+    package var separates: Bool { kind == .apart || kind == .racksApart }
+
+    /// The hosts as `rule add` takes them, the first choice first.
+    package var hostWords: String {
+        (hosts ?? [:]).sorted { ($1.value, $0.key) < ($0.value, $1.key) }
+            .map { $0.value == 0 ? $0.key : "\($0.key):\($0.value)" }.joined(separator: ",")
+    }
+
+    /// What is wrong with the rule itself; nil if nothing is.
+    package var defect: String? {
+        if let twice = vms.first(where: { vm in vms.count { $0 == vm } > 1 }) {
+            return "the rule '\(name)' names '\(twice)' twice"
+        }
+        return (kind == .hosts) == (hosts?.isEmpty == false)
+            ? nil : "the rule '\(name)' must name hosts if its kind is 'hosts', and only then"
+    }
+}
+
+/// A rule that the running VMs do not follow.
+package struct BrokenRule: Codable, Hashable, Sendable {
+    package var name: String
+    /// A whole sentence that names the rule.
+    package var text: String
+
+    package init(name: String, text: String) { (self.name, self.text) = (name, text) }
+}

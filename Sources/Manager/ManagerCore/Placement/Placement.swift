@@ -1,0 +1,77 @@
+import FailoverPlanner
+import ManagerAPI
+import PoolModel
+
+extension RecordTransaction {
+    /// Which host takes which of the VMs that are to be started or moved, and why the others find none.
+    func plan(_ needs: [PlannerVM]) -> RestartPlan {
+        guard !needs.isEmpty else { return RestartPlan() }
+        var planner = FailoverPlanner(hosts: plannerHosts())
+        (planner.rules, planner.failures) = (fitness.rules, record.failuresToTolerateNow ?? 0)
+        let inService = planner.hosts.filter(\.isInService).map(\.index.row)
+        let asked = Set(needs.map(\.name))
+        for vm in record.vms {
+            let isRuled = fitness.rules.names(vm.name)
+            if isRuled { planner.places[vm.name] = places(of: vm.name) }
+            // A migrating VM of a rule counts on both of its hosts.
+            guard planner.failures > 0, vm.spec.priority == .restart, !asked.contains(vm.name),
+                let host = vm.startOrders.first?.host, inService.contains(host),
+                !isRuled || vm.startOrders.count == 1
+            else { continue }
+            // A VM that no other host can run is lost with its host under any plan.
+            let allowed = HostSet(rows: inService.filter { fitness.obstacle(vm, on: $0) == nil })
+            guard allowed.count > 1 else { continue }
+            planner.protected.append(
+                LoadedVM(name: vm.name, size: vm.spec.memoryMiB, home: HostIndex(host), allowed: allowed)
+            )
+        }
+        return planner.plan(needs)
+    }
+
+    /// What a VM needs of a host, with the hosts that cannot take it at the moment.
+    func need(of vm: VMEntry, preferred: Int? = nil, barred own: [Int: String] = [:]) -> PlannerVM {
+        // A check can be wrong. If the checks rule out every target, the start is tried anyway.
+        let triesAnyway =
+            (vm.needsStart || vm.needsEarlyStart) && !input.isForecast
+            && !input.liveset.hosts.indices.contains {
+                targetObjection($0) == nil && obstacle(to: vm, on: $0) == nil
+            }
+        var need = PlannerVM(
+            name: vm.name,
+            memoryMiB: vm.spec.memoryMiB,
+            rank: vm.rank,
+            preferred: preferred.map { HostIndex($0) }
+        )
+        for host in input.liveset.hosts.indices {
+            let verdict = triesAnyway ? fitness.objection(to: vm, on: host) : fitness.obstacle(vm, on: host)
+            need.barred[HostIndex(host)] = targetObjection(host) ?? verdict ?? own[host]
+            // The operator may name such a host.
+            if fitness.deadUplink(of: vm, on: host) != nil, preferred != host || vm.homeHost != host {
+                need.avoided.insert(HostIndex(host))
+            }
+        }
+        return need
+    }
+
+    /// What a running VM needs of a host to migrate there; `target` is the only one that it may go to.
+    func migrationNeed(of vm: VMEntry, to target: Int? = nil, barred: [Int: String] = [:]) -> PlannerVM {
+        var barred = barred
+        for host in input.liveset.hosts.indices {
+            let isOther = target != nil && host != target
+            barred[host] =
+                isOther ? "was not asked for" : barred[host] ?? fitness.arrivalWarning(vm, on: host)
+        }
+        if let source = vm.startOrders.first?.host { barred[source] = "is the host that it leaves" }
+        var need = need(of: vm, barred: barred)
+        // The planner places protected VMs first, and must not leave a part of their group behind.
+        if placedMates(of: vm).contains(where: { $0.spec.priority == .restart }) {
+            need.rank.isBestEffort = false
+        }
+        return need
+    }
+
+    /// Why a running VM cannot leave its host, according to the operator or the driver; nil if it can.
+    func migrationBlocker(of vm: VMEntry) -> String? {
+        vm.agileObstacle ?? evidence.guest(of: vm)?.migrationBlocker
+    }
+}

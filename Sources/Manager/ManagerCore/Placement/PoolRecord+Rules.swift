@@ -1,0 +1,150 @@
+import FailoverPlanner
+import ManagerAPI
+import PoolModel
+
+extension PoolRecord {
+    /// The operator's rules, and one for each thing that several VMs need and a host has only once.
+    var placementRules: [PlacementRule] {
+        var claimants: [String: [String]] = [:]
+        for vm in vms where vm.needs?.claims != nil || vm.spec.devices != nil {
+            for claim in Set((vm.needs?.claims ?? []) + vm.spec.deviceNames.map { "the device \($0)" }) {
+                claimants[claim, default: []].append(vm.name)
+            }
+        }
+        return (settings.rules ?? [])
+            + claimants.filter { $0.value.count > 1 }.sorted { $0.key < $1.key }.map { claim, names in
+                var rule = PlacementRule(claim, .apart, vms: names, isRequired: true)
+                rule.isClaim = true
+                return rule
+            }
+    }
+
+    /// Renames a VM in the rules, or takes it out of them; a rule without VMs is removed.
+    mutating func replaceInRules(_ name: String, by newName: String?) {
+        guard var rules = settings.rules else { return }
+        for index in rules.indices {
+            rules[index].vms = rules[index].vms.compactMap { $0 == name ? newName : $0 }
+        }
+        rules.removeAll(where: \.vms.isEmpty)
+        settings.rules = rules.isEmpty ? nil : rules
+    }
+
+    func prefersHosts(_ name: String) -> Bool {
+        settings.rules?.contains { $0.kind == .hosts && $0.vms.contains(name) } == true
+    }
+}
+
+extension RecordTransaction {
+    /// The members on which a VM runs or is about to.
+    func places(of name: String) -> [HostIndex] {
+        (record.vm(name)?.startOrders ?? []).filter { input.liveset.members[$0.host] != nil }.map {
+            HostIndex($0.host)
+        }
+    }
+
+    /// Why `host` could not start the VM as things are, whatever memory it has; nil if it could.
+    func obstacle(to vm: VMEntry, on host: Int) -> String? {
+        fitness.obstacle(vm, on: host) ?? fitness.rules.conflict(of: vm.name, on: HostIndex(host), places)
+    }
+
+    /// The other VMs that must share the VM's host, and have one.
+    func placedMates(of vm: VMEntry) -> [VMEntry] {
+        fitness.rules.group(of: vm.name).compactMap {
+            $0 == vm.name || places(of: $0).isEmpty ? nil : record.vm($0)
+        }
+    }
+
+    /// The rules that are broken once the migrations under way have ended.
+    var brokenRules: [BrokenRule] {
+        let usable = HostSet(rows: input.liveset.members.keys.filter { !record.isInMaintenance($0) })
+        return fitness.rules.broken(usable: usable) { places(of: $0).last }
+    }
+
+    /// Turns the settings `affinity` and `anti-affinity-group` of earlier versions into preferred rules.
+    mutating func convertAffinities() {
+        for vm in record.vms where vm.spec.affinity != nil || vm.spec.antiAffinityGroup != nil {
+            var rules = record.settings.rules ?? []
+            func join(_ rule: PlacementRule) {
+                var rule = rule
+                while rules.contains(where: {
+                    $0.name == rule.name && ($0.kind, $0.hosts) != (rule.kind, rule.hosts)
+                }) {
+                    rule.name += "_"
+                }
+                guard let index = rules.firstIndex(where: { $0.name == rule.name }) else {
+                    return rules.append(rule)
+                }
+                if !rules[index].vms.contains(vm.name) { rules[index].vms.append(vm.name) }
+            }
+            if let row = vm.spec.affinity, input.liveset.hasHost(row) {
+                join(PlacementRule("on-\(name(row))", .hosts, vms: [vm.name], hosts: [name(row): 0]))
+            }
+            if let group = vm.spec.antiAffinityGroup { join(PlacementRule(group, .apart, vms: [vm.name])) }
+            add(.rules(rules))
+            amend(vm.name, "its affinity is a rule now; see 'holdfast rule list'") {
+                ($0.spec.affinity, $0.spec.antiAffinityGroup) = (nil, nil)
+            }
+        }
+    }
+
+    /// Why the rules and hosts of `goal` are refused; nil if they are not.
+    func refusal(ofPlacement change: PoolSettingsChange, _ goal: RecordSettings) -> String? {
+        guard change.rules != nil || change.removedRules != nil || change.hosts != nil else { return nil }
+        let (hosts, present) = (input.liveset.hosts, record.settings.rules ?? [])
+        if let name = change.removedRules?.first(where: { name in !present.contains { $0.name == name } }) {
+            return "there is no rule '\(name)'; 'holdfast rule list' shows all"
+        }
+        let named = (change.rules ?? []).flatMap { ($0.hosts ?? [:]).keys } + (change.hosts ?? [:]).keys
+        if let host = named.sorted().first(where: { $0.isEmpty || !hosts.contains($0) }) {
+            return "there is no host '\(host)' in the pool; 'holdfast host list' shows all"
+        }
+        for rule in change.rules ?? [] {
+            if let defect = rule.defect { return defect }
+            if let vm = rule.vms.first(where: { record.vm($0) == nil }) { return RequestRules.unknown(vm) }
+        }
+        guard (goal.rules ?? []).reduce(0, { $0 + 8 + $1.vms.count }) <= 16_000 else {
+            return "the pool record has no room for more rules; remove some"
+        }
+        var next = record
+        next.settings = goal
+        let after = HostFitness([:], hosts: hosts, record: next)
+        // A host's removal can leave a contradiction, which must not block other changes.
+        if let reason = after.rules.contradiction, reason != fitness.rules.contradiction,
+            change.removedRules == nil
+        {
+            return "the rules would contradict each other: \(reason); nothing was changed"
+        }
+        for vm in (change.rules ?? []).filter(\.isRequired).flatMap(\.vms).compactMap({ record.vm($0) }) {
+            let reasons = input.liveset.rows.compactMap { row in
+                after.restriction(of: vm, on: row).map { "\(name(row)) \($0)" }
+            }
+            guard reasons.count == input.liveset.rows.count else { continue }
+            return
+                "'\(vm.name)' could run nowhere: \(reasons.prefix(3).joined(separator: "; ")); nothing was changed"
+        }
+        return nil
+    }
+}
+
+extension RecordTransaction {
+    /// Why the operator cannot name this host for a start; nil if that is fine.
+    func refusal(toStart vm: VMEntry, on host: Int?, _ overrides: StartOverrides?) -> String? {
+        guard let host, vm.startOrders.isEmpty else { return nil }
+        var named = vm
+        (named.homeHost, named.overrides) = (
+            vm.boundHost == nil || overrides?.trustsRecord == true ? host : vm.homeHost, overrides
+        )
+        if let reason = fitness.binding(of: named, on: host) {
+            return
+                "\(name(host)) \(reason); --force binds '\(vm.name)' to \(name(host)), with that host's devices"
+        }
+        let reason =
+            fitness.restriction(of: named, on: host) ?? fitness.rules.conflict(
+                of: vm.name,
+                on: HostIndex(host),
+                places
+            )
+            ?? fitness.rules.separation(of: vm.name, on: HostIndex(host), places)
+        return reason.map { "'\(vm.name)' cannot start on \(name(host)), which \($0)" }
+    }
+}

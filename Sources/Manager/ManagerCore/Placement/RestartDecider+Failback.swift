@@ -1,0 +1,74 @@
+import FailoverPlanner
+import ManagerAPI
+import PoolModel
+
+/// When the master looks for VMs that should migrate by themselves.
+struct FailbackWatch: Sendable {
+    fileprivate var lookedAt = MonotonicInstant.distantPast
+    /// Since when such a migration has been possible.
+    fileprivate var since: MonotonicInstant?
+    /// A migration becomes due by the mere passing of time.
+    fileprivate(set) var isWaiting = false
+
+    /// A host that has just returned, or a cable that was just pulled, may change again.
+    static let settling = TimeSpan.seconds(15)
+}
+
+extension RestartDecider {
+    /// Migrates one VM or group at a time, to mend a rule with failback or to leave a dead uplink.
+    mutating func failBack(_ transaction: inout RecordTransaction) {
+        let (record, now) = (transaction.record, transaction.input.now)
+        guard now - failback.lookedAt >= .seconds(1) else { return }
+        failback.lookedAt = now
+        let names = candidates(forFailback: transaction)
+        guard transaction.isActive, !names.isEmpty else {
+            return (failback.since, failback.isWaiting) = (nil, false)
+        }
+        guard transaction.hasHeardAllMembers,
+            !record.vms.contains(where: {
+                $0.moveTo?.isReturn == false || $0.startOrders.contains { !$0.isRunning }
+            })
+        else { return failback.isWaiting = true }
+        var pool = SavedPool(
+            record,
+            liveset: transaction.input.liveset,
+            reports: transaction.input.reports,
+            silent: transaction.input.silent
+        )
+        failback.isWaiting = false
+        for (index, vm) in record.vms.enumerated() where vm.failedMoves != nil {
+            let waits = !pacing.barredHosts(vm.name, now: now).isEmpty
+            if waits || transaction.hasGivenUp(vm) { pool.vms[index].hindrance = vm.failedMoves?.text }
+            if waits { failback.isWaiting = true }
+        }
+        guard
+            let move = try? PoolQuestion(pool).improvement(
+                among: names,
+                failures: record.failuresToTolerateNow ?? 0
+            ),
+            let host = transaction.input.liveset.hosts.firstIndex(of: move.host)
+        else { return failback.since = nil }
+        let since = failback.since ?? now
+        (failback.since, failback.isWaiting) = (since, true)
+        guard now - since >= FailbackWatch.settling else { return }
+        for name in move.vms {
+            transaction.amend(name, "the pool migrates it to \(move.host): \(move.reason)") {
+                $0.moveTo = MoveRequest(host: host)
+            }
+        }
+    }
+
+    private func candidates(forFailback transaction: RecordTransaction) -> Set<String> {
+        let rules = (transaction.record.settings.rules ?? []).filter(\.failsBack)
+        let broken = rules.isEmpty ? [] : transaction.brokenRules.map(\.name)
+        var names = Set(rules.filter { broken.contains($0.name) }.flatMap(\.vms))
+        guard transaction.record.settings.staysWithoutUplink != true else { return names }
+        for vm in transaction.record.vms where vm.spec.priority == .restart {
+            guard let host = vm.startOrders.first?.host,
+                transaction.fitness.deadUplink(of: vm, on: host) != nil
+            else { continue }
+            names.insert(vm.name)
+        }
+        return names
+    }
+}
