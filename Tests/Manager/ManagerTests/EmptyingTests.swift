@@ -72,16 +72,16 @@ struct EmptyingTests {
         request.boots = lab.pool.reports.mapValues(\.boot)
         lab.ask(.maintenance(request))
         func graces() -> [Int?] { ["db", "app", "web"].map { lab.pool.startOrder($0)?.graceSeconds } }
-        #expect(graces() == [nil, nil, 20])
+        #expect(graces() == [nil, nil, 15])
         lab.wait(4)
         lab.pool.end("web", outcome: .stopped)
         lab.wait(1)
-        #expect(graces() == [nil, 35, nil])
+        #expect(graces() == [nil, 30, nil])
         // The host of app hangs.
         lab.wait(34)
         #expect(graces()[0] == nil)
         lab.wait(1)
-        #expect(graces()[0] == 20)
+        #expect(graces()[0] == 15)
         lab.wait(45)
         #expect(lab.pool.record.maintenance?.allSatisfy { $0.poolShutdown?.isOverdue == true } == true)
         request.isOn = false

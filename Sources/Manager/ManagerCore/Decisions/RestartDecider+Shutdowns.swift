@@ -83,7 +83,8 @@ extension RestartDecider {
         let share = limit / Set(record.vms.filter(\.isWantedOn).map(\.rank)).count
         let count = Set(waiting.map(\.rank)).count
         guard left <= count * share || !running.contains(where: { $0.rank > next }) else { return }
-        let grace = max(1, min(record.settings.stopGraceSeconds, left - (count - 1) * share))
+        // A guest that is killed takes some seconds to end, and its host to report that.
+        let grace = max(1, min(record.settings.stopGraceSeconds, left - (count - 1) * share - 5))
         for vm in waiting where vm.rank == next {
             transaction.amend(vm.name) { entry in
                 guard entry.startOrders.count == 1 else { return entry.cancelMove("the pool shuts down") }

@@ -37,28 +37,7 @@ extension ReportBuilder {
             func add(_ kind: PoolCheckReport.Finding.Kind, _ text: String) {
                 report.findings.append(PoolCheckReport.Finding(vm: vm.name, text: text, kind: kind))
             }
-            let obstacles = transaction.obstacles(to: vm, on: hosts)
-            let most = hosts.compactMap { reports[$0]?.totalMiB }.max() ?? 0
-            let isTooLarge = most > 0 && vm.spec.memoryMiB > most
-            if isTooLarge {
-                add(.obstacle, "it needs \(vm.spec.memoryMiB) MiB, and the largest host has \(most) MiB")
-            }
-            if !hosts.isEmpty,
-                isTooLarge || hosts.allSatisfy({ transaction.fitness.obstacle(vm, on: $0) != nil })
-            {
-                report.unstartable.append(vm.name)
-            }
-            for row in hosts {
-                guard let network = transaction.fitness.deadUplink(of: vm, on: row) else { continue }
-                let runs = vm.startOrders.first?.host == row ? ", where it runs" : ""
-                add(.uplink, "\(network) has lost its uplink on \(self.name(row))\(runs)")
-            }
-            if let home = vm.home?.host,
-                transaction.fitness.tie(of: vm) != nil || transaction.risk(of: vm, on: home) != nil
-            {
-                report.bound = (report.bound ?? []) + [vm.name]
-            }
-            for text in obstacles { add(.obstacle, text) }
+            addHosts(hosts, for: vm, transaction, to: &report)
             if let doubt = vm.doubt { add(.doubt, "it is not started without the operator: \(doubt)") }
             if let text = transaction.comingBinding(of: vm) { add(.obstacle, text) }
             if let rival = users.rival(of: vm) { add(.obstacle, rival) }
@@ -88,6 +67,34 @@ extension ReportBuilder {
             for text in NFSFindings.about(disks: vm.needs?.storages ?? [], mounts: mounts) { add(.nfs, text) }
         }
         return report
+    }
+
+    /// What the verdicts on the hosts mean for one VM.
+    private func addHosts(
+        _ hosts: [Int],
+        for vm: VMEntry,
+        _ transaction: RecordTransaction,
+        to report: inout PoolCheckReport
+    ) {
+        var obstacles = transaction.obstacles(to: vm, on: hosts)
+        let most = hosts.compactMap { reports[$0]?.totalMiB }.max() ?? 0
+        let isTooLarge = most > 0 && vm.spec.memoryMiB > most
+        if isTooLarge {
+            obstacles.append("it needs \(vm.spec.memoryMiB) MiB, and the largest host has \(most) MiB")
+        }
+        if !hosts.isEmpty, isTooLarge || hosts.allSatisfy({ transaction.fitness.obstacle(vm, on: $0) != nil })
+        {
+            report.unstartable.append(vm.name)
+        }
+        if let home = vm.home?.host,
+            transaction.fitness.tie(of: vm) != nil || transaction.risk(of: vm, on: home) != nil
+        {
+            report.bound = (report.bound ?? []) + [vm.name]
+        }
+        report.findings += obstacles.map { PoolCheckReport.Finding(vm: vm.name, text: $0, kind: .obstacle) }
+        report.findings += transaction.deadUplinks(of: vm, on: hosts).map {
+            PoolCheckReport.Finding(vm: vm.name, text: $0, kind: .uplink)
+        }
     }
 
     static func silence(of host: String) -> String {
@@ -145,6 +152,15 @@ extension RecordTransaction {
             ]
         }
         return sentences
+    }
+
+    fileprivate func deadUplinks(of vm: VMEntry, on hosts: [Int]) -> [String] {
+        hosts.compactMap { row in
+            let runs = vm.startOrders.first?.host == row ? ", where it runs" : ""
+            return fitness.deadUplink(of: vm, on: row).map {
+                "\($0) has lost its uplink on \(name(row))\(runs)"
+            }
+        }
     }
 
     fileprivate func uncheckedParts(of vm: VMEntry, on hosts: [Int]) -> String? {
