@@ -2,6 +2,7 @@
 
 import os
 import re
+import subprocess
 import time
 from pathlib import Path
 
@@ -35,7 +36,7 @@ def test_stand_ins(pool):
     hook.write_text(f"""#!/bin/sh
         [ "$1 $2" = "holdfast-stand-in started" ] || exit 0
         cat >{seen}
-        case $(cat {mode}) in refuse) exit 1 ;; linger) sleep 4 ;; esac\n""")
+        case $(cat {mode}) in refuse) exit 1 ;; linger) sleep 6 ;; esac\n""")
     mode.write_text("work")
     hook.chmod(0o755)
     run("kill", "-HUP", pool.pid("lab2", "libvirtd"))
@@ -64,9 +65,22 @@ def test_stand_ins(pool):
     proved = within(10, "vm list has the proof", lambda: rich.entry.get("provedOn")) and rich.entry["provedOn"]
     expect(abs(proved["lab2"] - time.time()) < 180 and re.search(r"lab2 20\d\d-", pool.holdfast("vm", "list").stdout), "with its time")
 
-    mode.write_text("linger")
-    asking = pool.spawn(*pool.command("lab1", "vm", "test-failover", "rich", "--host", "lab2"))
-    within(30, "a stand-in exists", lambda: run("pgrep", "-f", "^/usr/bin/qemu.*guest=holdfast-stand-in").stdout)
+    def linger():
+        mode.write_text("linger")
+        seen.unlink()
+        asking = pool.spawn(*pool.command("lab1", "vm", "test-failover", "rich", "--host", "lab2"), stdout=subprocess.PIPE, text=True)
+        within(30, "a stand-in exists", seen.exists, every=0.1)
+        return asking
+
+    real = Guest(pool, "real")
+    real.register("--no-start")
+    asking = linger()
+    real.ask("start", "--host", "lab2")
+    expect("broken the trial off" in asking.communicate()[0], "it yields to a real start")
+    real.wait_until_running()
+    real.stop()
+
+    asking = linger()
     expect("stand-in" not in pool.holdfast("vm", "list", on="lab2").stdout, "it is no VM of any kind")
     restart(pool, "lab2", "holdfast-manager")
     asking.wait(70)
@@ -91,6 +105,12 @@ def test_stand_ins(pool):
     within(60, "it is tried again", lambda: "lab2" in guest.entry.get("provedOn", {}))
     expect("could not load PC BIOS" not in pool.holdfast("pool", "check", "--vms", check=False).stdout, "the obstacle is gone")
     guest.counts_on()
+
+    pool.set("test-failover-after=never")
+    before = pool.boot_ids()
+    linger()
+    pool.holdfast("host", "leave", "--wait", "30", on="lab2")
+    expect(pool.boot_ids() == before, "a host leaves in order during a trial")
 
 
 @pytest.mark.ci
@@ -155,6 +175,13 @@ def test_mixed_versions(pool):
     alias = Guest(pool, "alias", "<watchdog model='itco' action='reset'/>", machine="q35").start("lab2")
     expect("pc-q35-7.2" in alias.virsh("dumpxml") and trial(pool, "alias", "lab1")["result"] == "proved", "it still fits lab1")
 
+    for number, words in enumerate(("--osinfo debian11 --graphics spice", "--osinfo win11 --graphics vnc --boot uefi")):
+        text = pool.beside_libvirt("lab1", "virt-install", "--name", f"made{number}", "--memory", "128", "--import", "--print-xml",
+                                   "--disk", alias.new_disk(), "--disk", "device=cdrom", "--network", "user", *words.split(),
+                                   stderr=subprocess.DEVNULL).stdout
+        pool.holdfast("vm", "register", f"made{number}", "--definition", "-", "--no-start", input=text)
+        print(pool.holdfast("vm", "test-failover", f"made{number}").stdout)
+
     def cores(name):
         guest = Guest(pool, name, machine="pc-q35-7.2")
         guest.xml = guest.xml.replace("<vcpu>1</vcpu>", """<vcpu>2</vcpu>
@@ -169,7 +196,8 @@ def test_mixed_versions(pool):
     live.xml = re.sub("<cpu .*</cpu>", re.search("<cpu .*</cpu>", guest.virsh("dumpxml"), re.S)[0], live.xml)
     expect("check='full'" in live.xml, "the XML of a running guest has the full check")
     live.start("lab2").counts_on()
-    print(re.search("<cpu .*</cpu>", live.virsh("dumpxml"), re.S)[0], check())
-    print(pool.virsh("lab2", "migrate", "--live", "--p2p", live.uuid, pool.migration_uri("lab1"), check=False))
+    within(20, "the way back is ruled out too", lambda: "live: it cannot migrate to lab1, which has libvirt 9.0" in check())
+    refusal = pool.virsh("lab2", "migrate", "--live", "--p2p", live.uuid, pool.migration_uri("lab1"), check=False)
+    expect("missing features: ht" in refusal, f"rightly: {refusal}")
     alias.fail_over()
     alias.counts_on()

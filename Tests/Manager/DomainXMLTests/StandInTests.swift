@@ -95,12 +95,12 @@ struct DomainVersionTests {
     }
 
     @Test(arguments: [
-        ("<topology sockets='1' cores='2' threads='1'/>", true), ("<topology sockets='2' cores='1'/>", false),
-        ("<topology sockets='1' cores='2'/><feature policy='require' name='ht'/>", false),
+        ("<topology cores='2'/>", Bool?.some(false)), ("<topology sockets='2' cores='1'/>", nil),
+        ("<topology cores='2'/><feature policy='require' name='ht'/>", true),
     ])
-    func severalCoresWithoutTheFlag(cpu: String, lacksFlag: Bool) throws {
+    func severalCores(cpu: String, hasFlag: Bool?) throws {
         let running = try domain("<cpu check='full'>\(cpu)</cpu>")
-        #expect(running.tree.lacksHTFlag == lacksFlag)
+        #expect(running.tree.hasHTFlag == hasFlag)
         #expect(running.forStart(named: "real", isProtected: true)["cpu"]?.attributes["check"] == "partial")
     }
 }

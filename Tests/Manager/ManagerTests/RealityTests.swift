@@ -128,6 +128,17 @@ struct RealityTests {
         #expect(pool.startOrder("db")?.cause == .hostLost)
     }
 
+    @Test("a guest without the flag ht does not migrate to QEMU 10", arguments: [7, 10])
+    mutating func newerEmulator(major: Int) {
+        run()
+        var versions = HypervisorVersions()
+        (versions.libvirt, versions.qemu) = ([11, 3, 0], [major, 0, 0])
+        for host in [0, 2] { pool.reports[host]?.hypervisor?.inspection.versions = versions }
+        pool.reports[1]?.hypervisor?.inspection.htFlags = ["u1": false]
+        let answer = pool.ask(.maintenance(MaintenanceRequest(host: 1, isOn: true)), with: &decider)
+        #expect(answer?.text.contains("several cores") == (major == 10))
+    }
+
     @Test("a definition that cannot be stored keeps the VM down until the operator decides")
     mutating func doubt() throws {
         run()

@@ -31,6 +31,16 @@ struct RecordFormatTests {
         #expect(String(decoding: try payload.encoded(), as: UTF8.self) == Self.stored)
     }
 
+    @Test("a key that format 1 uses for something else is read back")
+    func claims() throws {
+        var payload = try RecordPayload(decoding: Array(Self.stored.utf8), of: 0, hostCount: 2)
+        var needs = GuestNeeds()
+        needs.claims = ["the console port 5901"]
+        payload.report.hypervisor = HypervisorReport()
+        payload.report.hypervisor?.edits = [NewDefinition(text: "", basedOn: nil, needs: needs)]
+        #expect(try RecordPayload(decoding: payload.encoded(), of: 0, hostCount: 2) == payload)
+    }
+
     @Test("a block from before liblz4 is read, and only with its exact size")
     func block() {
         let block: [UInt8] = [

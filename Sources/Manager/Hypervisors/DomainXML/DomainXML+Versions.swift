@@ -30,14 +30,13 @@ extension XMLTree {
         return tree
     }
 
-    /// Whether this running domain has several threads in a socket, and libvirt insists on a CPU without `ht`.
-    package var lacksHTFlag: Bool {
-        guard let cpu = self["cpu"], cpu.attributes["check"] == "full",
-            let shape = cpu["topology"]?.attributes,
-            self["os"]?["type"]?.attributes["arch"] == "x86_64"
-        else { return false }
-        return ["dies", "cores", "threads"].contains { shape[$0] ?? "1" != "1" }
-            && !cpu.all("feature").contains { $0.attributes["name"] == "ht" }
+    /// Whether libvirt insists on the CPU flag `ht`, or on its absence; nil unless a socket has several threads.
+    package var hasHTFlag: Bool? {
+        guard let cpu = self["cpu"], cpu.attributes["check"] == "full", let shape = cpu["topology"]?.attributes,
+            self["os"]?["type"]?.attributes["arch"] == "x86_64",
+            ["dies", "cores", "threads"].contains(where: { shape[$0] ?? "1" != "1" })
+        else { return nil }
+        return cpu.all("feature").contains { $0.attributes == ["policy": "require", "name": "ht"] }
     }
 
     /// From `virsh capabilities`: the machine type for each alias of the host's own architecture.

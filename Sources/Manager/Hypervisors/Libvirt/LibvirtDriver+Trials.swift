@@ -69,8 +69,9 @@ extension LibvirtDriver: FailoverTester {
             inspection.obstacles.merge(shared.failures.filter { runs[$0.key] == nil }) { own, _ in own }
             (inspection.proofs, inspection.versions) = (shared.proofs, shared.versions)
         }
-        (inspection.unreadableMedia, inspection.missingMedia) = media.findings
-        let uuids = lives.filter { $0.value.lacksHTFlag && runs[$0.key] != nil }.keys
-        if !uuids.isEmpty { inspection.withoutHTFlag = uuids.sorted() }
+        let missing = lives.compactMapValues(\.missingMedia).filter { runs[$0.key] != nil }
+        (inspection.unreadableMedia, inspection.missingMedia) = (media.unreadable, missing.isEmpty ? nil : missing)
+        let flags = lives.compactMapValues(\.hasHTFlag).filter { runs[$0.key] != nil }
+        if !flags.isEmpty { inspection.htFlags = flags }
     }
 }

@@ -26,7 +26,9 @@ final class LiveDomain {
     private(set) var state: DomainXML?
     /// Of `state`.
     private(set) var owesMedia = false
-    private(set) var lacksHTFlag = false
+    private(set) var hasHTFlag: Bool?
+    /// The media that the pool has left out, as of the last `definition`.
+    private(set) var missingMedia: String?
     private var texts: DomainTexts?
     /// `texts` are from an early start, whose links are no part of the definition.
     private var hasLinksDown = false
@@ -38,7 +40,7 @@ final class LiveDomain {
         (self.texts, self.hasLinksDown) = (texts, hasLinksDown)
         guard let texts else { return false }
         state = try? DomainXML(texts.state)
-        (owesMedia, lacksHTFlag) = (state?.tree.owedMedia.isEmpty == false, state?.tree.lacksHTFlag == true)
+        (owesMedia, hasHTFlag) = (state?.tree.owedMedia.isEmpty == false, state?.tree.hasHTFlag)
         return true
     }
 
@@ -51,6 +53,8 @@ final class LiveDomain {
 
     private func work(out inputs: Inputs) -> LiveDefinition? {
         let former = RecordedDomain(text: inputs.query.former)
+        missingMedia = former.flatMap { MediaWatch.names(of: state?.tree.missingMedia(recorded: $0.next) ?? []) }
+        if texts == nil { missingMedia = nil }
         var result = former ?? texts.flatMap { RecordedDomain(text: $0.live) }
         if let stored = inputs.stored {
             result = RecordedDomain(text: stored.text)

@@ -10,9 +10,8 @@ final class MediaWatch: Sendable {
         var hasChanged = false
         /// The guests that have `XMLTree.owedMedia`.
         var owed: Set<String> = []
-        /// Both by UUID.
+        /// By UUID.
         var unreadable: [String: String] = [:]
-        var missing: [String: String] = [:]
         /// The media that are being read; one that hangs gets no second thread.
         var reading: Set<String> = []
         var isClosed = false
@@ -32,11 +31,7 @@ final class MediaWatch: Sendable {
         _ = try PlatformThread.start(name: "hf-media") { [self] in run() }
     }
 
-    var findings: (unreadable: [String: String]?, missing: [String: String]?) {
-        shared.withLock {
-            ($0.unreadable.isEmpty ? nil : $0.unreadable, $0.missing.isEmpty ? nil : $0.missing)
-        }
-    }
+    var unreadable: [String: String]? { shared.withLock { $0.unreadable.isEmpty ? nil : $0.unreadable } }
 
     func track(_ vms: [String: TrackedVM]) {
         shared.withLock { ($0.vms, $0.hasChanged) = (vms, true) }
@@ -63,8 +58,7 @@ final class MediaWatch: Sendable {
                 let (vms, owed, hasChanged) = shared.withLock {
                     ($0.vms, $0.owed, exchange(&$0.hasChanged, with: false))
                 }
-                let missing = owed.reduce(into: [String: String]()) { $0[$1] = refill($1, connection) }
-                shared.withLock { $0.missing = missing }
+                for uuid in owed { refill(uuid, connection) }
                 if hasChanged {
                     known = vms.mapValues { [known] vm in
                         if let former = known[vm.uuid], former.definition == vm.definition { return former }
@@ -90,15 +84,14 @@ final class MediaWatch: Sendable {
         }
     }
 
-    private static func names(of media: [DomainDisk]) -> String? {
+    static func names(of media: [DomainDisk]) -> String? {
         media.isEmpty ? nil : String(media.compactMap(\.identity).joined(separator: ", ").prefix(300))
     }
 
-    /// Returns the media that are still missing.
-    private func refill(_ uuid: String, _ connection: LibvirtConnection) -> String? {
+    private func refill(_ uuid: String, _ connection: LibvirtConnection) {
         guard let recorded = recorded(uuid),
             let live = try? XMLTree(parsing: connection.text(of: uuid, .state))
-        else { return shared.withLock { $0.missing[uuid] } }
+        else { return }
         let missing = live.missingMedia(recorded: recorded).filter { medium in
             !isReadable(medium, connection)
                 || (try? connection.updateDevice(medium.tree.document, of: uuid)) == nil
@@ -106,7 +99,6 @@ final class MediaWatch: Sendable {
         // From now on, only a person empties the other drives.
         let owed = live.owedMedia.filter { missing.map(\.target).contains($0.key) }
         if owed != live.owedMedia, (try? connection.setOwedMedia(owed, of: uuid)) != nil { watch.look() }
-        return MediaWatch.names(of: missing)
     }
 
     /// Whether the medium in a drive can be read soon.

@@ -127,8 +127,8 @@ package struct Inspection: Codable, Hashable, Sendable {
     package var proofs: TrialTimes?
     /// Nil from a manager that knows no trials.
     package var versions: HypervisorVersions?
-    /// The UUIDs of this host's guests that have several cores and must not get the CPU flag `ht`.
-    package var withoutHTFlag: [String]?
+    /// By UUID: whether a guest of this host that has several cores runs with the CPU flag `ht`.
+    package var htFlags: [String: Bool]?
     /// By UUID: the media without which this host would start the VM.
     package var unreadableMedia: [String: String]?
     /// By UUID: the media without which a guest of this host runs.

@@ -15,8 +15,8 @@ extension RecordTransaction {
             var text: String?
             if let missing, let order {
                 text =
-                    "\(RecordTransaction.missingMediumWords) \(missing), which \(name(order.host)) cannot read;"
-                    + " it stays in the definition, and is put back as soon as it can be read"
+                    "\(RecordTransaction.missingMediumWords) \(missing) on \(name(order.host));"
+                    + " it stays in the definition, and is put back as soon as that host can read it"
             } else if let former = vm.missingMedia, let order, evidence.guest(of: vm)?.state == .running {
                 text = "no longer lacks its medium \(former) on \(name(order.host))"
             }

@@ -7,6 +7,8 @@ struct RecordKey: CodingKey {
     private static let stored = [
         "vms": "machines", "vm": "machine", "isUnknownVM": "isUnknownMachine", "startOrders": "claims",
         "orderID": "intent", "nextOrderID": "nextIntent", "migrationBlocker": "bond",
+        // Under its own name, it would be read as `startOrders`.
+        "claims": "exclusives",
     ]
     private static let storedInProofs = ["index": "host", "host": "hostName"]
     private static let read = Dictionary(uniqueKeysWithValues: stored.map { ($1, $0) })
