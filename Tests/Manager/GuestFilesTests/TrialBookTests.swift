@@ -6,7 +6,9 @@ import Testing
 
 @Suite("A host tries a VM once after each change")
 struct TrialBookTests {
-    private func time(_ seconds: Int64) -> MonotonicInstant { MonotonicInstant(nanoseconds: seconds * 1_000_000_000) }
+    private func time(_ seconds: Int64) -> MonotonicInstant {
+        MonotonicInstant(nanoseconds: seconds * 1_000_000_000)
+    }
 
     private func isDue(_ book: TrialBook, at seconds: Int64) -> Bool {
         book.due(after: .seconds(10), now: time(seconds)) == ["a"]
@@ -33,8 +35,12 @@ struct TrialBookTests {
     }
 
     @Test func theTimesOfALargePoolAreSmall() {
-        let times = Dictionary(uniqueKeysWithValues: (0..<2000).map { ("vm-\($0)", Int64(1_800_000_000 + $0 * 60)) })
+        let times = Dictionary(
+            uniqueKeysWithValues: (0..<2000).map { ("vm-\($0)", Int64(1_800_000_000 + $0 * 60)) }
+        )
         let (text, read) = (TrialTimes(times).rawValue, TrialTimes(times).byKey)
-        #expect(text.utf8.count == 28_000 && times.allSatisfy { read[TrialTimes.key(of: $0.key)] == $0.value })
+        #expect(
+            text.utf8.count == 28_000 && times.allSatisfy { read[TrialTimes.key(of: $0.key)] == $0.value }
+        )
     }
 }

@@ -32,7 +32,8 @@ extension XMLTree {
 
     /// Whether libvirt insists on the CPU flag `ht`, or on its absence; nil unless a socket has several threads.
     package var hasHTFlag: Bool? {
-        guard let cpu = self["cpu"], cpu.attributes["check"] == "full", let shape = cpu["topology"]?.attributes,
+        guard let cpu = self["cpu"], cpu.attributes["check"] == "full",
+            let shape = cpu["topology"]?.attributes,
             self["os"]?["type"]?.attributes["arch"] == "x86_64",
             ["dies", "cores", "threads"].contains(where: { shape[$0] ?? "1" != "1" })
         else { return nil }

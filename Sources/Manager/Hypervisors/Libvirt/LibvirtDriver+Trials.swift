@@ -70,7 +70,9 @@ extension LibvirtDriver: FailoverTester {
             (inspection.proofs, inspection.versions) = (shared.proofs, shared.versions)
         }
         let missing = lives.compactMapValues(\.missingMedia).filter { runs[$0.key] != nil }
-        (inspection.unreadableMedia, inspection.missingMedia) = (media.unreadable, missing.isEmpty ? nil : missing)
+        (inspection.unreadableMedia, inspection.missingMedia) = (
+            media.unreadable, missing.isEmpty ? nil : missing
+        )
         let flags = lives.compactMapValues(\.hasHTFlag).filter { runs[$0.key] != nil }
         if !flags.isEmpty { inspection.htFlags = flags }
     }

@@ -53,7 +53,9 @@ final class LiveDomain {
 
     private func work(out inputs: Inputs) -> LiveDefinition? {
         let former = RecordedDomain(text: inputs.query.former)
-        missingMedia = former.flatMap { MediaWatch.names(of: state?.tree.missingMedia(recorded: $0.next) ?? []) }
+        missingMedia = former.flatMap {
+            MediaWatch.names(of: state?.tree.missingMedia(recorded: $0.next) ?? [])
+        }
         if texts == nil { missingMedia = nil }
         var result = former ?? texts.flatMap { RecordedDomain(text: $0.live) }
         if let stored = inputs.stored {
