@@ -41,7 +41,10 @@ def provide_disk_by_hook(pool):
         hook.chmod(0o755)
         run("kill", "-HUP", pool.pid(host, "libvirtd"))
     time.sleep(2)
-    return guest.protect("lab1")
+    guest.define("lab1")
+    pool.virsh("lab1", "start", "orders")
+    pool.refuses("lab2 does not reach /run/libvirt/volume", "vm", "protect", "orders")
+    return guest
 
 
 @pytest.mark.ci
@@ -54,6 +57,8 @@ def test_promises(pool):
     twin = f"<interface type='user'><mac address='52:54:00:00:00:07'/>{CARD}</interface>"
     for host in pool.hosts:
         ip(pool, host, "link add wall up type veth peer name wall-end")
+        # An empty USB bus; this machine may have none.
+        pool.inside(host, "sh", "-c", "mount -t tmpfs none /sys/bus && mkdir -p /sys/bus/usb/devices")
     firewall = Guest(pool, "firewall", f"<interface type='direct'><source dev='wall' mode='passthrough'/>{CARD}</interface>")
     dongle = Guest(pool, "dongle", "<hostdev mode='subsystem' type='usb'><source startupPolicy='optional'>"
                    "<vendor id='0x1234'/><product id='0x5678'/></source></hostdev>" + twin)
@@ -158,10 +163,23 @@ def test_emulators_user(pool):
     guest = Guest(pool, "db", disk=folder / "disk")
     guest.disk.write_bytes(bytes(512 * 1024))
     guest.disk.chmod(0o600)
-    text = guest.register("--no-start").stdout
-    assert "lab2" not in text
+    guest.register("--no-start")
+    within(90, "lab2 has checked it", lambda: "has not checked" not in check(pool))
+    assert "does not let" not in check(pool)
     folder.chmod(0o700)
     finds(pool, f"lab2 does not let the emulator (user 65534) write {guest.disk}: Permission denied")
     assert "Permission denied" in pool.virsh("lab2", "create", "/dev/stdin", input=guest.xml.replace(guest.uuid[:8], "00000000").replace(">db<", ">x<"), check=False)
     folder.chmod(0o755)
     within(20, "the repair is noticed", lambda: "does not let" not in check(pool))
+
+
+def test_other_domains(pool):
+    """A domain outside the pool has a VM's port. The console of a protected VM then gets another one."""
+    console = "<graphics type='vnc' port='5901' autoport='no' listen='0.0.0.0'/>"
+    guest = Guest(pool, "shop", console).start("lab1")
+    Guest(pool, "stranger", console).create("lab2")
+    finds(pool, "lab2 runs 'stranger', which has the TCP port 5901")
+    guest.fail_over()
+    assert "port='5901'" not in guest.virsh("dumpxml") and "another console port" in pool.log("lab2", "holdfast-manager")
+    guest.settles()
+    assert "port='5901'" in guest.virsh("dumpxml", "--inactive") and "autoport='yes'" not in guest.recorded()

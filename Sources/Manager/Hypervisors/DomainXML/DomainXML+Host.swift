@@ -27,11 +27,13 @@ package enum HostNeed: Hashable, Sendable {
     /// A size of 0 is the host's default.
     case hugePages(sizeMiB: Int, totalMiB: Int)
     case securityModel(String)
-    /// No domain that runs on the host may have its devices or claims.
-    case neighbors
+    /// One of `DomainXML.claims`, which no other domain on the host may have.
+    case claim(String)
 
-    /// The same as one of `DomainXML.claims`; nil if domains can share it.
+    /// What only one domain can have; nil if domains can share it.
     package var claim: String? {
+        if case .claim(let text) = self { return text }
+        if case .device(let device) = self { return "the device \(device)" }
         if case .port(let port) = self { return "\(port)" }
         return if case .tapName(let name) = self { "the tap device \(name)" } else { nil }
     }
@@ -68,7 +70,7 @@ extension DomainXML {
     package var hostNeeds: [HostNeed] {
         var needs = volumes.compactMap(\.volume).map { HostNeed.storagePool($0.pool) }
         needs += ties.map(HostNeed.device) + pathNeeds + networkNeeds
-        needs += secrets.map(HostNeed.secret) + ports.map(HostNeed.port)
+        needs += secrets.map(HostNeed.secret) + ports.map(HostNeed.port) + claims.map(HostNeed.claim)
         needs += allDevices.filter { $0.name == "emulator" }.map { .emulator($0.text.trimmed) }
         let pins = (tree.all("vcpu") + (tree["cputune"]?.children ?? [])).map { $0.attributes["cpuset"] }
         if let cpu = DomainXML.highest(in: pins) { needs.append(.processor(cpu)) }
@@ -105,6 +107,8 @@ extension DomainXML {
             case "lease": files.append(device["target"]?.attributes["path"])
             case "memory": made.append(device["source"]?["path"]?.text.trimmed)
             case "rng": files.append(device["backend"]?.text.trimmed)
+            // libvirt looks there even for an optional device.
+            case "hostdev" where device.attributes["type"] == "usb": files.append("/sys/bus/usb/devices")
             case "vsock": files.append("/dev/vhost-vsock")
             case "tpm" where device["backend"]?.attributes["type"] == "external":
                 files.append(device["backend"]?["source"]?.attributes["path"])

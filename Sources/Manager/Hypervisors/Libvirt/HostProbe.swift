@@ -46,7 +46,11 @@ struct HostProbe: Sendable {
                 "does not reach \(path)"
             )
         case .disk(let path, let isWritten, let isRelabeled):
-            return Outcome(lack: refusal(of: path, isWritten: isWritten, isRelabeled: isRelabeled))
+            // Another check reports a missing disk, and a start activates a logical volume.
+            guard let status = try? FileStatus.of(path) else { return Outcome() }
+            let lack = refusal(of: path, status, isWritten: isWritten, isRelabeled: isRelabeled)
+            // A mount can put another file at the path.
+            return Outcome(lack: lack, stamp: "\(DiskFile.Key(status))")
         case .folder(let path):
             guard let error = Account(user: 0, group: 0).refusal(toUse: path, .write) else {
                 return Outcome()
@@ -80,7 +84,8 @@ struct HostProbe: Sendable {
                     stamp: value.flatMap { keyedDigest?(Array("secret \(name) ".utf8) + $0) } ?? ""
                 )
             } catch { return Outcome(lack: "cannot read the secret \(name): \(error)") }
-        case .neighbors: return Outcome(stamp: (try? connection.activeUUIDs())?.sorted().joined())
+        // Only `NeedWatch` knows the other domains.
+        case .claim: return Outcome()
         case .device(let device): return Outcome(lack: HostProbe.lack(of: device))
         case .processor(let number):
             let highest = DomainXML.highest(in: [SmallFile.firstLine(of: "/sys/devices/system/cpu/online")])
@@ -97,15 +102,14 @@ struct HostProbe: Sendable {
         }
     }
 
-    private func refusal(of path: String, isWritten: Bool, isRelabeled: Bool) -> String? {
-        // Another check reports a missing disk, and a start activates a logical volume.
-        guard let status = try? FileStatus.of(path) else { return nil }
+    private func refusal(of path: String, _ status: FileStatus, isWritten: Bool, isRelabeled: Bool) -> String?
+    {
         let flag = "/sys/dev/block/\(status.device.major):\(status.device.minor)/ro"
         if isWritten, status.kind == .block, SmallFile.firstLine(of: flag) == "1" {
             return "has \(path) as a read-only device"
         }
         guard let error = account.refusal(toUse: path, isWritten ? .write : .read) else { return nil }
-        // libvirt gives the file to the emulator's user, if root may change it. It leaves folders as they are.
+        // libvirt gives the file to the emulator's user, if root may change it, but not the folders.
         if changesOwners, isRelabeled, account.refusal(toUse: path, .reach) == nil,
             Account(user: 0, group: 0).refusal(toUse: path, .write) == nil
         {

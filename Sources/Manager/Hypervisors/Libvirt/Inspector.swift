@@ -202,17 +202,8 @@ final class Inspector: Sendable {
         )
         var needs = checks.domain.hostNeeds + (runsHere ? [] : checks.fileNeeds)
         if vm.hookProvidesDisks { needs += domain.secrets.map(HostNeed.secret) }
-        let isExclusive = !runsHere && !(domain.claims.isEmpty && domain.ties.isEmpty)
-        let outcomes = needWatch.outcomes(of: needs + (isExclusive ? [.neighbors] : []), for: vm, connection)
-        let texts = isExclusive ? watch.sight?.texts ?? [:] : [:]
-        let running = texts.sorted { $0.key < $1.key }.compactMap { try? DomainXML($0.value.live) }
-        let knowledge = knowledge(connection)
-        let planned = running.filter { knowledge.vms[$0.uuid] != nil }.flatMap(\.claims)
-        let lack = zip(needs, outcomes).lazy.compactMap { need, outcome -> String? in
-            need.claim.map(planned.contains) == true ? nil : outcome.lack
-        }.first
-        let rivalry = checks.rivalry(with: running) { knowledge.vms[$0] != nil }
-        return checks.obstacle(runsHere: runsHere, lack: rivalry ?? lack, knowledge)
+        let lack = needWatch.lack(among: needs, of: vm, connection)
+        return checks.obstacle(runsHere: runsHere, lack: lack, knowledge(connection))
     }
 
     private func inspect(_ vm: TrackedVM, _ connection: LibvirtConnection) {

@@ -14,9 +14,23 @@ final class NeedWatch: Sendable {
         var isWantedOn: Bool
     }
 
+    /// What a running domain has for itself.
+    private struct Holdings {
+        let text: String
+        let name: String
+        let claims: Set<String>
+
+        init?(_ text: String) {
+            guard let domain = try? DomainXML(text) else { return nil }
+            (self.text, name, claims) = (text, domain.name, Set(domain.hostNeeds.compactMap(\.claim)))
+        }
+    }
+
     private struct SharedState {
         /// By UUID.
         var entries: [String: Entry] = [:]
+        var running: [String: Holdings] = [:]
+        var pool: Set<String> = []
         /// The VMs that should run, and have no host.
         var waiting: Set<String> = []
         var probe: HostProbe?
@@ -57,17 +71,16 @@ final class NeedWatch: Sendable {
     func track(_ uuids: Set<String>, waiting: Set<String>) {
         shared.withLock { shared in
             (shared.entries, shared.waiting) = (shared.entries.filter { uuids.contains($0.key) }, waiting)
+            shared.pool = uuids
             guard !shared.secrets.isEmpty else { return }
             let needs = Set(shared.entries.values.flatMap(\.outcomes.keys))
             shared.secrets = shared.secrets.filter { needs.contains(.secret($0.key)) }
         }
     }
 
-    /// Looks for each need of a VM now, and keeps watching them.
-    func outcomes(of needs: [HostNeed], for vm: TrackedVM, _ connection: LibvirtConnection) -> [HostProbe
-        .Outcome]
-    {
-        let outcomes = needs.map(probe(connection).outcome)
+    /// Says what this host lacks of a VM's needs now, and keeps watching them.
+    func lack(among needs: [HostNeed], of vm: TrackedVM, _ connection: LibvirtConnection) -> String? {
+        let outcomes = needs.map(look(connection))
         let entry = Entry(outcomes: Dictionary(zip(needs, outcomes)) { $1 }, isWantedOn: vm.isWantedOn)
         shared.withLock { shared in
             shared.entries[vm.uuid] = entry
@@ -75,7 +88,7 @@ final class NeedWatch: Sendable {
                 shared.secrets[name] = outcome.stamp
             }
         }
-        return outcomes
+        return outcomes.lazy.compactMap(\.lack).first
     }
 
     func add(to inspection: inout Inspection) {
@@ -112,15 +125,35 @@ final class NeedWatch: Sendable {
         return probe
     }
 
+    /// Looks for a need as the host is now, with the domains that run on it.
+    private func look(_ connection: LibvirtConnection) -> (HostNeed) -> HostProbe.Outcome {
+        let (probe, (former, pool)) = (probe(connection), shared.withLock { ($0.running, $0.pool) })
+        var running: [String: Holdings] = [:]
+        for (uuid, texts) in watch.sight?.texts ?? [:] {
+            running[uuid] = former[uuid]?.text == texts.live ? former[uuid] : Holdings(texts.live)
+        }
+        shared.withLock { [running] in $0.running = running }
+        return { need in
+            guard let claim = need.claim,
+                let (uuid, holder) = running.first(where: { $0.value.claims.contains(claim) })
+            else { return probe.outcome(of: need) }
+            let rivalry = HostProbe.Outcome(lack: "runs '\(holder.name)', which has \(claim)")
+            if case .device = need { return rivalry }
+            // The pool plans with the claims of its own VMs.
+            return pool.contains(uuid) ? HostProbe.Outcome() : rivalry
+        }
+    }
+
     private func compare(_ changed: (String) -> Void, where isDue: (HostNeed, Entry) -> Bool) {
         let entries = shared.withLock { $0.entries }
-        guard !entries.isEmpty, let probe = watch.connection.map(probe) else { return }
+        guard !entries.isEmpty, let connection = watch.connection else { return }
+        let look = look(connection)
         var found: [HostNeed: HostProbe.Outcome] = [:]
         for (uuid, entry) in entries {
             for (need, former) in entry.outcomes where isDue(need, entry) {
-                let outcome = found[need] ?? probe.outcome(of: need)
+                let outcome = found[need] ?? look(need)
                 found[need] = outcome
-                guard outcome != former, probe.connection.isAlive else { continue }
+                guard outcome != former, connection.isAlive else { continue }
                 // The host's list of networks must follow too.
                 if !outcome.uplinks.isEmpty || need.networkName != nil { watch.look() }
                 changed(uuid)
@@ -182,7 +215,7 @@ extension HostNeed {
         case .path, .disk, .folder, .pipe, .emulator: true
         case .storagePool, .network, .bridge, .link, .tapName, .networkFilter, .address, .port, .secret,
             .device,
-            .processor, .memoryNode, .hugePages, .securityModel, .neighbors:
+            .processor, .memoryNode, .hugePages, .securityModel, .claim:
             false
         }
     }

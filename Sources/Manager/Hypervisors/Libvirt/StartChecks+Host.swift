@@ -24,20 +24,6 @@ extension StartChecks {
     /// The images themselves say what they build on, so these may be out of date.
     var listedBases: [String] { domain.disks.flatMap { $0.chain.dropFirst() } }
 
-    /// Says which of the running domains has what only one can have; nil if none does.
-    ///
-    /// The pool plans with the claims of its own VMs, so those do not count.
-    func rivalry(with running: [DomainXML], isInPool: (String) -> Bool) -> String? {
-        for other in running {
-            let held = other.ties.map { "the device \($0)" } + (isInPool(other.uuid) ? [] : other.claims)
-            let wanted = domain.ties.map { "the device \($0)" } + domain.claims
-            if let both = wanted.first(where: held.contains) {
-                return "runs '\(other.name)', which has \(both)"
-            }
-        }
-        return nil
-    }
-
     /// Why this host's emulator refuses the definition; nil if it does not.
     func emulatorRefusal(of definition: XMLTree) -> String? {
         do throws(LibvirtError) { try connection.validate(definition.withPartialCPUCheck.document) } catch {

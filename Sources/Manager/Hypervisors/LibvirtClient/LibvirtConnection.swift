@@ -104,10 +104,6 @@ import ManagerAPI
         try unsafe list(0) { unsafe LibvirtConnection.uuid(of: $0) }
     }
 
-    package func activeUUIDs() throws(LibvirtError) -> [String] {
-        try unsafe list(VIR_CONNECT_LIST_DOMAINS_ACTIVE.rawValue) { unsafe LibvirtConnection.uuid(of: $0) }
-    }
-
     /// It leaves out a stand-in, which is no guest.
     func list<Item>(_ flags: UInt32, _ take: (OpaquePointer) -> Item?) throws(LibvirtError) -> [Item] {
         var found: UnsafeMutablePointer<virDomainPtr?>?
