@@ -1,4 +1,5 @@
 import ManagerAPI
+import PoolModel
 import Testing
 
 @testable import ManagerCore
