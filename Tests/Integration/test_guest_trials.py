@@ -175,7 +175,7 @@ def test_mixed_versions(pool):
     alias = Guest(pool, "alias", "<watchdog model='itco' action='reset'/>", machine="q35").start("lab2")
     expect("pc-q35-7.2" in alias.virsh("dumpxml") and trial(pool, "alias", "lab1")["result"] == "proved", "it still fits lab1")
 
-    for number, words in enumerate(("--osinfo debian11 --graphics spice", "--osinfo win11 --graphics vnc --boot uefi")):
+    for number, words in enumerate(("--osinfo debian11 --graphics vnc", "--osinfo win11 --graphics vnc --boot uefi")):
         text = pool.beside_libvirt("lab1", "virt-install", "--name", f"made{number}", "--memory", "128", "--import", "--print-xml",
                                    "--disk", alias.new_disk(), "--disk", "device=cdrom", "--network", "user", *words.split(),
                                    stderr=subprocess.DEVNULL).stdout

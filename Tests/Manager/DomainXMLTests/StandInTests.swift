@@ -33,8 +33,10 @@ struct StandInTests {
         let own = try domain(
             "<metadata><real/></metadata><cpu check='full'><model>Nehalem</model></cpu>",
             devices: """
-                <disk><driver type='qcow2'/><source file='/real'/><backingStore><source file='/real'/></backingStore></disk>
-                <interface type='bridge'><source bridge='real'/><virtualport type='real'/><model type='e1000'/></interface>
+                <disk><driver type='qcow2'/><source file='/real'/>
+                <backingStore><source file='/real'/></backingStore></disk>
+                <interface type='bridge'><source bridge='real'/>
+                <virtualport type='real'/><model type='e1000'/></interface>
                 <tpm><backend type='emulator' persistent_state='yes'><source path='/real'/></backend></tpm>
                 """
         )

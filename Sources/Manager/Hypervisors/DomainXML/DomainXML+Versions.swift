@@ -30,7 +30,7 @@ extension XMLTree {
         return tree
     }
 
-    /// Whether libvirt insists on the CPU flag `ht`, or on its absence; nil unless a socket has several threads.
+    /// Whether libvirt insists on the CPU flag `ht`, or on its absence; nil for sockets of one thread.
     package var hasHTFlag: Bool? {
         guard let cpu = self["cpu"], cpu.attributes["check"] == "full",
             let shape = cpu["topology"]?.attributes,

@@ -60,8 +60,10 @@ extension ManagerLoop {
     /// Why a stand-in would be in the way now; nil if it would not.
     private var trialObstacle: String? {
         guard let liveset = view.liveset else { return "gets no answer from its daemon" }
+        // A start on any host may wait for `checking`.
         let isBusy =
-            !homes.handStarts.isEmpty || !isOff && digest.own.contains { !$0.order.isRunning }
+            checking != nil || !homes.handStarts.isEmpty
+            || !isOff && digest.own.contains { !$0.order.isRunning }
             || driver.guests().contains { $0.state != .running && $0.state != .paused }
         if isBusy { return "is starting, stopping or migrating VMs" }
         if core?.agent.record?.maintenance(of: liveset.own) != nil { return "is in maintenance" }
