@@ -68,15 +68,17 @@ def test_stand_ins(pool):
     def linger():
         mode.write_text("linger")
         seen.unlink()
-        asking = pool.spawn(*pool.command("lab1", "vm", "test-failover", "rich", "--host", "lab2"), stdout=subprocess.PIPE, text=True)
+        asking = pool.spawn(*pool.command("lab1", "vm", "test-failover", "rich", "--host", "lab2"))
         within(30, "a stand-in exists", seen.exists, every=0.1)
         return asking
 
-    real = Guest(pool, "real")
+    real, emulator = Guest(pool, "real"), "^/usr/bin/qemu.*guest=holdfast-stand-in"
     real.register("--no-start")
     asking = linger()
-    real.ask("start", "--host", "lab2")
-    expect("broken the trial off" in asking.communicate()[0], "it yields to a real start")
+    expect(pool.processes(emulator), "its emulator is there")
+    real.ask("start", "--host", "lab2", "--wait", "0")
+    within(5, "it yields to a real start", lambda: not pool.processes(emulator), every=0.1)
+    expect(asking.poll() is None, "before the hook has ended")
     real.wait_until_running()
     real.stop()
 
@@ -176,7 +178,7 @@ def test_mixed_versions(pool):
     expect("pc-q35-7.2" in alias.virsh("dumpxml") and trial(pool, "alias", "lab1")["result"] == "proved", "it still fits lab1")
 
     for number, words in enumerate(("--osinfo debian11 --graphics vnc", "--osinfo win11 --graphics vnc --boot uefi")):
-        text = pool.beside_libvirt("lab1", "virt-install", "--name", f"made{number}", "--memory", "128", "--import", "--print-xml",
+        text = pool.beside_libvirt("lab1", "virt-install", "--name", f"made{number}", "--memory", "128", "--vcpus", "1", "--import", "--print-xml",
                                    "--disk", alias.new_disk(), "--disk", "device=cdrom", "--network", "user", *words.split(),
                                    stderr=subprocess.DEVNULL).stdout
         pool.holdfast("vm", "register", f"made{number}", "--definition", "-", "--no-start", input=text)

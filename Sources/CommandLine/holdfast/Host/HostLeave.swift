@@ -94,7 +94,7 @@ struct HostLeave: DaemonOrder {
         }
     }
 
-    /// The daemon cannot tell a stand-in from a guest. It is gone within moments.
+    /// Waits for the end of a stand-in, which the daemon cannot tell from a guest.
     private func awaitStandIn() {
         while (try? connection.ask(.daemon, StatusCommand()))?.hasGuests == true,
             let status = try? connection.ask(.manager, ManagerStatusCommand()), status.hasStandIn == true,

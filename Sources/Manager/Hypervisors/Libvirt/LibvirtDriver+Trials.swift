@@ -6,7 +6,7 @@ import Synchronization
 extension LibvirtDriver: FailoverTester {
     /// After this time the stand-in is killed, and after 5 s more nothing waits for libvirt any longer.
     private static let trialLimit = TimeSpan.seconds(30)
-    /// What the kernel must have available. A guest that never runs does not touch its own memory.
+    /// What the kernel must have available; a guest that never runs does not touch its own memory.
     private static let standInMiB = 512
 
     package func dueTrial(after delay: TimeSpan) -> String? {
