@@ -177,12 +177,18 @@ def test_mixed_versions(pool):
     alias = Guest(pool, "alias", "<watchdog model='itco' action='reset'/>", machine="q35").start("lab2")
     expect("pc-q35-7.2" in alias.virsh("dumpxml") and trial(pool, "alias", "lab1")["result"] == "proved", "it still fits lab1")
 
-    for number, words in enumerate(("--osinfo debian11 --graphics vnc", "--osinfo win11 --graphics vnc --boot uefi")):
+    for number, words in enumerate(("--osinfo debian11", "--osinfo win11", "--osinfo win11 --virt-type qemu --cpu qemu64")):
         text = pool.beside_libvirt("lab1", "virt-install", "--name", f"made{number}", "--memory", "128", "--vcpus", "1", "--import", "--print-xml",
-                                   "--disk", alias.new_disk(), "--disk", "device=cdrom", "--network", "user", *words.split(),
+                                   "--disk", alias.new_disk(), "--disk", "device=cdrom", "--network", "user", "--graphics", "vnc", *words.split(),
                                    stderr=subprocess.DEVNULL).stdout
         pool.holdfast("vm", "register", f"made{number}", "--definition", "-", "--no-start", input=text)
-        print(pool.holdfast("vm", "test-failover", f"made{number}").stdout)
+        outcome = trial(pool, f"made{number}", "lab1")
+        print(f"  {words}: {outcome}, {trial(pool, f'made{number}')}")
+        twin = re.sub("<uuid>.*</uuid>", "", text).replace("<name>made", "<name>twin")
+        pool.virsh("lab1", "create", "--paused", "/dev/stdin", input=twin, check=False)
+        starts = "twin" in pool.virsh("lab1", "list")
+        pool.virsh("lab1", "destroy", f"twin{number}", check=False)
+        expect(outcome["result"] == ("proved" if starts else "failed"), "the trial agrees with a real start")
 
     def cores(name):
         guest = Guest(pool, name, machine="pc-q35-7.2")
