@@ -98,6 +98,8 @@ def test_mapped_device(pool):
     for words in ([], ["--inactive"]):
         assert re.findall(r"<source dev='(\w+)'", guest.virsh("dumpxml", *words)) == ["outer"]
     pool.heal()
+    ip(pool, "lab1", "link add wall up type veth peer name wall-end")
+    within(20, "it is promised again", lambda: not lost_with(pool, "lab2"))
     guest.fail_over()
     assert re.findall(r"<source dev='(\w+)'", guest.virsh("dumpxml")) == ["wall"]
 

@@ -70,7 +70,9 @@ extension DomainXML {
 
     /// The bridges, networks and interfaces of the host that it is on.
     package var networks: [String] {
-        devices.all("interface").compactMap { $0["source"]?.attributes }.compactMap {
+        // A card that is passed through can have another name on each host.
+        let shared = devices.all("interface").filter { HostDevice($0) == nil }
+        return shared.compactMap { $0["source"]?.attributes }.compactMap {
             $0["network"] ?? $0["bridge"] ?? $0["dev"]
         }
     }
