@@ -51,6 +51,7 @@ struct HostNeedsTests {
             reports[row]?.hypervisor?.inspection.secrets = ["s": text]
         }
         let vm = try #require(pool.record.vm("db"))
-        #expect((HostFitness(reports, hostCount: 3).secretWarning(vm, on: 1) != nil) == differs)
+        let fitness = HostFitness(reports, hosts: pool.liveset.hosts, record: pool.record)
+        #expect((fitness.secretWarning(vm, on: 1) != nil) == differs)
     }
 }
