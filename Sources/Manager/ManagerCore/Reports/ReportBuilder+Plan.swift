@@ -42,7 +42,8 @@ extension ReportBuilder {
         report.heldVMs = record.vms.filter { $0.startOrders.contains { $0.host == row } }.map(\.name)
         report.isShuttingDown = transaction.isShuttingDown(row)
         report.isInMaintenance = record.isInMaintenance(row)
-        report.isMember = liveset.members[row] != nil
+        // A host that has left can still be a member of the last view that it knows.
+        report.isMember = liveset.members[row] != nil && !(row == liveset.own && liveset.phase == "left")
         report.outcomes = outcomes(on: row, record)
         let restarts = restarts || record.maintenance(of: row)?.restarts == true
         report.steps = Evacuation(of: row, transaction, restarts: restarts).steps.map { step in
