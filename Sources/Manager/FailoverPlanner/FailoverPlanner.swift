@@ -101,7 +101,9 @@ package struct FailoverPlanner {
             guard let host = vm.preferred, load.openHosts(for: index).contains(host) else { continue }
             load.place(index, on: host)
         }
-        var placed = RestartAssignment(load, failures: failures, budget: Self.budget).hosts
+        // A VM can wait for days, and is planned again in every turn.
+        let hasChoice = load.homeless.contains { !load.openHosts(for: $0).isEmpty }
+        var placed = hasChoice ? RestartAssignment(load, failures: failures, budget: Self.budget).hosts : [:]
         for (vm, home) in zip(vms, load.homes) where home != nil { placed[vm.name] = home }
         return placed
     }

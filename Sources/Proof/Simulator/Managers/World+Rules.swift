@@ -79,9 +79,19 @@ extension World {
     /// Written without the planner's own `RuleBook`.
     private func check(_ order: StartOrder, of vm: String, _ record: PoolRecord, _ liveset: LivesetSnapshot) {
         func rack(_ row: Int) -> String? { record.settings.hosts?[liveset.name(row)]?.rack }
-        for rule in record.settings.rules ?? [] where rule.isRequired && rule.vms.contains(vm) {
-            let others = rule.vms.filter { $0 != vm }.flatMap { record.vm($0)?.startOrders ?? [] }
-                .filter { liveset.members[$0.host] == $0.number }.map(\.host)
+        let rules = record.settings.rules?.filter(\.isRequired) ?? []
+        // Rules that share a VM make one group. If that is split already, the VM may join either part.
+        var group: Set = [vm]
+        for _ in rules {
+            for rule in rules where rule.kind == .together && !group.isDisjoint(with: rule.vms) {
+                group.formUnion(rule.vms)
+            }
+        }
+        for rule in rules where rule.vms.contains(vm) {
+            let others = (rule.kind == .together ? Array(group) : rule.vms).filter { $0 != vm }.flatMap {
+                record.vm($0)?.startOrders ?? []
+            }
+            .filter { liveset.members[$0.host] == $0.number }.map(\.host)
             let isFollowed =
                 switch rule.kind {
                 case .together: others.isEmpty || others.contains(order.host)
