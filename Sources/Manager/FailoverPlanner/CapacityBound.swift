@@ -43,10 +43,16 @@ enum CapacityBound {
     ///
     /// A VM finds no host only if VMs from failed hosts have filled its whole reach. That cannot happen if
     /// those VMs are too few or too small.
-    static func surelyHolds(_ load: PoolLoad, failures: Int, among targets: HostSet) -> Bool {
+    static func surelyHolds(_ load: PoolLoad, failures: Int, among targets: HostSet, budget: inout Int)
+        -> Bool
+    {
         guard load.kinds.reaches.count <= mostReaches, load.bonds.all.allSatisfy({ movesAsOne($0, load) })
         else { return false }
-        return load.kinds.reaches.indices.allSatisfy { findsAlways($0, load, failures, targets) }
+        return load.kinds.reaches.indices.allSatisfy { number in
+            // The caller has paid for one look at the VMs.
+            if number > 0 { budget -= load.vms.count / 8 }
+            return findsAlways(number, load, failures, targets)
+        }
     }
 
     /// Whether VMs that must run together are always lost together, and then have the same choice.

@@ -59,7 +59,9 @@ struct ToleranceSearch {
 
     private mutating func look(_ load: PoolLoad, _ failures: Int, _ targets: HostSet) -> ToleranceVerdict {
         if surelyBreaks(load, failures) { return .breaks }
-        if CapacityBound.surelyHolds(load, failures: failures, among: targets) { return .holds }
+        if CapacityBound.surelyHolds(load, failures: failures, among: targets, budget: &budget) {
+            return .holds
+        }
         for host in targets.sorted(by: { load.load(of: $0) > load.load(of: $1) }) {
             guard budget > 0 else { return .unknown }
             var after = load

@@ -49,6 +49,39 @@ struct EmptyingTests {
         #expect(lab.ask(.maintenance(request))?.contains("to which it is bound") == true)
     }
 
+    @Test("a migration leaves room for the VM that is restarted")
+    func roomForRestart() {
+        var lab = RunningPool(["fw": (0, 600), "web": (0, 300), "x": (1, 300), "y": (2, 600)])
+        lab.pool.reports[0]?.running[0].migrationBlocker = "it has a shared folder"
+        var request = MaintenanceRequest(host: 0, isOn: true)
+        request.restarts = true
+        #expect(lab.ask(.maintenance(request)) == nil)
+        #expect(lab.target("web") == 2)
+    }
+
+    @Test("a host that boots during the pool's shutdown takes part in it, and an old limit does not count")
+    func lateHost() {
+        var lab = RunningPool(["db": (0, 100), "web": (1, 100)])
+        lab.ask(.set(VMSettingsChange(name: "web", settings: ["order": "1"])))
+        var old = Maintenance(host: 2, by: "ups", wallSeconds: 0)
+        (old.endingBoot, old.poolShutdown) = ("earlier", PoolShutdown(limitSeconds: 5, powersOff: true))
+        lab.lose(2)
+        lab.pool.record.maintenance = [old]
+        var request = MaintenanceRequest(host: 0, isOn: true)
+        (request.poolShutdown, request.boots) = (
+            PoolShutdown(limitSeconds: 60, powersOff: true), [0: "boot-0", 1: "boot-1"]
+        )
+        lab.ask(.maintenance(request))
+        #expect(lab.pool.startOrder("web")?.graceSeconds == 25)
+        lab.pool.liveset.members[2] = 2
+        (lab.pool.liveset.liveset, lab.pool.liveset.storageLive) = ([0, 1, 2], [0, 1, 2])
+        lab.pool.reports[2] = PoolFixture.report(2, number: 2, epoch: lab.pool.liveset.epoch)
+        lab.pool.end("web", outcome: .stopped)
+        lab.wait(2)
+        #expect(lab.pool.record.maintenance(of: 2)?.endingBoot == "boot-2" && lab.pool.place("web") == nil)
+        #expect(lab.pool.startOrder("db")?.mustStop == true)
+    }
+
     @Test("maintenance waits for a backup")
     func backup() {
         var lab = RunningPool(hosts: 2, ["a": (0, 100)])

@@ -218,6 +218,34 @@ struct PlacementTests {
         #expect(lab.pool.place("licensed") == 0)
     }
 
+    @Test("a group is promised no more than its weakest VM")
+    func weakMate() throws {
+        var lab = RunningPool(hosts: 2, ["x": (0, 800), "m": (0, 100), "y": (1, 500)])
+        lab.needs("x") { _ in }
+        lab.inspect(1) { $0.obstacles = ["x": "has no secret"] }
+        lab.require(.together, "x", "m")
+        #expect(try lab.answer().notAgile == ["m", "x"] && lab.losses(0) == ["m", "x"])
+    }
+
+    @Test("a bound VM does not start on the host that gets the row of its own")
+    func removedHost() {
+        var lab = RunningPool(["a": (2, 100)])
+        lab.ask(.set(VMSettingsChange(name: "a", settings: ["agile": "false"])))
+        let backup = PoolBackup(lab.pool.record, hosts: lab.pool.liveset.hosts)
+        #expect(backup.matched(to: ["lab1"]).vms.first?.doubt != nil)
+        lab.lose(2)
+        lab.pool.liveset.hosts[2] = ""
+        lab.wait(1)
+        (lab.pool.liveset.hosts[2], lab.pool.liveset.members[2]) = ("stranger", 2)
+        (lab.pool.liveset.liveset, lab.pool.liveset.storageLive) = ([0, 1, 2], [0, 1, 2])
+        lab.pool.reports[2] = PoolFixture.report(2, number: 2, epoch: lab.pool.liveset.epoch)
+        lab.wait(1)
+        #expect(
+            lab.pool.place("a") == nil
+                && lab.note("a").contains("bound to a host that the pool does not have")
+        )
+    }
+
     @Test("a start that every check rules out is not promised, but tried; its wait ends with the obstacle")
     func obstacle() {
         var lab = RunningPool(hosts: 2, ["a": (1, 100)])

@@ -13,6 +13,8 @@ package struct HostFilter {
     }
     private let offers: [Offer]
     let rules: RuleBook
+    /// The protected VMs that cannot leave their hosts, and must run together with others.
+    private var anchors: Set<String> = []
 
     package init(_ pool: SavedPool) {
         rules = RuleBook(pool.rules ?? [], hosts: pool.hosts.map(\.id), racks: pool.hosts.map(\.rack))
@@ -25,6 +27,11 @@ package struct HostFilter {
                 networks: host.networks.map(Set.init)
             )
         }
+        anchors = Set(
+            pool.vms.filter {
+                $0.isProtected && rules.group(of: $0.id).count > 1 && migrationBlocker(of: $0) != nil
+            }.map(\.id)
+        )
     }
 
     /// The hosts that could run the VM, ignoring memory.
@@ -57,7 +64,10 @@ package struct HostFilter {
         guard vm.agile else {
             return vm.agileObstacle ?? "it is not agile (local disk, or a device passed through)"
         }
-        guard offers.count > 1, allowed(vm).count < 2 else { return nil }
+        guard offers.count > 1, allowed(vm).count < 2 else {
+            let mate = anchors.isEmpty ? nil : rules.group(of: vm.id).first(where: anchors.contains)
+            return mate.map { "it must run with \($0), which no other host can run" }
+        }
         let obstacles = offers.indices.compactMap { row in
             obstacle(vm, on: row).map { "\(offers[row].name) \($0)" }
         }

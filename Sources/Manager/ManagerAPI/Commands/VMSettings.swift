@@ -15,6 +15,10 @@ package struct Registration: Hashable, Sendable {
     /// From a backup: why it must not start without the operator's word.
     package var doubt: String?
 
+    /// The doubt about a bound VM whose host is gone.
+    package static let strandedWords =
+        "it is bound to a host that the pool does not have; name another one with --host"
+
     package init(name: String, spec: VMSpec, definition: String) {
         (self.name, self.spec, self.definition) = (name, spec, definition)
     }

@@ -57,7 +57,8 @@ struct HostFitness {
             racks: hosts.map { record.settings.hosts?[$0]?.rack }
         )
         boundMates = [:]
-        for vm in record.vms where vm.agileObstacle != nil && rules.group(of: vm.name).count > 1 {
+        for vm in record.vms
+        where vm.agileObstacle != nil && vm.isWantedOn && rules.group(of: vm.name).count > 1 {
             boundMates[vm.name] = vm
         }
     }

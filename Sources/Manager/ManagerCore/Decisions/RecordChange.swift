@@ -24,8 +24,8 @@ package enum RecordChange: Hashable, Sendable {
     case returned(host: Int)
     /// A host has booted, and stays in maintenance.
     case booted(host: Int)
-    /// The hosts of a pool that shuts down wait for its VMs no longer.
-    case shutdownOverdue
+    /// The entry of a host in a pool that shuts down is this one from now on.
+    case shutdown(Maintenance)
     /// Every host has said what it runs since VMs came from a backup.
     case restored
     /// Why it is where it is, or why it does not run.
@@ -86,7 +86,7 @@ extension PoolRecord {
             update(vm) { ($0.isWantedOn, $0.wantedSince, $0.isStopForced) = (true, version, false) }
             ledger.add(.found, vm: vm, host: nil, text: text, wallSeconds: wallSeconds)
         case .leaveOff(let vm, let text):
-            update(vm) { ($0.isWantedOn, $0.wantedSince) = (false, version) }
+            update(vm) { ($0.isWantedOn, $0.wantedSince, $0.moveTo) = (false, version, nil) }
             ledger.add(.leftOff, vm: vm, host: nil, text: text, wallSeconds: wallSeconds)
         case .move(let vm, let step):
             apply(step, on: vm, wallSeconds: wallSeconds, name: name)
@@ -94,8 +94,8 @@ extension PoolRecord {
             maintenance?.removeAll { $0.host == host }
             if maintenance?.isEmpty == true { maintenance = nil }
         case .booted(let host): restartMaintenance(of: host)
-        case .shutdownOverdue:
-            for index in (maintenance ?? []).indices { maintenance?[index].poolShutdown?.isOverdue = true }
+        case .shutdown(let entry):
+            maintenance = (maintenance ?? []).filter { $0.host != entry.host } + [entry]
         case .restored: (restoredIn, awaitedHosts) = (nil, nil)
         case .rules(let rules): settings.rules = rules.isEmpty ? nil : rules
         case .note(let vm, let text):

@@ -10,7 +10,6 @@ extension RestartDecider {
     /// of them may make room for it. Only a few VMs migrate at once. The change made here counts the VM on
     /// both hosts, and the migration begins only after that change is written.
     mutating func moves(_ transaction: inout RecordTransaction, _ ordering: inout Ordering) {
-        comeBack(&transaction)
         let requests = transaction.record.vms.filter { isToMove($0, transaction) }
         guard transaction.isActive, !requests.isEmpty else { return }
         if let reason = transaction.doubtAboutRecord()
@@ -43,9 +42,14 @@ extension RestartDecider {
             }
             if let late { ordering.delays[vm.name] = "it moves together with \(late.name)" }
         }
-        ready.removeAll { ordering.delays[$0.name] != nil }
+        // What is restarted elsewhere keeps its place there, as in the dry run.
+        let restarting = transaction.restarts(after: ordering)
+        for vm in ready where restarting.contains(where: { $0.name == vm.name }) {
+            ordering.reasons[vm.name] = "it is restarted elsewhere"
+        }
+        ready.removeAll { ordering.delays[$0.name] != nil || ordering.reasons[$0.name] != nil }
         let plan = transaction.plan(
-            ready.map { need(toMove: $0, transaction) } + ordering.expected
+            ready.map { need(toMove: $0, transaction) } + ordering.expected + restarting
         )
         let names = Set(ready.map(\.name))
         for missing in plan.unplaced where names.contains(missing.name) {
@@ -114,7 +118,7 @@ extension RestartDecider {
         transaction.add(.move(vm: vm.name, .forgotten(reason)))
     }
 
-    private func comeBack(_ transaction: inout RecordTransaction) {
+    func comeBack(_ transaction: inout RecordTransaction) {
         for entry in transaction.record.maintenance ?? [] {
             // A host that was removed for good no longer counts as a failure.
             if !transaction.input.liveset.hasHost(entry.host) { transaction.add(.returned(host: entry.host)) }
@@ -236,6 +240,19 @@ extension RecordTransaction {
     func hasGivenUp(_ vm: VMEntry) -> Bool {
         guard let failed = vm.failedMoves, let host = vm.startOrders.first?.host else { return false }
         return failed.count >= FailedMoves.limit && record.maintenance(of: host)?.staysMember != true
+    }
+
+    /// The needs of the running VMs that maintenance is going to restart on other hosts.
+    fileprivate func restarts(after ordering: RestartDecider.Ordering) -> [PlannerVM] {
+        (record.maintenance ?? []).filter { $0.restarts == true && !$0.isOver }.flatMap { entry in
+            let vms = record.vms(toLeave: entry.host).filter { $0.startOrders.count == 1 }
+            let stuck = vms.filter {
+                ordering.reasons[$0.name] != nil || $0.failedMoves != nil
+                    || $0.startOrders[0].mustStop == true
+            }
+            let names = Set(stuck.flatMap { fitness.rules.group(of: $0.name) })
+            return vms.filter { names.contains($0.name) }.map { need(of: $0) }
+        }
     }
 
     /// Whether a VM with which it must run has left its host, or is leaving.

@@ -48,7 +48,10 @@ extension RestartDecider {
             ordering.reasons[missing.name] = missing.sentence
         }
         // Under a promise, the first hosts to report in a new view must not get what only others can hold.
-        if transaction.record.failuresToTolerateNow ?? 0 > 0, !transaction.hasHeardAllMembers {
+        let isAfterShutdown = transaction.record.maintenance?.contains { $0.endingBoot != nil } == true
+        if transaction.record.settings.failuresToTolerate ?? 0 > 0 || isAfterShutdown,
+            !transaction.hasHeardAllMembers
+        {
             for vm in ready {
                 ordering.reasons[vm.name] = "waits until all hosts have reported"
             }

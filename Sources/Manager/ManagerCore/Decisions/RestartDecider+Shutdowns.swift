@@ -63,7 +63,7 @@ extension RestartDecider {
     /// Each group has an equal share of the limit, and may use what the groups before it have left.
     private func stopInReverseOrder(_ transaction: inout RecordTransaction) {
         let (record, input) = (transaction.record, transaction.input)
-        let entries = (record.maintenance ?? []).filter { transaction.isShuttingDown($0.host) }
+        let entries = transaction.shutdownsOfMembers
         let limit =
             entries.compactMap(\.poolShutdown?.limitSeconds).min() ?? record.settings.shutdownLimitSeconds
             ?? RecordSettings.defaultShutdownLimitSeconds
@@ -72,10 +72,10 @@ extension RestartDecider {
             shutdownSince.values.max().map { Int((input.now - $0).nanoseconds / 1_000_000_000) } ?? 0
         let begun = entries.filter { $0.outlastsBoot != true }.map(\.wallSeconds).max() ?? input.wallSeconds
         let left = limit - max(watched, Int(clamping: input.wallSeconds &- begun))
-        if left < -20,
-            entries.contains(where: { $0.poolShutdown != nil && $0.poolShutdown?.isOverdue == nil })
-        {
-            transaction.add(.shutdownOverdue)
+        for var entry in record.maintenance ?? []
+        where left < -20 && entry.poolShutdown != nil && entry.poolShutdown?.isOverdue == nil {
+            entry.poolShutdown?.isOverdue = true
+            transaction.add(.shutdown(entry))
         }
         let running = record.vms.filter { $0.isWantedOn && !transaction.places(of: $0.name).isEmpty }
         let waiting = running.filter { $0.startOrders[0].mustStop == nil }
@@ -103,8 +103,40 @@ extension RecordTransaction {
 
     /// Some hosts shut down, and no member is left to take their VMs.
     var isShuttingDownWhole: Bool {
-        input.liveset.members.keys.allSatisfy(record.isInMaintenance)
-            && input.liveset.members.keys.contains(where: isShuttingDown)
+        let entries = shutdownsOfMembers
+        return poolShutdown(among: entries) != nil
+            || !entries.isEmpty && input.liveset.members.keys.allSatisfy(record.isInMaintenance)
+    }
+
+    /// The entries of the members that shut down, and have not booted since.
+    fileprivate var shutdownsOfMembers: [Maintenance] {
+        (record.maintenance ?? []).filter {
+            !$0.isOver && $0.endingBoot != nil && evidence.report(of: $0.host)?.boot == $0.endingBoot
+        }
+    }
+
+    /// An entry of `pool shutdown`, while that still waits for VMs.
+    private func poolShutdown(among entries: [Maintenance]) -> Maintenance? {
+        guard
+            let entry = entries.first(where: { $0.poolShutdown != nil && $0.poolShutdown?.isOverdue == nil })
+        else { return nil }
+        return record.vms.contains { !places(of: $0.name).isEmpty } ? entry : nil
+    }
+
+    /// A host that boots while the pool shuts down must not get its VMs.
+    mutating func extendPoolShutdown() {
+        let entries = shutdownsOfMembers
+        guard let model = poolShutdown(among: entries) else { return }
+        for row in input.liveset.members.keys.sorted() where !entries.contains(where: { $0.host == row }) {
+            guard let report = evidence.report(of: row) else { continue }
+            var entry = model
+            let former = record.maintenance(of: row)
+            (entry.host, entry.endingBoot, entry.restarts) = (row, report.boot, nil)
+            entry.outlastsBoot =
+                former?.isOver == false && (former?.endingBoot == nil || former?.outlastsBoot == true)
+                ? true : nil
+            add(.shutdown(entry))
+        }
     }
 
     var hasHeardAllMembers: Bool {

@@ -92,6 +92,11 @@ package struct RestartDecider: Sendable {
         {
             transaction.add(.restored)
         }
+        if liveset.isActingMaster {
+            comeBack(&transaction)
+            transaction.extendPoolShutdown()
+            transaction.holdStrandedVMs()
+        }
         let unproved = shutOutFailedHosts(&transaction)
         var ordering = orders(&transaction)
         ordering.reasons.merge(unproved) { own, _ in own }

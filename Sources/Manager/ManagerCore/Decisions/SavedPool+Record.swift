@@ -80,7 +80,10 @@ extension SavedPool.VM {
             storages: [],
             networks: []
         )
-        guard entry.isWantedOn else { return }
+        guard entry.isWantedOn else {
+            hindrance = startOrder.map { _ in "it is being stopped" }
+            return
+        }
         for row in liveset.rows {
             // The planner reads the rules itself.
             if fitness.rules.objection(to: id, on: row) == nil, let reason = fitness.obstacle(entry, on: row)

@@ -37,7 +37,11 @@ extension ManagerLoop {
             log.notice("'\(vm)': \(words(step))", metadata: ["vm": vm, "reason": "move"])
         case .returned(let host): log.notice("\(name(host)) is back from its maintenance")
         case .rules: log.notice("affinities of an earlier version have become placement rules")
-        case .shutdownOverdue: log.warning("some VMs have not stopped in time; the hosts shut down anyway")
+        case .shutdown(let entry):
+            let deed =
+                entry.poolShutdown?.isOverdue == true
+                ? "waits for the pool's VMs no longer" : "shuts down with the pool"
+            log.notice("\(name(entry.host)) \(deed)")
         case .restored: log.notice("every host has said what it runs: VMs of the backup are started now")
         case .note(let vm, let text):
             log.info("'\(vm)' \(text)", metadata: ["vm": vm])

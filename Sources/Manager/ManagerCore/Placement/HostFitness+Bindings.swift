@@ -37,6 +37,18 @@ extension HostFitness {
     }
 }
 
+extension RecordTransaction {
+    /// Holds the bound VMs of a host that was removed, because a new host can get its row.
+    mutating func holdStrandedVMs() {
+        for vm in record.vms where vm.agileObstacle != nil && vm.doubt == nil && vm.startOrders.isEmpty {
+            guard let row = vm.boundHost, !input.liveset.hasHost(row),
+                !input.liveset.rows.contains(where: { fitness.binding(of: vm, on: $0) == nil })
+            else { continue }
+            amend(vm.name, Registration.strandedWords) { $0.doubt = Registration.strandedWords }
+        }
+    }
+}
+
 extension VMEntry {
     /// The host to which it is bound if anything binds it; nil before it has one.
     var boundHost: Int? {

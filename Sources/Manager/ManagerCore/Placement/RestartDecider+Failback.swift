@@ -26,7 +26,8 @@ extension RestartDecider {
         }
         guard transaction.hasHeardAllMembers,
             !record.vms.contains(where: {
-                $0.moveTo?.isReturn == false || $0.startOrders.contains { !$0.isRunning }
+                $0.moveTo?.isReturn == false && !$0.startOrders.isEmpty
+                    || $0.startOrders.contains { !$0.isRunning }
             })
         else { return failback.isWaiting = true }
         var pool = SavedPool(
