@@ -75,7 +75,7 @@ def test_a_dead_uplink_is_avoided_and_left(pool):
 def test_maintenance_restarts_what_cannot_migrate(pool):
     guest = Guest(pool, "stuck").protect("lab1")
     for host in "lab2", "lab3":
-        pool.hide_libvirt(host)
+        pool.hide_libvirt(host, verdict="reject")
     text = pool.holdfast("host", "maintenance", "on", "lab1", check=False, timeout=300).stdout
     expect(re.search("stuck does not migrate: .*connect.*--restart", " ".join(text.split())), f"it says why, and what to do: {text}")
     pool.holdfast("host", "maintenance", "on", "lab1", "--restart", timeout=300)

@@ -82,11 +82,11 @@ class LibvirtPool(Pool):
         run("kill", "-STOP", self.pid(host, "holdfast-manager"))
         self.away.add(host)
 
-    def hide_libvirt(self, host, peers="0.0.0.0/0"):
+    def hide_libvirt(self, host, peers="0.0.0.0/0", verdict="drop"):
         """Keeps other hosts from this host's libvirtd."""
         port = re.search(r":(\d+)/", self.migration_uri(host))[1]
         run(*self.on_network(host), "nft", "add table ip hide; add chain ip hide in { type filter hook input priority 0; };"
-            f"add rule ip hide in ip saddr {peers} tcp dport {port} drop")
+            f"add rule ip hide in ip saddr {peers} tcp dport {port} {verdict}")
 
     def heal(self):
         self.fault("heal")

@@ -85,12 +85,16 @@ extension RestartDecider {
         guard left <= count * share || !running.contains(where: { $0.rank > next }) else { return }
         // A guest that is killed takes some seconds to end, and its host to report that.
         let grace = max(1, min(record.settings.stopGraceSeconds, left - (count - 1) * share - 5))
-        for vm in waiting where vm.rank == next {
+        for vm in waiting {
             transaction.amend(vm.name) { entry in
-                guard entry.startOrders.count == 1 else { return entry.cancelMove("the pool shuts down") }
-                (entry.startOrders[0].mustStop, entry.startOrders[0].graceSeconds, entry.moveTo) = (
-                    true, grace, nil
-                )
+                entry.cancelMove("the pool shuts down")
+                // A guest that is stopped in the middle of a migration may not shut down in order.
+                guard vm.rank == next,
+                    left <= (count - 1) * share || vm.startOrders.allSatisfy({ $0.arrival == nil })
+                else { return }
+                for index in entry.startOrders.indices {
+                    (entry.startOrders[index].mustStop, entry.startOrders[index].graceSeconds) = (true, grace)
+                }
             }
         }
     }
