@@ -19,7 +19,7 @@ from lab.guest import Guest
 from lab.libvirt import LibvirtPool
 from lab.recovering import RecoveringPool
 
-DOCUMENTS = "OPERATING POOL STORAGE WATCHDOGS LIBVIRT RECOVERY REHEARSAL PAGE MONITORING AUDIT PACKAGES".split()
+DOCUMENTS = "OPERATING POOL STORAGE WATCHDOGS LIBVIRT RECOVERY REHEARSAL PAGE MONITORING AUDIT PACKAGES PLACEMENT".split()
 
 
 def procedures():
@@ -83,6 +83,11 @@ def name_receiver(pool):
     within(60, "the mail server answers", lambda: pool.holdfast("alerts", "test"))
 
 
+def register_examples(pool):
+    for name in "ns1 ns2 gateway hidden db1 db2 mail files firewall database".split():
+        pool.holdfast("vm", "register", name, "--memory", "16", "--", "/bin/sleep", "100000")
+
+
 def expect_removal(pool):
     pool.hosts.remove("lab3")
 
@@ -140,6 +145,13 @@ def wire_board(pool):
 PLAYED = {
     "OPERATING: Protect VMs": (None, {}),
     "OPERATING: Reserve room for failures": (None, {}),
+    "OPERATING: Placement": (register_examples, {}),
+    "OPERATING: A power failure and a UPS": (None, {}),
+    "PLACEMENT: Rules": (register_examples, {}),
+    "PLACEMENT: Racks": (None, {}),
+    "PLACEMENT: Bound VMs": (register_examples, {}),
+    "LIBVIRT: Prove a failover": (lambda _: {" web": " db"}, {"kind": GuestPool}),
+    "LIBVIRT: Upgrade libvirt and QEMU": (lambda _: {"NAME": "db"}, {"kind": GuestPool}),
     "OPERATING: One host": (None, {}),
     "OPERATING: Upgrade or change the configuration": (None, {}),
     "OPERATING: The whole pool": (None, {}),
@@ -250,6 +262,10 @@ def test_procedure(new_pool, section, loses_power):
         elif not succeeds(job):
             # An operator waits for the host and tries again. The step may also be done already, so a refusal is no failure.
             any(time.sleep(20) or succeeds(begin(pool, command)) for _ in range(4))
+    if "UPS" in section:
+        # A lab host has no systemd that could power it off.
+        for fault in "power-off", "power-on":
+            pool.fault(fault, "all")
     if loses_power and not happens(90, pool.is_whole):
         follow_advice(pool)
     pool.wait_until_whole()
