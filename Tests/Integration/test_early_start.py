@@ -96,7 +96,10 @@ def test_early_troubles(pool):
     lose(pool, guest, pool.other(), stop_server_and_isolate)
     pool.heal()
 
-    guest.virsh("attach-disk", guest.new_disk(), "vdc")
+    # Not of the first disk's size: the lab's hosts see the server's folder, and would take that disk for a newer copy.
+    extra = guest.new_path()
+    extra.write_bytes(bytes(256 << 10))
+    guest.virsh("attach-disk", extra, "vdc")
     within(30, "the obstacle is named", lambda: "is not on NFS" in pool.holdfast("why", guest.name).stdout)
     pool.refuses("no-early-start", "pool", "check", "--vms", "--json")
     host, begun = guest.host, time.time()

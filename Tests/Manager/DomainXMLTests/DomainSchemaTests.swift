@@ -131,6 +131,20 @@ struct DomainSchemaTests {
         let domain = try domain(element)
         #expect(domain.ties.map(\.description) == [own])
         #expect(try domain.replacingDevices([own: other, other: own]).ties.map(\.description) == [other])
+        var recorded = try #require(RecordedDomain(text: domain.tree.document))
+        func history(_ domain: DomainXML) -> DomainHistory {
+            var (snapshot, inactive) = (XMLTree("domainsnapshot"), domain.tree)
+            inactive.name = "inactiveDomain"
+            snapshot.children = [domain.tree, inactive]
+            var history = DomainHistory()
+            history.snapshots = [snapshot.document]
+            return history
+        }
+        recorded.set(history(domain))
+        try recorded.replaceDevices([own: other])
+        #expect(
+            recorded.snapshots.map(\.document) == history(try domain.replacingDevices([own: other])).snapshots
+        )
         let unfit = own == "eth3" ? "/dev/ttyS0" : "eth0"
         #expect(throws: DomainXMLError.unfitDevice(own, replacement: unfit)) {
             try domain.replacingDevices([own: unfit])

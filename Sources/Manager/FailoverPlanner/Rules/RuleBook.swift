@@ -10,7 +10,7 @@ package struct RuleBook: Sendable {
     /// The hosts' names by row; a vacant row has an empty one.
     private(set) var hosts: [String] = []
     private(set) var rackNames: [String?] = []
-    /// By row: the hosts of that host's rack. A host that names no rack is alone.
+    /// By row: the hosts of that host's rack; a host that names no rack is alone.
     private(set) var racks: [HostSet] = []
     private var byVM: [String: [Int]] = [:]
     /// By VM: all VMs that required rules keep together with it, itself included.

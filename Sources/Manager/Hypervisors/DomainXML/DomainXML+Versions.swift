@@ -30,6 +30,13 @@ extension XMLTree {
         return tree
     }
 
+    /// Those are checked as devices of the host.
+    package var withoutPassedCards: XMLTree {
+        var tree = self
+        tree["devices"]?.children.removeAll { $0.name == "interface" && $0.attributes["type"] == "hostdev" }
+        return tree
+    }
+
     /// Whether libvirt insists on the CPU flag `ht`, or on its absence; nil for sockets of one thread.
     package var hasHTFlag: Bool? {
         guard let cpu = self["cpu"], cpu.attributes["check"] == "full",

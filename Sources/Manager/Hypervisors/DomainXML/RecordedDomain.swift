@@ -73,6 +73,12 @@ package struct RecordedDomain: Equatable {
     /// Gives the domain this host's devices.
     package mutating func replaceDevices(_ map: [String: String]) throws(DomainXMLError) {
         (next, stored) = (try next.replacingDevices(map), try stored.replacingDevices(map))
+        // A revert brings back the definition in a snapshot.
+        for index in snapshots.indices {
+            for name in ["domain", "inactiveDomain"] {
+                snapshots[index][name] = try snapshots[index][name]?.replacingDevices(map)
+            }
+        }
     }
 
     /// Follows a running guest; `state` has the backing images that libvirt's migratable XML leaves out.

@@ -54,6 +54,17 @@ package struct StandIn {
         return [devices?["emulator"]?.text, os?["loader"]?.text, template, tpm].compactMap { $0 }
     }
 
+    /// A domain with only its emulator and machine type, which starts on any healthy host.
+    var control: XMLTree {
+        var bare = tree
+        bare.children.removeAll { !["name", "uuid", "os", "devices"].contains($0.name) }
+        bare["memory"] = XMLTree("memory", ["unit": "MiB"], text: "64")
+        bare["os"]?.attributes = [:]
+        bare["os"]?.children.removeAll { $0.name != "type" }
+        bare["devices"]?.children.removeAll { $0.name != "emulator" }
+        return bare
+    }
+
     var template: String? { tree["os"]?["nvram"]?.attributes["template"] }
 
     @discardableResult

@@ -81,14 +81,17 @@ struct Emulator {
         let pids = ((try? FileManager.default.contentsOfDirectory(atPath: "/proc")) ?? []).compactMap {
             Int32($0)
         }
-        return pids.compactMap { pid in
-            let words = ((try? SmallFile.read("/proc/\(pid)/cmdline")) ?? []).split(separator: 0)
-                .map { String(decoding: $0, as: UTF8.self) }
-            guard zip(words, words.dropFirst()).contains(where: { $0 == "-uuid" && $1 == uuid }),
-                words.contains("-no-user-config"), let state = ProcessIdentity.state(of: pid)
-            else { return nil }
-            return ProcessIdentity(pid: pid, startTicks: state.startTicks)
-        }
+        return pids.compactMap { process($0, uuid: uuid) }
+    }
+
+    /// Nil unless the process is an emulator with this UUID.
+    static func process(_ pid: Int32, uuid: String) -> ProcessIdentity? {
+        let words = ((try? SmallFile.read("/proc/\(pid)/cmdline")) ?? []).split(separator: 0)
+            .map { String(decoding: $0, as: UTF8.self) }
+        guard zip(words, words.dropFirst()).contains(where: { $0 == "-uuid" && $1 == uuid }),
+            words.contains("-no-user-config"), let state = ProcessIdentity.state(of: pid)
+        else { return nil }
+        return ProcessIdentity(pid: pid, startTicks: state.startTicks)
     }
 
     /// Ends the process at once, whatever libvirt does.

@@ -1,3 +1,4 @@
+import FoundationEssentials
 import LinuxPlatform
 import ManagerAPI
 
@@ -19,7 +20,7 @@ struct HostProbe: Sendable {
     /// Empty if libvirt does not say.
     private let securityModels: [String]
     /// The emulator's user.
-    private let account: Account
+    let account: Account
     private let changesOwners: Bool
 
     /// Reads the settings that change only with a restart of libvirt.
@@ -48,13 +49,15 @@ struct HostProbe: Sendable {
         case .disk(let path, let isWritten, let isRelabeled):
             // Another check reports a missing disk, and a start activates a logical volume.
             guard let status = try? FileStatus.of(path) else { return Outcome() }
-            let lack = refusal(of: path, status, isWritten: isWritten, isRelabeled: isRelabeled)
+            let flag = "/sys/dev/block/\(status.device.major):\(status.device.minor)/ro"
+            let lack =
+                isWritten && status.kind == .block && SmallFile.firstLine(of: flag) == "1"
+                ? "has \(path) as a read-only device"
+                : refusal(of: path, isWritten: isWritten, isRelabeled: isRelabeled)
             // A mount can put another file at the path.
             return Outcome(lack: lack, stamp: "\(DiskFile.Key(status))")
         case .folder(let path):
-            guard let error = Account(user: 0, group: 0).refusal(toUse: path, .write) else {
-                return Outcome()
-            }
+            guard let error = HostProbe.denial(of: path, .write) else { return Outcome() }
             guard error.name != "EROFS" else {
                 return Outcome(lack: "has \(path) on a read-only file system")
             }
@@ -102,16 +105,24 @@ struct HostProbe: Sendable {
         }
     }
 
-    private func refusal(of path: String, _ status: FileStatus, isWritten: Bool, isRelabeled: Bool) -> String?
+    /// Leaves out what only this process meets: its unit's `ProtectSystem` makes some folders read-only.
+    private static func denial(of path: String, _ use: Account.Use, to account: Account? = nil)
+        -> SystemError?
     {
-        let flag = "/sys/dev/block/\(status.device.major):\(status.device.minor)/ro"
-        if isWritten, status.kind == .block, SmallFile.firstLine(of: flag) == "1" {
-            return "has \(path) as a read-only device"
+        let error = (account ?? Account(user: 0, group: 0)).refusal(toUse: path, use)
+        guard error?.name == "EROFS" else { return error }
+        let top = URL(filePath: path).resolvingSymlinksInPath().path.split(separator: "/").first
+        return ["usr", "etc", "boot", "efi"].contains(top) ? nil : error
+    }
+
+    /// Why the emulator could not open the file; nil if it could.
+    func refusal(of path: String, isWritten: Bool, isRelabeled: Bool) -> String? {
+        guard let error = HostProbe.denial(of: path, isWritten ? .write : .read, to: account) else {
+            return nil
         }
-        guard let error = account.refusal(toUse: path, isWritten ? .write : .read) else { return nil }
         // libvirt gives the file to the emulator's user, if root may change it, but not the folders.
         if changesOwners, isRelabeled, account.refusal(toUse: path, .reach) == nil,
-            Account(user: 0, group: 0).refusal(toUse: path, .write) == nil
+            HostProbe.denial(of: path, .write) == nil
         {
             return nil
         }

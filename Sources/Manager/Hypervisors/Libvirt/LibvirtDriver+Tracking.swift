@@ -42,7 +42,7 @@ extension LibvirtDriver: GuestTracker {
             let files = StartChecks(domain: domain, connection: connection).diskFiles
             let clash = knowledge.register.clash(files, of: domain.uuid) { knowledge.vms[$0]?.name }
             guard clash == nil else { return clash }
-            do throws(LibvirtError) { try connection.validate(domain.tree.document) } catch {
+            do throws(LibvirtError) { try connection.validate(domain.tree) } catch {
                 if error.kind == .definition { return error.description }
             }
             return nil

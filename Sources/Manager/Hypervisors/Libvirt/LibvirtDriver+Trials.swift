@@ -4,7 +4,7 @@ package import PoolModel
 import Synchronization
 
 extension LibvirtDriver: FailoverTester {
-    /// After this time the stand-in is killed, and after 5 s more nothing waits for libvirt any longer.
+    /// After this time the stand-in is killed. After 5 s more, a trial that has asked for none is over.
     private static let trialLimit = TimeSpan.seconds(30)
     /// What the kernel must have available; a guest that never runs does not touch its own memory.
     private static let standInMiB = 512
@@ -47,18 +47,19 @@ extension LibvirtDriver: FailoverTester {
     }
 
     package var isTrying: Bool {
-        guard let begun = trials.shared.withLock({ $0.trial?.begun }) else { return false }
+        let (begun, isAborted) = trials.shared.withLock { ($0.trial?.begun, $0.isAborted) }
+        guard let begun else { return false }
         let age = clock.now() - begun
-        if age > LibvirtDriver.trialLimit { abortTrial() }
-        return age < LibvirtDriver.trialLimit + .seconds(5)
+        if isAborted || age > LibvirtDriver.trialLimit { abortTrial() }
+        // Until libvirt's call returns, an emulator can still appear.
+        return age < LibvirtDriver.trialLimit + .seconds(5) || trials.shared.withLock { $0.hasAsked }
     }
 
     package func abortTrial() {
         trials.shared.withLock { $0.isAborted = true }
         // An old pid file can name any process.
-        let pid = emulator.process(of: StandIn.name)?.pid
-        guard pid != nil else { return }
-        Emulator.kill(Emulator.processes(uuid: trials.uuid).first { $0.pid == pid })
+        guard let pid = emulator.process(of: StandIn.name)?.pid else { return }
+        Emulator.kill(Emulator.process(pid, uuid: trials.uuid))
     }
 
     package var lastTrial: TrialOutcome { trials.shared.withLock { $0.outcome } }

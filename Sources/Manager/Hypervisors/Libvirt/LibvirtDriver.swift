@@ -101,7 +101,7 @@ package final class LibvirtDriver: HypervisorDriver {
                 runDirectory: address.runDirectory
             )
             trials = try TrialRunner(address, watch: watch, directory: settings.directory)
-            media = try MediaWatch(watch: watch)
+            media = try MediaWatch(watch: watch, needs: inspector.needWatch)
             carrier = try FirmwareCarrier { [inspector] in inspector.checkAgain($0) }
         } catch {
             throw .unusable("no threads for libvirt: \(error)")

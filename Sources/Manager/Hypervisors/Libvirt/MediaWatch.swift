@@ -20,13 +20,14 @@ final class MediaWatch: Sendable {
     private let shared = Mutex(SharedState())
     private let waker: Waker
     private let watch: LibvirtWatch
+    private let needs: NeedWatch
 
     private static let readTimeout = TimeSpan.seconds(3)
     private static let interval = TimeSpan.seconds(300)
     private static let retryInterval = TimeSpan.seconds(5)
 
-    init(watch: LibvirtWatch) throws(SystemError) {
-        self.watch = watch
+    init(watch: LibvirtWatch, needs: NeedWatch) throws(SystemError) {
+        (self.watch, self.needs) = (watch, needs)
         waker = try Waker()
         _ = try PlatformThread.start(name: "hf-media") { [self] in run() }
     }
@@ -104,7 +105,7 @@ final class MediaWatch: Sendable {
     /// Whether the medium in a drive can be read soon.
     func isReadable(_ medium: DomainDisk, _ connection: LibvirtConnection) -> Bool {
         guard let identity = medium.identity else { return true }
-        let (clock, tree) = (BootClock(), medium.tree)
+        let (clock, tree, probe) = (BootClock(), medium.tree, needs.probe(connection))
         let deadline = clock.now() + MediaWatch.readTimeout
         // Many VMs may start with one medium at once.
         while !shared.withLock({ $0.reading.insert(identity).inserted }) {
@@ -113,12 +114,12 @@ final class MediaWatch: Sendable {
         }
         let answer = BoundedCall.within(MediaWatch.readTimeout) { [self] in
             defer { shared.withLock { _ = $0.reading.remove(identity) } }
-            return MediaWatch.reads(DomainDisk(tree), connection)
+            return MediaWatch.reads(DomainDisk(tree), probe)
         }
         return answer == true
     }
 
-    private static func reads(_ medium: DomainDisk, _ connection: LibvirtConnection) -> Bool {
+    private static func reads(_ medium: DomainDisk, _ probe: HostProbe) -> Bool {
         if let servers = medium.servers {
             return servers.split(separator: " or ").contains { server in
                 guard let colon = server.lastIndex(of: ":"), let port = UInt16(server[colon...].dropFirst())
@@ -128,10 +129,14 @@ final class MediaWatch: Sendable {
         }
         var path = medium.path
         if let volume = medium.volume {
-            path = try? connection.path(ofVolume: volume.name, in: volume.pool)
+            path = try? probe.connection.path(ofVolume: volume.name, in: volume.pool)
             guard path != nil else { return false }
         }
         guard let path, path.hasPrefix("/"), medium.tree.attributes["type"] != "dir" else { return true }
+        let isRelabeled = medium.tree["source"]?.forbidsRelabeling != true
+        guard probe.refusal(of: path, isWritten: medium.isWritable, isRelabeled: isRelabeled) == nil else {
+            return false
+        }
         do throws(SystemError) {
             _ = try Descriptor.open(path, .read).read(512, at: 0, path: path)
             return true

@@ -118,7 +118,7 @@ final class NeedWatch: Sendable {
         }
     }
 
-    private func probe(_ connection: LibvirtConnection) -> HostProbe {
+    func probe(_ connection: LibvirtConnection) -> HostProbe {
         if let probe = shared.withLock({ $0.probe }), probe.connection === connection { return probe }
         let probe = HostProbe(connection, keyedDigest: keyedDigest)
         shared.withLock { $0.probe = probe }

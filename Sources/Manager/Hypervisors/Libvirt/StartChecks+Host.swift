@@ -5,10 +5,7 @@ extension StartChecks {
         var needs = domain.storages.filter { !listedBases.contains($0) }.map(HostNeed.path)
         for disk in domain.disks where !disk.isOptional && disk.tree.attributes["type"] != "dir" {
             guard let path = try? path(of: disk) else { continue }
-            let labels = (disk.tree["source"]?.all("seclabel") ?? []) + domain.tree.all("seclabel")
-            let isRelabeled = !labels.contains {
-                $0.attributes["model"] == "dac" && $0.attributes["relabel"] == "no"
-            }
+            let isRelabeled = disk.tree["source"]?.forbidsRelabeling != true && !domain.tree.forbidsRelabeling
             needs += [.path(path), .disk(path, isWritten: disk.isWritable, isRelabeled: isRelabeled)]
             let bases =
                 disk.format == "qcow2" && !StartChecks.isVolume(path) ? DiskImages.chain(of: path) : []
@@ -26,7 +23,7 @@ extension StartChecks {
 
     /// Why this host's emulator refuses the definition; nil if it does not.
     func emulatorRefusal(of definition: XMLTree) -> String? {
-        do throws(LibvirtError) { try connection.validate(definition.withPartialCPUCheck.document) } catch {
+        do throws(LibvirtError) { try connection.validate(definition.withPartialCPUCheck) } catch {
             // Other errors also occur for good definitions, because nothing is really set up.
             let isSure =
                 error.kind == .definition || error.kind == .unsupported
@@ -36,5 +33,12 @@ extension StartChecks {
             if isSure { return error.description }
         }
         return nil
+    }
+}
+
+extension XMLTree {
+    /// Whether this domain or disk source keeps libvirt from changing the owners of files.
+    var forbidsRelabeling: Bool {
+        all("seclabel").contains { $0.attributes["model"] == "dac" && $0.attributes["relabel"] == "no" }
     }
 }

@@ -16,6 +16,8 @@ final class TrialRunner: Sendable {
         /// The trial that is ordered or under way.
         var trial: (uuid: String, isAwaited: Bool, begun: MonotonicInstant)?
         var isAborted = false
+        /// libvirt has been asked for a stand-in in this trial.
+        var hasAsked = false
         var outcome = TrialOutcome(.notTried, "has made no trial")
         /// What this host reports, and since when.
         var proofs: TrialTimes?
@@ -153,7 +155,7 @@ final class TrialRunner: Sendable {
             shared.book.note(entry, of: vm, now: now)
             let isLast = shared.book.due(after: .zero, now: now).allSatisfy { watch.sight?.domain($0) != nil }
             if isAwaited || isLast || entry?.error != shared.failures[vm] { shared.publish(now: now) }
-            (shared.trial, shared.outcome) = (nil, outcome)
+            (shared.trial, shared.hasAsked, shared.outcome) = (nil, false, outcome)
             return shared.book.entries
         }
         guard let data = try? JSONEncoder().encode(entries) else { return }
@@ -162,25 +164,54 @@ final class TrialRunner: Sendable {
     }
 
     private func attempt(_ standIn: StandIn) -> TrialOutcome {
-        let gaveWay = TrialOutcome(.notTried, "has broken the trial off; try again")
         guard let connection = try? LibvirtConnection(uri: uri) else {
             return TrialOutcome(.notTried, "does not reach its libvirt")
         }
         clear(connection)
         defer { clear(connection) }
-        do throws(SystemError) {
-            try Folder.make(folder)
-            for name in standIn.disks {
-                try WholeFile.write([[UInt8](repeating: 0, count: 4096)], as: name, in: folder)
-            }
-        } catch { return TrialOutcome(.notTried, "cannot make scratch disks: \(error)") }
-        guard !shared.withLock({ $0.isAborted }) else { return gaveWay }
+        do { try makeDisks(standIn.disks, for: HostProbe(connection, keyedDigest: nil).account) } catch {
+            return TrialOutcome(.notTried, "cannot make scratch disks: \(error)")
+        }
+        let first = start(standIn.tree, of: standIn, connection)
+        guard first.result == .failed else { return first }
+        // A failure rules this host out. So it counts only if a bare domain starts, and it then repeats.
+        let control = start(standIn.control, of: standIn, connection)
+        guard control.result == .proved else { return TrialOutcome(.notTried, control.text) }
+        connection.removeStandIn()
+        return start(standIn.tree, of: standIn, connection)
+    }
+
+    /// The emulator can use them whatever this process's umask is, also if libvirt changes no owners.
+    private func makeDisks(_ names: [String], for account: Account) throws {
+        try Folder.make(folder)
+        try FileManager.default.setAttributes([.posixPermissions: 0o711], ofItemAtPath: folder)
+        for name in names {
+            try WholeFile.write([[UInt8](repeating: 0, count: 4096)], as: name, in: folder)
+            let path = folder + "/" + name
+            try FileManager.default.setAttributes([.ownerAccountID: UInt(account.user)], ofItemAtPath: path)
+        }
+    }
+
+    private func start(_ tree: XMLTree, of standIn: StandIn, _ connection: LibvirtConnection) -> TrialOutcome
+    {
+        let gaveWay = TrialOutcome(.notTried, "has broken the trial off; try again")
+        let mayAsk = shared.withLock { shared in
+            if !shared.isAborted { shared.hasAsked = true }
+            return !shared.isAborted
+        }
+        guard mayAsk else { return gaveWay }
         let begun = clock.now()
-        do throws(LibvirtError) { try connection.createStandIn(standIn.tree.document) } catch {
+        do throws(LibvirtError) { try connection.createStandIn(tree.document) } catch {
             guard connection.isAlive, !shared.withLock({ $0.isAborted }) else { return gaveWay }
             let reason = error.description.split(separator: "\n").joined(separator: " ").prefix(260)
+            if let part = standIn.untried.first(where: { $0 == "<seclabel>" || $0.hasPrefix("<qemu:") }) {
+                return TrialOutcome(.notTried, "cannot start a stand-in, which lacks \(part): \(reason)")
+            }
             // These say nothing about the VM, which has its own files and is known to the operator's hooks.
-            let own = ["Hook script", "Cannot allocate memory", "master var store", folder, standIn.template]
+            let own = [
+                "Hook script", "Cannot allocate memory", "master var store", folder, standIn.template,
+                "domain '\(StandIn.name)'", "GDBus", "Timeout was reached",
+            ]
             let isOwn = own.contains { $0.map { error.description.contains($0) } == true }
             return isOwn || error.kind == .busy
                 ? TrialOutcome(.notTried, "cannot make a stand-in: \(reason)")

@@ -36,6 +36,8 @@ extension LibvirtConnection {
 
     /// The corresponding C function is `virDomainDefineXML`.
     package func define(_ xml: String) throws(LibvirtError) {
+        let connection = unsafe borrow()
+        defer { unsafe giveBack(connection) }
         guard let domain = unsafe virDomainDefineXML(connection, xml) else {
             throw LibvirtError.last("define a domain")
         }

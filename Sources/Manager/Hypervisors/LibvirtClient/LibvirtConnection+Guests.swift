@@ -27,7 +27,10 @@ extension LibvirtConnection {
     /// Checks a definition against this host's emulator, and starts nothing.
     ///
     /// The corresponding C function is `virConnectDomainXMLToNative`.
-    package func validate(_ xml: String) throws(LibvirtError) {
+    package func validate(_ definition: XMLTree) throws(LibvirtError) {
+        let connection = unsafe borrow()
+        defer { unsafe giveBack(connection) }
+        let xml = definition.withoutPassedCards.document
         guard
             unsafe LibvirtConnection.take(virConnectDomainXMLToNative(connection, "qemu-argv", xml, 0)) == nil
         else { return }
@@ -36,12 +39,16 @@ extension LibvirtConnection {
 
     /// The name under which libvirt knows this UUID; nil if it does not.
     package func name(of uuid: String) -> String? {
+        let connection = unsafe borrow()
+        defer { unsafe giveBack(connection) }
         guard let domain = unsafe virDomainLookupByUUIDString(connection, uuid) else { return nil }
         defer { unsafe virDomainFree(domain) }
         return unsafe String(cString: virDomainGetName(domain))
     }
 
     package func hasDomain(named name: String) -> Bool {
+        let connection = unsafe borrow()
+        defer { unsafe giveBack(connection) }
         guard let domain = unsafe virDomainLookupByName(connection, name) else { return false }
         unsafe virDomainFree(domain)
         return true
@@ -51,6 +58,8 @@ extension LibvirtConnection {
     ///
     /// A storage pool is refreshed if it does not list the volume, which another host made.
     package func path(ofVolume name: String, in poolName: String) throws(LibvirtError) -> String {
+        let connection = unsafe borrow()
+        defer { unsafe giveBack(connection) }
         guard let pool = unsafe virStoragePoolLookupByName(connection, poolName) else {
             throw LibvirtError.last("look up a storage pool")
         }
@@ -66,6 +75,8 @@ extension LibvirtConnection {
 
     /// The corresponding C function is `virStoragePoolGetXMLDesc`.
     package func text(ofPool name: String) -> String? {
+        let connection = unsafe borrow()
+        defer { unsafe giveBack(connection) }
         guard let pool = unsafe virStoragePoolLookupByName(connection, name) else { return nil }
         defer { unsafe virStoragePoolFree(pool) }
         return unsafe LibvirtConnection.take(virStoragePoolGetXMLDesc(pool, 0))

@@ -7,6 +7,8 @@ extension LibvirtConnection {
     ///
     /// The corresponding C function is `virConnectListAllNetworks`.
     package func activeNetworks() throws(LibvirtError) -> [String] {
+        let connection = unsafe borrow()
+        defer { unsafe giveBack(connection) }
         var found: UnsafeMutablePointer<virNetworkPtr?>?
         let flags = VIR_CONNECT_LIST_NETWORKS_ACTIVE.rawValue
         let count = unsafe virConnectListAllNetworks(connection, &found, flags)
@@ -32,6 +34,8 @@ extension LibvirtConnection {
     ///
     /// The corresponding C function is `virConnectListAllStoragePools`.
     package func poolTexts(_ choice: PoolChoice) -> [String] {
+        let connection = unsafe borrow()
+        defer { unsafe giveBack(connection) }
         var found: UnsafeMutablePointer<virStoragePoolPtr?>?
         let flags =
             choice == .active
@@ -57,6 +61,8 @@ extension LibvirtConnection {
     ///
     /// The corresponding C function is `virNWFilterLookupByName`.
     package func lacksNetworkFilter(_ name: String) -> Bool {
+        let connection = unsafe borrow()
+        defer { unsafe giveBack(connection) }
         guard let filter = unsafe virNWFilterLookupByName(connection, name) else {
             return virGetLastErrorCode() == VIR_ERR_NO_NWFILTER.rawValue
         }
@@ -68,6 +74,8 @@ extension LibvirtConnection {
     ///
     /// The corresponding C function is `virConnectGetCapabilities`.
     package func capabilities() throws(LibvirtError) -> String {
+        let connection = unsafe borrow()
+        defer { unsafe giveBack(connection) }
         guard let text = unsafe LibvirtConnection.take(virConnectGetCapabilities(connection)) else {
             throw LibvirtError.last("ask for capabilities")
         }
@@ -78,6 +86,8 @@ extension LibvirtConnection {
     ///
     /// The corresponding C function is `virConnectGetDomainCapabilities`.
     package func domainCapabilities() throws(LibvirtError) -> String {
+        let connection = unsafe borrow()
+        defer { unsafe giveBack(connection) }
         let answer = unsafe virConnectGetDomainCapabilities(connection, nil, nil, nil, nil, 0)
         guard let text = unsafe LibvirtConnection.take(answer) else {
             throw LibvirtError.last("ask for domain capabilities")

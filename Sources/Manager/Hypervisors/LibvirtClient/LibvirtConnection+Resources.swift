@@ -12,6 +12,8 @@ extension LibvirtConnection {
 
     /// The corresponding C function is `virNetworkLookupByName`.
     package func network(_ name: String) -> NetworkState? {
+        let connection = unsafe borrow()
+        defer { unsafe giveBack(connection) }
         guard let network = unsafe virNetworkLookupByName(connection, name) else { return nil }
         defer { unsafe virNetworkFree(network) }
         var autostarts: Int32 = 0
@@ -25,6 +27,8 @@ extension LibvirtConnection {
 
     /// The corresponding C function is `virNetworkCreate`.
     package func startNetwork(_ name: String) -> Bool {
+        let connection = unsafe borrow()
+        defer { unsafe giveBack(connection) }
         guard let network = unsafe virNetworkLookupByName(connection, name) else { return false }
         defer { unsafe virNetworkFree(network) }
         return unsafe virNetworkCreate(network) == 0
@@ -32,6 +36,8 @@ extension LibvirtConnection {
 
     /// The corresponding C function is `virStoragePoolIsActive`.
     package func hasActivePool(_ name: String) -> Bool {
+        let connection = unsafe borrow()
+        defer { unsafe giveBack(connection) }
         guard let pool = unsafe virStoragePoolLookupByName(connection, name) else { return false }
         defer { unsafe virStoragePoolFree(pool) }
         return unsafe virStoragePoolIsActive(pool) == 1
@@ -39,6 +45,8 @@ extension LibvirtConnection {
 
     /// The corresponding C function is `virStoragePoolCreate`.
     package func startPool(_ name: String) -> Bool {
+        let connection = unsafe borrow()
+        defer { unsafe giveBack(connection) }
         guard let pool = unsafe virStoragePoolLookupByName(connection, name) else { return false }
         defer { unsafe virStoragePoolFree(pool) }
         return unsafe virStoragePoolCreate(pool, 0) == 0
@@ -48,6 +56,8 @@ extension LibvirtConnection {
     ///
     /// The corresponding C function is `virSecretGetValue`.
     package func value(ofSecret name: String) throws(LibvirtError) -> [UInt8]? {
+        let connection = unsafe borrow()
+        defer { unsafe giveBack(connection) }
         let words = name.split(separator: " ", maxSplits: 1).map(String.init)
         let usages = ["ceph": VIR_SECRET_USAGE_TYPE_CEPH, "iscsi": VIR_SECRET_USAGE_TYPE_ISCSI]
         let usage = Int32((words.first.flatMap { usages[$0] } ?? VIR_SECRET_USAGE_TYPE_VOLUME).rawValue)

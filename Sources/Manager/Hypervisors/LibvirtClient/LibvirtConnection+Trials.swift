@@ -7,6 +7,8 @@ extension LibvirtConnection {
     ///
     /// The corresponding C function is `virDomainCreateXML`.
     func createStandIn(_ xml: String) throws(LibvirtError) {
+        let connection = unsafe borrow()
+        defer { unsafe giveBack(connection) }
         let flags = VIR_DOMAIN_START_PAUSED.rawValue | VIR_DOMAIN_START_AUTODESTROY.rawValue
         guard let domain = unsafe virDomainCreateXML(connection, xml, flags) else {
             throw LibvirtError.last("create a domain")
@@ -16,6 +18,8 @@ extension LibvirtConnection {
 
     /// Destroys the stand-in, if there is one.
     func removeStandIn() {
+        let connection = unsafe borrow()
+        defer { unsafe giveBack(connection) }
         guard let domain = unsafe virDomainLookupByName(connection, StandIn.name) else { return }
         defer { unsafe virDomainFree(domain) }
         if unsafe LibvirtConnection.isStandIn(domain) { unsafe virDomainDestroy(domain) }
@@ -29,6 +33,8 @@ extension LibvirtConnection {
     ///
     /// The corresponding C functions are `virConnectGetLibVersion` and `virConnectGetVersion`.
     func versions() -> HypervisorVersions? {
+        let connection = unsafe borrow()
+        defer { unsafe giveBack(connection) }
         var (libvirt, qemu): (UInt, UInt) = (0, 0)
         guard unsafe virConnectGetLibVersion(connection, &libvirt) == 0,
             unsafe virConnectGetVersion(connection, &qemu) == 0

@@ -1,15 +1,23 @@
 import CLibvirt
 private import Glibc
 import ManagerAPI
+import Synchronization
 
 /// A connection to libvirt; any thread may call it, and each call waits for libvirt.
 ///
-/// If libvirtd is silent for `timeoutSeconds`, the connection and all pending calls fail. Only `init` can
-/// wait longer: as long as libvirtd hangs. Each call looks up its domain by uuid, so the connection is the
-/// only libvirt object that outlives a call.
+/// If libvirtd is silent for `timeoutSeconds`, the connection and all pending calls fail. Only opening a
+/// socket can wait longer: as long as libvirtd hangs. Each call looks up its domain by uuid, so the sockets
+/// are the only libvirt objects that outlive a call.
 @safe package final class LibvirtConnection: @unchecked Sendable {
-    // libvirt guards its connections with locks of its own: "all APIs are thread safe" (libvirt.org/threads).
-    let connection: OpaquePointer
+    private let uri: String
+    /// The first socket, which also gets the events.
+    private let main: OpaquePointer
+    /// The addresses of the sockets that no call uses.
+    ///
+    /// Calls do not share one: libvirt 9.0's client library has crashed on that, and libvirtd serves only
+    /// five calls of a socket at a time.
+    private let idle: Mutex<[UInt]>
+    private static let idleLimit = 3
 
     /// How long libvirtd may be silent.
     package static let timeoutSeconds = 15
@@ -21,16 +29,41 @@ import ManagerAPI
     /// The corresponding C function is `virConnectOpen`.
     package init(uri: String) throws(LibvirtError) {
         try LibvirtEvents.begin()
+        self.uri = uri
+        unsafe main = try LibvirtConnection.open(uri)
+        idle = unsafe Mutex([UInt(bitPattern: main)])
+    }
+
+    private static func open(_ uri: String) throws(LibvirtError) -> OpaquePointer {
         guard let connection = unsafe virConnectOpen(uri) else {
             throw LibvirtError.last("connect to \(uri)")
         }
-        unsafe self.connection = connection
         // Not every driver has keepalive: the test driver is not a daemon, and cannot hang.
-        _ = unsafe virConnectSetKeepAlive(
-            connection,
-            LibvirtConnection.keepaliveInterval,
-            LibvirtConnection.keepaliveCount
-        )
+        _ = unsafe virConnectSetKeepAlive(connection, keepaliveInterval, keepaliveCount)
+        return unsafe connection
+    }
+
+    /// A socket for one call; once the first has broken, it is that one, so that the call fails.
+    func borrow() -> OpaquePointer {
+        while isAlive {
+            let address = idle.withLock { $0.popLast() }
+            let spare = unsafe address.flatMap { unsafe OpaquePointer(bitPattern: $0) }
+            guard let socket = unsafe spare ?? (try? LibvirtConnection.open(uri)) else { break }
+            if isAlive, unsafe virConnectIsAlive(socket) == 1 { return unsafe socket }
+            if unsafe socket != main { unsafe virConnectClose(socket) }
+            if address == nil { break }
+        }
+        return unsafe main
+    }
+
+    func giveBack(_ socket: OpaquePointer) {
+        let (address, isMain) = unsafe (UInt(bitPattern: socket), socket == main)
+        let isKept = idle.withLock { idle in
+            guard isMain || idle.count < LibvirtConnection.idleLimit else { return false }
+            if !idle.contains(address) { idle.append(address) }
+            return true
+        }
+        if !isKept { unsafe virConnectClose(socket) }
     }
 
     /// Connects; `changed` is called on a thread of libvirt's for each change of a domain's life.
@@ -41,7 +74,7 @@ import ManagerAPI
         try self.init(uri: uri)
         let listener = unsafe Unmanaged.passRetained(DomainListener(changed))
         let number = unsafe hf_libvirt_watch(
-            connection,
+            main,
             DomainListener.callback,
             listener.toOpaque(),
             DomainListener.release
@@ -57,7 +90,7 @@ import ManagerAPI
         ] {
             // Each registration holds the listener once.
             unsafe hf_libvirt_watch_also(
-                connection,
+                main,
                 id,
                 DomainListener.callback,
                 listener.retain().toOpaque(),
@@ -65,17 +98,21 @@ import ManagerAPI
             )
         }
         unsafe hf_libvirt_watch_power(
-            connection,
+            main,
             DomainListener.callback,
             listener.retain().toOpaque(),
             DomainListener.release
         )
     }
 
-    deinit { _ = unsafe virConnectClose(connection) }
+    deinit {
+        for address in Set(idle.withLock { $0 } + [unsafe UInt(bitPattern: main)]) {
+            unsafe virConnectClose(OpaquePointer(bitPattern: address))
+        }
+    }
 
     /// Whether libvirtd still answers, as far as is known.
-    package var isAlive: Bool { unsafe virConnectIsAlive(connection) == 1 }
+    package var isAlive: Bool { unsafe virConnectIsAlive(main) == 1 }
 
     // MARK: Listing
 
@@ -106,6 +143,8 @@ import ManagerAPI
 
     /// It leaves out a stand-in, which is no guest.
     func list<Item>(_ flags: UInt32, _ take: (OpaquePointer) -> Item?) throws(LibvirtError) -> [Item] {
+        let connection = unsafe borrow()
+        defer { unsafe giveBack(connection) }
         var found: UnsafeMutablePointer<virDomainPtr?>?
         let count = unsafe virConnectListAllDomains(connection, &found, flags)
         guard count >= 0, let list = unsafe found else { throw LibvirtError.last("list domains") }
@@ -171,6 +210,8 @@ import ManagerAPI
     ///
     /// The corresponding C function is `virDomainCreateXML`.
     package func createPaused(_ xml: String) throws(LibvirtError) -> LibvirtDomain {
+        let connection = unsafe borrow()
+        defer { unsafe giveBack(connection) }
         guard let domain = unsafe virDomainCreateXML(connection, xml, VIR_DOMAIN_START_PAUSED.rawValue) else {
             throw LibvirtError.last("create a domain")
         }
@@ -224,6 +265,8 @@ import ManagerAPI
     }
 
     func call(_ uuid: String, _ attempt: String, _ body: (OpaquePointer) -> Int32) throws(LibvirtError) {
+        let connection = unsafe borrow()
+        defer { unsafe giveBack(connection) }
         guard let domain = unsafe virDomainLookupByUUIDString(connection, uuid) else {
             throw LibvirtError.last("look up \(uuid)")
         }
