@@ -26,6 +26,7 @@ let strict: [SwiftSetting] =
 let alwaysOptimised: Set = [
     "PoolModel", "ByteFormat", "HeartbeatWire", "StatefileLayout", "LivesetEngine", "FlightFormat",
     "NodeRuntime", "FailoverPlanner", "RuntimeFakes", "Simulator", "Explorer", "ClusterStack", "TidyTests",
+    "RecordStorage",
 ]
 
 func name(_ path: String) -> String { String(path.split(separator: "/").last ?? "") }
@@ -180,6 +181,7 @@ let package = Package(
         system("Manager/CLibvirt", pkgConfig: "libvirt", apt: "libvirt-dev"),
         system("Manager/CMicroHTTP", pkgConfig: "libmicrohttpd", apt: "libmicrohttpd-dev"),
         system("Manager/CXML", pkgConfig: "libxml-2.0", apt: "libxml2-dev"),
+        system("Manager/CZstd", pkgConfig: "libzstd", apt: "libzstd-dev"),
         library("Manager/FailoverPlanner", ["ManagerAPI", "PoolModel"]),
         library("Manager/Hypervisors", ["CLibvirt", "CXML", "LinuxPlatform", "ManagerAPI", "PoolModel"]),
         library("Manager/ManagerAPI", ["DaemonAPI", "PoolModel"]),
@@ -187,10 +189,15 @@ let package = Package(
         library(
             "Manager/ManagerRuntime",
             [
-                "ByteFormat", "CLZ4", "CMicroHTTP", "Config", "Control", "DaemonAPI", "FailoverPlanner",
+                "ByteFormat", "CLZ4", "CMicroHTTP", "CZstd", "RecordStorage", "Config", "Control",
+                "DaemonAPI", "FailoverPlanner",
                 "LinuxPlatform", "ManagerAPI", "ManagerCore", "MessageAuthentication", "PoolModel",
                 "Statefile", "StatefileLayout", logging,
             ]
+        ),
+        library(
+            "Manager/RecordStorage",
+            ["ByteFormat", "ManagerAPI", "ManagerCore", "PoolModel", "StatefileLayout"]
         ),
         library("Manager/StorageAccess", ["LinuxPlatform", "ManagerAPI", "PoolModel"]),
         program(
@@ -225,8 +232,8 @@ let package = Package(
             "Proof/Simulator",
             [
                 "ByteFormat", "DaemonAPI", "DaemonRules", "FailoverPlanner", "HeartbeatWire", "LivesetEngine",
-                "ManagerAPI", "ManagerCore", "NodeRuntime", "PoolChange", "PoolModel", "RuntimeFakes",
-                "StatefileLayout",
+                "ManagerAPI", "ManagerCore", "NodeRuntime", "PoolChange", "PoolModel", "RecordStorage",
+                "RuntimeFakes", "StatefileLayout",
             ]
         ),
         library("Proof/SimulatorProof", ["LivesetEngine", "PoolModel", "Simulator", "SimulatorScenarios"]),
@@ -397,7 +404,8 @@ let package = Package(
             [
                 "ByteFormat", "Config", "Control", "DaemonAPI", "FailoverPlanner", "HypervisorContract",
                 "Hypervisors", "LinuxPlatform", "ManagerAPI", "ManagerCore", "ManagerRuntime",
-                "MessageAuthentication", "PoolModel", "RuntimeFakes", "SlowSuites", "Statefile",
+                "MessageAuthentication", "PoolModel", "RecordStorage", "RuntimeFakes", "SlowSuites",
+                "Statefile",
                 "StatefileLayout", logging,
             ]
         ),

@@ -23,7 +23,7 @@ ERRORS = pytest.StashKey()
 def pytest_addoption(parser):
     add = parser.getgroup("holdfast").addoption
     add("--programs", default=TREE / ".build/debug", type=Path, help="the folder with Holdfast's programs")
-    add("--former-programs", type=Path, help="those of a build that ran transient domains, for the case that upgrades it")
+    add("--former-programs", type=Path, help="those of an earlier build, for the cases that upgrade it")
     add("--lab-id", default="it", help="what the ids of this run's labs begin with; at most 9 letters")
     add("--lab", action="append", default=[], metavar="KEY=VALUE",
         help="an option of 'holdfast-lab up' for every pool, such as statefile=nfs or profile=fast")

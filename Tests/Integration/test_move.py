@@ -5,6 +5,7 @@ import time
 import pytest
 
 from lab import Pool, expect, run, within
+from lab.crowd import add_crowd
 
 STEPS = ["every host tries", "switched off", "every host stops using", "copied and read back", "the hosts follow"]
 
@@ -60,10 +61,13 @@ pytestmark = pytest.mark.pool(kind=MovingPool)
 @pytest.mark.parametrize("statefile", ["file", *(pytest.param(kind, marks=pytest.mark.ci) for kind in ("iscsi", "nfs"))])
 def test_there_and_back(new_pool, statefile):
     pool = new_pool(statefile=statefile)
+    add_crowd(pool, [f"off{number}" for number in range(300)], isStarted=False)
     before = pool.guests()
     for _ in range(2):
         pool.move_to(pool.other())
         assert pool.guests() == before
+    within(30, "the managers have followed", lambda: pool.holdfast("vm", "set", "off7", "order=1"))
+    assert not any("damaged" in pool.log(host, "holdfast-manager") for host in pool.hosts)
 
 
 def test_a_refused_move_changes_nothing(pool):

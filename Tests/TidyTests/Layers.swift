@@ -16,7 +16,7 @@ enum Layers {
     static let core: Set<String> = [
         "PoolModel", "ByteFormat", "HeartbeatWire", "StatefileLayout", "FlightFormat", "LivesetEngine",
         "NodeRuntime", "DaemonAPI", "PoolChange", "ClusterStack", "DaemonRules", "ManagerAPI",
-        "FailoverPlanner", "ManagerCore",
+        "FailoverPlanner", "ManagerCore", "RecordStorage",
     ]
 
     /// The targets that may import each C module.
@@ -32,6 +32,7 @@ enum Layers {
         "CXML": ["Hypervisors"],
         "CMicroHTTP": ["ManagerRuntime"],
         "CLZ4": ["ManagerRuntime"],
+        "CZstd": ["ManagerRuntime"],
         "CFuse": ["LabPlatform"],
         "CLab": ["LabPlatform"],
         "CAllocationCount": ["holdfast-alloc-check"],

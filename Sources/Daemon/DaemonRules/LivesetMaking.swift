@@ -1,8 +1,12 @@
 import DaemonAPI
 package import LivesetEngine
-import PoolModel
+package import PoolModel
 
 extension LivesetReport {
+    package mutating func take(_ beats: PerHost<ManagerBeat?>) {
+        self.beats = hosts.indices.map { beats[HostIndex($0)] }
+    }
+
     /// What the manager needs to know of the engine's status.
     package init(_ engine: EngineStatus, hosts: [String], isFencing: Bool) {
         self.init()
@@ -13,6 +17,7 @@ extension LivesetReport {
         poolState = PoolStateWord(view.state)
         if engine.joinObstacle == .poolDisabled { awaitsEnabling = true }
         epoch = view.epoch.rawValue
+        featureLevel = Int(view.featureLevel)
         incarnation = IncarnationReport(engine.incarnation)
         liveset = engine.liveset.map(\.row)
         members = view.members.map(\.row)

@@ -25,3 +25,11 @@ extension MutableSpan where Element == UInt8 {
         raw.storeBytes(of: number.littleEndian, toByteOffset: offset, as: Number.self)
     }
 }
+
+extension Span where Element == UInt8 {
+    /// A copy of the bytes; it allocates.
+    public var array: [UInt8] {
+        // The pointer is used only inside the closure.
+        unsafe withUnsafeBufferPointer { unsafe Array($0) }
+    }
+}

@@ -78,6 +78,7 @@ extension RoundState: StateCodable {
         coder.code(&slot, blank: Slot(emptyFor: HostIndex(0)))
         coder.code(&stage)
         coder.code(&hasBallot)
+        coder.code(&shortIn)
         coder.code(&startedAt)
         coder.code(&isWanted)
         coder.code(&slotSequence, .slots)

@@ -40,6 +40,8 @@ extension Engine {
         (request.restartsQuarantine, round.restartsQuarantine) = (round.restartsQuarantine, false)
         request.ballot = prepareBallot()
         request.readsBallots = shouldReadBallots(now: now)
+        round.shortIn = .zero
+        if let rows = rowsAtRest { (request.rowLimit, round.shortIn) = (UInt8(rows), known.epoch) }
         round.slot = request.slot
         round.hasBallot = request.ballot != nil
         if let slot = request.slot { announceOwnTombstone(slot) }
@@ -51,8 +53,24 @@ extension Engine {
         if life == .fencing && slot.phase == .fenced { fence.isTombstoneDue = true }
     }
 
+    private var isViewInDoubt: Bool {
+        !book.isCertain || round.sawFlag || proposer.instance != .zero || !life.isBound
+    }
+
+    /// The rows up to the last host's, if no other can have changed; nil if all are read ([VIEW-1a]).
+    ///
+    /// One round in 256 reads all rows anyway, so that damage there shows before a ballot needs them.
+    private var rowsAtRest: Int? {
+        guard life == .member, !isViewInDoubt, known.epoch == adopted.epoch, removed.isEmpty,
+            round.id % 256 != 0
+        else { return nil }
+        var rows = settings.hostCount
+        while rows > own.row + 1, known.entries[HostIndex(rows - 1)].isVacant { rows -= 1 }
+        return rows < settings.hostCount ? rows : nil
+    }
+
     private func shouldReadBallots(now: MonotonicInstant) -> Bool {
-        if !book.isCertain || round.sawFlag || proposer.instance != .zero || !life.isBound { return true }
+        if isViewInDoubt { return true }
         return now - round.lastBallotsRead >= timing.ballotReadInterval
     }
 
@@ -145,13 +163,19 @@ extension Engine {
         if result.slotsRead && result.ballotsRead && (!round.hasSurveyed || life == .surveying) {
             survey(result, now: now, into: &orders)
         }
-        takeIfGood(result, now: now, into: &orders)
+        // A newer view may have hosts in the rows that were left out ([VIEW-1a]).
+        let isTooShort = round.shortIn != .zero && (round.shortIn != known.epoch || round.sawFlag)
+        if isTooShort {
+            (round.isWanted, round.sawFlag) = (true, true)
+        } else {
+            takeIfGood(result, now: now, into: &orders)
+        }
         if life == .arming { completeAdmission(now: now, into: &orders) }
         advanceBallot(result, wrote: wroteBallot, now: now, into: &orders)
         if wasPublishing && !proposer.isDecidedUnpublished {
             mark(wroteBallot && round.stage == .publishing ? .view2aWritten : .view2aRead)
         }
-        if result.slotsRead { certify(result, now: now, into: &orders) }
+        if result.slotsRead, !isTooShort { certify(result, now: now, into: &orders) }
         if result.slotWrite == .succeeded { noteTombstoneWritten(into: &orders) }
         switch life {
         case .member: evaluate(now: now, into: &orders)

@@ -222,6 +222,8 @@ struct RoundState: BitwiseCopyable {
     /// The ballot stage whose record the round in flight writes; idle for a catch-up record or none.
     var stage = BallotStage.idle
     var hasBallot = false
+    /// The view whose vacant rows the round leaves out; zero if it reads all rows.
+    var shortIn = Epoch.zero
     var startedAt = MonotonicInstant.distantPast
     /// A state change asks for a round at once.
     var isWanted = false

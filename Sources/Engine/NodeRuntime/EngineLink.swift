@@ -109,6 +109,9 @@ public final class EngineLink: Sendable {
         bridgeWaker.wake()
     }
 
+    /// Engine thread: the status now shows what was announced.
+    func wakeBridge() { bridgeWaker.wake() }
+
     /// Engine thread: answers the bridge.
     func answer(_ answer: EngineAnswer) {
         answers.push(answer)

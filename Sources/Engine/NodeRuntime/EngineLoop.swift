@@ -387,10 +387,11 @@ public struct EngineLoop<
     // MARK: publication
 
     private mutating func publish(now: MonotonicInstant) {
-        hasNews = false
+        let hadNews = exchange(&hasNews, with: false)
         nextPublication = now + publicationInterval
         guard publishesStatus else { return }
         link.status.publish(engine.status(now: now))
         link.statistics.publish(currentStatistics())
+        if hadNews { link.wakeBridge() }
     }
 }

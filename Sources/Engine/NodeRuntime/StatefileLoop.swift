@@ -35,6 +35,9 @@ public struct StatefileLoop<
     /// The statistics of all rounds so far.
     public var statistics: StatefileStatistics { round.statistics }
 
+    /// Puts the manager's beat into this host's slot, from the next round on.
+    public mutating func carry(_ beat: ManagerBeat) { round.beat = beat }
+
     /// Runs one round and fills in every field of `result`, except the readings of failed steps.
     public mutating func perform(_ request: RoundRequest, into result: RoundResult) {
         let start = round.clock.now()

@@ -16,9 +16,9 @@ public protocol StatefilePort: ~Copyable {
         -> WriteOutcome
     /// Reads this host's slot from the medium; false when that failed.
     mutating func readOwnSlot(into record: inout AlignedBuffer, byteCount: Int) -> Bool
-    /// Reads all slots from the medium, in one request where the transport can; false when that failed.
+    /// Reads the first slots from the medium, in one request where the transport can; false when that failed.
     mutating func readSlots(into area: inout AlignedBuffer, byteCount: Int) -> Bool
-    /// Reads all ballot sub-blocks of all hosts from the medium; false when that failed.
+    /// Reads the ballot sub-blocks of the first rows from the medium; false when that failed.
     mutating func readBallots(into area: inout AlignedBuffer, byteCount: Int) -> Bool
     /// A bit mask of this host's sub-blocks with a write that may still land ([VIEW-3]).
     var unsettledSubBlocks: UInt8 { get }

@@ -22,6 +22,8 @@ public struct StatefileStatistics: BitwiseCopyable, Sendable {
     public var slots = RecordCounters()
     /// Counts of the ballot sub-blocks read, by outcome; unchanged ones are not counted again.
     public var ballots = RecordCounters()
+    /// The managers' beats, as the slots last showed them.
+    public var beats = PerHost<ManagerBeat?>(repeating: nil)
 
     /// Creates statistics at zero.
     public init() {}
@@ -74,6 +76,12 @@ public struct StatefileRound<
 
     /// The statistics of all rounds so far.
     public private(set) var statistics = StatefileStatistics()
+    /// The beat for this host's slot; while it is nil, the slot keeps the one that it has.
+    public var beat: ManagerBeat?
+
+    private var rowCount: Int { min(Int(request.rowLimit), codec.geometry.hostCount) }
+    private var slotsByteCount: Int { rowCount * codec.geometry.slotBytes }
+    private var ballotsByteCount: Int { rowCount * codec.geometry.ballotRowBytes }
 
     /// Rounds of the statefile that `codec` describes.
     ///
@@ -185,9 +193,9 @@ public struct StatefileRound<
     public mutating func withReadArea<Result>(_ body: (inout AlignedBuffer, Int) -> Result) -> Result {
         switch step {
         case .readOwnSlot: body(&ownRecord, codec.geometry.slotBytes)
-        case .readSlots: body(&slotArea, codec.geometry.slotArea.count)
+        case .readSlots: body(&slotArea, slotsByteCount)
         case .writeBallot, .writeSlot, .readBallots, .end:
-            body(&ballotArea, codec.geometry.ballotArea.count)
+            body(&ballotArea, ballotsByteCount)
         }
     }
 
@@ -237,8 +245,9 @@ public struct StatefileRound<
             result.slotWrite = .failed
             return slotsRead(result)
         }
+        let beat = beat ?? statistics.beats[slot.owner]
         ownRecord.withMutableBytes(in: 0..<codec.geometry.slotBytes) { bytes in
-            codec.encode(slot, into: &bytes, authenticator: &authenticator)
+            codec.encode(slot, beat: beat, into: &bytes, authenticator: &authenticator)
         }
         return .writeSlot
     }
@@ -270,13 +279,19 @@ public struct StatefileRound<
     }
 
     private mutating func decodeSlots(into result: RoundResult) {
-        slotArea.withBytes(in: 0..<codec.geometry.slotArea.count) { bytes in
+        slotArea.withBytes(in: 0..<slotsByteCount) { bytes in
             codec.decodeSlots(bytes, into: result, counters: &statistics.slots, authenticator: &authenticator)
+            let size = codec.geometry.slotBytes
+            for row in 0..<bytes.count / size where result.slots[row].verdict == .valid {
+                statistics.beats[HostIndex(row)] = codec.beat(
+                    in: bytes.extracting(row * size..<(row + 1) * size)
+                )
+            }
         }
     }
 
     private mutating func decodeBallots(into result: RoundResult) -> Bool {
-        ballotArea.withBytes(in: 0..<codec.geometry.ballotArea.count) { bytes in
+        ballotArea.withBytes(in: 0..<ballotsByteCount) { bytes in
             codec.decodeBallots(
                 bytes,
                 into: result,

@@ -299,6 +299,8 @@ public struct Mutation: BitwiseCopyable, Sendable {
         case hookAdmitsAll
         /// [REC-2] The first master of a recovered pool does not wait for the other hosts' copies.
         case copiesNotAwaited
+        /// [REC-1] A manager writes to a place of its area that a late write may still reach.
+        case unsettledPagesReused
         /// [RECOVER-1] A host that boots forgets that it has abandoned its statefile.
         case abandonmentForgotten
         /// [RECOVER-2] The first view of a recovered pool omits the hosts that run VMs.

@@ -150,6 +150,7 @@ extension RoundRequest: StateCodable {
             blank: BallotWrite(subBlock: 0, record: BallotRecord(formattedFor: HostIndex(0)))
         )
         coder.code(&readsBallots)
+        coder.code(&rowLimit)
         coder.code(&yields)
         coder.code(&restartsQuarantine)
         coder.code(&replaced, blank: SlotMark(Slot(emptyFor: HostIndex(0))))

@@ -43,6 +43,8 @@ public struct RoundRequest: BitwiseCopyable, Sendable {
     public var ballot: BallotWrite?
     /// Whether all ballot blocks are read.
     public var readsBallots: Bool
+    /// How many rows are read, from the first; the readings of the others stay as they are ([VIEW-1a]).
+    public var rowLimit = UInt8(HostIndex.limit)
     /// Whether the round skips its writes if the slot shows another life, except `replaced` ([INC-2]).
     ///
     /// This is set while the host is not yet a member.

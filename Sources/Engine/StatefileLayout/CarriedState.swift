@@ -8,6 +8,8 @@ public struct CarriedState: Equatable, Sendable {
         public var heading: PoolRecordHeading
         /// The manager's data.
         public var payload: [UInt8]
+        /// If that is a `RecordHead`: the first pages of the area, which hold its segments.
+        public var pages: [UInt8] = []
 
         /// The record with this heading and payload.
         public init(heading: PoolRecordHeading, payload: [UInt8]) {
@@ -63,12 +65,14 @@ public struct CarriedState: Equatable, Sendable {
         return state
     }
 
-    /// The size of the largest pool record payload.
-    public var largestPayloadBytes: Int { records.map(\.payload.count).max() ?? 0 }
+    /// The size of the largest pool record.
+    public var largestPayloadBytes: Int { records.map { $0.payload.count + $0.pages.count }.max() ?? 0 }
 
     /// Whether a statefile of this geometry has room for it.
     public func fits(_ geometry: StatefileGeometry, generation: PoolGeneration) -> Bool {
         let codec = StatefileCodec(geometry: geometry, generation: generation)
-        return largestPayloadBytes == 0 || largestPayloadBytes <= codec.poolPayloadLimit
+        // A change needs free pages.
+        let room = geometry.poolPageCount * RecordHead.pageBytes / 2
+        return records.allSatisfy { $0.payload.count <= codec.poolPayloadLimit && $0.pages.count <= room }
     }
 }

@@ -24,6 +24,12 @@ extension StatefileCodec {
         return sequence(of: record, at: place, blockBytes: geometry.blockBytes, offset: 40)
     }
 
+    /// The bytes that an intact pool record uses besides its own, from the start of its area.
+    public func segmentPlaces(ofPoolRecord record: [UInt8]) -> [Range<Int>] {
+        let payload = Array(record.dropFirst(PoolRecordFormat.payloadOffset))
+        return geometry.places(ofPages: RecordHead(payload, pageCount: geometry.poolPageCount)?.pages ?? [])
+    }
+
     private func sequence(
         of record: Span<UInt8>,
         at place: RecordPlace,

@@ -19,7 +19,7 @@ public struct StatefileCodec: BitwiseCopyable, Sendable {
 
     /// Decodes all slots into `result.slots`: verdict, fingerprint and, when valid, the slot.
     ///
-    /// `area` holds the bytes of `geometry.slotArea`. A rejected row keeps stale content, which must not be
+    /// `area` holds the first rows of `slotArea`. A rejected row keeps stale content, which must not be
     /// used. A valid row that is unchanged since the last read into `result` is counted but not decoded
     /// again.
     public func decodeSlots<Authenticator: MessageAuthenticator & ~Copyable>(
@@ -28,12 +28,12 @@ public struct StatefileCodec: BitwiseCopyable, Sendable {
         counters: inout RecordCounters,
         authenticator: inout Authenticator
     ) {
-        precondition(area.count == geometry.slotArea.count, "all slots are read at once")
+        precondition(area.count % geometry.slotBytes == 0, "slots are read whole")
         precondition(
             result.slots.count == geometry.hostCount,
             "a result has one row for each host of the table"
         )
-        for row in 0..<geometry.hostCount {
+        for row in 0..<area.count / geometry.slotBytes {
             let record = area.extracting(row * geometry.slotBytes..<(row + 1) * geometry.slotBytes)
             let fingerprint = Fingerprint.of(record)
             if result.slots[row].verdict == .valid, result.slots[row].fingerprint == fingerprint {
@@ -54,7 +54,7 @@ public struct StatefileCodec: BitwiseCopyable, Sendable {
 
     /// Decodes all ballot sub-blocks into `result.ballots`: the newest valid record of each host ([VIEW-3]).
     ///
-    /// `area` holds the bytes of `geometry.ballotArea`. Returns whether every host has a valid record; if
+    /// `area` holds the first rows of `ballotArea`. Returns whether every host has a valid record; if
     /// not, the ballot read counts as failed. Ballots are read far more often than they change, so a row that
     /// is unchanged since the last read into `result` is neither decoded nor counted again.
     public func decodeBallots<Authenticator: MessageAuthenticator & ~Copyable>(
@@ -63,14 +63,14 @@ public struct StatefileCodec: BitwiseCopyable, Sendable {
         counters: inout RecordCounters,
         authenticator: inout Authenticator
     ) -> Bool {
-        precondition(area.count == geometry.ballotArea.count, "all ballot sub-blocks are read at once")
+        precondition(area.count % geometry.ballotRowBytes == 0, "the ballots of a row are read at once")
         precondition(
             result.ballots.count == geometry.hostCount,
             "a result has one row for each host of the table"
         )
-        let rowBytes = StatefileShape.ballotSubBlocks * geometry.ballotBytes
+        let rowBytes = geometry.ballotRowBytes
         var isComplete = true
-        for row in 0..<geometry.hostCount {
+        for row in 0..<area.count / rowBytes {
             let bytes = area.extracting(row * rowBytes..<(row + 1) * rowBytes)
             let fingerprint = fingerprint(ofBallots: bytes)
             if result.ballots[row].validCount > 0, result.ballots[row].fingerprint == fingerprint { continue }

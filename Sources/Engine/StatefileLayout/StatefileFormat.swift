@@ -132,6 +132,15 @@ public enum StatefileFormat {
                     try write(place.lowerBound, bytes)
                 }
             }
+            var pages = (state?.records[row].pages ?? [])[...]
+            for place in codec.geometry.places(ofPages: Array(0..<pages.count / RecordHead.pageBytes)) {
+                let part = Array(pages.prefix(place.count))
+                pages.removeFirst(place.count)
+                buffer.copy(part.span, to: 0)
+                try buffer.withBytes(in: 0..<place.count) { bytes throws(Failure) in
+                    try write(codec.geometry.recordAreaStart(of: HostIndex(row)) + place.lowerBound, bytes)
+                }
+            }
         }
     }
 }

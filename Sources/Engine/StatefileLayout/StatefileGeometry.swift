@@ -38,7 +38,7 @@ public struct StatefileGeometry: BitwiseCopyable, Hashable, Sendable {
     public static let poolCopies = 4
     /// The smallest useful size of a copy; with less room there are no pool records.
     public static let smallestPoolCopyBytes = 16 << 10
-    /// The maximum size of a copy unless the operator asks for more; it holds about 1,000 libvirt VMs.
+    /// The maximum size of a copy unless the operator asks for more; four hold about 10,000 libvirt VMs.
     public static let largestPoolCopyBytes = 1 << 20
     /// The sizes that the operator may ask for.
     public static let poolCopyLimits = largestPoolCopyBytes...4 << 20
@@ -168,6 +168,8 @@ public struct StatefileGeometry: BitwiseCopyable, Hashable, Sendable {
     /// The bytes of all slots.
     public var slotArea: Range<Int> { headerBytes..<headerBytes + hostCount * slotBytes }
 
+    /// The size of one host's ballot sub-blocks.
+    public var ballotRowBytes: Int { StatefileShape.ballotSubBlocks * ballotBytes }
     /// The bytes of all ballot sub-blocks.
     public var ballotArea: Range<Int> {
         let start = slotArea.upperBound

@@ -135,8 +135,8 @@ package struct LabPlan: Codable, Equatable, Sendable {
                 "lab id '\(id)': it must be 1 to 12 lower-case letters and digits; it names namespaces"
             )
         }
-        guard (2...(xapiStandIn == nil ? 8 : 64)).contains(hostCount) else {
-            throw LabError("--hosts \(hostCount): a lab has 2 to 8 hosts, or up to 64 with --xapi")
+        guard (2...(xapiStandIn == nil && !isBare ? 8 : 64)).contains(hostCount) else {
+            throw LabError("--hosts \(hostCount): a lab has 2 to 8 hosts, or up to 64 with --xapi or --bare")
         }
         guard (1...2).contains(heartbeatNetworkCount) else {
             throw LabError("--heartbeat-networks \(heartbeatNetworkCount): 1 (mgmt) or 2 (mgmt and stor)")

@@ -21,7 +21,7 @@ final class StorageServer {
     static let mountPort: UInt16 = 20048
     private static let portmapperPort: UInt16 = 111
     private static let diskBytes: Int64 = 96 << 20
-    private static let unitBytes: Int64 = 64 << 20
+    private static let unitBytes: Int64 = 256 << 20
     /// A server normally starts within a second, but may take far longer on a busy machine.
     private static let startSeconds: Int64 = 60
 
@@ -66,7 +66,7 @@ final class StorageServer {
         let mount = try Topology.tool("mount", package: "mount")
         let memory = paths.serverDisk + (plan.statefile == .nfs ? "-image" : "")
         for folder in [paths.serverDisk, memory] { try FileTree.makeFolder(folder) }
-        let size = StorageServer.diskBytes
+        let size = StorageServer.diskBytes * (plan.statefile == .nfs ? 1 : 4)
         try Processes.run(mount, ["-t", "tmpfs", "-o", "size=\(size)", "holdfast-lab-server", memory])
         guard plan.statefile == .nfs else { return }
         // The loop device keeps the tmpfs alive, and frees it when the disk is unmounted.

@@ -19,7 +19,7 @@ struct LabChoice: ParsableArguments {
 struct LabOptions: ParsableArguments {
     @OptionGroup var choice: LabChoice
 
-    @Option(help: "How many hosts, 2 to 8.")
+    @Option(help: "How many hosts, 2 to 8; with --bare, up to 64.")
     var hosts = 3
 
     @Option(help: "netns (namespaces and cgroups; root) or loopback (127.0.x.y, plain processes).")

@@ -22,6 +22,7 @@ package final class ManagerSharedState: OperatorPort, ServiceSharedPort, Sendabl
         /// The commands that `services` does not show yet, and how many of them the service loop has taken.
         var commands: [ServiceCommand] = []
         var takenCount = 0
+        var wakeUp: Set<Int>?
 
         mutating func settle(_ answer: HostAnswer) {
             waiting.removeAll { $0.id == answer.id }
@@ -85,6 +86,12 @@ package final class ManagerSharedState: OperatorPort, ServiceSharedPort, Sendabl
             return content.sleepers
         }
         for sleeper in sleepers { sleeper.wake() }
+    }
+
+    /// Makes the manager's loop ask the daemon, and read the areas of these rows.
+    func wake(for rows: [Int]) {
+        content.withLock { $0.wakeUp = ($0.wakeUp ?? []).union(rows) }
+        waker.wake()
     }
 
     /// Queues a request and returns its id.
@@ -154,6 +161,8 @@ package final class ManagerSharedState: OperatorPort, ServiceSharedPort, Sendabl
         }
         for sleeper in sleepers { sleeper.wake() }
     }
+
+    package func takeWakeUp() -> Set<Int>? { content.withLock { $0.wakeUp.take() } }
 
     package func takeInbox(most count: Int) -> [HostRequest] {
         content.withLock { content in

@@ -6,8 +6,10 @@ import StatefileLayout
 
 /// The exact bytes of the statefile on the medium.
 final class SharedDisk {
-    /// The record areas, by row.
+    /// The bytes of the record areas, and what each must hold.
+    var pages = RecordPages()
     var areas: [AreaContent] = []
+    var wasRestored = false
     var changes = ChangeArea()
     let header: StatefileHeader
     let codec: StatefileCodec
@@ -39,7 +41,7 @@ final class SharedDisk {
     /// Creates an independent copy of another medium.
     init(copyOf other: SharedDisk) {
         (header, codec) = (other.header, other.codec)
-        reader = other.reader
+        (reader, pages, wasRestored) = (other.reader, other.pages, true)
         (subBlocks, newest, areas, changes) = (other.subBlocks, other.newest, other.areas, other.changes)
         medium = AlignedBuffer(minimumByteCount: codec.geometry.usedBytes)
         medium.copy(0..<codec.geometry.usedBytes, of: other.medium, to: 0)
@@ -47,6 +49,7 @@ final class SharedDisk {
 
     /// Overwrites this medium with the contents of another.
     func becomeLike(_ other: SharedDisk) {
+        (pages, wasRestored) = (other.pages, true)
         medium.copy(0..<codec.geometry.usedBytes, of: other.medium, to: 0)
         (subBlocks, newest, areas, changes) = (other.subBlocks, other.newest, other.areas, other.changes)
     }
@@ -58,7 +61,7 @@ final class SharedDisk {
         _ largestD: TimeSpan
     ) -> StatefileHeader {
         do {
-            // As small as possible. The record areas are kept as values, in `areas`.
+            // As small as possible. The record areas are kept apart, in `pages`.
             let large = try StatefileGeometry(
                 deviceBytes: 1 << 40,
                 hostCount: hostCount,

@@ -20,6 +20,9 @@ package final class World {
     let course = WorldTime()
     var random: SeededRandom
     var queue = EventQueue()
+    let recordCoding = SimulatedCoding()
+    /// Writes of managers fail this often, besides the faults of the storage; 0 for never.
+    package var recordWritesFailOneIn = 0
     let hosts: [SimulatedHost]
     /// Extra machines that run under the name of an existing host (World+Clones.swift).
     var clones: [SimulatedHost] = []

@@ -1,3 +1,5 @@
+package import PoolModel
+
 /// `status`: everything an operator wants to know of this host.
 package struct StatusCommand: AdminQuestion {
     /// The whole report.
@@ -251,9 +253,23 @@ package struct GuestsCommand: AdminCommand {
     package static let name = "guests"
     /// Whether any guest runs, is being started, or may be running.
     package var running: Bool
+    /// What this host's slot is to say of the manager; nil leaves it as it is.
+    package var beat: ManagerBeat?
+    /// The manager has written its record area since it last reported, so the other hosts are told.
+    package var hasWritten: Bool?
 
     /// Reports whether guests run.
     package init(running: Bool) { self.running = running }
+}
+
+/// `wake`: the daemon tells its manager to look at once, and does not wait for the reply.
+package struct WakeCommand: AdminCommand {
+    package typealias Reply = Accepted
+    package static let name = "wake"
+    /// The rows whose record areas have changed; empty if the liveset may have.
+    package var rows: [Int]
+
+    package init(rows: [Int]) { self.rows = rows }
 }
 
 /// `permit-start` ([ACT-1]): asks whether a guest may be started here now, on this order.

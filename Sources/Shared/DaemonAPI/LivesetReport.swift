@@ -1,3 +1,5 @@
+package import PoolModel
+
 /// What the manager needs of the daemon: small, taken from one published state, fast to answer.
 ///
 /// Hosts are rows of `hosts`.
@@ -44,6 +46,10 @@ package struct LivesetReport: Codable, Sendable, Equatable {
     package var generation = ""
     /// How often `pool recover` has given the pool a new statefile; nil for never.
     package var recoveries: Int?
+    /// The feature level of the view; nil for 1.
+    package var featureLevel: Int?
+    /// By row: what the slots say of the managers.
+    package var beats: [ManagerBeat?]?
     /// A service that restarts now would wait for a portal of the statefile; nil if it would not.
     package var isPortalDown: Bool?
     /// This host has adopted no view since its start, and waits because high availability is off.

@@ -89,7 +89,7 @@ package struct ChildProcess: ~Copyable, Sendable {
             let milliseconds = Int32(clamping: max(0, min(left.nanoseconds / 1_000_000 + 1, 60_000)))
             // poll(2) ignores a negative descriptor, so without a pidfd this is a short pause.
             let pause = pidfd < 0 ? min(milliseconds, 10) : milliseconds
-            _ = hf_poll(pidfd, true, false, left.nanoseconds > 0 ? pause : 0)
+            if left > .zero { _ = hf_poll(pidfd, true, false, pause) }
             var status: Int32 = 0
             let reaped = unsafe hf_reap(pid, &status)
             guard reaped >= 0 else { return nil }

@@ -97,12 +97,13 @@ package struct TransportDevice: StatefileDevice, ~Copyable {
 
     package mutating func readBallots(
         _ geometry: StatefileGeometry,
+        rowCount: Int,
         into buffer: inout AlignedBuffer,
         until deadline: MonotonicInstant
     ) throws(StatefileError) {
-        try block?.readBallots(geometry, into: &buffer, until: deadline)
-        try iscsi?.readBallots(geometry, into: &buffer, until: deadline)
-        try nfs?.readBallots(geometry, into: &buffer, until: deadline)
+        try block?.readBallots(geometry, rowCount: rowCount, into: &buffer, until: deadline)
+        try iscsi?.readBallots(geometry, rowCount: rowCount, into: &buffer, until: deadline)
+        try nfs?.readBallots(geometry, rowCount: rowCount, into: &buffer, until: deadline)
     }
 
     package mutating func writeBallot(

@@ -59,7 +59,7 @@ struct HostLossTests {
     mutating func times() throws {
         add("db", 100, delay: 30)
         for name in ["web1", "web2", "web3"] { add(name, 100, order: 1) }
-        pool.record.settings.parallelStarts = 2
+        pool.record.settings.parallelStarts = 1
         let restarts = try #require(ReportBuilder(pool.view).loss(of: [1])).restarts
         #expect(restarts.map(\.vm) == ["db", "web1", "web2", "web3"])
         #expect(restarts.map(\.wave) == [1, 2, 2, 3])

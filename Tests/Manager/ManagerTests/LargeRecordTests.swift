@@ -2,6 +2,8 @@ import FailoverPlanner
 import FoundationEssentials
 import ManagerAPI
 import PoolModel
+import RecordStorage
+import RuntimeFakes
 import SlowSuites
 import Testing
 
@@ -31,7 +33,7 @@ struct LargeRecordTests {
         }
         pool.budget = RecordBudget(bytes: 768 << 10) { LZ4Block.compress($0).count }
         #expect(pool.ask(.restore(backup), with: &decider)?.isAccepted == true)
-        pool.record.settings.parallelStarts = 1000
+
         for _ in 0..<16 {
             for host in 0..<3 { pool.reports[host]?.seen = pool.record.version }
             pool.decide(&decider)
@@ -42,9 +44,60 @@ struct LargeRecordTests {
         let bytes = try payload.encoded()
         #expect(bytes.count < 1 << 20, "\(bytes.count) bytes")
         #expect(try RecordPayload(decoding: bytes, of: 0, hostCount: 3) == payload)
-        #expect(throws: RecordPayloadError.self) {
+        #expect(throws: RecordError.self) {
             try RecordPayload(decoding: Array(bytes.dropLast(7)), of: 0, hostCount: 3)
         }
+    }
+
+    @Test(
+        "10,000 libvirt VMs of 64 hosts fit on 256 MiB; one change costs a few pages, and all can change at once"
+    )
+    func tenThousand() throws {
+        let bench = try AreaBench(mebibytes: 256)
+        var pool = SamplePool(vms: 10_000)
+        let times = pool.record.vms.map { ($0.id, 1_790_000_000 + Int64(pool.below(900_000))) }
+        pool.report.hypervisor?.inspection.proofs = TrialTimes(Dictionary(uniqueKeysWithValues: times))
+        let (writer, reader) = (bench.areas(of: 0), bench.areas(of: 1))
+        _ = try writer.write(pool.payload())
+        let room = writer.budget.room(for: pool.record)
+        print(
+            "10,000 VMs: \(bench.writtenBytes) bytes, \(writer.budget.stored.bytes) for definitions; \(room)"
+        )
+        #expect(room.vmLimit > 10_000 && room.warning?.contains("holdfast statefile move") == true)
+        #expect(writer.budget.stored.bytes <= 10_000 * RecordRoom.usualDefinitionBytes)
+        _ = try reader.read(ReadingScope(), rowCount: 1)
+        (bench.writtenBytes, bench.readBytes) = (0, 0)
+        for index in 0..<10 {
+            pool.restart(pool.record.vms[index * 999].name)
+            _ = try (writer.write(pool.payload()), reader.read(ReadingScope(), rowCount: 1))
+        }
+        #expect(bench.writtenBytes <= 10 * 8192 && bench.readBytes <= 10 * 65536)
+        while pool.record.vms.count < room.vmLimit { pool.add() }
+        for _ in 0..<2 {
+            for vm in pool.record.vms { pool.restart(vm.name) }
+            _ = try writer.write(pool.payload())
+        }
+        let isSame = try reader.read(ReadingScope(), rowCount: 1)[0].payload?.master == pool.record
+        #expect(isSame)
+    }
+
+    @Test("a full record takes no further VM, and still takes a VM's larger definition")
+    func full() {
+        var (pool, decider) = (PoolFixture(), RestartDecider())
+        pool.budget = RecordBudget(bytes: 8000)
+        let answers = (0..<40).map {
+            pool.ask(
+                .register(Registration(name: "vm\($0)", memoryMiB: 1, definition: "\($0)")),
+                with: &decider
+            )
+        }
+        #expect(answers[39]?.isAccepted == false && answers[39]?.text.contains("--record-size") == true)
+        var change = VMSettingsChange(name: "vm0")
+        change.definition = NewDefinition(
+            text: String(repeating: "x", count: 900),
+            basedOn: ContentHash.of("0")
+        )
+        #expect(pool.ask(.set(change), with: &decider)?.isAccepted == true)
     }
 
     @Test("VMs of a backup are not started before every live host has said what it runs")

@@ -61,7 +61,7 @@ private final class AgreedDaemon: DaemonPort {
     init(_ pool: AgreedPool, _ own: Int) { (self.pool, self.own) = (pool, own) }
 
     func liveset() throws(DaemonFailure) -> LivesetSnapshot { pool.snapshot(of: own) }
-    func report(guestsRunning: Bool) throws(DaemonFailure) { saysRunning = guestsRunning }
+    func report(_ guests: GuestsCommand) throws(DaemonFailure) { saysRunning = guests.running }
     func leave(by: String) throws(DaemonFailure) { throw DaemonFailure("not in this test") }
     func rejoin() throws(DaemonFailure) { throw DaemonFailure("not in this test") }
     func takeMastership(host: String, why: String) throws(DaemonFailure) {

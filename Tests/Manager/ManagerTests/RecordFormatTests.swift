@@ -60,7 +60,7 @@ struct RecordFormatTests {
         let length = [UInt8](repeating: 255, count: repeats / 255) + [UInt8(repeats % 255)]
         let bytes = [4, 0, 0, 0x10, 4, 0x1F, 0, 1, 0] + length + [0x50, 0, 0, 0, 0, 0]
         #expect(LZ4Block.decompress(Array(bytes[5...]), byteCount: 65 << 20) != nil)
-        #expect(throws: RecordPayloadError.malformed("its compressed data is damaged")) {
+        #expect(throws: RecordError.malformed("its compressed data is damaged")) {
             try RecordPayload(decoding: bytes, of: 0, hostCount: 2)
         }
     }

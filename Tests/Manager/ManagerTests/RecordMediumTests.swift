@@ -84,7 +84,10 @@ struct RecordMediumTests {
 
     @Test("a statefile that was formatted for larger records has them when it is opened")
     func largeRecords() throws {
-        #expect(try TemporaryStatefile(copyKiB: 4096).medium("lab1").payloadLimit > 4000 << 10)
+        #expect(
+            try TemporaryStatefile(copyKiB: 4096).medium("lab1").budget.room(for: PoolFixture().record)
+                .vmLimit > 4000
+        )
     }
 
     @Test("what one host writes every host reads, and nobody else's area changes")
@@ -93,9 +96,9 @@ struct RecordMediumTests {
         let (first, second) = (try statefile.medium("lab1"), try statefile.medium("lab2"))
         #expect(try first.readAreas() == [.blank, .blank, .blank])
         let written = payload(0, beat: 1, vms: 5)
-        try first.write(written)
+        let sequence = try first.write(written)
         let read = try second.readAreas()
-        #expect(read == [.payload(sequence: 1, written), .blank, .blank])
+        #expect(read == [.payload(sequence: sequence, written), .blank, .blank])
         #expect(read == (try first.readAreas()))
     }
 
@@ -132,31 +135,6 @@ struct RecordMediumTests {
         #expect(beat(try statefile.medium("lab3").readAreas()[0]) == 5)
     }
 
-    @Test("an idle host writes only beats, and its record survives them, a restart and a torn write")
-    func beats() throws {
-        let statefile = try TemporaryStatefile()
-        var written = payload(0, beat: 0, vms: 5)
-        (written.report.hypervisor, written.report.beatWallSeconds) = (HypervisorReport(), 7)
-        let writer = try statefile.medium("lab1")
-        _ = try writer.readAreas()
-        for number in UInt64(1)...10 {
-            written.report.beat = number
-            try writer.write(written)
-            #expect(try statefile.medium("lab2").readAreas()[0] == .payload(sequence: number, written))
-        }
-        // The record is in copy 1 and the newest beat in copy 0, so the next run must write copy 2.
-        let next = try statefile.medium("lab1")
-        _ = try next.readAreas()
-        try next.write(payload(0, beat: 11))
-        try statefile.tear(0, copy: 2)
-        #expect(try statefile.medium("lab2").readAreas()[0] == .payload(sequence: 10, written))
-        try statefile.tear(0, copy: 1)
-        #expect(
-            try statefile.medium("lab2").readAreas()[0]
-                == .damaged("the copy with its last report is not whole")
-        )
-    }
-
     @Test("a request or a live definition that does not fit is left out, and the record is written")
     func shedding() throws {
         var full = payload(0, beat: 1, vms: 5)
@@ -170,7 +148,9 @@ struct RecordMediumTests {
                 definition: NewDefinition(text: noise, basedOn: nil)
             )
         ]
-        let read = try RecordPayload(decoding: full.encoded(limitBytes: 16_000), of: 0, hostCount: 3)
+        let statefile = try TemporaryStatefile(copyKiB: 16)
+        try statefile.medium("lab1").write(full)
+        let read = try #require(try statefile.medium("lab2").readAreas()[0].payload)
         #expect(read.master == full.master && read.report.requests == [small])
         #expect(read.report.hypervisor?.drifts.first?.doubt != nil)
     }
@@ -196,7 +176,7 @@ struct RecordMediumTests {
         let medium = try statefile.medium("lab1")
         _ = try medium.readAreas()
         var count = 10
-        while try payload(0, beat: 1, vms: count).encoded().count <= medium.payloadLimit { count += 1 }
+        while try payload(0, beat: 1, vms: count).encoded().count <= (16 << 10) - 100 { count += 1 }
         let large = payload(0, beat: 1, vms: count)
         try medium.write(large)
         guard case .payload(_, let read) = try medium.readAreas()[0] else { Issue.record("not read"); return }
@@ -215,9 +195,9 @@ struct RecordMediumTests {
     @Test("a host that is not in the table, and a wrong key, are refused with the reason")
     func refusals() throws {
         let statefile = try TemporaryStatefile()
-        #expect(throws: RecordMediumError.self) { try statefile.medium("other") }
+        #expect(throws: RecordError.self) { try statefile.medium("other") }
         let keys = try #require(RecordKeys(current: [UInt8](repeating: 7, count: 32), previous: nil))
-        #expect(throws: RecordMediumError.self) {
+        #expect(throws: RecordError.self) {
             try RecordMedium(
                 source: StatefileSource(path: statefile.path),
                 hostName: "lab1",
@@ -230,18 +210,18 @@ struct RecordMediumTests {
     @Test("a payload of another host, of a newer format or with a host out of the table is not taken")
     func badPayloads() throws {
         let good = try payload(1, beat: 1).encoded()
-        #expect(throws: RecordPayloadError.self) { try RecordPayload(decoding: good, of: 0, hostCount: 3) }
+        #expect(throws: RecordError.self) { try RecordPayload(decoding: good, of: 0, hostCount: 3) }
         var newer = payload(0, beat: 1)
         newer.format = 2
         let newerBytes = try newer.encoded()
-        #expect(throws: RecordPayloadError.newerFormat(2)) {
+        #expect(throws: RecordError.newerFormat(2)) {
             try RecordPayload(decoding: newerBytes, of: 0, hostCount: 3)
         }
         let startOrders = try payload(0, beat: 1, vms: 3).encoded()
-        #expect(throws: RecordPayloadError.self) {
+        #expect(throws: RecordError.self) {
             try RecordPayload(decoding: startOrders, of: 0, hostCount: 1)
         }
-        #expect(throws: RecordPayloadError.self) {
+        #expect(throws: RecordError.self) {
             try RecordPayload(decoding: [1, 2, 3], of: 0, hostCount: 1)
         }
     }

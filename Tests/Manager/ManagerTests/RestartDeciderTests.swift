@@ -348,15 +348,13 @@ struct RestartDeciderTests {
         #expect(pool.record.vm("db")?.startOrders.map(\.orderID) == [lost])
     }
 
-    @Test("no more starts are in flight than the pool's limit")
+    @Test("a whole start group gets its orders at once, whatever each host starts at a time")
     func bound() {
         var pool = PoolFixture()
         var decider = RestartDecider()
         pool.record.settings.parallelStarts = 2
         for index in 0..<4 { pool.register("m\(index)", memoryMiB: 10, with: &decider) }
-        #expect(pool.record.vms.filter { !$0.startOrders.isEmpty }.count == 2)
-        pool.obey()
-        pool.decide(&decider)
+
         #expect(pool.record.vms.filter { !$0.startOrders.isEmpty }.count == 4)
     }
 

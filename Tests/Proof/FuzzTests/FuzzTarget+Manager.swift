@@ -4,6 +4,7 @@ import LinuxPlatform
 import ManagerAPI
 import ManagerRuntime
 import PoolModel
+import StatefileLayout
 
 @testable import Config
 @testable import Control
@@ -24,9 +25,17 @@ extension FuzzTarget {
                 )
             }
             return try RecordPayload(report: AgentReport(host: 0, boot: "b"), master: record).encoded()
-        }
+        } + [
+            RecordHead(
+                recordSequence: 1,
+                logs: (0..<3).map {
+                    .init(segments: [.init(digest: 7, byteCount: 5000, pages: [$0, $0 + 9])], tail: [1, 2])
+                }
+            ).bytes
+        ]
     } run: {
-        (try? RecordPayload(decoding: $0, of: 0, hostCount: 3).encoded()) != nil
+        RecordHead($0, pageCount: 1000)?.packed.bytes != nil
+            || (try? RecordPayload(decoding: $0, of: 0, hostCount: 3).encoded()) != nil
     }
 
     /// Knows every command that has fields, and refuses each with `failed`.
@@ -40,7 +49,8 @@ extension FuzzTarget {
             ConfirmRemovedOffCommand.self,
             DrillNoteCommand.self, DrillOrder.self, DrillSendCommand.self, EventsCommand.self,
             FenceCommand.self,
-            FenceTestCommand.self, FenceVerifyCommand.self, GuestsCommand.self, HostEvacuationCommand.self,
+            WakeCommand.self, FenceTestCommand.self, FenceVerifyCommand.self, GuestsCommand.self,
+            HostEvacuationCommand.self,
             HostLossCommand.self, HostMaintenanceCommand.self, HostWhyCommand.self, LedgerCommand.self,
             LivesetCommand.self,
             MoveMasterCommand.self, PermitStartCommand.self, PoolImportCommand.self, PoolPlanCommand.self,

@@ -73,7 +73,7 @@ struct CostOfARoundTests {
             )
         }
         let reading = try cost(server, &device, count: rounds / 4) { device, deadline in
-            try device.readBallots(geometry, into: &ballots, until: deadline)
+            try device.readBallots(geometry, rowCount: geometry.hostCount, into: &ballots, until: deadline)
         }
         return (round, reading)
     }

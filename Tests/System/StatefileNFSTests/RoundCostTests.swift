@@ -96,7 +96,12 @@ struct RoundCostTests {
                 )
             }
             var reading = try measure(&device, count: rounds / 4) { device, deadline throws(StatefileError) in
-                try device.readBallots(geometry, into: &ballots, until: deadline)
+                try device.readBallots(
+                    geometry,
+                    rowCount: geometry.hostCount,
+                    into: &ballots,
+                    until: deadline
+                )
             }
             (round.hosts, reading.hosts) = (hostCount, hostCount)
             return (round, reading)

@@ -54,6 +54,9 @@ struct PoolStatusText {
             lines.append("what breaks it \(breach.occasion): \(breach.sentence)")
             lines += breach.remedies.map { "what would help: \($0)" }
         }
+        if let room = report.room {
+            lines.append("the statefile has room for \(room.limitWords), and holds \(room.vmCount)")
+        }
         if !report.maintenance.isEmpty {
             lines.append("in maintenance: \(report.maintenance.joined(separator: ", "))")
         }

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Config
 import LinuxPlatform
+import ManagerAPI
 import MessageAuthentication
 import PoolChange
 import PoolModel
@@ -91,8 +92,9 @@ struct PoolCreate: ParsableCommand {
         let effect = "\nThe watchdog will be armed: it resets this host if Holdfast stops working."
         try confirmation.ask(proposal + (disarmed ? "" : effect))
         var progress = ProgressBar(output)
+        let room: RecordRoom
         do {
-            try format(settings.statefile.source, for: &pool)
+            room = try format(settings.statefile.source, for: &pool)
         } catch let error as StatefileError {
             throw CommandFailure(error)
         }
@@ -100,7 +102,9 @@ struct PoolCreate: ParsableCommand {
         try setup.writeFiles(pool)
         try setup.startServices(&progress)
         let state = try setup.waitUntilReady(enables: !disarmed, by: asker.name, &progress)
-        progress.show("\(setup.host.name) \(state); the statefile has room for \(pool.room) hosts")
+        progress.show(
+            "\(setup.host.name) \(state); the statefile has room for \(pool.room) hosts and \(room.limitWords)"
+        )
         if !output.json { setup.runCheck() }
         try token.show(statefile: settings.statefile.path, output)
     }
@@ -131,7 +135,7 @@ struct PoolCreate: ParsableCommand {
     }
 
     /// Formats the statefile with the first view; this settles the room for hosts.
-    private func format(_ source: StatefileSource, for pool: inout PoolConfiguration) throws {
+    private func format(_ source: StatefileSource, for pool: inout PoolConfiguration) throws -> RecordRoom {
         guard let keys = KeySet(pool.keys).map({ LiveValue($0) }) else {
             preconditionFailure("a random key is valid")
         }
@@ -155,8 +159,13 @@ struct PoolCreate: ParsableCommand {
         pool.room = hosts ?? fitting
         plan.hostNames = Array(repeating: "", count: pool.room)
         plan.firstView = .first(configuration: pool.id, vacant: pool.vacant)
-        _ = try StatefileFormatter.format(plan, on: &device, authenticator: &authenticator)
+        let header = try StatefileFormatter.format(plan, on: &device, authenticator: &authenticator)
         device.close()
+        return RecordRoom(
+            vmCount: 0,
+            usedBytes: 0,
+            areaBytes: header.geometry.poolPageCount * RecordHead.pageBytes
+        )
     }
 
     /// An existing statefile is replaced only with --force, because --yes alone could destroy a stopped pool.

@@ -5,7 +5,7 @@ import StatefileLayout
 struct RecordSize: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "Room for the pool record, 1MiB to 4MiB, if the statefile is large enough. 1MiB holds about 1,000 VMs.",
+            "Room for the pool record, 1MiB to 4MiB, if the statefile is large enough. 1MiB holds 10,000 VMs.",
             valueName: "size"
         )
     )

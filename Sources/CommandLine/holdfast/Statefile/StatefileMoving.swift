@@ -87,7 +87,10 @@ struct StatefileMoving: ~Copyable {
             let made = try StatefileFormatter.format(plan, on: &device, authenticator: &authenticator)
             device.close()
             do {
-                guard state.fits(made.geometry, generation: made.generation) else {
+                guard
+                    made.geometry.poolCopyBytes >= present.geometry.poolCopyBytes
+                        || state.fits(made.geometry, generation: made.generation)
+                else {
                     throw CommandFailure(
                         .badData,
                         "\(target) is too small: the largest pool record has \(state.largestPayloadBytes) bytes;"

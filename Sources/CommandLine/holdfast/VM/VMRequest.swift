@@ -60,8 +60,10 @@ extension Connection {
         var status = try client.ask(.manager, command)
         var waited = 0.0
         while status.state == .pending, waited < limit {
-            usleep(100_000)
-            waited += 0.1
+            // Most answers take a few milliseconds.
+            let pause = min(0.005 + waited / 4, 0.1)
+            usleep(UInt32(pause * 1e6))
+            waited += pause
             status = try client.ask(.manager, VMRequestCommand(id: status.id))
         }
         return status

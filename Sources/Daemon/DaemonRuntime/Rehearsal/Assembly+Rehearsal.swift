@@ -94,7 +94,7 @@ extension Assembly {
             codec: StatefileCodec(geometry: header.geometry, generation: generation),
             ioDeadline: settings.timing.ioDeadline,
             authenticator: HMACAuthenticator(following: keys),
-            statistics: parts.storage
+            parts: parts
         )
         let engineParts = try prepareEngine(
             settings,

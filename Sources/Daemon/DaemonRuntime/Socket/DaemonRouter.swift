@@ -78,12 +78,13 @@ enum DaemonRouter {
             if let report = shared.rehearsal.liveset(now: BootClock().now()) { return report }
             let parts = try requests.parts()
             let isFencing = parts.fence.isGuestStopOrdered || parts.fence.fenceReason != nil
-            guard let report = LivesetReport(shared.facts(), isFencing: isFencing) else {
+            guard var report = LivesetReport(shared.facts(), isFencing: isFencing) else {
                 throw AdminFailure(
                     .notReady,
                     "the daemon does not know the liveset and its hosts yet; ask again"
                 )
             }
+            if let beats = parts.storage.read()?.beats { report.take(beats) }
             return report
         }
         router.on(GuestsCommand.self) { command, _ throws(AdminFailure) in
@@ -91,6 +92,8 @@ enum DaemonRouter {
                 guests.managerReported(running: command.running)
                 return guests.mayRun
             }
+            if let beat = command.beat { shared.parts?.beat.publish(beat) }
+            if command.hasWritten == true { shared.parts?.areaNews?.announce() }
             if let parts = shared.parts, !parts.engineClient.post(.guestsObserved(running: mayRun)) {
                 throw AdminFailure(.timedOut, "the engine's inbox is full; report again")
             }

@@ -105,7 +105,10 @@ struct Assembly {
         let exchange = RoundExchange(hostCount: rows, storage: wakers.storage, engine: wakers.engine)
         let endpoints = LiveValue(shared.settings.endpoints(found.header.hostNames))
         let store = try ConfigurationService(shared, keys: keys, endpoints: endpoints)
-        let transport = try LiveTransport(endpoints, keys: keys, mailbox: mailbox) { store?.knock() }
+        let news = AreaNews(own: engineSettings.own) { [bridgeWaker] in bridgeWaker.wake() }
+        let transport = try LiveTransport(endpoints, keys: keys, mailbox: mailbox, areaNews: news) {
+            store?.knock()
+        }
         var parts = try makeParts(
             found.header,
             wakers,
@@ -114,6 +117,7 @@ struct Assembly {
             wasInherited: run.inheritedWatchdog != nil,
             try makeFlight(found.header, wakers, engineSettings.own)
         )
+        parts.areaNews = news
         parts.configuration = store
         var threads = LoopThreads()
         try threads.startFence(
@@ -134,7 +138,7 @@ struct Assembly {
             codec: found.header.codec,
             ioDeadline: engineSettings.timing.ioDeadline,
             authenticator: HMACAuthenticator(following: keys),
-            statistics: parts.storage
+            parts: parts
         )
         try startServices(parts, wakers)
         let engineParts = try prepareEngine(

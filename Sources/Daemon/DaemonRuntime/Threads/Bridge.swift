@@ -40,6 +40,8 @@ struct Bridge {
     private var lostAnnouncements = 0
     private var rejections = RejectionWatch()
     private var stop = StopRequest()
+    /// What the manager was last woken for.
+    var shownToManager: (epoch: Epoch, liveset: HostSet, isActing: Bool)?
     /// Set while a graceful restart is pending.
     private var gracefulRestart: GracefulRestart?
 
@@ -98,6 +100,7 @@ struct Bridge {
         watchWatchdog()
         watchStatefile()
         let status = parts.engine.status.read()
+        wakeManager(status)
         watchDescriptorStore(status)
         watchSleep(status)
         if now >= nextSlowTurn {

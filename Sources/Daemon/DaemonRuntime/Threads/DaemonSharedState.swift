@@ -26,6 +26,9 @@ package struct RunningParts: Sendable {
     let flight: FlightParts?
     /// Nil if this host's file holds the whole configuration.
     var configuration: ConfigurationService?
+    /// The manager's newest beat; the socket's thread writes it, and only the storage thread reads it.
+    let beat = Snapshot<ManagerBeat>()
+    var areaNews: AreaNews?
 }
 
 /// The sources of warnings that disappear with their cause.

@@ -113,8 +113,9 @@ struct LoopThreads {
         codec: StatefileCodec,
         ioDeadline: TimeSpan,
         authenticator: consuming sending HMACAuthenticator,
-        statistics: Snapshot<StatefileStatistics>
+        parts: RunningParts
     ) throws(SystemError) {
+        let (statistics, beat) = (parts.storage, parts.beat)
         let port = Handover(port)
         let authenticator = Handover(authenticator)
         let thread = try PlatformThread.start(name: "hf-storage", priority: LoopPriority.storage) {
@@ -126,6 +127,7 @@ struct LoopThreads {
                 authenticator: authenticator.take()
             )
             while !exchange.isStopped {
+                if let beat = beat.read() { loop.carry(beat) }
                 let served = exchange.serve { request, result in loop.perform(request, into: result) }
                 if served {
                     statistics.publish(loop.statistics)

@@ -92,7 +92,8 @@ package final class LibvirtDriver: HypervisorDriver {
         emulator = Emulator(runDirectory: address.runDirectory, guestCgroup: settings.guestCgroup)
         do throws(SystemError) {
             watch = try LibvirtWatch(address, changed: changed)
-            queue = try CallQueue(threadCount: 8)
+            // One thread for each of the most starts that `parallel-starts` allows.
+            queue = try CallQueue(threadCount: 16)
             sideQueue = try CallQueue(threadCount: 4)
             diskQueue = try CallQueue(threadCount: 1)
             inspector = try Inspector(

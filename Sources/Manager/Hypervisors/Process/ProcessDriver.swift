@@ -17,7 +17,8 @@ package final class ProcessDriver: HypervisorDriver {
     let settings: DriverSettings
     let files: RuntimeFiles
     let clock = BootClock()
-    var running: [String: RunningProcess] = [:]
+    var running: [String: RunningProcess] = [:] { didSet { sorted = nil } }
+    private var sorted: [RunningProcess]?
     private var endings: [GuestEnd] = []
 
     /// How long a parked shell may take to park.
@@ -123,14 +124,16 @@ package final class ProcessDriver: HypervisorDriver {
 
     /// Every guest of which something may still run.
     package func guests() -> [Guest] {
-        running.values.sorted { $0.record.name < $1.record.name }.map { process in
+        let sorted = sorted ?? running.sorted { $0.key < $1.key }.map(\.value)
+        self.sorted = sorted
+        return sorted.map { process in
             var guest = Guest(
                 name: process.record.name,
                 state: process.state,
                 memoryMiB: process.record.memoryMiB,
                 orderID: process.record.orderID,
                 incarnation: process.record.incarnation,
-                detail: "pid \(process.record.identity.pid)"
+                detail: process.detail
             )
             if guest.state == .incoming { guest.address = ownAddress }
             return guest

@@ -9,6 +9,7 @@ final class RunningProcess {
     let record: RuntimeRecord
     /// The cgroup that holds the guest's processes, and none else; nil where none is configured.
     let cgroup: GuestCgroup?
+    let detail: String
     /// The process as a child of this run of the manager; nil for one that was adopted.
     private var child: ChildHolder?
     /// What was asked of it last.
@@ -37,7 +38,7 @@ final class RunningProcess {
     private static let clearingLimit = 50
 
     init(_ record: RuntimeRecord, cgroup: GuestCgroup?, child: ChildHolder?, phase: Phase = .running) {
-        self.record = record
+        (self.record, detail) = (record, "pid \(record.identity.pid)")
         self.cgroup = cgroup
         self.child = child
         self.phase = phase

@@ -50,9 +50,11 @@ package struct StartOrderID: Codable, Hashable, Sendable, CustomStringConvertibl
 
     /// Parses the format of `description`; nil for any other text.
     package init?(_ text: String) {
-        let parts = text.split(separator: "-", omittingEmptySubsequences: false)
-        guard parts.count == 2, parts[0].first == "e" else { return nil }
-        guard let epoch = UInt64(parts[0].dropFirst()), let number = UInt64(parts[1]) else { return nil }
+        let bytes = text.utf8
+        guard bytes.first == UInt8(ascii: "e"), let dash = bytes.firstIndex(of: UInt8(ascii: "-")),
+            let epoch = UInt64(Substring(bytes[..<dash].dropFirst())),
+            let number = UInt64(Substring(bytes[dash...].dropFirst()))
+        else { return nil }
         self.init(epoch: epoch, number: number)
     }
 }

@@ -2,7 +2,7 @@
 ///
 /// They are in the pool record, so a change needs no view and restarts nothing.
 package struct RecordSettings: Codable, Hashable, Sendable {
-    /// The maximum number of starts in flight at once in the whole pool.
+    /// The maximum number of starts in flight at once on each host.
     package var parallelStarts = 16
     /// How long a guest may take to shut down before it is killed, in seconds.
     package var stopGraceSeconds = 60
@@ -92,6 +92,12 @@ extension RecordSettings: SettingsTable {
             \.allowsOvercommit,
             SettingKind.truth.optional(default: false),
             "Such requests are carried out anyway."
+        ),
+        SettingRow(
+            "parallel-starts",
+            \.parallelStarts,
+            .count(1...16),
+            "How many VMs each host starts at once."
         ),
         SettingRow(
             "parallel-moves",

@@ -6,9 +6,24 @@ package enum AreaContent: Hashable, Sendable {
     case payload(sequence: UInt64, RecordPayload)
     /// No copy is usable, for the given reason.
     case damaged(String)
+
+    /// Nil without a payload.
+    package var sequence: UInt64? { if case .payload(let sequence, _) = self { sequence } else { nil } }
 }
 
-/// One reading of all record areas, row by row, each read after the reading was asked for.
+/// What a reading takes from the statefile, each after the reading was asked for.
+package struct ReadingScope: Hashable, Sendable {
+    /// Nil for all rows.
+    package var rows: Set<Int>?
+    /// All of this host's own area is read again, to find damage.
+    package var checksOwnArea: Bool
+
+    package init(rows: Set<Int>? = nil, checksOwnArea: Bool = false) {
+        (self.rows, self.checksOwnArea) = (rows, checksOwnArea)
+    }
+}
+
+/// All record areas after one reading.
 package struct AreaReading: Hashable, Sendable {
     /// Which reading it is: as counted by `ManagerState.beginReading`.
     package var number: UInt64

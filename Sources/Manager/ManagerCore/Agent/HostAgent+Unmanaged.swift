@@ -27,9 +27,10 @@ extension HostAgent {
     ///
     /// No order asked to start them, so the agent does not restart them. The master decides.
     mutating func reportMissingUnmanaged(_ running: [ListedGuest], _ record: PoolRecord) {
-        let names = Set(running.compactMap { record.vm(of: $0.guest)?.name })
-        for vm in record.vms where vm.isWantedOn && !names.contains(vm.name) {
-            guard let startOrder = startOrder(on: vm), startOrder.cause == .found else { continue }
+        let found = record.vms.filter { $0.isWantedOn && startOrder(on: $0)?.cause == .found }
+        let names = found.isEmpty ? [] : Set(running.compactMap { record.vm(of: $0.guest)?.name })
+        for vm in found where !names.contains(vm.name) {
+            guard let startOrder = startOrder(on: vm) else { continue }
             ended(vm.name, startOrder.orderID, .ended, ranSeconds: 0, "is gone, and nobody saw how it ended")
         }
     }

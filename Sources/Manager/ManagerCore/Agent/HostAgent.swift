@@ -1,3 +1,4 @@
+import FailoverPlanner
 package import ManagerAPI
 import PoolModel
 
@@ -103,7 +104,6 @@ package struct HostAgent: Sendable {
         guard part.version >= seen else { return }
         record = part
         seen = part.version
-        let named = Set(part.vms.flatMap(\.startOrders).map(\.orderID))
         if hasForgotten {
             hasForgotten = false
             for vm in part.vms {
@@ -116,6 +116,8 @@ package struct HostAgent: Sendable {
                 }
             }
         }
+        guard !results.isEmpty else { return }
+        let named = Set(part.vms.flatMap(\.startOrders).map(\.orderID))
         // The master no longer holds the order, so nobody can give it again.
         results.removeAll { !named.contains($0.orderID) }
     }
@@ -143,7 +145,8 @@ package struct HostAgent: Sendable {
         let names = Set(
             running.filter { $0.guest.state != .starting }.compactMap { record.vm(of: $0.guest)?.name }
         )
-        for vm in record.vms where vm.isWantedOn && !names.contains(vm.name) {
+        let due = record.vms.filter { $0.isWantedOn && startOrder(on: $0) != nil && !names.contains($0.name) }
+        for vm in due.sorted(by: { $0.rank < $1.rank }) {
             if let action = start(vm, record, liveset) { actions.append(action) }
         }
         if let action = maintenance(running, record, liveset) { actions.append(action) }
@@ -289,7 +292,7 @@ package struct HostAgent: Sendable {
     {
         var report = AgentReport(host: host, boot: boot)
         (report.number, report.epoch, report.seen) = (number, epoch, seen)
-        report.running = running.map(\.guest)
+        (report.running, report.readsLogs) = (running.map(\.guest), true)
         (report.results, report.waiting) = (results, waiting)
         (report.totalMiB, report.requests, report.beat) = (totalMiB, requests, beat)
         return report

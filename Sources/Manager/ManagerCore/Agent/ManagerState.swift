@@ -47,10 +47,7 @@ package struct ManagerState: Sendable {
     package private(set) var role = MasterRole.none
     /// The newest liveset that the daemon reported; nil before its first answer.
     package private(set) var liveset: LivesetSnapshot?
-    /// The newest payload of each host's area.
-    package private(set) var payloads: [Int: RecordPayload] = [:]
-    /// Areas that could not be used at the last reading, with the reason.
-    package private(set) var damaged: [Int: String] = [:]
+    private(set) var watch = AreaWatch()
     /// What operators asked through this host and has no answer yet.
     package private(set) var requests: [HostRequest] = []
     /// The decisions made since they were last taken, for the log.
@@ -60,12 +57,8 @@ package struct ManagerState: Sendable {
     /// This host's answers to tasks, for the next report.
     var answers: [HostAnswer] = []
     package var hypervisor: HypervisorReport?
-    /// Grows whenever a reading shows more than signs of life.
-    private(set) var newsCount = 0
     /// The last turn has left nothing to decide.
     private(set) var hasDecided = false
-    private var readAt = MonotonicInstant.distantPast
-
     var budget: RecordBudget
     private var decider = RestartDecider()
     private var part: PoolRecord?
@@ -73,12 +66,13 @@ package struct ManagerState: Sendable {
     private var kept: PoolRecord?
     private var acknowledged: RecordPayload?
     private var inFlight: RecordPayload?
-    private var sequences: [Int: UInt64] = [:]
-    private var changedAt: [Int: MonotonicInstant] = [:]
-    private var watchedSince: [Int: MonotonicInstant] = [:]
-    /// The numbers of the newest reading that was begun, and of the newest that has ended.
+    /// The sequence that this host's area has since its last write.
+    private var writtenSequence: UInt64 = 0
+    /// The numbers of the newest reading that was begun, and of the newest of all areas that has ended.
     private(set) var readings: UInt64 = 0
     private(set) var lastReading: UInt64 = 0
+    /// The first reading that began after the newest death certificate.
+    private(set) var readingAfterDeath: UInt64 = 0
     private var isRecordComplete = true
     private let distrustsOwnArea: Bool
     private var hasRead = false
@@ -87,10 +81,13 @@ package struct ManagerState: Sendable {
     private var beat: UInt64
     private var beatAt = MonotonicInstant.distantPast
     private var beatWallSeconds: Int64?
+    /// When a write last took a beat along, and whether it is time for the next.
+    private var beatWrittenAt = MonotonicInstant.distantPast
+    private var isBeatDue = false
     /// The last sign of life of the manager's previous run.
-    private let formerBeatWallSeconds: Int64?
+    private var formerBeatWallSeconds: Int64?
 
-    /// How often a report is written although nothing changed.
+    /// How often a report is written although nothing changed, unless the slot carries the beats.
     package static let beatInterval = TimeSpan.seconds(5)
     /// A manager counts as silent when its area has not changed for this long.
     package static let silence = TimeSpan.seconds(20)
@@ -132,6 +129,7 @@ package struct ManagerState: Sendable {
 
     /// Records the daemon's liveset.
     package mutating func learn(_ snapshot: LivesetSnapshot) {
+        if let liveset, liveset.certificates != snapshot.certificates { readingAfterDeath = readings + 1 }
         liveset = snapshot
         agent.learn(snapshot)
         // The area gets it in the same write as the first report of this epoch ([REC-2]).
@@ -149,44 +147,31 @@ package struct ManagerState: Sendable {
         role = .surveying(epoch: snapshot.epoch, reading: readings + 1)
     }
 
-    /// Called before a reading of all areas is begun; gives its number.
+    /// Records what the slots say of the managers.
+    mutating func learn(_ beats: [ManagerBeat?], now: MonotonicInstant) {
+        watch.learn(beats, now: now)
+        // At rest, the previous run has left its last beats only in the slot.
+        guard let own = watch.beats[agent.host]?.beat, own.count > beat else { return }
+        (beat, formerBeatWallSeconds) = (own.count, own.wallSeconds)
+    }
+
+    /// Called before a reading is begun; gives its number.
     package mutating func beginReading() -> UInt64 {
         readings += 1
         return readings
     }
 
-    /// All areas were read.
-    package mutating func learn(_ reading: AreaReading, now: MonotonicInstant) {
-        damaged = [:]
-        (hasRead, lastReading) = (true, reading.number)
-        // While this host could not read, the others may have been unable to write.
-        if now - readAt > ManagerState.silence / 2 {
-            let silent = silentHosts
-            for row in reading.areas.indices where !silent.contains(row) { watchedSince[row] = now }
-        }
-        readAt = now
-        for (row, area) in reading.areas.enumerated() {
-            switch area {
-            case .blank: break
-            case .damaged(let reason): damaged[row] = reason
-            case .payload(let sequence, let payload):
-                // Skip a copy older than one already seen. The newer one is being written or is briefly
-                // unreadable.
-                guard sequence >= sequences[row] ?? 0 else { continue }
-                if sequence > sequences[row] ?? 0 || payloads[row] == nil {
-                    (changedAt[row], watchedSince[row]) = (now, now)
-                }
-                if payloads[row]?.saysTheSame(as: payload) != true { newsCount += 1 }
-                sequences[row] = sequence
-                payloads[row] = payload
-            }
-        }
+    /// A reading has ended; `isComplete` says that it took every area from the statefile.
+    package mutating func learn(_ reading: AreaReading, isComplete: Bool = true, now: MonotonicInstant) {
+        if isComplete { (hasRead, lastReading) = (true, reading.number) }
+        watch.learn(reading.areas, now: now)
+        if reading.areas.dropFirst(agent.host).first?.sequence ?? 0 < writtenSequence { acknowledged = nil }
         if let newest = newestRecord, newest.version != agent.record?.version || !agent.results.isEmpty {
             agent.learn(newest)
         }
         agent.learn(payloads.mapValues(\.report))
-        if case .surveying(let epoch, let needed) = role, reading.number >= needed { takeOver(epoch, now) }
-        takeOverEarly(now)
+        if case .surveying(let epoch, let needed) = role, lastReading >= needed { takeOver(epoch, now) }
+        if isComplete { takeOverEarly(now) }
     }
 
     /// Queues an operator's request; false if the queue is full.
@@ -207,8 +192,8 @@ package struct ManagerState: Sendable {
     /// reads the other hosts' areas again.
     package mutating func areasChanged(keeping record: PoolRecord? = nil) {
         kept = record
-        (inFlight, acknowledged) = (nil, nil)
-        (payloads, sequences) = ([:], [:])
+        (inFlight, acknowledged, writtenSequence) = (nil, nil, 0)
+        watch.forgetAreas()
         role = .none
     }
 
@@ -264,7 +249,13 @@ package struct ManagerState: Sendable {
         (report.tasks, report.answers) = (tasks.isEmpty ? nil : tasks, answers.isEmpty ? nil : answers)
         guard case .acting(let epoch) = role, let liveset, liveset.epoch == epoch, let part else { return }
         // Decide only after the previous change is acknowledged.
-        guard inFlight == nil, acknowledged?.master == part else { return }
+        guard inFlight == nil, acknowledged?.master?.version == part.version, lastReading >= readingAfterDeath
+        else { return }
+        if part.isLogged == nil, allReadLogs {
+            self.part?.isLogged = true
+            self.part?.version = part.version.next
+            return
+        }
         var reports: [Int: AgentReport] = [:]
         for (row, payload) in payloads { reports[row] = payload.report }
         reports[agent.host] = report
@@ -293,31 +284,34 @@ package struct ManagerState: Sendable {
 
     /// Renews the sign of life in the report when it is due.
     mutating func keepBeating(now: MonotonicInstant, wallSeconds: Int64) {
-        guard now - beatAt >= ManagerState.beatInterval else { return }
-        beat += 1
+        guard now - beatAt >= .seconds(1) else { return }
+        isBeatDue = now - max(beatWrittenAt, beatShownAt + .seconds(1)) >= ManagerState.beatInterval
+        // The next run may know only the last beat that was written, and must count on from above this one.
+        beat = max(beat + 1, UInt64(max(wallSeconds, 0)))
         (beatAt, beatWallSeconds) = (now, wallSeconds)
         (report.beat, report.beatWallSeconds) = (beat, wallSeconds)
     }
 
-    /// When a change of a host's area was last read; nil for never.
-    package func lastSign(of host: Int) -> MonotonicInstant? { changedAt[host] }
-
-    /// Hosts whose area has not changed for long, although this host has kept reading.
-    package var silentHosts: Set<Int> { hosts(silentFor: ManagerState.silence) }
-    /// Hosts that have missed one sign of life.
-    var lateHosts: Set<Int> { hosts(silentFor: ManagerState.beatInterval + .seconds(3)) }
-
-    private func hosts(silentFor span: TimeSpan) -> Set<Int> {
-        Set(watchedSince.filter { $0.key != agent.host && readAt - $0.value > span }.keys)
+    /// What this host's slot is to say; it does not advance while the area is out of date.
+    var slotBeat: ManagerBeat? {
+        guard let acknowledged, acknowledged.master?.isLogged == true else { return nil }
+        let shown = acknowledged.saysTheSame(as: payload) ? report : acknowledged.report
+        return ManagerBeat(
+            sequence: writtenSequence,
+            count: shown.beat,
+            wallSeconds: shown.beatWallSeconds ?? 0
+        )
     }
+
+    private var payload: RecordPayload { RecordPayload(report: report, master: newestKnown) }
 
     /// The next write of this host's area, if there is anything to say and none is in flight.
     package mutating func nextWrite() -> AreaWrite? {
-        let payload = RecordPayload(report: report, master: newestKnown)
-        guard inFlight == nil, payload != acknowledged else { return nil }
+        let payload = payload
+        guard inFlight == nil, isBeatDue || acknowledged?.saysTheSame(as: payload) != true else { return nil }
         // A lost area is not filled again before there is a record to fill it with.
         guard hasRead || !distrustsOwnArea else { return nil }
-        inFlight = payload
+        (inFlight, beatWrittenAt, isBeatDue) = (payload, beatAt, false)
         return AreaWrite(payload: payload)
     }
 
@@ -332,14 +326,14 @@ package struct ManagerState: Sendable {
     }
 
     /// Ends the write in flight; a failed write may have landed, so its content stays binding.
-    package mutating func writeEnded(succeeded: Bool) {
+    package mutating func writeEnded(succeeded: Bool, sequence: UInt64 = 0) {
         guard let written = inFlight, succeeded || !agent.mutation.failedWriteNotRepeated else { return }
         inFlight = nil
         guard succeeded else {
             acknowledged = nil
             return
         }
-        acknowledged = written
+        (acknowledged, writtenSequence) = (written, sequence)
         guard case .takingOver(let epoch) = role, written.master?.version.epoch == epoch else { return }
         role = .acting(epoch: epoch)
     }
@@ -389,6 +383,7 @@ package struct ManagerState: Sendable {
         }
         (taken.master, taken.masterNumber) = (agent.host, liveset.masterNumber)
         taken.recoveries = liveset.recoveries > 0 ? liveset.recoveries : nil
+        if allReadLogs { taken.isLogged = true }
         takenOver = taken.version
         part = taken
         let shutOuts = decider.shutOuts

@@ -38,6 +38,9 @@ struct StartWatch {
         return .attempt
     }
 
+    /// The time in which an order waits for its turn does not count.
+    mutating func queue(_ orderID: StartOrderID, now: MonotonicInstant) { starts[orderID]?.since = now }
+
     /// Why the order waits for a disk lock; nil if it does not.
     func lock(of orderID: StartOrderID) -> String? { starts[orderID]?.lock }
 

@@ -4,9 +4,6 @@ import ManagerAPI
 enum DefinitionRules {
     /// The longest definition, in bytes; each snapshot adds a copy of the domain XML.
     static let limitBytes = 768 << 10
-    /// What to do about a full record.
-    static let moreRoom =
-        "move the pool to a larger statefile with 'holdfast statefile move PLACE --record-size 4MiB'"
 
     static func nameRefusal(_ name: String, _ needs: GuestNeeds?) -> String? {
         guard needs?.uuid == nil else {
@@ -36,13 +33,15 @@ enum DefinitionRules {
         -> String?
     {
         if let reason = lengthRefusal(text) { return reason }
-        var texts = transaction.record.definitions
-        texts[vm.definitionHash] = text
         let budget = transaction.input.budget
-        let needed = budget.usedBytes(transaction.record.vms.count, Set(texts.values))
+        // A change that does not grow is always taken.
+        guard budget.bytes != .max,
+            text.utf8.count > transaction.record.definitions[vm.definitionHash]?.utf8.count ?? 0
+        else { return nil }
+        let needed = budget.usedBytes(transaction.record, [text])
         guard needed > budget.bytes else { return nil }
         return
-            "the pool record would need \(needed) of \(budget.bytes) bytes; remove VMs, or \(moreRoom)"
+            "the pool record would need \(needed) of \(budget.bytes) bytes; remove VMs, or \(RecordRoom.remedy)"
     }
 
     static func memoryRefusal(_ memoryMiB: Int?, _ needs: GuestNeeds?) -> String? {

@@ -1,4 +1,5 @@
 package import DaemonAPI
+package import PoolModel
 
 /// The local daemon's picture of the pool, which is the only source for which hosts are alive.
 ///
@@ -51,6 +52,9 @@ package struct LivesetSnapshot: Hashable, Sendable {
     package var losses: [LossReport] = []
     /// The lives that a view removed as failed, and that are not certified dead yet.
     package var failed: [FailedLife] = []
+    package var featureLevel = 1
+    /// By row: what the slots say of the managers. The loop takes them out, because they are no news.
+    package var beats: [ManagerBeat?] = []
 
     /// The snapshot of a host that knows of nobody yet.
     package init(hosts: [String], own: Int, boot: String) {
@@ -105,6 +109,7 @@ extension LivesetSnapshot {
         mayRestart = report.isPortalDown != true && report.liveset.count == report.members.count
         (generation, statefile) = (report.generation, report.statefilePath)
         (certificates, losses) = (report.certificates, report.losses ?? [])
+        (featureLevel, beats) = (report.featureLevel ?? 1, report.beats ?? [])
         (failed, recoveries) = (report.failed ?? [], report.recoveries ?? 0)
     }
 }

@@ -39,8 +39,8 @@ extension RecordTransaction {
     private func newest(_ drifts: [(host: Int, drift: HypervisorReport.Drift)], of order: StartOrder)
         -> HypervisorReport.Drift?
     {
-        let beat = input.reports[order.host]?.beat
-        let others = drifts.filter { $0.drift.ownersBeat != nil && $0.drift.ownersBeat == beat }
+        let beat = input.reports[order.host]?.beat ?? .max
+        let others = drifts.filter { $0.drift.ownersBeat.map { $0 >= beat } == true }
         let working = others.first { input.liveset.canReport($0.host) && !input.silent.contains($0.host) }
         return (working ?? others.first ?? drifts.first { $0.host == order.host })?.drift
     }
@@ -83,7 +83,7 @@ extension RecordTransaction {
     }
 
     /// Why a VM gets no start order now, whatever host has room; nil if it may get one.
-    func startObstacle(_ vm: VMEntry) -> String? {
+    func startObstacle(_ vm: VMEntry, among index: ClashIndex? = nil) -> String? {
         if let doubt = vm.doubt {
             return
                 "needs the operator: \(doubt); correct its disks with 'virsh edit' on"
@@ -100,7 +100,7 @@ extension RecordTransaction {
         }
         // A disk can be attached by hand after the registration.
         if vm.uuid != nil, vm.overrides?.trustsRecord != true {
-            let others = record.vms.filter {
+            let others = (index?.sharers(of: vm.needs).compactMap { record.vm($0) } ?? record.vms).filter {
                 $0.name != vm.name && (!$0.startOrders.isEmpty || $0.isWantedOn && $0.name < vm.name)
             }
             if let clash = DefinitionRules.clash(vm.needs, with: others) { return "is not started: \(clash)" }

@@ -146,21 +146,22 @@ package enum RequestRules {
         }
         let added = backup.vms.filter { !record.has($0) }
         guard !added.isEmpty else { return nil }
-        var others = record.vms
+        var (index, earlier) = (ClashIndex(record.vms), [String: VMEntry]())
         for request in added {
-            defer { others.append(VMEntry(request)) }
-            guard !others.contains(where: { $0.name == request.name }) else {
+            let others = index.sharers(of: request.needs).compactMap { earlier[$0] ?? record.vm($0) }
+            let entry = VMEntry(request)
+            index.add(entry)
+            guard record.vm(request.name) == nil, earlier.updateValue(entry, forKey: entry.name) == nil else {
                 return "another VM is called '\(request.name)'; rename it; nothing was imported"
             }
             if let reason = identityRefusal(request, others) ?? wrongHost(request.host, liveset) {
                 return "\(request.name): \(reason); nothing was imported"
             }
         }
-        let texts = Set(added.map(\.definition)).union(record.definitions.values)
-        let needed = budget.usedBytes(record.vms.count + added.count, texts)
-        guard needed <= budget.bytes else {
+        let needed = budget.usedBytes(record, adding: added.count, added.map(\.definition))
+        guard needed <= budget.newVMBytes else {
             return
-                "the pool record would need \(needed) of \(budget.bytes) bytes; \(DefinitionRules.moreRoom)"
+                "the pool record would need \(needed) of \(budget.newVMBytes) bytes; \(RecordRoom.remedy)"
         }
         return nil
     }
@@ -185,13 +186,12 @@ package enum RequestRules {
         if let reason = identityRefusal(request, record.vms) ?? wrongHost(request.host, liveset) {
             return reason
         }
-        let texts = Set(record.definitions.values)
-        let used = budget.usedBytes(record.vms.count, texts)
-        let needed = budget.usedBytes(record.vms.count + 1, texts.union([request.definition]))
-        guard needed <= budget.bytes else {
+        let needed = budget.usedBytes(record, adding: 1, [request.definition])
+        guard needed <= budget.newVMBytes else {
+            let used = budget.usedBytes(record)
             return
-                "the pool record is full: \(used) of \(budget.bytes) bytes are used and '\(request.name)' needs"
-                + " \(needed - used); remove VMs, or \(DefinitionRules.moreRoom)"
+                "the pool record is full: \(used) of \(budget.newVMBytes) bytes are used and '\(request.name)' needs"
+                + " \(needed - used); remove VMs, or \(RecordRoom.remedy)"
         }
         return nil
     }

@@ -180,7 +180,7 @@ extension RestartDecider {
         case .lapsed: clear(vm, startOrder, "the order to prepare for it is void", &transaction)
         case .withdrawn: clear(vm, startOrder, "the VM is to be off", &transaction)
         case .pending, .unknown:
-            let isSilent = !pacing.holdsBack(orderID, now: transaction.input.now)
+            let isSilent = pacing.age(of: orderID, now: transaction.input.now) >= StartPacing.longestHold
             withdrawInVain(vm, startOrder, arrival, source, isSilent: isSilent, &transaction)
         }
     }

@@ -19,13 +19,14 @@ extension RestartDecider {
         var ordering = Ordering()
         var (waiting, later) = candidates(transaction, &ordering)
         guard transaction.isActive, !waiting.isEmpty else { return ordering }
+        let index = ClashIndex(transaction.record.vms)
         let (doubt, absent) = (transaction.doubtAboutRecord(), transaction.doubtAboutImport())
         for vm in waiting {
             // An import casts no doubt on VMs that the pool has run itself.
             let isDoubted = transaction.input.doubtedBefore != nil || vm.release == nil
             ordering.reasons[vm.name] =
                 (isDoubted ? doubt : nil) ?? (vm.release == nil ? absent : nil)
-                ?? transaction.startObstacle(vm)
+                ?? transaction.startObstacle(vm, among: index)
         }
         waiting.removeAll { ordering.reasons[$0.name] != nil }
         guard !waiting.isEmpty else { return ordering }
@@ -61,7 +62,7 @@ extension RestartDecider {
         return ordering
     }
 
-    /// Gives the orders of the first rank that still has something to start, and holds the later ranks back.
+    /// Gives all orders of the first rank that has something to start; each host limits its own starts.
     private mutating func give(
         _ plan: RestartPlan,
         to ready: [VMEntry],
@@ -69,25 +70,16 @@ extension RestartDecider {
         _ ordering: inout Ordering
     ) {
         let now = transaction.input.now
-        var starting = transaction.record.vms.flatMap(\.startOrders).filter {
-            !$0.isRunning && $0.arrival == nil && pacing.holdsBack($0.orderID, now: now)
-        }
-        .count
         var blocker: String?
         let ranks = Set(transaction.record.vms.filter(\.isWantedOn).map(\.rank)).sorted()
         for rank in ranks {
             for vm in ready where vm.rank == rank {
                 guard let place = plan.placements[vm.name] else { continue }
-                if let blocker {
-                    ordering.reasons[vm.name] = blocker
-                } else if starting >= transaction.record.settings.parallelStarts {
-                    ordering.reasons[vm.name] =
-                        "\(starting) starts are under way, which is the pool's limit"
-                } else {
+                guard let blocker else {
                     order(vm, to: place.row, &transaction)
-                    starting += 1
                     continue
                 }
+                ordering.reasons[vm.name] = blocker
                 if vm.spec.priority == .restart { ordering.next.append(vm.name) }
             }
             guard blocker == nil else { continue }
@@ -105,7 +97,7 @@ extension RestartDecider {
             let place = rank.isBestEffort ? "\(vm.name)" : "\(vm.name) (order \(vm.spec.order))"
             for startOrder in vm.startOrders
             where !startOrder.isRunning && startOrder.arrival == nil
-                && pacing.holdsBack(startOrder.orderID, now: now)
+                && pacing.holdsBack(startOrder, now: now)
             {
                 return "waits for \(place), which is being started"
             }

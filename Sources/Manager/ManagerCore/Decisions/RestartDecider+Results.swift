@@ -54,6 +54,7 @@ extension RestartDecider {
             }
             let delay = TimeSpan.milliseconds(vm.spec.startDelaySeconds * 1000)
             pacing.running(vm.name, delay: delay, now: transaction.input.now)
+            pacing.startedAt[startOrder.host] = transaction.input.now
         case .done(let result): done(vm, startOrder, result, &transaction)
         case .lapsed: lapsed(vm, startOrder, &transaction)
         case .withdrawn:

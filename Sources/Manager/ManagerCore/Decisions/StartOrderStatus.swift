@@ -30,6 +30,24 @@ extension RunningGuest {
     }
 }
 
+/// Finds guests in the reports of one moment  quickly; each report is indexed at its first use.
+final class GuestIndex {
+    private var places: [Int: [String: Int]] = [:]
+
+    func guest(of vm: VMEntry, in report: AgentReport) -> RunningGuest? {
+        if places[report.host] == nil {
+            places[report.host] = Dictionary(report.running.indices.map { (report.running[$0].id, $0) }) {
+                first,
+                _ in first
+            }
+        }
+        guard let place = places[report.host]?[vm.id], report.running[place].isRun(of: vm) else {
+            return report.guest(of: vm)
+        }
+        return report.running[place]
+    }
+}
+
 /// The evidence at one moment.
 struct Evidence {
     /// Who is alive.
@@ -37,6 +55,7 @@ struct Evidence {
     /// The newest report of each host, read after this host became acting master.
     let reports: [Int: AgentReport]
     var mutation = Mutation()
+    let index = GuestIndex()
 
     /// The report of the host's present, admitted life; nil when there is none.
     func report(of host: Int) -> AgentReport? {
@@ -64,7 +83,7 @@ struct Evidence {
             )
         }
         // A running guest counts, whatever epoch the report shows, unless somebody started it after this run.
-        if let guest = report.guest(of: vm),
+        if let guest = index.guest(of: vm, in: report),
             guest.orderID != nil || report.result(of: startOrder.orderID) == nil
         {
             return .running(guest)
@@ -89,7 +108,7 @@ struct Evidence {
 
     /// The guest that the VM's host reports of it; nil where it runs nowhere, or nothing is known.
     func guest(of vm: VMEntry) -> RunningGuest? {
-        vm.startOrders.first.flatMap { report(of: $0.host) }?.guest(of: vm)
+        vm.startOrders.first.flatMap { report(of: $0.host) }.flatMap { index.guest(of: vm, in: $0) }
     }
 
     /// The members that report a VM as running, whoever started it there.

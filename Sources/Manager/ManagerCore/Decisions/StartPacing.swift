@@ -13,6 +13,8 @@ struct StartPacing: Sendable {
     private var settledAt: [String: MonotonicInstant] = [:]
     private var orderedAt: [StartOrderID: MonotonicInstant] = [:]
     private var awaitedSince: [StartOrderID: MonotonicInstant] = [:]
+    /// By host: when a VM last began to run there.
+    var startedAt: [Int: MonotonicInstant] = [:]
     private var failedMoves: [String: Int] = [:]
     private var stayUntil: [String: MonotonicInstant] = [:]
 
@@ -106,8 +108,11 @@ struct StartPacing: Sendable {
     }
 
     /// Whether a start order still holds back later restart groups; an unknown order is timed from now.
-    mutating func holdsBack(_ orderID: StartOrderID, now: MonotonicInstant) -> Bool {
-        age(of: orderID, now: now) < StartPacing.longestHold
+    ///
+    /// Orders wait for their turn on a host, so the time begins again with each VM that has started there.
+    mutating func holdsBack(_ order: StartOrder, now: MonotonicInstant) -> Bool {
+        min(age(of: order.orderID, now: now), now - (startedAt[order.host] ?? .distantPast))
+            < StartPacing.longestHold
     }
 
     mutating func age(of orderID: StartOrderID, now: MonotonicInstant) -> TimeSpan {

@@ -1,3 +1,4 @@
+package import DaemonAPI
 package import ManagerAPI
 package import PoolModel
 
@@ -7,8 +8,8 @@ package import PoolModel
 package protocol DaemonPort: AnyObject {
     /// What the daemon says of the pool at this moment.
     func liveset() throws(DaemonFailure) -> LivesetSnapshot
-    /// Reports whether any guest runs here, is being started, or may be running.
-    func report(guestsRunning: Bool) throws(DaemonFailure)
+    /// Reports whether any guest runs here, is being started, or may be running, with the manager's beat.
+    func report(_ guests: GuestsCommand) throws(DaemonFailure)
     /// May a guest be started here now, on this order? Gives the end of this host's lease ([ACT-1]).
     func permit(epoch: UInt64, masterNumber: UInt32) throws(StartRefusal) -> MonotonicInstant
     /// Asks the daemon to leave the liveset ([LEAVE-1]).

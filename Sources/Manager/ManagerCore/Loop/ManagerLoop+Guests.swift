@@ -35,11 +35,11 @@ extension ManagerLoop {
     /// Whether a process may be in the guests' cgroup, or appear there.
     var mayRunGuests: Bool { !driver.guests().isEmpty || !homes.handStarts.isEmpty || trials.current != nil }
 
-    func listed() -> [ListedGuest] {
-        driver.guests().map { guest in
+    func listed(_ guests: [Guest]) -> [ListedGuest] {
+        guests.map { guest in
             var listed = ListedGuest(guest)
-            guard let (vm, order) = digest.own.first(where: { $0.order.orderID == listed.guest.orderID })
-            else { return listed }
+            guard let index = guest.orderID.flatMap({ digest.ownIndex[$0] }) else { return listed }
+            let (vm, order) = digest.own[index]
             listed.guest.error = supervisor.states[order.orderID]?.error
             if supervisor.awaitsReadiness(vm, order) { listed.guest.awaitsReadiness = true }
             return listed
@@ -51,12 +51,21 @@ extension ManagerLoop {
 
     func dealWithGuests() {
         if core?.agent.record?.maintenance == nil { errors["power-off"] = nil }
-        let running = listed()
-        for action in core?.actions(running) ?? earlyActions(running) {
+        let running = listed(driver.guests())
+        let begun = Set(running.compactMap(\.guest.orderID))
+        let limit = core?.agent.record?.settings.parallelStarts ?? 1
+        var starting = running.count { $0.guest.state == .starting }
+        let actions = core?.actions(running) ?? earlyActions(running)
+        hadActions = !actions.isEmpty
+        for action in actions {
             host.showLife()
             switch action {
+            case .start(let spec, let order) where starting >= limit && !begun.contains(order.orderID):
+                starts.queue(order.orderID, now: host.now())
+                wait(spec, order, "\(limit) starts are under way there, which is the limit (parallel-starts)")
             case .start(let spec, let order):
-                start(spec, order, hasBegun: running.contains { $0.guest.orderID == order.orderID })
+                start(spec, order, hasBegun: begun.contains(order.orderID))
+                starting = driver.guests().count { $0.state == .starting }
             case .adopt(let spec, let order): adopt(spec, order)
             case .stop(let vm, let grace, let why):
                 log.notice("'\(label(vm))' is asked to stop: \(why)", metadata: ["vm": label(vm)])

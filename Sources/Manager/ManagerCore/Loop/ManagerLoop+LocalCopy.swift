@@ -51,7 +51,7 @@ extension ManagerLoop {
                     $0.orderID == drift.orderID
                 })
             else { return true }
-            return core?.payloads[order.host].map { $0.report.beat != drift.ownersBeat } ?? false
+            return core?.payloads[order.host].map { $0.report.beat > drift.ownersBeat ?? 0 } ?? false
         }
         return fresh + inheritedStandIns
     }

@@ -94,12 +94,13 @@ extension ManagerLoop {
         case .restore(var backup):
             backup.vms = try backup.vms.map(check)
             let budget = core?.budget ?? RecordBudget(bytes: 0)
-            let bytes = budget.usedBytes(0, Set(backup.vms.map(\.definition)))
-            guard bytes <= budget.bytes else {
+            let bytes = budget.size(of: backup.vms.map(\.definition))
+            guard bytes <= budget.newVMBytes else {
                 throw .failed(
                     name: "import",
-                    reason: "its definitions need \(bytes) bytes, and the pool record holds \(budget.bytes);"
-                        + " import fewer VMs, or \(DefinitionRules.moreRoom)"
+                    reason:
+                        "its definitions need \(bytes) bytes, and the pool record holds \(budget.newVMBytes);"
+                        + " import fewer VMs, or \(RecordRoom.remedy)"
                 )
             }
             request.kind = .restore(backup)

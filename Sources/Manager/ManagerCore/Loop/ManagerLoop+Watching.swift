@@ -81,12 +81,11 @@ extension ManagerLoop {
         )
     }
 
-    func supervise(_ missing: MissingStorages, _ now: MonotonicInstant) {
+    func supervise(_ guests: [Guest], _ missing: MissingStorages, _ now: MonotonicInstant) {
         guard let liveset = view.liveset, liveset.isMember, liveset.poolState == .active else { return }
-        let guests = driver.guests()
-        for (vm, order) in digest.own {
-            let orderID = "\(order.orderID)"
-            guard let guest = guests.first(where: { $0.orderID == orderID }) else { continue }
+        for guest in guests {
+            guard let index = guest.orderID.flatMap({ digest.ownIndex[$0] }) else { continue }
+            let (vm, order) = digest.own[index]
             cancelMove(of: vm, order, guest)
             switch supervisor.look(observe(vm, order, guest, missing), now: now) {
             case .kill(let why):
@@ -130,9 +129,12 @@ extension ManagerLoop {
         // A path that has only vanished may still be open and working.
         let lost = guest.pause == .diskError ? missing.all : missing.failing
         // Boot files are read only at the start.
-        seen.lostDisk = vm.needs?.storages.first {
-            lost.contains($0) && (vm.needs?.disks?[$0] != nil || !$0.hasPrefix("/"))
-        }
+        seen.lostDisk =
+            lost.isEmpty
+            ? nil
+            : vm.needs?.storages.first {
+                lost.contains($0) && (vm.needs?.disks?[$0] != nil || !$0.hasPrefix("/"))
+            }
         if let disk = seen.lostDisk {
             seen.hasRefuge = hasRefuge(vm, disk)
             seen.storageLossSeconds = core?.agent.record?.settings.storageLossSeconds

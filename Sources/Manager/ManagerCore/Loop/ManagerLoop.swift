@@ -31,7 +31,7 @@ package final class ManagerLoop {
     var core: ManagerState?
     /// The current problem of each component; it is logged when it begins and when it ends.
     var errors: [String: String] = [:]
-    private let store: any RecordPort
+    let store: any RecordPort
     let host: any HostPort
     /// The generation of the statefile whose areas are open; nil before.
     private var generation: PoolGeneration?
@@ -61,9 +61,12 @@ package final class ManagerLoop {
     private var rest = RestWatch()
     var view: ManagerView
     var earlyEnds: [GuestEnd] = []
-    private var polledAt = MonotonicInstant.distantPast
-    private var readingAt = MonotonicInstant.distantPast
-    private var isReading = false
+    private(set) var polledAt = MonotonicInstant.distantPast
+    var reading = ReadingState()
+    /// A driver may need an action repeated although nothing has changed.
+    var hadActions = false
+    private var beats: [ManagerBeat?] = []
+    private var writeFailedAt = MonotonicInstant.distantPast
     /// The areas are being opened on another statefile.
     private var isMoving = false
     var nextLeaving = MonotonicInstant.distantPast
@@ -119,7 +122,12 @@ package final class ManagerLoop {
         host.showLife()
         for event in store.takeEvents() { take(event) }
         let now = host.now()
-        if now >= nextPoll {
+        let wakeUp = operators.takeWakeUp()
+        if let wakeUp {
+            reading.announced?.formUnion(wakeUp)
+            reading.begunAt = .distantPast
+        }
+        if now >= nextPoll || wakeUp != nil {
             pollDaemon(now)
             polledAt = now
         }
@@ -131,12 +139,13 @@ package final class ManagerLoop {
         runTrials(now)
         keepCopy()
         let missing = digest.needs.missing(places: tracker?.volumes ?? [:], probe: host.missingStorages)
-        supervise(missing, now)
+        let guests = driver.guests()
+        supervise(guests, missing, now)
         watchMaster(now)
         let services = operators.services
         let inputs = RestWatch.Inputs(
             liveset: view.liveset,
-            guests: listed(),
+            guests: listed(guests),
             newsCount: core?.newsCount,
             silent: core?.silentHosts,
             facts: facts(services.facts, missing),
@@ -145,10 +154,11 @@ package final class ManagerLoop {
             errors: errors
         )
         let isSettled =
-            digest.isSettled && homes.handStarts.isEmpty && homes.tasks.isEmpty && core?.hasDecided == true
+            digest.isSettled && !hadActions && homes.handStarts.isEmpty && homes.tasks.isEmpty
+            && core?.hasDecided == true
             && core?.requests.isEmpty == true && trials.tasks.isEmpty && trials.current == nil
         view.isIdle = rest.isIdle(inputs, isSettled: isSettled, now: now)
-        if view.isIdle {
+        if !rest.hasWork {
             core?.keepBeating(now: now, wallSeconds: host.wallSeconds)
         } else {
             view.busyTurns += 1
@@ -158,24 +168,11 @@ package final class ManagerLoop {
         reportGuests(now)
         exchange(now)
         publish()
-        return core == nil || isReading || isMoving ? nextPoll : min(nextPoll, nextReading)
+        return core == nil || reading.current != nil || isMoving ? nextPoll : min(nextPoll, nextReading)
     }
 
-    private var nextPoll: MonotonicInstant {
+    var nextPoll: MonotonicInstant {
         polledAt + (view.isIdle ? ManagerLoop.idleInterval : ManagerLoop.pollInterval)
-    }
-
-    /// An idle manager reads when it has asked the daemon, so that it wakes only once.
-    private var nextReading: MonotonicInstant {
-        guard view.isIdle else { return readingAt + (isHurried ? .milliseconds(100) : settings.readInterval) }
-        return readingAt < polledAt ? polledAt : nextPoll
-    }
-
-    /// A start waits for the other hosts' reports; an early one for those in the new view.
-    private var isHurried: Bool {
-        guard !awaitsReading else { return true }
-        guard let liveset = view.liveset, liveset.master == liveset.own else { return false }
-        return liveset.failed.contains { digest.earlyHosts.contains($0.row) }
     }
 
     /// What the daemon said last.
@@ -197,24 +194,27 @@ package final class ManagerLoop {
         switch event {
         case .opened(let opened):
             open(opened)
-        case .reading(let reading):
-            isReading = false
+        case .reading(let result):
+            let isComplete = reading.current.take().map { $0.scope.rows == nil } ?? false
             view.readAt = host.now()
             settle("record-reading", nil)
-            core?.learn(reading, now: host.now())
+            core?.learn(result, isComplete: isComplete, now: host.now())
             noteDamage()
         case .readingFailed(let reason):
-            isReading = false
+            (reading.current, reading.announced) = (nil, nil)
             settle("record-reading", reason)
-        case .written:
+        case .written(let sequence, let budget):
             view.writtenAt = host.now()
             settle("record-writing", nil)
-            core?.writeEnded(succeeded: true)
+            core?.writeEnded(succeeded: true, sequence: sequence)
+            core?.budget = budget
+            if core?.slotBeat != nil, errors["daemon"] == nil { log(running: mayRunGuests, hasWritten: true) }
             // Read at once, so that this host also acts on the write without delay.
-            if !view.isIdle { readingAt = .distantPast }
+            if !view.isIdle { reading.begunAt = .distantPast }
         case .writingFailed(let reason):
             settle("record-writing", reason)
             core?.writeEnded(succeeded: false)
+            writeFailedAt = host.now()
         case .waiting(let reason):
             settle("record-opening", reason)
         }
@@ -239,11 +239,9 @@ package final class ManagerLoop {
         }
         if core == nil, case .payload(_, let former) = opened.areas[opened.own] { recall(former.report) }
         (generation, view.hosts) = (opened.generation, opened.hostNames)
-        (isReading, isMoving, readingAt) = (false, false, .distantPast)
+        (reading, isMoving) = (ReadingState(checkedAt: host.now()), false)
         settle("record-place", nil)
-        let limit = opened.payloadLimit
-        // A quarter is left for reports, the ledger and growth within an entry.
-        let budget = RecordBudget(bytes: limit / 4 * 3, storedSize: opened.storedSize)
+        let budget = opened.budget
         var core =
             core
             ?? ManagerState(
@@ -255,13 +253,14 @@ package final class ManagerLoop {
             )
         core.areasChanged(keeping: view.copy?.record)
         core.budget = budget
+        core.learn(beats, now: host.now())
         if let liveset = view.liveset, isOfOpenAreas(liveset) { core.learn(liveset) }
         self.core = core
         let newest = opened.areas.compactMap { area in
             if case .payload(_, let payload) = area { payload.master?.version } else { nil }
         }.max()
         log.info(
-            "pool record open: \(view.hosts.count) areas of \(limit) bytes, newest record \(newest ?? .zero)"
+            "pool record open: \(view.hosts.count) areas, newest record \(newest ?? .zero)"
         )
     }
 
@@ -289,25 +288,26 @@ package final class ManagerLoop {
 
     private func exchange(_ now: MonotonicInstant) {
         guard core != nil, !isMoving else { return }
-        if ownsRecordArea, let write = core?.nextWrite() { store.write(write.payload) }
-        guard !isReading, now >= nextReading, let number = core?.beginReading() else { return }
-        isReading = true
-        readingAt = now
-        store.read(number)
+        if ownsRecordArea, now - writeFailedAt >= ManagerLoop.pollInterval, let write = core?.nextWrite() {
+            store.write(write.payload)
+        }
+        beginReading(now)
     }
 
     // MARK: Daemon
 
     private func pollDaemon(_ now: MonotonicInstant) {
         do throws(DaemonFailure) {
-            let liveset = try daemon.liveset()
+            var liveset = try daemon.liveset()
+            beats = Swift.exchange(&liveset.beats, with: [])
             view.daemonAnsweredAt = now
             settle("daemon", nil)
             checkName(liveset)
             if liveset.epoch != view.liveset?.epoch || liveset.hosts != view.liveset?.hosts
                 || liveset.isActingMaster != view.liveset?.isActingMaster
+                || liveset.certificates != view.liveset?.certificates
             {
-                readingAt = .distantPast
+                reading.wantAll()
             }
             // The areas may still be sought on a statefile that the pool has left.
             if generation == nil, liveset.statefile != view.liveset?.statefile {
@@ -317,6 +317,8 @@ package final class ManagerLoop {
             guard isOfOpenAreas(liveset) else { return follow(liveset) }
             if core != nil { view.hosts = liveset.hosts }
             core?.learn(liveset)
+            core?.learn(beats, now: now)
+            if let shownAt = core?.beatShownAt { view.writtenAt = view.writtenAt.map { max($0, shownAt) } }
         } catch {
             settle("daemon", error.description)
             reportedRunning = nil
@@ -334,16 +336,19 @@ package final class ManagerLoop {
     }
 
     private func reportGuests(_ now: MonotonicInstant) {
-        let running = mayRunGuests
+        let running = rest.hasWork ? mayRunGuests : reportedRunning ?? mayRunGuests
         guard running != reportedRunning || now - reportedRunningAt > ManagerLoop.retellInterval else {
             return
         }
         log(running: running)
     }
 
-    func log(running: Bool) {
+    func log(running: Bool, hasWritten: Bool? = nil) {
         do throws(DaemonFailure) {
-            try daemon.report(guestsRunning: running)
+            var command = GuestsCommand(running: running)
+            if canRead(host.now()) { command.beat = core?.slotBeat }
+            command.hasWritten = hasWritten
+            try daemon.report(command)
             (reportedRunning, reportedRunningAt) = (running, host.now())
         } catch {
             reportedRunning = nil
@@ -355,7 +360,7 @@ package final class ManagerLoop {
     private func decide(_ inputs: RestWatch.Inputs, _ now: MonotonicInstant) {
         core?.answers = inputs.answers
         core?.hypervisor = hypervisor
-        let running = listed()
+        let running = listed(driver.guests())
         core?.facts = inputs.facts
         for (shutOut, answer) in shutOuts?.takeAnswers() ?? [] { core?.take(answer, to: shutOut, now: now) }
         core?.turn(running, totalMiB: driver.totalMiB, now: now, wallSeconds: host.wallSeconds)
@@ -378,7 +383,8 @@ package final class ManagerLoop {
     package func publish() {
         (view.core, view.errors, view.turnedAt) = (core, errors, host.now())
         view.hasStandIn = trials.current != nil
-        (view.guests, view.totalMiB) = (driver.guests().map { RunningGuest($0) }, driver.totalMiB)
+        view.totalMiB = driver.totalMiB
+        if rest.hasWork { view.guests = driver.guests().map { RunningGuest($0) } }
         operators.publish(view)
     }
 

@@ -6,6 +6,9 @@ package protocol OperatorPort: AnyObject {
     var services: ServiceView { get }
     /// Removes the requests to hosts, and up to `count` of the oldest requests to the master.
     func takeInbox(most count: Int) -> [HostRequest]
+    /// The rows whose areas have changed, if the daemon has woken the manager since the last call.
+    func takeWakeUp() -> Set<Int>?
+
     func settle(_ answer: HostAnswer)
     func publish(_ view: ManagerView)
 }

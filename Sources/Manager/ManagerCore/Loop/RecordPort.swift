@@ -4,10 +4,10 @@ package import PoolModel
 ///
 /// No call blocks; results arrive as events.
 package protocol RecordPort: AnyObject {
-    /// Asks for a reading of all areas.
+    /// Asks for a reading; areas outside `scope` are shown as they were last read or written.
     ///
     /// Its event carries `number`.
-    func read(_ number: UInt64)
+    func read(_ number: UInt64, _ scope: ReadingScope)
     /// Asks for a write of this host's area.
     ///
     /// At most one write is in flight.
@@ -29,7 +29,7 @@ package enum RecordEvent: Sendable {
     /// A reading failed.
     case readingFailed(String)
     /// The write that was asked for is on the medium.
-    case written
+    case written(sequence: UInt64, RecordBudget)
     /// The write that was asked for failed; it may have landed.
     case writingFailed(String)
     /// The areas cannot be opened yet, for this reason; it is tried again.
@@ -44,10 +44,8 @@ package struct OpenedAreas: Sendable {
     package var own: Int
     /// The content of the areas.
     package var areas: [AreaContent]
-    /// The capacity of this host's area, in bytes.
-    package var payloadLimit: Int
-    /// How much of that capacity some bytes take.
-    package var storedSize: @Sendable ([UInt8]) -> Int = { $0.count }
+    /// The room in this host's area.
+    package var budget: RecordBudget
     /// The generation of the statefile.
     package var generation: PoolGeneration
 
@@ -55,13 +53,13 @@ package struct OpenedAreas: Sendable {
         hostNames: [String],
         own: Int,
         areas: [AreaContent],
-        payloadLimit: Int,
+        budget: RecordBudget,
         generation: PoolGeneration
     ) {
         self.hostNames = hostNames
         self.own = own
         self.areas = areas
-        self.payloadLimit = payloadLimit
+        self.budget = budget
         self.generation = generation
     }
 

@@ -17,6 +17,9 @@ struct RestWatch {
     }
 
     private var last: Inputs?
+    private var wasWaiting = true
+    /// The last turn that was judged can have another result than the one before.
+    private(set) var hasWork = true
     private var busyAt = MonotonicInstant.distantPast
 
     /// One change is usually followed by others, which should not wait for an idle manager.
@@ -27,9 +30,9 @@ struct RestWatch {
         let isCalm = inputs.liveset.map {
             $0.poolState == .active && $0.isMember && $0.liveset.isSubset(of: $0.storageLive)
         }
-        if inputs != last || !isSettled || isCalm != true || !inputs.errors.isEmpty {
-            (last, busyAt) = (inputs, now)
-        }
+        let isWaiting = !isSettled || isCalm != true || !inputs.errors.isEmpty
+        hasWork = exchange(&wasWaiting, with: isWaiting) || isWaiting || inputs != last
+        if hasWork { (last, busyAt) = (inputs, now) }
         return now - busyAt > RestWatch.alertness
     }
 }
@@ -42,6 +45,8 @@ struct RecordDigest {
     private(set) var resting: [VMEntry] = []
     /// The VMs with an order for this host.
     private(set) var own: [(vm: VMEntry, order: StartOrder)] = []
+    /// Where each order is in `own`, by the name that drivers know.
+    private(set) var ownIndex: [String: Int] = [:]
     /// The VMs that are held until this host has reported about their last run.
     private(set) var unreported: [(vm: VMEntry, order: StartOrder)] = []
     private(set) var checkedFrom = RecordVersion.zero
@@ -60,6 +65,7 @@ struct RecordDigest {
         (version, needs) = (record.version, PoolNeeds(record))
         resting = record.vms.filter { $0.home?.host == host && !$0.startOrders.contains { $0.host == host } }
         own = record.vms.flatMap { vm in vm.startOrders.filter { $0.host == host }.map { (vm, $0) } }
+        ownIndex = Dictionary(own.indices.map { ("\(own[$0].order.orderID)", $0) }) { first, _ in first }
         unreported = record.vms.compactMap { vm in
             vm.unreportedOrder.flatMap { $0.host == host ? (vm, $0) : nil }
         }

@@ -84,6 +84,8 @@ package struct AgentReport: Codable, Hashable, Sendable {
     package var facts: HostFacts?
     /// Nil from a manager of an earlier version.
     package var hypervisor: HypervisorReport?
+    /// Its manager reads format 2 of the record areas.
+    package var readsLogs: Bool?
 
     /// Creates an empty value.
     package init(host: Int, boot: String) {

@@ -11,7 +11,7 @@ package struct Ledger: Codable, Hashable, Sendable {
     /// The maximum number of lines kept; the oldest go first.
     package static let limit = 512
     /// The lines, oldest first.
-    package private(set) var entries: [LedgerEntry] = []
+    package internal(set) var entries: [LedgerEntry] = []
     /// How many lines were ever written.
     package private(set) var count: UInt64 = 0
     /// Nil before the first start, and after a master of an earlier version.
@@ -58,17 +58,14 @@ package struct Ledger: Codable, Hashable, Sendable {
     /// Drops old lines for which a newer line has the same kind and VM.
     private mutating func dropSuperseded() {
         guard entries.count > Ledger.newestCount else { return }
-        struct Topic: Hashable {
-            let vm: String
-            let kind: LedgerKind
+        func isSame(_ one: Int, _ other: Int) -> Bool {
+            entries[one].kind == entries[other].kind && entries[one].vm == entries[other].vm
         }
-        var reported: Set<Topic> = []
-        var kept: [LedgerEntry] = []
-        for (age, entry) in entries.reversed().enumerated() {
-            let isNewest = reported.insert(Topic(vm: entry.vm, kind: entry.kind)).inserted
-            if isNewest || age < Ledger.newestCount { kept.append(entry) }
-        }
-        entries = kept.reversed()
+        // One line has just become old, and one has just been added.
+        let (aged, newest) = (entries.count - Ledger.newestCount - 1, entries.count - 1)
+        let superseded = (0..<aged).first { isSame($0, newest) }
+        if (aged + 1...newest).contains(where: { isSame($0, aged) }) { entries.remove(at: aged) }
+        if let superseded { entries.remove(at: superseded) }
     }
 
     mutating func rename(_ vm: String, to newName: String) {

@@ -39,6 +39,8 @@ package struct PoolRecord: Codable, Hashable, Sendable {
     package var takenChanges: [Int: UInt64]?
     /// The last VMs that have left the pool, oldest first.
     package var released: [ReleasedVM]?
+    /// It is stored in format 2, which every host can read; a pool never goes back ([REC-5]).
+    package var isLogged: Bool?
 
     /// The record of a pool that has no VM yet.
     package init(version: RecordVersion, master: Int, masterNumber: UInt32) {
@@ -56,7 +58,9 @@ package struct PoolRecord: Codable, Hashable, Sendable {
         return guest.uuid.flatMap(vm(uuid:))
     }
 
-    package func vm(uuid: String) -> VMEntry? { vms.first { $0.uuid == uuid } }
+    package func vm(uuid: String) -> VMEntry? {
+        vms.indices.first { vms[$0].needs?.uuid == uuid }.map { vms[$0] }
+    }
 
     /// Whether the pool has this VM of a backup already, possibly under another name.
     func has(_ request: Registration) -> Bool {
@@ -72,12 +76,17 @@ package struct PoolRecord: Codable, Hashable, Sendable {
 
     /// The VMs are in the order of their names.
     private func index(of name: String) -> Int? {
+        let place = place(of: name)
+        return place < vms.count && vms[place].name == name ? place : nil
+    }
+
+    private func place(of name: String) -> Int {
         var (low, high) = (0, vms.count)
         while low < high {
             let middle = (low + high) / 2
             if vms[middle].name < name { low = middle + 1 } else { high = middle }
         }
-        return low < vms.count && vms[low].name == name ? low : nil
+        return low
     }
 
     /// The definition of a VM; nil when it is missing or does not fit its hash.
@@ -97,8 +106,7 @@ package struct PoolRecord: Codable, Hashable, Sendable {
         precondition(vm(entry.name) == nil, "a VM is registered once")
         definitions[entry.definitionHash] = definition
         released?.removeAll { $0.uuid == entry.uuid }
-        let place = vms.firstIndex { $0.name > entry.name } ?? vms.endIndex
-        vms.insert(entry, at: place)
+        vms.insert(entry, at: place(of: entry.name))
     }
 
     /// Forgets a VM, and its definition when no other uses it.
@@ -131,6 +139,41 @@ package struct PoolRecord: Codable, Hashable, Sendable {
             (vm.definitionHash, vm.needs) = (hash, new.needs)
         }
         dropUnusedDefinitions()
+    }
+
+    /// Takes the VMs of `other`, with some replaced, added, or removed by nil.
+    mutating func takeVMs(
+        of other: PoolRecord?,
+        replacing entries: [String: VMEntry?],
+        adding texts: [String: String]
+    ) {
+        (vms, definitions) = (other?.vms ?? [], other?.definitions ?? [:])
+        var (added, removed) = ([VMEntry](), Set<String>())
+        for (name, entry) in entries {
+            switch (entry, index(of: name)) {
+            case (let entry?, let index?): vms[index] = entry
+            case (let entry?, nil): added.append(entry)
+            case (nil, _): removed.insert(name)
+            }
+        }
+        if !removed.isEmpty { vms.removeAll { removed.contains($0.name) } }
+        if !added.isEmpty { vms = (vms + added).sorted { $0.name < $1.name } }
+        guard !texts.isEmpty || !removed.isEmpty else { return }
+        definitions.merge(texts) { $1 }
+        dropUnusedDefinitions()
+    }
+
+    /// Throws unless the rest of the manager can rely on the record's rows and order.
+    package func check(hostCount: Int) throws(RecordError) {
+        for index in vms.indices {
+            let name = vms[index].name
+            if let order = vms[index].startOrders.first(where: { !(0..<hostCount).contains($0.host) }) {
+                throw .malformed("\(name) has a start order for row \(order.host) of \(hostCount)")
+            }
+            guard index == 0 || vms[index - 1].name < name else {
+                throw .malformed("\(name) appears twice in the record, or out of order")
+            }
+        }
     }
 
     private mutating func dropUnusedDefinitions() {

@@ -1,9 +1,15 @@
+package import ManagerAPI
+
 /// The space that definitions and entries may use in a record area.
 package struct RecordBudget: Sendable {
-    /// What one VM takes in the compressed record besides its definition, at most.
-    private static let entryBytes = 512
-
+    /// Changes of VMs may fill all of it, and new VMs `newVMBytes`.
     let bytes: Int
+    /// What one VM takes besides its definition.
+    package var entryBytes = RecordRoom.stateBytes
+    /// Definitions need at least this many times their size, so that there is room to replace them.
+    package var definitionFactor = 1
+    /// The definitions that the area holds, by hash, and the bytes that they take there.
+    package var stored: (definitions: [String: String], bytes: Int) = ([:], 0)
     private let storedSize: @Sendable ([UInt8]) -> Int
 
     /// `storedSize` says how much room some bytes take in the area; the core itself cannot compress.
@@ -11,8 +17,26 @@ package struct RecordBudget: Sendable {
         (self.bytes, self.storedSize) = (bytes, storedSize)
     }
 
+    var newVMBytes: Int { RecordRoom.limitBytes(ofArea: bytes) }
+
+    /// What `record` takes with `vmCount` further VMs and these further definitions.
+    func usedBytes(_ record: PoolRecord, adding vmCount: Int = 0, _ texts: [String] = []) -> Int {
+        let unstored = record.definitions.lazy.filter { stored.definitions[$0.key] == nil }.map(\.value)
+        let definitions = stored.bytes + size(of: Array(unstored) + texts)
+        return max((record.vms.count + vmCount) * entryBytes + definitions, definitions * definitionFactor)
+    }
+
     /// Definitions are much alike, and compressed together.
-    func usedBytes(_ vmCount: Int, _ definitions: Set<String>) -> Int {
-        vmCount * Self.entryBytes + storedSize(Array(definitions.sorted().joined(separator: "\n").utf8))
+    func size(of texts: [String]) -> Int {
+        texts.isEmpty ? 0 : storedSize(Array(texts.sorted().joined(separator: "\n").utf8))
+    }
+
+    package func room(for record: PoolRecord) -> RecordRoom {
+        RecordRoom(
+            vmCount: record.vms.count,
+            usedBytes: usedBytes(record),
+            areaBytes: bytes,
+            usualBytes: entryBytes + RecordRoom.usualDefinitionBytes
+        )
     }
 }

@@ -1,15 +1,16 @@
+import ManagerAPI
+
 /// The content of a host's record area: its report, and the newest pool record that it wrote.
 ///
-/// It is JSON, so that later versions can add fields. A large payload is compressed, so that a thousand VMs
-/// fit (docs/FORMATS.md).
+/// Format 1 stores it as one JSON text, and format 2 as items (docs/FORMATS.md).
 package struct RecordPayload: Codable, Hashable, Sendable {
-    /// The format that this code writes; a reader refuses a higher one.
+    /// The version of that JSON text; a reader refuses a higher one.
     package static let currentFormat = 1
     /// The format it was written in.
     package var format = RecordPayload.currentFormat
     /// The host's own report.
     package var report: AgentReport
-    /// The record, if this host was ever master.
+    /// The newest record that the host has written or adopted; a reader may skip one that is out of date.
     package var master: PoolRecord?
 
     /// Whether only the sign of life differs from `other`.
@@ -17,6 +18,35 @@ package struct RecordPayload: Codable, Hashable, Sendable {
         var report = report
         (report.beat, report.beatWallSeconds) = (other.report.beat, other.report.beatWallSeconds)
         return master?.version == other.master?.version && report == other.report
+    }
+
+    /// Leaves out something that can wait for a later write; false if there is nothing.
+    ///
+    /// VMs and orders are never left out. `size` measures a request in bytes.
+    package mutating func shed(size: (HostRequest) -> Int) -> Bool {
+        let sizes = report.requests.map(size)
+        let drifts = report.hypervisor?.drifts.enumerated().filter { $1.definition != nil } ?? []
+        if let largest = sizes.indices.max(by: { sizes[$0] < sizes[$1] }),
+            sizes[largest] > 4096 || drifts.isEmpty
+        {
+            report.requests.remove(at: largest)
+        } else if report.answers?.contains(where: { $0.audit != nil }) == true {
+            report.answers?.removeAll { $0.audit != nil }
+        } else if !drifts.isEmpty {
+            for (index, _) in drifts.dropFirst(drifts.count / 2) { report.hypervisor?.drifts[index].shed() }
+        } else if report.hypervisor?.edits.popLast() != nil {
+            // No start may go ahead without the edit.
+            report.hypervisor?.checked = .zero
+        } else if report.hypervisor?.inspection.obstacles.isEmpty == false {
+            report.hypervisor?.inspection.obstacles = [:]
+        } else if report.hypervisor?.homes?.others != nil {
+            report.hypervisor?.homes?.others = nil
+        } else if report.hypervisor?.inspection.homes != nil {
+            report.hypervisor?.inspection.homes = nil
+        } else {
+            return false
+        }
+        return true
     }
 
     /// The payload of these parts.

@@ -45,16 +45,20 @@ extension ReportBuilder {
                 seconds = end
                 continue
             }
-            seconds += Self.startSeconds
-            delayEnds.formUnion(started.map { seconds + $0.vm.spec.startDelaySeconds })
+            delayEnds.formUnion(
+                started.map { seconds + $0.turn * Self.startSeconds + $0.vm.spec.startDelaySeconds }
+            )
             let own = started.filter { open.remove($0.vm.name) != nil }
-            if !own.isEmpty { wave += 1 }
-            report.restarts += own.map { vm, host in
+            defer {
+                seconds += (started.last?.turn ?? 0) * Self.startSeconds
+                wave += own.last?.turn ?? 0
+            }
+            report.restarts += own.map { vm, host, turn in
                 HostLossReport.Restart(
                     vm: vm.name,
                     target: name(host),
-                    wave: wave,
-                    afterSeconds: seconds,
+                    wave: wave + turn,
+                    afterSeconds: seconds + turn * Self.startSeconds,
                     hasReadinessCheck: vm.spec.policy?.ready?.isEmpty == false
                 )
             }
@@ -81,17 +85,21 @@ extension ReportBuilder {
 
     /// Marks the VMs that this transaction ordered as running, and returns them with their hosts.
     private func assumeStarts(_ transaction: inout RecordTransaction, _ decider: inout RestartDecider)
-        -> [(vm: VMEntry, host: Int)]
+        -> [(vm: VMEntry, host: Int, turn: Int)]
     {
-        var started: [(vm: VMEntry, host: Int)] = []
-        let end = transaction.input.now + .milliseconds(Self.startSeconds * 1000)
+        var started: [(vm: VMEntry, host: Int, turn: Int)] = []
+        var counts: [Int: Int] = [:]
         for case .order(let name, let startOrder) in transaction.changes {
             guard let vm = transaction.record.vm(name) else { continue }
+            let turn =
+                counts[startOrder.host, default: 0] / max(transaction.record.settings.parallelStarts, 1) + 1
+            counts[startOrder.host, default: 0] += 1
+            let end = transaction.input.now + .milliseconds(turn * Self.startSeconds * 1000)
             decider.pacing.running(name, delay: .milliseconds(vm.spec.startDelaySeconds * 1000), now: end)
-            started.append((vm, startOrder.host))
+            started.append((vm, startOrder.host, turn))
         }
         Self.completeStarts(&transaction.record)
-        return started
+        return started.sorted { $0.turn < $1.turn }
     }
 
     private static func completeStarts(_ record: inout PoolRecord) {

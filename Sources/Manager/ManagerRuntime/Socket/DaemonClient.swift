@@ -24,8 +24,8 @@ package final class DaemonClient: DaemonPort, ServiceDaemonPort {
     }
 
     /// `guests`.
-    package func report(guestsRunning: Bool) throws(DaemonFailure) {
-        _ = try call(GuestsCommand(running: guestsRunning))
+    package func report(_ guests: GuestsCommand) throws(DaemonFailure) {
+        _ = try call(guests)
     }
 
     /// `leave`.

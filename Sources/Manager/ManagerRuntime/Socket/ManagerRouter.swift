@@ -22,6 +22,10 @@ package enum ManagerRouter {
         addPool(&router, shared)
         addHomes(&router, shared)
         addSettings(&router, shared, formerAlerts: formerAlerts)
+        router.on(WakeCommand.self) { command, _ throws(AdminFailure) in
+            shared.wake(for: command.rows)
+            return Accepted(message: "awake")
+        }
         router.on(VMListCommand.self) { _, _ throws(AdminFailure) in try reports(shared).assumingArmed.list()
         }
         router.on(HostListCommand.self) { _, _ throws(AdminFailure) in

@@ -1,6 +1,6 @@
 import CLZ4
 
-/// The LZ4 block format, so that the record of a thousand VMs fits into one area.
+/// The LZ4 block format, in which format 1 compresses a record area.
 enum LZ4Block {
     /// The corresponding C function is `LZ4_compress_default`.
     static func compress(_ input: [UInt8]) -> [UInt8] {

@@ -30,10 +30,10 @@ struct RecordOpening: ~Copyable {
 
     /// Continues from where the last attempt ended.
     mutating func attempt() -> Outcome {
-        do throws(RecordMediumError) {
+        do throws(RecordError) {
             let now = BootClock().now()
             if staleWrites == nil {
-                let device = try RecordMedium.device(source)
+                let device = try RecordSession.device(source)
                 let bound = source.formerWritesBound(device.facts)
                 staleWrites = StaleWriteGuard(lockPath: lockPath, bound: bound)
             }
@@ -41,17 +41,17 @@ struct RecordOpening: ~Copyable {
             let medium = try opened()
             // Reading also services the paths that are not taken over yet.
             let areas = try medium.readAreas()
-            guard staleWrites?.isOver(now: now, openPath: medium.pathOfFormerWrites) == true else {
+            guard staleWrites?.isOver(now: now, openPath: medium.session.pathOfFormerWrites) == true else {
                 return obstacle
             }
-            if let lives = staleWrites.take() { medium.hold(lives) }
+            medium.session.staleWrites = staleWrites.take()
             return .opened(medium, areas)
         } catch {
             return .waiting(error.description)
         }
     }
 
-    private mutating func opened() throws(RecordMediumError) -> RecordMedium {
+    private mutating func opened() throws(RecordError) -> RecordMedium {
         if let medium { return medium }
         let made = try RecordMedium(source: source, hostName: hostName, keys: keys)
         medium = made

@@ -2,6 +2,7 @@ package import LinuxPlatform
 package import ManagerCore
 import PoolModel
 package import Statefile
+import StatefileLayout
 import Synchronization
 
 /// The storage thread of the manager: one reading and one write at a time, each on demand.
@@ -10,7 +11,7 @@ import Synchronization
 /// sure that no write of a former run or boot can land any more ([VIEW-3]).
 package final class RecordStore: RecordPort, Sendable {
     private struct Jobs {
-        var reading: UInt64?
+        var reading: (number: UInt64, scope: ReadingScope)?
         var write: RecordPayload?
         var events: [RecordEvent] = []
         /// Where the areas are now, when the pool has moved.
@@ -64,9 +65,9 @@ package final class RecordStore: RecordPort, Sendable {
         jobs.withLock { ($0.write, $0.reading) = (nil, nil) }
     }
 
-    /// Asks for a reading of all areas; its event carries `number`.
-    package func read(_ number: UInt64) {
-        jobs.withLock { $0.reading = number }
+    /// Asks for a reading; its event carries `number`.
+    package func read(_ number: UInt64, _ scope: ReadingScope) {
+        jobs.withLock { $0.reading = (number, scope) }
         ownWaker.wake()
     }
 
@@ -104,14 +105,13 @@ package final class RecordStore: RecordPort, Sendable {
         while jobs.withLock({ $0.place == nil }) {
             switch opening.attempt() {
             case .opened(let medium, let areas):
-                var opened = OpenedAreas(
+                let opened = OpenedAreas(
                     hostNames: medium.hostNames,
-                    own: medium.own.row,
+                    own: medium.own,
                     areas: areas,
-                    payloadLimit: medium.payloadLimit,
-                    generation: medium.generation
+                    budget: medium.budget,
+                    generation: medium.session.header.generation
                 )
-                opened.storedSize = { LZ4Block.compress($0).count }
                 // Drop the jobs for the previous areas.
                 jobs.withLock { ($0.write, $0.reading) = (nil, nil) }
                 log(.opened(opened))
@@ -134,16 +134,19 @@ package final class RecordStore: RecordPort, Sendable {
             }
             guard write != nil || reading != nil else { return }
             if let write {
-                do throws(RecordMediumError) {
-                    try medium.write(write)
-                    log(.written)
+                do throws(RecordError) {
+                    log(.written(sequence: try medium.write(write), medium.budget))
                 } catch {
                     log(.writingFailed(error.description))
                 }
             }
             if let reading {
-                do throws(RecordMediumError) {
-                    log(.reading(AreaReading(number: reading, areas: try medium.readAreas())))
+                do throws(RecordError) {
+                    log(
+                        .reading(
+                            AreaReading(number: reading.number, areas: try medium.readAreas(reading.scope))
+                        )
+                    )
                 } catch {
                     log(.readingFailed(error.description))
                 }

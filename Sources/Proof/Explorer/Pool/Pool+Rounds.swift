@@ -80,6 +80,12 @@ extension Pool {
         result.slotsRead = sight.succeeded
         result.ballotsRead = sight.succeeded && request.readsBallots
         (result.slots, result.ballots) = (sight.slots, sight.ballots)
+        // Rows that were not read show what a new statefile has, however much has happened there.
+        for unread in result.slots.indices.dropFirst(Int(request.rowLimit)) {
+            (result.slots[unread], result.ballots[unread]) = (
+                formatted.slots[unread], formatted.ballots[unread]
+            )
+        }
         (result.unsettledSubBlocks, result.formerLivesSettled) = (0, true)
         for write in state.lateWrites where write.host == host.row {
             if write.run != host.run { result.formerLivesSettled = false }

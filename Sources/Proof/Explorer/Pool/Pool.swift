@@ -64,6 +64,7 @@ final class Pool {
     /// Hosts without power and a freshly formatted statefile.
     init(hostCount: Int, mutation: Mutation = Mutation()) {
         state = ExploredPoolState(hostCount: hostCount)
+        formatted = state
         runs = Array(repeating: nil, count: hostCount)
         orders = (0..<hostCount).map { Orders(own: HostIndex($0)) }
         results = (0..<hostCount).map { _ in RoundResult(hostCount: hostCount) }
@@ -82,6 +83,9 @@ final class Pool {
             return settings
         }
     }
+
+    /// The state before any host has booted.
+    let formatted: ExploredPoolState
 
     var now: MonotonicInstant { state.now }
 

@@ -73,6 +73,7 @@ extension World {
         case .spoilRecord:
             if hosts.indices.contains(where: { $0 != row && record(in: $0)?.vms.count == vmNames.count }) {
                 disk.areas[row] = .damaged("simulated damage")
+                disk.pages.spoil(row)
             }
         }
         wakeManagers()

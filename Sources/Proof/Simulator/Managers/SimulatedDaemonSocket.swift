@@ -40,9 +40,9 @@ final class SimulatedDaemonSocket: DaemonPort {
         let run = try answeringRun()
         let status = run.engineLoop.status()
         host.changes?.follow(status)
-        var liveset = LivesetSnapshot(
-            LivesetReport(status, hosts: world.hostNames(on: host), isFencing: run.isFencing)
-        )
+        var report = LivesetReport(status, hosts: world.hostNames(on: host), isFencing: run.isFencing)
+        report.take(run.round.statistics.beats)
+        var liveset = LivesetSnapshot(report)
         if let count = host.changes?.inUse.recovery?.count {
             (liveset.recoveries, liveset.generation) = (
                 count, PoolGeneration(UInt128(1 + (world.pool?.formatCount ?? 0))).uuid
@@ -52,17 +52,25 @@ final class SimulatedDaemonSocket: DaemonPort {
         return liveset
     }
 
-    func report(guestsRunning: Bool) throws(DaemonFailure) {
+    func report(_ guests: GuestsCommand) throws(DaemonFailure) {
         guard host.rehearsal == nil else { return }
         let run = try answeringRun()
-        run.guestLedger.managerReported(running: guestsRunning)
+        run.guestLedger.managerReported(running: guests.running)
+        if let beat = guests.beat { run.round.beat = beat }
+        if guests.hasWritten == true {
+            // One datagram in four is lost, so that the slots must carry the news.
+            let peers = world.all.without(host.index).subtracting(world.fabric.unreachable(from: host.index))
+            for peer in peers.map({ world.hosts[$0.row] }) where !world.managerRandom.oneIn(4) {
+                peer.wakeUp = (peer.wakeUp ?? []).union([host.index.row])
+            }
+        }
         if world.mayRunGuests(host) != run.reportedGuests { world.reportGuests(host) }
     }
 
     func permit(epoch: UInt64, masterNumber: UInt32) throws(StartRefusal) -> MonotonicInstant {
         do {
             // The engine learns of the guest first, so that it cannot leave or disarm unaware of it.
-            try report(guestsRunning: true)
+            try report(GuestsCommand(running: true))
             world.runNow(.engine, of: host)
             let run = try answeringRun()
             let command = PermitStartCommand(epoch: epoch, masterIncarnation: masterNumber)

@@ -51,6 +51,8 @@ final class SimulatedOperator: OperatorPort {
 
     var services: ServiceView { servicePorts?.published ?? ServiceView() }
 
+    func takeWakeUp() -> Set<Int>? { host.wakeUp.take() }
+
     func settle(_ answer: HostAnswer) {
         guard let name = hooked.removeValue(forKey: answer.id) else { return unanswered -= 1 }
         // Nothing fences a host that is not armed, so random faults would break the oracles for such a guest.

@@ -2,23 +2,18 @@ import ManagerAPI
 import ManagerCore
 import PoolChange
 import PoolModel
+import RecordStorage
+import RuntimeFakes
 
 /// The storage thread of one manager run: one I/O at a time, over its host's storage path.
 ///
-/// Areas hold values instead of bytes. An area has several copies, so a torn write leaves the previous copy
-/// in force, and a late write counts only while its sequence is the highest. RecordMediumTests checks the
-/// bytes.
+/// It runs the shipped `RecordAreas` over the bytes of `RecordPages`.
 final class SimulatedRecordStore: RecordPort {
-    struct Write {
-        let sequence: UInt64
-        let payload: RecordPayload
-    }
-
     private enum Job {
         case open
-        /// Rows are read one after the other. `first` has those that were read at the beginning.
-        case read(UInt64, first: [AreaContent])
-        case write(Write)
+        /// Rows are read one after the other. The scope has those that were not read at the beginning.
+        case read(UInt64, ReadingScope)
+        case write(RecordPayload)
     }
 
     private unowned let world: World
@@ -27,10 +22,13 @@ final class SimulatedRecordStore: RecordPort {
     private var job: Job?
     private var deadline: Int64 = 0
     private var nextWrite: RecordPayload?
-    private var nextReading: UInt64?
+    private var nextReading: (UInt64, ReadingScope)?
     private var events: [RecordEvent] = []
-    private var sequence: UInt64 = 0
+    private let device: SimulatedRecordDevice
+    private var areas: RecordAreas<SumAuthenticator>
     private var isStarted = false
+    /// The path worked when the job began; a write reads its area first.
+    private var hasIssuedWrite = false
     /// The `formatCount` of the statefile whose areas it has opened; nil before that.
     private var opened: Int?
     private var formatCount: Int { world.pool?.formatCount ?? 0 }
@@ -39,6 +37,8 @@ final class SimulatedRecordStore: RecordPort {
 
     init(of host: SimulatedHost, in world: World) {
         (self.host, self.world, run) = (host, world, host.managerRun)
+        device = SimulatedRecordDevice(of: host, in: world)
+        areas = world.recordAreas(of: host, over: device)
     }
 
     func start() {
@@ -47,8 +47,8 @@ final class SimulatedRecordStore: RecordPort {
         begin(.open)
     }
 
-    func read(_ number: UInt64) {
-        nextReading = number
+    func read(_ number: UInt64, _ scope: ReadingScope) {
+        nextReading = (number, scope)
         beginNext()
     }
 
@@ -74,13 +74,10 @@ final class SimulatedRecordStore: RecordPort {
     ///
     /// A write either tears, or lands later.
     func abandon() {
-        guard case .write(let write) = job.take(), opened == formatCount,
-            world.managerRandom.oneIn(world.settings.storage.lateWriteLandsOneIn)
-        else { return }
-        let at =
-            world.time + world.managerRandom.span(.zero, world.settings.storage.latestLanding).nanoseconds
-        host.lateRecordWrites[at, default: []].append(write)
-        world.queue.schedule(.recordWriteLands, at: at, host: host.place)
+        guard case .write(let payload) = job.take(), opened == formatCount, hasIssuedWrite else { return }
+        device.job = (payload, fails: true)
+        _ = try? areas.write(payload)
+        world.checkArea(of: host)
     }
 
     /// Completes the I/O in flight.
@@ -93,7 +90,10 @@ final class SimulatedRecordStore: RecordPort {
         // The quarantine of [VIEW-3].
         if case .open = job {
             waits =
-                !world.logIn(host, done: &logins) || host.path != .healthy || !host.lateRecordWrites.isEmpty
+                !world.logIn(host, done: &logins) || host.path != .healthy
+                || (world.hosts + world.clones).contains {
+                    $0.index == host.index && !$0.lateRecordWrites.isEmpty
+                }
         }
         guard !waits else {
             schedule(after: .milliseconds(500))
@@ -105,60 +105,59 @@ final class SimulatedRecordStore: RecordPort {
         switch job {
         case .open:
             (opened, nextWrite, nextReading) = (formatCount, nil, nil)
+            areas = world.recordAreas(of: host, over: device)
             events.append(
                 .opened(
                     OpenedAreas(
                         hostNames: world.hostNames(on: host),
                         own: host.index.row,
-                        areas: areas(),
-                        payloadLimit: 1 << 20,
+                        areas: read(ReadingScope()),
+                        budget: areas.budget,
                         generation: PoolGeneration(UInt128(1 + formatCount))
                     )
                 )
             )
         case .read where fails: events.append(.readingFailed("simulated read error"))
-        case .read(let number, let first):
-            events.append(
-                .reading(AreaReading(number: number, areas: first + areas().dropFirst(first.count)))
-            )
-        case .write where fails:
+        case .read(let number, let scope):
+            events.append(.reading(AreaReading(number: number, areas: read(scope))))
+        case .write where fails || world.managerRandom.oneIn(world.recordWritesFailOneIn):
             abandon()
             events.append(.writingFailed("simulated write error"))
-        case .write(let write):
-            world.land(write, of: host)
-            events.append(.written)
+        case .write(let payload):
+            device.job = (payload, fails: false)
+            do throws(RecordError) {
+                events.append(.written(sequence: try areas.write(payload), areas.budget))
+            } catch {
+                events.append(.writingFailed(error.description))
+            }
+            if world.managerRandom.oneIn(32) { world.checkArea(of: host) }
         }
         self.job = nil
         beginNext()
         return true
     }
 
-    /// The areas of the rows that this host's configuration has.
-    private var knownAreas: [AreaContent] {
-        Array(world.disk(of: host).areas.prefix(host.changes?.inUse.rowsUsed ?? .max))
-    }
+    /// The rows that this host's configuration has.
+    private var rowCount: Int { min(world.hostNames.count, host.changes?.inUse.rowsUsed ?? .max) }
 
-    /// The areas as they are now.
-    ///
-    /// Like `RecordMedium`, the store continues from the sequence that it reads.
-    private func areas() -> [AreaContent] {
-        let areas = knownAreas
-        switch areas[host.index.row] {
-        case .blank: break
-        case .payload(let found, _): sequence = max(sequence, found)
-        case .damaged: sequence = max(sequence, UInt64(world.time))
+    private func read(_ scope: ReadingScope) -> [AreaContent] {
+        do throws(RecordError) { return try areas.read(scope, rowCount: rowCount) } catch {
+            preconditionFailure("a reading that takes no time cannot fail: \(error)")
         }
-        return areas
     }
 
     private func beginNext() {
         guard job == nil else { return }
         if let payload = nextWrite.take() {
-            sequence += 1
-            begin(.write(Write(sequence: sequence, payload: payload)))
-        } else if let number = nextReading.take() {
-            let count = host.path == .healthy ? world.managerRandom.below(world.hosts.count + 1) : 0
-            begin(.read(number, first: Array(knownAreas.prefix(count))))
+            hasIssuedWrite = host.path == .healthy
+            begin(.write(payload))
+        } else if case (let number, var scope)? = nextReading.take() {
+            let isOpen = host.path == .healthy && opened == formatCount
+            let count = isOpen ? world.managerRandom.below(rowCount + 1) : 0
+            let rows = scope.rows ?? Set(0..<HostIndex.limit)
+            scope.rows = rows.filter { $0 >= count }
+            if scope.rows != rows { _ = read(ReadingScope(rows: rows.filter { $0 < count })) }
+            begin(.read(number, scope))
         }
     }
 
@@ -175,23 +174,5 @@ final class SimulatedRecordStore: RecordPort {
             host: host.place,
             run: run
         )
-    }
-}
-
-extension World {
-    func land(_ write: SimulatedRecordStore.Write, of host: SimulatedHost) {
-        var isNews = true
-        if case .payload(let sequence, let old) = disk(of: host).areas[host.index.row] {
-            guard write.sequence > sequence else { return }
-            isNews = !write.payload.saysTheSame(as: old)
-        }
-        disk(of: host).areas[host.index.row] = .payload(sequence: write.sequence, write.payload)
-        guard isNews else { return }
-        checkWritten(write.payload, by: host)
-        wakeManagers()
-    }
-
-    func landLateRecordWrites(of host: SimulatedHost) {
-        for write in host.lateRecordWrites.removeValue(forKey: time) ?? [] { land(write, of: host) }
     }
 }

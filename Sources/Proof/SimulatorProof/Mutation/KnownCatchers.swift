@@ -107,6 +107,7 @@
             case .localCopyIgnored: .template("recovery-cold", seed: 1)
             case .staleCopyKept: .template("home-returns", seed: 1)
             case .hookAdmitsAll: .template("hand-start-on-a-stale-host", seed: 1)
+            case .unsettledPagesReused: .template("late-record-writes", seed: 1)
             case .copiesNotAwaited: .template("recovery-from-a-peer", seed: 1)
             case .abandonmentForgotten: .template("recovery-interrupted", seed: 1)
             case .recoveryForgetsGuests: .template("recovery", seed: 1)

@@ -12,6 +12,7 @@
             case .awaitedLivesForgotten: "ACT-5"
             case .unverifiedAgentBelieved, .livingHostVerifies, .selfFenceVerifies: "DEAD-6"
             case .restartForgetsCertificate, .restartIntoQuarantine: "CONF-6"
+            case .unsettledPagesReused: "REC-1"
             case .localCopyIgnored, .copiesNotAwaited: "REC-2"
             case .staleCopyKept: "HOME-1"
             case .hookAdmitsAll: "HOME-2"

@@ -10,7 +10,7 @@ extension Template {
             "hosts are upgraded one after the other; then the pool speaks the newer level"
         ) {
             stage in
-            guard let world = stage.pool(hosts: 3) else { return }
+            guard let world = stage.pool(hosts: 3, configure: { $0.featureLevel = 1 }) else { return }
             for host in 0..<3 {
                 stage.expect(
                     world.view(of: 0).featureLevel == 1,
@@ -24,6 +24,33 @@ extension Template {
             world.run(for: .seconds(10))
             stage.expect(world.view(of: 0).featureLevel == 2, "all speak the newer level", in: world)
             stage.expect(world.fenceCount == 0, "nobody fences", in: world)
+            stage.mend(world)
+        },
+        Template(
+            "late-record-writes",
+            "the record changes its format, and its writes fail, tear and land late"
+        ) { stage in
+            guard
+                let world = stage.pool(
+                    hosts: 3,
+                    .standard,
+                    { $0.hosts.guests = 12 },
+                    configure: { $0.featureLevel = 1 }
+                )
+            else { return }
+            stage.expect(!world.isRecordLogged, "a pool of level 1 keeps format 1", in: world)
+            for step in 0..<12 {
+                if step < 3 {
+                    world.configure(step) { $0.featureLevel = 2 }
+                    world.restartDaemon(step)
+                    world.run(for: .seconds(3))
+                }
+                world.recordWritesFailOneIn = 3
+                world.strike(step % 4 == 3 ? .crashManager : .cycleVMs, on: step % 3)
+                world.run(for: stage.chance.span(.seconds(2), .seconds(8)))
+            }
+            world.recordWritesFailOneIn = 0
+            stage.expect(world.isRecordLogged, "the pool has moved to format 2", in: world)
             stage.mend(world)
         },
         Template("older-version", "a host comes back with a version that is too old for the pool") { stage in

@@ -7,8 +7,9 @@ package import PoolModel
 /// A datagram that asks a host for an answer, or is that answer.
 ///
 ///     offset  size  field
-///     0       4     magic: HFpq for a question, HFpa for an answer; HFrq and HFra for `pool recover`
-///     4       8     a number that the answer repeats
+///     0       4     magic: HFpq for a question, HFpa for an answer; HFrq and HFra for `pool recover`;
+///                   HFnw for `AreaNews`, which gets no answer
+///     4       8     a number that the answer repeats; for news, the sender's row
 ///     12      n     only for `pool recover`: a `RecoveryOrder` or nothing, or a `RecoveryAnswer`, in JSON
 ///     12 + n  32    message code over the bytes before it
 enum Probe: UInt32 {
@@ -16,6 +17,7 @@ enum Probe: UInt32 {
     case answer = 0x6170_4648
     case recoveryQuestion = 0x7172_4648
     case recoveryAnswer = 0x6172_4648
+    case news = 0x776E_4648
 
     static let signedBytes = 12
     static let byteCount = signedBytes + MessageCode.byteCount
@@ -61,17 +63,20 @@ package struct LiveTransport: HeartbeatTransport, ~Copyable {
     private var authenticator: HMACAuthenticator
     private let knocked: @Sendable () -> Void
     private let mailbox: RecoveryMailbox?
+    private let areaNews: AreaNews?
 
     /// Opens the sockets; `knocked` is called on the engine's thread for each probe.
     package init(
         _ endpoints: LiveValue<[NetworkEndpoint]>,
         keys: LiveValue<KeySet>,
         mailbox: RecoveryMailbox? = nil,
+        areaNews: AreaNews? = nil,
         knocked: @escaping @Sendable () -> Void
     ) throws(SystemError) {
         sockets = try UDPTransport(endpoints.value, room: 4)
         authenticator = HMACAuthenticator(following: keys)
         (self.endpoints, self.mailbox, self.knocked) = (endpoints, mailbox, knocked)
+        self.areaNews = areaNews
     }
 
     package var descriptor: Int32 { sockets.descriptor }
@@ -87,6 +92,14 @@ package struct LiveTransport: HeartbeatTransport, ~Copyable {
     /// The engine calls this in every turn.
     package mutating func receive(into bytes: inout MutableSpan<UInt8>) -> ReceivedDatagram? {
         if let news = endpoints.news(since: &seen) { sockets.follow(news) }
+        if let areaNews, areaNews.takeDue() {
+            Probe.news.write(UInt64(areaNews.own.row), to: &bytes, &authenticator)
+            for peer in HostSet(first: HostIndex.limit).without(areaNews.own) {
+                for network in 0..<sockets.networkCount {
+                    _ = sockets.send(bytes.span.extracting(0..<Probe.byteCount), to: peer, over: network)
+                }
+            }
+        }
         // After this many probes the engine gets its turn; the socket stays readable.
         for _ in 0..<16 {
             guard let received = sockets.receive(into: &bytes) else { return nil }
@@ -101,6 +114,7 @@ package struct LiveTransport: HeartbeatTransport, ~Copyable {
                 else { continue }
                 Probe.recoveryAnswer.write(number, payloadBytes: size, to: &bytes, &authenticator)
                 sockets.reply(bytes.span.extracting(0..<Probe.byteCount + size), over: received.network)
+            case (.news, let row)?: areaNews?.note(row: row)
             default: return received
             }
         }

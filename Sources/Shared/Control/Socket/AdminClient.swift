@@ -67,6 +67,14 @@ package final class AdminClient {
         }
     }
 
+    /// Sends a short command if that is possible at once, and reads no reply.
+    package static func tell<Command: AdminCommand>(_ command: Command, at path: String) {
+        let head = AdminFraming.RequestHead(id: 1, command: Command.name)
+        guard let line = try? AdminFraming.line(AdminFraming.OutgoingRequest(head: head, command: command))
+        else { return }
+        _ = try? AdminClient(path: path).connect().write(line, from: 0)
+    }
+
     private func ask<Command: AdminCommand>(
         _ command: Command,
         over stream: UnixStream,
@@ -139,7 +147,7 @@ package final class AdminClient {
         while true {
             if let line = buffer.nextLine() { return line }
             guard !buffer.isOverfull else {
-                throw .malformedReply(path: path, command: command, reason: "longer than 16 MiB")
+                throw .malformedReply(path: path, command: command, reason: "longer than 256 MiB")
             }
             let more: [UInt8]?
             do throws(LocalError) { more = try stream.read() } catch {

@@ -83,8 +83,7 @@ extension CarriedState {
         let geometry = header.geometry
         guard geometry.hasPoolRecords else { return [] }
         var buffer = AlignedBuffer(minimumByteCount: geometry.poolCopyBytes)
-        var records: [Record] = []
-        for row in header.hostNames.indices {
+        func newest(_ row: Int) throws(StatefileError) -> Record {
             let host = HostIndex(row)
             var newest: Record?
             for copy in 0..<StatefileGeometry.poolCopies {
@@ -110,8 +109,31 @@ extension CarriedState {
             guard let newest else {
                 throw .notCarried(.poolRecord(host: header.name(ofRow: row)), path: device.place)
             }
-            records.append(newest)
+            return newest
         }
-        return records
+        func withPages(_ row: Int) throws(StatefileError) -> Record {
+            // Its manager may still write. The pages of a head stay as they are while it is the newest.
+            for _ in 0..<16 {
+                let found = try newest(row)
+                guard let head = RecordHead(found.payload, pageCount: geometry.poolPageCount) else {
+                    return found
+                }
+                var record = Record(heading: found.heading, payload: head.packed.bytes)
+                record.heading.payloadBytes = record.payload.count
+                for place in geometry.places(ofPages: head.pages) {
+                    let offset = geometry.recordAreaStart(of: HostIndex(row)) + place.lowerBound
+                    try device.read(
+                        offsetBytes: offset,
+                        byteCount: place.count,
+                        into: &buffer,
+                        until: ToolTimeouts.deadline
+                    )
+                    record.pages += buffer.withBytes(in: 0..<place.count) { $0.array }
+                }
+                if try newest(row) == found { return record }
+            }
+            throw .notCarried(.poolRecord(host: header.name(ofRow: row)), path: device.place)
+        }
+        return try header.hostNames.indices.map(withPages)
     }
 }

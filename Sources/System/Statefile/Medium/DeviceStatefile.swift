@@ -115,7 +115,7 @@ package struct DeviceStatefile<Device: StatefileDevice & ~Copyable>: StatefilePo
         readSlots(from: codec.geometry.slot(of: own).lowerBound, into: &record, byteCount: byteCount)
     }
 
-    /// Reads all slots in one request.
+    /// Reads the first slots in one request.
     package mutating func readSlots(into area: inout AlignedBuffer, byteCount: Int) -> Bool {
         readSlots(from: codec.geometry.slotArea.lowerBound, into: &area, byteCount: byteCount)
     }
@@ -136,13 +136,13 @@ package struct DeviceStatefile<Device: StatefileDevice & ~Copyable>: StatefilePo
         }
     }
 
-    /// Reads all ballot sub-blocks.
+    /// Reads the ballot sub-blocks of the first rows.
     package mutating func readBallots(into area: inout AlignedBuffer, byteCount: Int) -> Bool {
         guard isUsable else { return false }
-        precondition(byteCount == codec.geometry.ballotArea.count, "the whole ballot area is read")
+        let rowCount = byteCount / codec.geometry.ballotRowBytes
         report.begin(.readingBallots, at: clock.now())
         do throws(StatefileError) {
-            try device.readBallots(codec.geometry, into: &area, until: deadline)
+            try device.readBallots(codec.geometry, rowCount: rowCount, into: &area, until: deadline)
             return true
         } catch {
             fail(error)

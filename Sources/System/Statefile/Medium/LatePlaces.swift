@@ -1,6 +1,6 @@
 package import PoolModel
 
-/// The ballot sub-blocks or pool-record copies of one host that a late write may still reach ([VIEW-3]).
+/// The ballot sub-blocks of one host that a late write may still reach ([VIEW-3]).
 ///
 /// It does not allocate after `init`.
 package struct LatePlaces: Sendable {

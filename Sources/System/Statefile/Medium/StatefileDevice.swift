@@ -46,9 +46,10 @@ package protocol StatefileDevice: ~Copyable {
         offsetBytes: Int,
         until deadline: MonotonicInstant
     ) throws(StatefileError)
-    /// Reads all ballot sub-blocks, in the order of the geometry's ballot area, to the start of `buffer`.
+    /// Reads the ballot sub-blocks of the first rows, in the order of the ballot area, to the start of `buffer`.
     mutating func readBallots(
         _ geometry: StatefileGeometry,
+        rowCount: Int,
         into buffer: inout AlignedBuffer,
         until deadline: MonotonicInstant
     ) throws(StatefileError)
@@ -88,10 +89,11 @@ extension FlatStatefileDevice where Self: ~Copyable {
     /// Reads the ballot area in one request.
     package mutating func readBallots(
         _ geometry: StatefileGeometry,
+        rowCount: Int,
         into buffer: inout AlignedBuffer,
         until deadline: MonotonicInstant
     ) throws(StatefileError) {
-        let area = geometry.ballotArea
+        let area = geometry.ballotArea.prefix(rowCount * geometry.ballotRowBytes)
         try read(offsetBytes: area.lowerBound, byteCount: area.count, into: &buffer, until: deadline)
     }
 

@@ -111,7 +111,12 @@ package struct StatefileDump: Sendable {
     ) throws(StatefileError) -> [BallotEntry] {
         let geometry = header.geometry
         var buffer = AlignedBuffer(minimumByteCount: geometry.ballotArea.count)
-        try device.readBallots(geometry, into: &buffer, until: ToolTimeouts.deadline)
+        try device.readBallots(
+            geometry,
+            rowCount: geometry.hostCount,
+            into: &buffer,
+            until: ToolTimeouts.deadline
+        )
         var entries: [BallotEntry] = []
         for row in 0..<geometry.hostCount {
             for subBlock in 0..<StatefileShape.ballotSubBlocks {

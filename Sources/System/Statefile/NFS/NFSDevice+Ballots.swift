@@ -8,13 +8,14 @@ extension NFSDevice {
     /// How often a changing folder is reread before the read fails.
     static var repeatLimit: Int { 16 }
 
-    /// Reads all ballot sub-blocks.
+    /// Reads the ballot sub-blocks of the first rows.
     ///
     /// It lists the folder, looks up and reads each file, and lists the folder again. It starts over if the
     /// list changed or a file is gone or stale. A row's sub-blocks come from its newest file with an intact
     /// record. Without such a file they are zeros, and the ballot read fails.
     package mutating func readBallots(
         _ geometry: StatefileGeometry,
+        rowCount: Int,
         into buffer: inout AlignedBuffer,
         until deadline: MonotonicInstant
     ) throws(StatefileError) {
@@ -23,7 +24,7 @@ extension NFSDevice {
             guard let folder = layout?.folder(.ballots), geometry == folder.codec.geometry else {
                 throw .refused(address, .lookingUp(RunPart.ballots.folderName), .noSuchName)
             }
-            try readBallots(folder, into: &buffer, deadline: deadline)
+            try readBallots(folder, rowCount, into: &buffer, deadline: deadline)
         } catch {
             throw fail(error)
         }
@@ -32,6 +33,7 @@ extension NFSDevice {
 
     private mutating func readBallots(
         _ folder: RunFolder,
+        _ rowCount: Int,
         into buffer: inout AlignedBuffer,
         deadline: MonotonicInstant
     ) throws(NFSError) {
@@ -39,7 +41,13 @@ extension NFSDevice {
             do throws(NFSError) {
                 let isSettled = try session.lend(.closed(address)) { session throws(NFSError) in
                     let before = try folder.listing(over: &session, deadline: deadline)
-                    try folder.readNewest(of: before, into: &buffer, over: &session, deadline: deadline)
+                    try folder.readNewest(
+                        of: before,
+                        rowCount: rowCount,
+                        into: &buffer,
+                        over: &session,
+                        deadline: deadline
+                    )
                     return try folder.listing(over: &session, deadline: deadline) == before
                 }
                 if isSettled { return }
@@ -85,14 +93,15 @@ extension RunFolder {
     /// Throws `noSuchName` if a file has vanished. A newer file then exists, and the listing is out of date.
     func readNewest(
         of listing: RunFileListing,
+        rowCount: Int,
         into buffer: inout AlignedBuffer,
         over session: inout NFSSession,
         deadline: MonotonicInstant
     ) throws(NFSError) {
-        buffer.withMutableBytes(in: 0..<codec.geometry.hostCount * fileBytes) { bytes in
+        buffer.withMutableBytes(in: 0..<rowCount * fileBytes) { bytes in
             for index in bytes.indices { bytes[index] = 0 }
         }
-        var candidates = (0..<codec.geometry.hostCount).map { listing.files(of: $0) }
+        var candidates = (0..<rowCount).map { listing.files(of: $0) }
         // The loop repeats only if a newest file has no intact record.
         while true {
             let files = candidates.compactMap(\.last)

@@ -2,6 +2,8 @@
 struct RunRecord: Equatable, Sendable {
     let sequence: UInt64
     let bytes: [UInt8]
+    /// The segments that the head of a record area lists, by their offsets in the file.
+    var segments: [Int: [UInt8]] = [:]
 }
 
 /// The content of a run file: the intact record, if any, at each position.
@@ -20,5 +22,18 @@ struct RunArea: RunFileContent {
             isNewer = true
         }
         return isNewer
+    }
+
+    /// What puts the records that `known` lacks into a file, in order.
+    ///
+    /// A head follows its segments. Only the newest record needs them: it is the one that readers use, and
+    /// the pages of older ones may have been used again.
+    func writes(besides known: RunArea?, strideBytes: Int) -> [(offset: Int, bytes: [UInt8])] {
+        let all = records.enumerated().compactMap { position, record in record.map { (position, $0) } }
+            .sorted { $0.1.sequence < $1.1.sequence }
+        return all.filter { known?.records[$0] != $1 }.flatMap { position, record in
+            let segments = position == all.last?.0 ? record.segments.sorted { $0.key < $1.key } : []
+            return segments.map { ($0.key, $0.value) } + [(position * strideBytes, record.bytes)]
+        }
     }
 }

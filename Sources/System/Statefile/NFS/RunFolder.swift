@@ -127,13 +127,24 @@ struct RunFolder {
                 )
                 try session.read([whole], into: &buffer, name: label, deadline: deadline)
             }
-            area.records.append(
-                buffer.withBytes(in: start..<start + count) { bytes in
-                    sequence(bytes, row: file.row, position: position).map { sequence in
-                        RunRecord(sequence: sequence, bytes: bytes.indices.map { bytes[$0] })
-                    }
+            var record = buffer.withBytes(in: start..<start + count) { bytes in
+                sequence(bytes, row: file.row, position: position).map {
+                    RunRecord(sequence: $0, bytes: bytes.array)
                 }
-            )
+            }
+            // They are read after their head, because they were written before it.
+            for place in part == .ballots ? [] : codec.segmentPlaces(ofPoolRecord: record?.bytes ?? []) {
+                let offset = place.lowerBound
+                let pages = NFSReadPart(
+                    file: found.handle,
+                    offsetBytes: offset,
+                    byteCount: place.count,
+                    bufferOffset: offset
+                )
+                try session.read([pages], into: &buffer, name: label, deadline: deadline)
+                record?.segments[offset] = buffer.withBytes(in: place) { $0.array }
+            }
+            area.records.append(record)
         }
         return area.records.contains { $0 != nil } ? area : nil
     }
@@ -146,7 +157,7 @@ struct RunFolder {
         deadline: MonotonicInstant
     ) throws(NFSError) -> NFSFileHandle {
         let file = try session.create(name, in: handle, deadline: deadline)
-        guard fileBytes > RunFolder.singleWriteBytes else {
+        guard part == .poolRecords else {
             try writeWhole(area, to: file, name, over: &session, deadline: deadline)
             return file
         }
@@ -156,8 +167,6 @@ struct RunFolder {
     }
 
     /// Ballot files are written in one request, because each stable write may cost a disk rotation.
-    private static let singleWriteBytes = 1 << 16
-
     private func writeWhole(
         _ area: RunArea,
         to file: NFSFileHandle,
@@ -193,16 +202,10 @@ struct RunFolder {
         over session: inout NFSSession,
         deadline: MonotonicInstant
     ) throws(NFSError) {
-        let fresh = area.records.enumerated().compactMap { position, record in
-            record.flatMap {
-                known?.records[position] == $0 ? nil : (offset: position * strideBytes, bytes: $0.bytes)
-            }
-        }
-        for record in fresh {
+        for record in area.writes(besides: known, strideBytes: strideBytes) {
             var buffer = AlignedBuffer(minimumByteCount: record.bytes.count)
-            buffer.withMutableBytes(in: 0..<record.bytes.count) { room in
-                for index in room.indices { room[index] = record.bytes[index] }
-            }
+            let bytes = record.bytes
+            buffer.copy(bytes.span, to: 0)
             try session.write(
                 buffer,
                 bytes: 0..<record.bytes.count,

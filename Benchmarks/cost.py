@@ -1,0 +1,165 @@
+#!/usr/bin/python3
+"""Measures what a pool costs at rest, for one change and for a failover, for several builds in one run.
+
+usage: Benchmarks/cost.py [--part hosts|vms|largest]... [--plot FILE.svg] [NAME=]PROGRAMS...      (root)
+
+Every pool is made by `pool create` on a real tgt, with the profile `default`. Its VMs are sleeping processes. The last
+build's lab runs all hosts, and ratios refer to the first build. `largest` runs only for the last build, and only on request.
+"""
+
+import argparse
+import os
+import sys
+import time
+from collections import Counter
+from pathlib import Path
+from statistics import median
+
+sys.dont_write_bytecode = True
+from lab import run, within
+from lab.crowd import CrowdedPool, add_crowd
+from processor import processor_seconds
+
+
+class MeasuredPool(CrowdedPool):
+    count = 0
+
+    def folders(self, program, hosts=None):
+        return [Path(f"/proc/{self.pid(host, program)}") for host in hosts or self.hosts]
+
+    def add(self, count, **fields):
+        add_crowd(self, [f"vm{self.count + number}" for number in range(count)], **fields)
+        self.count += count
+
+    def during(self, work, processes):
+        """The target's counts, the processor time of each process, and the length of `work`."""
+        traffic, seconds, begun = self.traffic(), list(map(processor_seconds, processes)), time.monotonic()
+        work()
+        used = [processor_seconds(process) - before for process, before in zip(processes, seconds)]
+        return self.traffic_since(traffic), used, time.monotonic() - begun
+
+    def settle(self):
+        within(1800, "the pool knows that its VMs run", self.all_vms_run, every=3)
+        time.sleep(8)
+
+    def rest(self, seconds, host="lab2"):
+        """Bytes a second for each host, reads a second for all, and one host's processor seconds a minute."""
+        processes = self.folders("holdfastd", [host]) + self.folders("holdfast-manager", [host])
+        sessions, used, length = self.during(lambda: time.sleep(seconds), processes)
+        total = sum(sessions, Counter())
+        memory = sum(int((process / "statm").read_text().split()[1]) for process in processes) * os.sysconf("SC_PAGE_SIZE")
+        return {"storage kB/s for each host": (total["read"] + total["written"]) / length / len(self.hosts) / 1000,
+                "array reads/s": total["reads"] / length, "daemon's CPU s a minute": used[0] * 60 / length,
+                "manager's CPU s a minute": used[1] * 60 / length, "MiB of daemon and manager": memory / 2**20}
+
+    def change(self, pause):
+        """Medians for `vm set` on a host that is not the master. Each includes the pause after it, without the daemons' writes."""
+        host, rows = next(host for host in self.hosts if host != self.master()), []
+        for number in range(5):
+            def work():
+                begun = time.monotonic()
+                self.holdfast("vm", "set", f"vm{number}", f"start-delay={self.count % 7 + 1}", "--wait", 300, on=host)
+                rows.append([time.monotonic() - begun])
+                time.sleep(pause)
+            sessions, used, length = self.during(work, self.folders("holdfast-manager"))
+            rows[-1] += [sum(used), sum(sessions, Counter())["written"] / 1024 - 4 * length * len(self.hosts)]
+        return dict(zip(["vm set: seconds", "vm set: managers' CPU s", "vm set: KiB written"], map(median, zip(*rows))))
+
+    def failover(self, host):
+        """Seconds from the master's certificate to the start of the last process, which the kernel has timed."""
+        master, since, count = self.master(), time.time(), sum(map(self.sleepers, self.hosts))
+        self.power_off(host)
+        time.sleep(28)
+        self.wait_for_sleepers(count)
+        certified = self.events("certified", since, master)[0]
+        pids = run("pgrep", "--newest", "-xf", "/bin/sleep 999999").stdout.strip()
+        ticks = int(Path("/proc", pids, "stat").read_text().split()[21])
+        started = time.time() - time.clock_gettime(time.CLOCK_BOOTTIME) + ticks / os.sysconf("SC_CLK_TCK")
+        return {"certificate to last start, s": started - certified["wallMilliseconds"] / 1000}
+
+
+def hosts(new_pool):
+    with new_pool(hosts=32) as pool:
+        for count in 3, 8, 16, 32:
+            pool.grow(count)
+            pool.add(count - pool.count)
+            pool.settle()
+            yield count, "hosts", pool.rest(60 if count in (3, 32) else 15)
+
+
+def vms(new_pool):
+    """Three hosts. The third runs 200 of 600 VMs when it is lost, and then 253 of 1,900, of which 853 run."""
+    with new_pool() as pool:
+        pool.grow(3, "--hosts", 8)
+        # Commit 4a1e6a8b has room for 1,900 VMs only after this move.
+        run(*pool.command("lab1", "statefile", "move", pool.place("lab1")[:-1] + "2", "--record-size", "4MiB", "--yes",
+                          "--config", pool.configuration("lab1")))
+        pool.wait_until_whole()
+        pool.add(10)
+        pool.settle()
+        yield 10, "VMs", pool.change(4)
+        pool.add(590)
+        pool.settle()
+        yield 600, "VMs", pool.change(6) | pool.failover("lab3")
+        pool.power_on("lab3")
+        within(120, "lab3 takes VMs", lambda: "objection" not in pool.holdfast("host", "list", "--json").stdout)
+        pool.add(253)
+        pool.add(1047, isStarted=False)
+        pool.settle()
+        assert pool.sleepers("lab3") == 253
+        yield 1900, "VMs", pool.rest(30, "lab3") | pool.change(10) | pool.failover("lab3")
+
+
+def largest(new_pool):
+    """64 hosts and 10,000 VMs, of which 640 run. On one machine, that needs the profile `conservative`."""
+    with new_pool(hosts=64, profile="conservative") as pool:
+        pool.grow(2)
+        pool.add(9360, isStarted=False)
+        pool.grow(64)
+        pool.add(640)
+        pool.settle()
+        time.sleep(60)
+        print(pool.holdfast("pool", "status").stdout)
+        yield 64, "hosts with 10,000 VMs", pool.rest(60) | pool.failover("lab64") | {"hosts reset": len(pool.resets())}
+
+
+def plot(figures, path):
+    import matplotlib.pyplot as pyplot
+    pyplot.rcParams["svg.fonttype"] = "none"
+    panels = [("hosts", "array reads/s"), ("hosts", "storage kB/s for each host"), ("VMs", "vm set: KiB written"),
+              ("VMs", "vm set: managers' CPU s")]
+    figure, axes = pyplot.subplots(2, 2, figsize=(8, 5.5), layout="constrained")
+    for axis, panel in zip(axes.flat, panels):
+        rows = {count: values for (count, *key), values in figures.items() if tuple(key) == panel}
+        for name in next(iter(rows.values()), {}):
+            axis.plot(list(rows), [values.get(name) for values in rows.values()], marker="o", label=name)
+        axis.set(xlabel=panel[0], title=panel[1], ylim=0)
+    axes.flat[0].legend()
+    figure.savefig(path, metadata={"Date": None})
+
+
+def main():
+    parts = {part.__name__: part for part in (hosts, vms, largest)}
+    parser = argparse.ArgumentParser(usage=__doc__)
+    parser.add_argument("--part", action="append", choices=parts)
+    parser.add_argument("--plot", help="needs python3-matplotlib")
+    parser.add_argument("builds", nargs="+")
+    arguments = parser.parse_args()
+    builds, figures = [(word.split("=")[0], word.split("=")[-1]) for word in arguments.builds], {}
+    for part in arguments.part or ["hosts", "vms"]:
+        for name, programs in builds[-1:] if part == "largest" else builds:
+            for count, unit, values in parts[part](lambda **options: MeasuredPool(programs, part, builds[-1][1], **options)):
+                print(name, count, unit, values, file=sys.stderr, flush=True)
+                for measure, value in values.items():
+                    figures.setdefault((count, unit, measure), {})[name] = value
+    print("| pool | measure |", " | ".join(name for name, _ in builds), "| ratio |\n" + "|---" * (3 + len(builds)) + "|")
+    for (count, unit, measure), values in figures.items():
+        row = [values.get(name) for name, _ in builds]
+        print(f"| {count} {unit} | {measure} |", " | ".join("" if value is None else f"{value:.2f}" for value in row),
+              f"| 1/{row[0] / row[-1]:.1f} |" if all(row) else "| |")
+    if arguments.plot:
+        plot(figures, arguments.plot)
+
+
+if __name__ == "__main__":
+    main()

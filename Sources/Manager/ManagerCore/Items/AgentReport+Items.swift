@@ -1,0 +1,56 @@
+import ManagerAPI
+
+/// A report as items; each part that grows with the pool has its own.
+extension AgentReport {
+    /// What turns `old` into this report.
+    package func changes(since old: AgentReport?, _ coding: any ItemCoding) throws(RecordError) -> [String:
+        String]
+    {
+        var changes = ItemChanges(coding: coding)
+        let (new, former) = (hypervisor?.inspection, old?.hypervisor?.inspection)
+        try changes.note("report", rest, was: old?.rest)
+        try changes.note("requests", requests, was: old?.requests)
+        try changes.note("hypervisor", restOfHypervisor, was: old?.restOfHypervisor)
+        try changes.note("proofs", new?.proofs, was: former?.proofs)
+        try changes.noteEach("firmware/", new?.firmware, was: former?.firmware)
+        try changes.noteEach("obstacle/", new?.obstacles, was: former?.obstacles)
+        if running != old?.running { try changes.noteEach("guest/", guestsByKey, was: old?.guestsByKey) }
+        return changes.items
+    }
+
+    /// `old` after `changes`; its guests are in the order of their ids.
+    package init(_ old: AgentReport?, after changes: ItemChanges) throws(RecordError) {
+        guard let rest = try changes.value("report", was: old) else { throw .malformed("it has no report") }
+        self = rest
+        let former = old?.hypervisor?.inspection
+        requests = try changes.value("requests", was: old?.requests) ?? []
+        hypervisor = try changes.value("hypervisor", was: old?.hypervisor)
+        hypervisor?.inspection.proofs = try changes.value("proofs", was: former?.proofs)
+        hypervisor?.inspection.firmware = try changes.values("firmware/", were: former?.firmware)
+        hypervisor?.inspection.obstacles = try changes.values("obstacle/", were: former?.obstacles)
+        running = old?.running ?? []
+        guard !changes.keys(after: "guest/").isEmpty else { return }
+        let guests = try changes.values("guest/", were: old?.guestsByKey)
+        running = guests.keys.sorted().compactMap { guests[$0] }
+    }
+
+    private var rest: AgentReport {
+        var rest = self
+        (rest.running, rest.requests, rest.hypervisor) = ([], [], nil)
+        return rest
+    }
+
+    private var restOfHypervisor: HypervisorReport? {
+        guard var rest = hypervisor else { return nil }
+        (rest.inspection.proofs, rest.inspection.firmware, rest.inspection.obstacles) = (nil, [:], [:])
+        return rest
+    }
+
+    private var guestsByKey: [String: RunningGuest] {
+        running.reduce(into: [:]) { guests, guest in
+            var key = guest.id
+            while guests[key] != nil { key += "/" }
+            guests[key] = guest
+        }
+    }
+}

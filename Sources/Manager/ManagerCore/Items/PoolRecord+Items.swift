@@ -1,0 +1,94 @@
+import ManagerAPI
+
+/// A pool record as items: three for each VM, one for each line of the ledger, and a few for the rest.
+extension PoolRecord {
+    /// How the keys of definitions and needs begin; they are large, and change seldom.
+    package static let definitionPrefix = "definition/"
+
+    /// What turns `old` into this record.
+    package func changes(since old: PoolRecord?, _ coding: any ItemCoding) throws(RecordError) -> [String:
+        String]
+    {
+        var changes = ItemChanges(coding: coding)
+        try changes.note("record", rest, was: old?.rest)
+        try changes.note("settings", settings, was: old?.settings)
+        try changes.note("released", released, was: old?.released)
+        if ledger != old?.ledger { try changes.noteEach("line/", lines, was: old?.lines) }
+        func note(_ name: String, _ new: VMEntry?, was former: VMEntry?) throws(RecordError) {
+            let keys = Self.keys(of: name)
+            try changes.note(keys.state, new.map(state), was: former.flatMap { old?.state(of: $0) })
+            try changes.note(keys.needs, new?.needs, was: former?.needs)
+            guard new?.definitionHash != former?.definitionHash else { return }
+            changes.items[keys.text] = new.flatMap { definitions[$0.definitionHash] } ?? ItemChanges.removed
+        }
+        guard vms != old?.vms else { return changes.items }
+        var formers = (old?.vms ?? [])[...]
+        for vm in vms {
+            while let gone = formers.first?.name, gone < vm.name {
+                try note(gone, nil, was: formers.removeFirst())
+            }
+            let former = formers.first?.name == vm.name ? formers.removeFirst() : nil
+            if vm != former { try note(vm.name, vm, was: former) }
+        }
+        for gone in formers { try note(gone.name, nil, was: gone) }
+        return changes.items
+    }
+
+    /// `old` after `changes`.
+    package init(_ old: PoolRecord?, after changes: ItemChanges) throws(RecordError) {
+        guard let rest = try changes.value("record", was: old),
+            let settings = try changes.value("settings", was: old?.settings)
+        else { throw .malformed("its version or its settings are missing") }
+        self = rest
+        self.settings = settings
+        released = try changes.value("released", was: old?.released)
+        ledger.entries = old?.ledger.entries ?? []
+        if !changes.keys(after: "line/").isEmpty {
+            ledger.entries = try changes.values("line/", were: old?.lines).values.sorted {
+                $0.number < $1.number
+            }
+        }
+        let redefined = changes.keys(after: Self.definitionPrefix).map {
+            String($0.unicodeScalars.prefix { $0 != "/" })
+        }
+        var (entries, texts) = ([String: VMEntry?](), [String: String]())
+        for name in Set(changes.keys(after: "vm/") + redefined) {
+            let (keys, former) = (Self.keys(of: name), old?.vm(name))
+            var entry = try changes.value(keys.state, was: former)
+            entry?.name = name
+            entry?.needs = try changes.value(keys.needs, was: former?.needs)
+            if let text = changes.items[keys.text], text != ItemChanges.removed {
+                let hash = ContentHash.of(text)
+                entry?.definitionHash = hash
+                texts[hash] = text
+            } else if entry?.definitionHash == "" {
+                entry?.definitionHash = former?.definitionHash ?? ""
+            }
+            entries.updateValue(entry, forKey: name)
+        }
+        takeVMs(of: old, replacing: entries, adding: texts)
+    }
+
+    private static func keys(of name: String) -> (state: String, needs: String, text: String) {
+        ("vm/" + name, definitionPrefix + name + "/needs", definitionPrefix + name + "/text")
+    }
+
+    /// The entry without what its key and its other items say.
+    private func state(of vm: VMEntry) -> VMEntry {
+        var state = vm
+        (state.name, state.needs) = ("", nil)
+        if definitions[vm.definitionHash] != nil { state.definitionHash = "" }
+        return state
+    }
+
+    private var rest: PoolRecord {
+        var rest = self
+        rest.takeVMs(of: nil, replacing: [:], adding: [:])
+        (rest.settings, rest.released, rest.ledger.entries) = (RecordSettings(), nil, [])
+        return rest
+    }
+
+    private var lines: [String: LedgerEntry] {
+        Dictionary(ledger.entries.map { ("\($0.number)", $0) }) { $1 }
+    }
+}

@@ -1,0 +1,60 @@
+import ByteFormat
+import ManagerAPI
+import ManagerCore
+import PoolModel
+import StatefileLayout
+
+/// What is known of one host's record area.
+struct AreaState {
+    /// One of the area's copies, as it was last read.
+    struct Copy: Equatable {
+        var firstPage: [UInt8] = []
+        /// Nil unless the copy is whole.
+        var heading: PoolRecordHeading?
+        var payload: [UInt8] = []
+        var rejection: RecordRejection?
+
+        /// In format 1, a copy may say only that the one with this sequence is still in force.
+        var beat: ManagerBeat? {
+            guard payload.count == 25, payload[0] == 0x05 else { return nil }
+            var reader = ByteReader(1..<25)
+            return ManagerBeat(
+                sequence: reader.readUInt64(from: payload.span),
+                count: reader.readUInt64(from: payload.span),
+                wallSeconds: reader.readInt64(from: payload.span)
+            )
+        }
+    }
+
+    var copies = Array(repeating: Copy(), count: StatefileGeometry.poolCopies)
+    /// The bytes that `payload` was made from.
+    var source: [UInt8] = []
+    /// In format 2 it has only the report.
+    var payload: RecordPayload?
+    /// Nil in format 1.
+    var head: RecordHead?
+    var reportLog = ItemLog()
+    var damage: String?
+
+    var newestCopy: Int? {
+        copies.indices.filter { copies[$0].heading != nil }.max {
+            copies[$0].heading?.sequence ?? 0 < copies[$1].heading?.sequence ?? 0
+        }
+    }
+
+    var sequence: UInt64 { newestCopy.flatMap { copies[$0].heading?.sequence } ?? 0 }
+
+    /// The copy with the content: the newest, or the one that its beat names.
+    var contentCopy: Int? {
+        guard let beat = newestCopy.flatMap({ copies[$0].beat }) else { return newestCopy }
+        return copies.firstIndex { $0.heading?.sequence == beat.sequence }
+    }
+
+    /// The version of the pool record that the head lists; nil if there is none.
+    var loggedVersion: RecordVersion? {
+        guard let head, head.logs[1] != ItemLog().listed,
+            let heading = newestCopy.flatMap({ copies[$0].heading })
+        else { return nil }
+        return RecordVersion(epoch: heading.epoch.rawValue, sequence: head.recordSequence)
+    }
+}

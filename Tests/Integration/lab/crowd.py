@@ -1,0 +1,65 @@
+"""A created pool with many VMs, and what it costs its iSCSI target."""
+
+import json
+import os
+import re
+from collections import Counter
+from pathlib import Path
+
+from lab.bare import BarePool
+from lab.commands import run, within
+
+
+def crowd(names, **fields):
+    """A backup of VMs that sleep. Each definition has the size of a small domain XML, and a part that does not compress."""
+    def definition():
+        return json.dumps({"command": ["/bin/sleep", "999999"], "environment": {"ID": os.urandom(16).hex(), "REST": "option " * 200}})
+    return {"vms": [{"name": name, "memoryMiB": 1, "priority": "restart", "order": 0, "startDelaySeconds": 0, "isStarted": True,
+                     "definition": definition(), **fields} for name in names], "settings": {}}
+
+
+def add_crowd(pool, names, **fields):
+    (pool.work / "crowd.json").write_text(json.dumps(crowd(names, **fields)))
+    pool.holdfast("pool", "import", pool.work / "crowd.json", "--wait", 600, timeout=1800)
+
+
+class CrowdedPool(BarePool):
+    defaults = {"bare": True, "vms": 3, "statefile": "iscsi"}
+
+    def __init__(self, programs, name, lab_programs=None, **options):
+        """With `lab_programs`, that build's lab runs the hosts, so that two builds meet the same hardware."""
+        super().__init__(programs, name, binaries=Path(programs).resolve(), **options)
+        self.lab = Path(lab_programs or programs).resolve() / "holdfast-lab"
+
+    def control(self, *words, check=True):
+        return run(self.lab, *words, "--id", self.name, check=check)
+
+    def grow(self, count, *words):
+        if not self.hosts:
+            self.join_token = self.create(*words)
+        for host in self.machines[len(self.hosts):count]:
+            self.join(host, self.join_token)
+
+    def sleepers(self, host):
+        """How many of the VMs run on a host, without asking Holdfast."""
+        pids = run("ip", "netns", "pids", f"hfl-{self.name}-{host}").stdout.split()
+        return run("ps", "-o", "comm=", "-p", ",".join(pids)).stdout.split().count("sleep")
+
+    def wait_for_sleepers(self, count, seconds=900):
+        def are_there():
+            return sum(self.sleepers(host) for host in self.hosts if host not in self.away) == count
+        within(seconds, f"{count} VMs run", are_there, every=2)
+
+    def target(self, words):
+        """Runs `tgtadm` for the statefile's target."""
+        pid = next(pid for pid, _ in self.processes("^[^ ]*tgtd") if f"-{self.name}-" in run("ip", "netns", "identify", pid).stdout)
+        return run("nsenter", "--target", pid, "--mount", "--net", "tgtadm", "--lld", "iscsi", "--mode", "target", "--tid", 1,
+                   *words.split()).stdout
+
+    def traffic(self):
+        """The target's own counts, by logical unit and session."""
+        rows = [list(map(int, line.split())) for line in self.target("--op stat").splitlines() if re.match(r"\s*\d", line)]
+        return {(row[1], row[2]): Counter(read=row[3], reads=row[4], written=row[7], writes=row[8]) for row in rows}
+
+    def traffic_since(self, before):
+        return [counts - before.get(session, Counter()) for session, counts in self.traffic().items()]

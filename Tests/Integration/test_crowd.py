@@ -1,0 +1,88 @@
+"""Pools with so many VMs that their record has segments. Requests are counted here; Benchmarks/cost.py has the times."""
+
+import itertools
+import os
+import signal
+import time
+
+import pytest
+
+from lab import expect, within
+from lab.crowd import CrowdedPool, add_crowd
+
+pytestmark = pytest.mark.pool(kind=CrowdedPool)
+NAMES = [f"vm{number}" for number in range(120)]
+
+
+def fill(pool):
+    pool.grow(3)
+    pool.start_vms()
+    add_crowd(pool, NAMES)
+    pool.wait_for_sleepers(len(NAMES), 120)
+    within(60, "the pool knows that", pool.all_vms_run)
+
+
+@pytest.mark.ci
+def test_a_pool_at_rest_is_quiet(pool):
+    """The target pings its sessions, as arrays do, and ends those that do not answer."""
+    for setting in "nop_interval --value 2", "nop_count --value 4":
+        pool.target("--op update --name " + setting)
+    fill(pool)
+    assert "has room for about" in pool.holdfast("pool", "status").stdout
+
+    def is_quiet():
+        before = pool.traffic()
+        time.sleep(12)
+        busy = [counts for counts in pool.traffic_since(before) if counts]
+        expect(len(busy) == 3 and all(counts["read"] < 12 * 60_000 for counts in busy), f"only the daemons work: {busy}")
+        return pool.traffic().keys() == before.keys()
+    within(120, "the managers do no I/O, and keep their sessions", is_quiet)
+    # Without datagrams, the slots tell of a change.
+    for host in pool.hosts:
+        pool.ip(host, "link", "set", "mgmt", "down")
+    pool.holdfast("vm", "set", "vm7", "order=5", on="lab3")
+    within(20, "every host has the change", lambda: all(pool.vm("vm7", host)["order"] == 5 for host in pool.hosts))
+
+
+@pytest.mark.parametrize("statefile", ["iscsi", pytest.param("nfs", marks=pytest.mark.ci)])
+def test_the_statefile_alone_has_the_record(new_pool, statefile):
+    """After a new key and a power failure in which every host has lost its own copy."""
+    pool = new_pool(statefile=statefile)
+    fill(pool)
+    pool.holdfast("pool", "key", "rotate", "--yes")
+    before = pool.holdfast("pool", "export", "-").stdout
+    pool.fault("power-off", "all")
+    for host in pool.hosts:
+        (pool.root / host / "state/record.json").unlink()
+    pool.fault("power-on", "all")
+    within(180, "all VMs run again", lambda: sum(map(pool.sleepers, pool.hosts)) == len(NAMES) and pool.all_vms_run())
+    assert pool.holdfast("pool", "export", "-").stdout == before
+    assert not any("damaged" in pool.log(host, "holdfast-manager") for host in pool.hosts)
+
+
+def test_an_upgrade_changes_the_format(pytestconfig, programs, lab_id, tmp_path):
+    """Host after host. The pool keeps the former format until the last manager is new, and no VM restarts."""
+    former = pytestconfig.getoption("former_programs")
+    if not former:
+        pytest.skip("it needs --former-programs")
+
+    def install(folder):
+        for program in folder.resolve().glob("*holdfast*"):
+            (tmp_path / program.name).unlink(missing_ok=True)
+            (tmp_path / program.name).symlink_to(program)
+    install(former)
+    with CrowdedPool(tmp_path, lab_id, lab_programs=programs) as pool:
+        fill(pool)
+        before = pool.guests()
+        install(programs)
+        for step, (program, host) in enumerate(itertools.product(("holdfastd", "holdfast-manager"), pool.hosts)):
+            assert "isLogged" not in (pool.root / "lab1/state/record.json").read_text()
+            pid = pool.pid(host, program)
+            os.kill(pid, signal.SIGHUP if program == "holdfastd" else signal.SIGTERM)
+            within(60, "the new program runs", lambda: pool.pid(host, program) != pid and pool.holdfast("status", on=host))
+            pool.holdfast("vm", "set", "vm7", f"order={step}", "--wait", 60, on="lab3")
+        within(30, "the format changes", lambda: "isLogged" in (pool.root / "lab1/state/record.json").read_text())
+        pool.expect_untouched(before)
+        assert not any("damaged" in pool.log(host, "holdfast-manager") for host in pool.hosts)
+        pool.bury(pool.master())
+        pool.wait_for_sleepers(len(NAMES), 120)
