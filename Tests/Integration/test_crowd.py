@@ -33,7 +33,8 @@ def test_a_pool_at_rest_is_quiet(pool):
     def is_quiet():
         before = pool.traffic()
         time.sleep(12)
-        busy = [counts for counts in pool.traffic_since(before) if counts]
+        # An idle session only asks for the identity of its unit.
+        busy = [counts for counts in pool.traffic_since(before) if counts["written"] or counts["read"] >= 4096]
         expect(len(busy) == 3 and all(counts["read"] < 12 * 60_000 for counts in busy), f"only the daemons work: {busy}")
         return pool.traffic().keys() == before.keys()
     within(120, "the managers do no I/O, and keep their sessions", is_quiet)

@@ -102,7 +102,7 @@ package final class RecordAreas<Authenticator: MessageAuthenticator & ~Copyable>
         try readArea(own)
     }
 
-    /// Reads one area until it is whole or two readings agree; its record, too, if that is at least `version`.
+    /// Reads one area until it is whole or two readings agree; and its record, from `version` on.
     ///
     /// The owner may be writing a torn copy right now. The other copies may then have been read too early to
     /// include the newest one. It may also have used the pages of a head again, after a newer one. Two equal

@@ -54,7 +54,7 @@ struct LargeRecordTests {
     )
     func tenThousand() throws {
         let bench = try AreaBench(mebibytes: 256)
-        var pool = SamplePool(vms: 10_000)
+        var pool = SamplePool(vms: 10_000, hosts: 64)
         let times = pool.record.vms.map { ($0.id, 1_790_000_000 + Int64(pool.below(900_000))) }
         pool.report.hypervisor?.inspection.proofs = TrialTimes(Dictionary(uniqueKeysWithValues: times))
         let (writer, reader) = (bench.areas(of: 0), bench.areas(of: 1))

@@ -80,7 +80,7 @@ struct RecordLogTests {
     @Test("a host whose old record leaves no room for the newest gives the old one up; a master does not")
     func catchingUp() throws {
         let bench = try AreaBench(mebibytes: 1, hosts: 4)
-        var (old, new) = (SamplePool(vms: 420), SamplePool(vms: 420, seed: 2))
+        var (old, new) = (SamplePool(vms: 620), SamplePool(vms: 620, seed: 2))
         new.record.version.epoch += 1
         let (writer, payload) = (bench.areas(of: 0), new.payload())
         _ = try writer.write(old.payload())

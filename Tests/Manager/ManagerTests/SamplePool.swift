@@ -3,15 +3,16 @@ import RuntimeFakes
 
 @testable import ManagerCore
 
-/// Running libvirt VMs of 5 to 6 KiB that differ as those of `virt-install` do, on 64 hosts.
+/// Running libvirt VMs of 5 to 6 KiB that differ as those of `virt-install` do.
 struct SamplePool {
     var chance: SeededGenerator
     var record = PoolRecord(version: RecordVersion(epoch: 40, sequence: 1), master: 0, masterNumber: 1)
     var report = AgentReport(host: 0, boot: "b")
     private var made = 0
+    private let hosts: Int
 
-    init(vms: Int, seed: UInt64 = 1) {
-        chance = SeededGenerator(seed: seed)
+    init(vms: Int, hosts: Int = 4, seed: UInt64 = 1) {
+        (chance, self.hosts) = (SeededGenerator(seed: seed), hosts)
         record.isLogged = true
         report.hypervisor = HypervisorReport()
         for _ in 0..<vms { add() }
@@ -54,7 +55,7 @@ struct SamplePool {
     }
 
     mutating func restart(_ name: String) {
-        let host = below(64)
+        let host = below(hosts)
         let order = StartOrder(
             host: host,
             number: 3,

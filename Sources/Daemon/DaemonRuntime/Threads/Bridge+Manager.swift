@@ -12,6 +12,6 @@ extension Bridge {
         let isNews = shownToManager.map { $0 != present } ?? false
         shownToManager = present
         guard isNews || !rows.isEmpty, shared.settings.xapi == nil else { return }
-        AdminClient.tell(WakeCommand(rows: rows.map(\.row)), at: shared.settings.paths.managerSocket)
+        AdminClient.notify(WakeCommand(rows: rows.map(\.row)), at: shared.settings.paths.managerSocket)
     }
 }

@@ -66,6 +66,14 @@ extension ManagerLoop {
         return liveset.failed.contains { digest.earlyHosts.contains($0.row) }
     }
 
+    func noteDamage() {
+        guard let damaged = core?.damaged else { return }
+        let words = damaged.sorted { $0.key < $1.key }.map {
+            "the record area of \(name($0.key)) is damaged: \($0.value)"
+        }
+        settle("record-damage", words.isEmpty ? nil : words.joined(separator: "; "))
+    }
+
     /// Whether this manager would learn of an order; if not, its slot must not call it alive.
     func canRead(_ now: MonotonicInstant) -> Bool {
         errors["record-reading"] == nil && now - (reading.current?.since ?? now) < ManagerState.beatInterval

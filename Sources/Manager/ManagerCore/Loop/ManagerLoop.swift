@@ -278,14 +278,6 @@ package final class ManagerLoop {
         if !isMoving { isMoving = store.move(to: liveset.statefile) }
     }
 
-    private func noteDamage() {
-        guard let damaged = core?.damaged else { return }
-        let words = damaged.sorted { $0.key < $1.key }.map {
-            "the record area of \(name($0.key)) is damaged: \($0.value)"
-        }
-        settle("record-damage", words.isEmpty ? nil : words.joined(separator: "; "))
-    }
-
     private func exchange(_ now: MonotonicInstant) {
         guard core != nil, !isMoving else { return }
         if ownsRecordArea, now - writeFailedAt >= ManagerLoop.pollInterval, let write = core?.nextWrite() {

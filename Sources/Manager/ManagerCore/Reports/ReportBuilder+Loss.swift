@@ -73,14 +73,18 @@ extension ReportBuilder {
                 reason: reasons[vm.name] ?? reason
             )
         }
-        report.losses += (outside ?? []).filter { vm in rows.contains { name($0) == vm.host } }.map {
+        report.losses += unprotectedLosses(on: rows)
+        return report
+    }
+
+    private func unprotectedLosses(on rows: [Int]) -> [HostLossReport.Loss] {
+        (outside ?? []).filter { vm in rows.contains { name($0) == vm.host } }.map {
             HostLossReport.Loss(
                 vm: $0.name,
                 isProtected: false,
                 reason: "it is not protected; 'holdfast vm protect' does that"
             )
         }
-        return report
     }
 
     /// Marks the VMs that this transaction ordered as running, and returns them with their hosts.

@@ -68,7 +68,7 @@ package final class AdminClient {
     }
 
     /// Sends a short command if that is possible at once, and reads no reply.
-    package static func tell<Command: AdminCommand>(_ command: Command, at path: String) {
+    package static func notify<Command: AdminCommand>(_ command: Command, at path: String) {
         let head = AdminFraming.RequestHead(id: 1, command: Command.name)
         guard let line = try? AdminFraming.line(AdminFraming.OutgoingRequest(head: head, command: command))
         else { return }

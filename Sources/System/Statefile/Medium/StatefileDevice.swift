@@ -46,7 +46,7 @@ package protocol StatefileDevice: ~Copyable {
         offsetBytes: Int,
         until deadline: MonotonicInstant
     ) throws(StatefileError)
-    /// Reads the ballot sub-blocks of the first rows, in the order of the ballot area, to the start of `buffer`.
+    /// Reads the ballot sub-blocks of the first rows, in their order, to the start of `buffer`.
     mutating func readBallots(
         _ geometry: StatefileGeometry,
         rowCount: Int,
