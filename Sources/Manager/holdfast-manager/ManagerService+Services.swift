@@ -73,7 +73,9 @@ extension ManagerService {
                 let isIdle = shared.view.isIdle
                 plan(shared)
                 if isIdle { Heap.trim() }
-                _ = waker.wait(until: BootClock().now() + .seconds(isIdle ? 600 : 1))
+                _ = waker.wait(until: BootClock().now() + .seconds(isIdle ? 600 : 0.5))
+                // Most changes are complete by then, and need only one plan.
+                BootClock().sleep(until: BootClock().now() + .milliseconds(500))
             }
         }
     }

@@ -70,6 +70,9 @@ package struct ChildProcess: ~Copyable, Sendable {
 
     deinit { if pidfd >= 0 { _ = hf_close(pidfd) } }
 
+    /// False if it has ended, or if this kernel cannot tell that with one call.
+    package var surelyRuns: Bool { pidfd >= 0 && hf_poll(pidfd, true, false, 0) == 0 }
+
     /// Waits for the process to end, however long that takes.
     package consuming func join() { hf_wait_for_child(pid) }
 
@@ -89,7 +92,7 @@ package struct ChildProcess: ~Copyable, Sendable {
             let milliseconds = Int32(clamping: max(0, min(left.nanoseconds / 1_000_000 + 1, 60_000)))
             // poll(2) ignores a negative descriptor, so without a pidfd this is a short pause.
             let pause = pidfd < 0 ? min(milliseconds, 10) : milliseconds
-            if left > .zero { _ = hf_poll(pidfd, true, false, pause) }
+            _ = hf_poll(pidfd, true, false, left.nanoseconds > 0 ? pause : 0)
             var status: Int32 = 0
             let reaped = unsafe hf_reap(pid, &status)
             guard reaped >= 0 else { return nil }

@@ -121,6 +121,7 @@ final class RunningProcess {
             let text = "ended with an unknown status, because a former manager started it"
             return record.identity.isRunning ? nil : Ending(text: text, isClean: false)
         }
+        if child.process.surelyRuns { return nil }
         switch child.process.ending(deadline: .distantPast) {
         case nil:
             // Somebody else may have reaped it.

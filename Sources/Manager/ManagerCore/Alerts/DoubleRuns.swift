@@ -6,7 +6,7 @@ import PoolModel
 /// The pool never starts a VM twice, but a person who bypasses it can. During a manual migration both hosts
 /// may briefly report the VM.
 struct DoubleRuns: Sendable {
-    private var doubles = OngoingCondition()
+    private(set) var doubles = OngoingCondition()
 
     func wasReported(_ name: String) -> Bool { doubles.wasReported(name) }
 

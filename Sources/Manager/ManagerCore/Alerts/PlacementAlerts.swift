@@ -4,7 +4,7 @@ import PoolModel
 
 /// The alerts about VMs that run in the wrong place.
 struct PlacementAlerts: Sendable {
-    private var conditions = OngoingCondition()
+    private(set) var conditions = OngoingCondition()
     private var present: Set<String> = []
 
     func lasts(_ alert: PoolAlert) -> Bool { conditions.wasReported(Self.key(alert)) }

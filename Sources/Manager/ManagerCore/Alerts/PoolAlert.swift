@@ -58,6 +58,9 @@ struct OngoingCondition: Sendable {
         return now - begin >= span && reported.insert(name).inserted
     }
 
+    /// Some condition has not lasted long enough to be reported.
+    var isPending: Bool { since.count > reported.count }
+
     func wasReported(_ name: String) -> Bool { reported.contains(name) }
 
     /// Ends a condition and returns whether it was reported.

@@ -58,9 +58,11 @@ package struct PoolAlerts: Sendable {
         }
         let events = hosts.look(status, now: now) + lostHosts(liveset, record) + ledgerEvents(record)
         var states = silentManagers(core, liveset, now)
-        if !view.isIdle || view.busyTurns != activity.turns { activity = (view.busyTurns, now) }
+        let hasNews = !view.isIdle || view.busyTurns != activity.turns
+        let isPending = [down, risks, doubles.doubles, placement.conditions].contains(where: \.isPending)
+        if hasNews { activity = (view.busyTurns, now) }
         // In an idle pool, every condition of a VM has been reported by then.
-        if now - activity.at < PoolAlerts.timeout {
+        if hasNews || isPending, now - activity.at < PoolAlerts.timeout {
             let transaction = ReportBuilder(view).transaction(record)
             states +=
                 (doubles.look(record, liveset, now: now) + downVMs(transaction, now)

@@ -39,9 +39,13 @@ extension ManagerLoop {
         guests.map { guest in
             var listed = ListedGuest(guest)
             guard let index = guest.orderID.flatMap({ digest.ownIndex[$0] }) else { return listed }
-            let (vm, order) = digest.own[index]
-            listed.guest.error = supervisor.states[order.orderID]?.error
-            if supervisor.awaitsReadiness(vm, order) { listed.guest.awaitsReadiness = true }
+            let state = listed.guest.orderID.flatMap { supervisor.states[$0] }
+            listed.guest.error = state?.error
+            if state?.awaitsReadiness
+                ?? supervisor.awaitsReadiness(digest.own[index].vm, digest.own[index].order)
+            {
+                listed.guest.awaitsReadiness = true
+            }
             return listed
         }
     }

@@ -157,7 +157,12 @@ package final class ManagerLoop {
             digest.isSettled && !hadActions && homes.handStarts.isEmpty && homes.tasks.isEmpty
             && core?.hasDecided == true
             && core?.requests.isEmpty == true && trials.tasks.isEmpty && trials.current == nil
-        view.isIdle = rest.isIdle(inputs, isSettled: isSettled, now: now)
+        view.isIdle = rest.isIdle(
+            inputs,
+            isSettled: isSettled,
+            isWoken: core?.agent.record?.isLogged == true,
+            now: now
+        )
         if !rest.hasWork {
             core?.keepBeating(now: now, wallSeconds: host.wallSeconds)
         } else {
@@ -210,7 +215,7 @@ package final class ManagerLoop {
             core?.budget = budget
             if core?.slotBeat != nil, errors["daemon"] == nil { log(running: mayRunGuests, hasWritten: true) }
             // Read at once, so that this host also acts on the write without delay.
-            if !view.isIdle { reading.begunAt = .distantPast }
+            if !view.isIdle || core?.slotBeat != nil { reading.begunAt = .distantPast }
         case .writingFailed(let reason):
             settle("record-writing", reason)
             core?.writeEnded(succeeded: false)

@@ -23,17 +23,17 @@ struct RestWatch {
     private var busyAt = MonotonicInstant.distantPast
 
     /// One change is usually followed by others, which should not wait for an idle manager.
-    private static let alertness = TimeSpan.seconds(3)
+    private static func alertness(isWoken: Bool) -> TimeSpan { isWoken ? .milliseconds(150) : .seconds(3) }
 
-    /// `isSettled` says that no decision waits for time to pass.
-    mutating func isIdle(_ inputs: Inputs, isSettled: Bool, now: MonotonicInstant) -> Bool {
+    /// `isSettled` says that no decision waits for time to pass, and `isWoken` that hosts announce changes.
+    mutating func isIdle(_ inputs: Inputs, isSettled: Bool, isWoken: Bool, now: MonotonicInstant) -> Bool {
         let isCalm = inputs.liveset.map {
             $0.poolState == .active && $0.isMember && $0.liveset.isSubset(of: $0.storageLive)
         }
         let isWaiting = !isSettled || isCalm != true || !inputs.errors.isEmpty
         hasWork = exchange(&wasWaiting, with: isWaiting) || isWaiting || inputs != last
         if hasWork { (last, busyAt) = (inputs, now) }
-        return now - busyAt > RestWatch.alertness
+        return now - busyAt > RestWatch.alertness(isWoken: isWoken)
     }
 }
 
