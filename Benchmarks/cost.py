@@ -148,7 +148,7 @@ def main():
     builds, figures = [(word.split("=")[0], word.split("=")[-1]) for word in arguments.builds], {}
     for part in arguments.part or ["hosts", "vms"]:
         for name, programs in builds[-1:] if part == "largest" else builds:
-            for count, unit, values in parts[part](lambda **options: MeasuredPool(programs, part, builds[-1][1], **options)):
+            for count, unit, values in parts[part](lambda **options: MeasuredPool(builds[-1][1], part, programs, **options)):
                 print(name, count, unit, values, file=sys.stderr, flush=True)
                 for measure, value in values.items():
                     figures.setdefault((count, unit, measure), {})[name] = value

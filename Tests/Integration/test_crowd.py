@@ -33,8 +33,7 @@ def test_a_pool_at_rest_is_quiet(pool):
     def is_quiet():
         before = pool.traffic()
         time.sleep(12)
-        # An idle session only asks for the identity of its unit.
-        busy = [counts for counts in pool.traffic_since(before) if counts["written"] or counts["read"] >= 4096]
+        busy = [counts for counts in pool.traffic_since(before) if counts]
         expect(len(busy) == 3 and all(counts["read"] < 12 * 60_000 for counts in busy), f"only the daemons work: {busy}")
         return pool.traffic().keys() == before.keys()
     within(120, "the managers do no I/O, and keep their sessions", is_quiet)
@@ -61,21 +60,15 @@ def test_the_statefile_alone_has_the_record(new_pool, statefile):
     assert not any("damaged" in pool.log(host, "holdfast-manager") for host in pool.hosts)
 
 
-def test_an_upgrade_changes_the_format(pytestconfig, programs, lab_id, tmp_path):
+def test_an_upgrade_changes_the_format(pytestconfig, programs, lab_id):
     """Host after host. The pool keeps the former format until the last manager is new, and no VM restarts."""
     former = pytestconfig.getoption("former_programs")
     if not former:
         pytest.skip("it needs --former-programs")
-
-    def install(folder):
-        for program in folder.resolve().glob("*holdfast*"):
-            (tmp_path / program.name).unlink(missing_ok=True)
-            (tmp_path / program.name).symlink_to(program)
-    install(former)
-    with CrowdedPool(tmp_path, lab_id, lab_programs=programs) as pool:
+    with CrowdedPool(programs, lab_id, former) as pool:
         fill(pool)
         before = pool.guests()
-        install(programs)
+        pool.install(programs, "holdfast", "holdfastd", "holdfast-manager")
         for step, (program, host) in enumerate(itertools.product(("holdfastd", "holdfast-manager"), pool.hosts)):
             assert "isLogged" not in (pool.root / "lab1/state/record.json").read_text()
             pid = pool.pid(host, program)

@@ -26,13 +26,29 @@ def add_crowd(pool, names, **fields):
 class CrowdedPool(BarePool):
     defaults = {"bare": True, "vms": 3, "statefile": "iscsi"}
 
-    def __init__(self, programs, name, lab_programs=None, **options):
-        """With `lab_programs`, that build's lab runs the hosts, so that two builds meet the same hardware."""
-        super().__init__(programs, name, binaries=Path(programs).resolve(), **options)
-        self.lab = Path(lab_programs or programs).resolve() / "holdfast-lab"
+    def __init__(self, programs, name, product=None, **options):
+        """With `product`, the hosts run that build's programs, so that two builds meet the same lab."""
+        super().__init__(programs, name, **options)
+        self.product = product
 
-    def control(self, *words, check=True):
-        return run(self.lab, *words, "--id", self.name, check=check)
+    def before_boot(self):
+        if self.product:
+            lab, self.programs = self.programs, self.work
+            self.options["binaries"] = self.work
+            self.install(lab, "*holdfast-lab*")
+            self.install(self.product, "holdfast", "holdfastd", "holdfast-manager")
+
+    def install(self, folder, *patterns):
+        for program in (program for pattern in patterns for program in Path(folder).resolve().glob(pattern)):
+            (self.work / program.name).unlink(missing_ok=True)
+            (self.work / program.name).symlink_to(program)
+
+    def create_command(self, *words):
+        """Commit 4a1e6a8b has no `--uses`; its tokens work any number of times."""
+        command = super().create_command(*words)
+        if "--uses" not in run(self.programs / "holdfast", "pool", "create", "--help").stdout:
+            del command[command.index("--uses"):command.index("--uses") + 2]
+        return command
 
     def grow(self, count, *words):
         if not self.hosts:

@@ -148,7 +148,7 @@ package struct ISCSIDevice: FlatStatefileDevice, ~Copyable {
     private mutating func turn(until deadline: MonotonicInstant) {
         var wake = deadline
         for (index, portal) in portals.enumerated() {
-            portal.advance(expected: identity)
+            portal.advance(expected: identity, hasPolled: false)
             wake = min(wake, portal.nextTimer)
             polling[index] = portal.pollEntry()
         }
@@ -156,7 +156,7 @@ package struct ISCSIDevice: FlatStatefileDevice, ~Copyable {
         for (index, portal) in portals.enumerated() {
             let revents = polling[index].revents
             if revents != 0 { portal.serve(revents) }
-            portal.advance(expected: identity)
+            portal.advance(expected: identity, hasPolled: true)
             if portal.isReady, identity == nil { identity = portal.unit.identity }
         }
     }

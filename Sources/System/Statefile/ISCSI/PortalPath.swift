@@ -131,13 +131,13 @@ final class PortalPath {
     /// Advances as far as possible without waiting.
     ///
     /// `expected` is the identity that the unit must have, or nil if it is not known yet.
-    func advance(expected: UnitIdentity?) {
+    func advance(expected: UnitIdentity?, hasPolled: Bool) {
         let now = clock.now()
         switch step {
         case .none:
             if now >= retryAt { begin(now) }
         case .ready:
-            watch(now)
+            watch(now, hasPolled: hasPolled)
         case .connecting, .loggingIn, .testing, .inquiring, .readingSerial, .readingNames, .readingCapacity,
             .readingModes, .readingLimits:
             while let end = connection?.call.takeEnd(), end != .waiting, !isReady {
@@ -298,7 +298,10 @@ final class PortalPath {
     // MARK: established session
 
     /// Probes an idle session periodically.
-    private func watch(_ now: MonotonicInstant) {
+    ///
+    /// Nobody may serve the socket for seconds. So a probe begins just before a poll, which sends it, and is
+    /// given up only just after one, which would have found its answer.
+    private func watch(_ now: MonotonicInstant, hasPolled: Bool) {
         guard let probe = connection?.probe else { return }
         if isBroken {
             if connection?.call.isIdle == true { giveUp(.broken(.asking, words: words)) }
@@ -306,12 +309,13 @@ final class PortalPath {
         }
         switch probe.takeEnd() {
         case .idle:
-            guard now >= probedAt + PortalPath.probeInterval, connection?.call.isBusy == false else { return }
+            guard !hasPolled, now >= probedAt + PortalPath.probeInterval, connection?.call.isBusy == false
+            else { return }
             probedAt = now
             stepDeadline = now + span
             connection?.startTest(lun: Int32(address.lun), probe)
         case .waiting:
-            if now >= stepDeadline, connection?.call.isBusy == false {
+            if hasPolled, now >= stepDeadline, connection?.call.isBusy == false {
                 giveUp(.timedOut(.asking, after: span))
             }
         case .good:
