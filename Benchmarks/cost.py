@@ -16,7 +16,7 @@ from pathlib import Path
 from statistics import median
 
 sys.dont_write_bytecode = True
-from lab import run, within
+from lab import Pool, run, within
 from lab.crowd import CrowdedPool, add_crowd
 from processor import processor_seconds
 
@@ -94,7 +94,7 @@ def vms(new_pool):
         # Commit 4a1e6a8b has room for 1,900 VMs only after this move.
         run(*pool.command("lab1", "statefile", "move", pool.place("lab1")[:-1] + "2", "--record-size", "4MiB", "--yes",
                           "--config", pool.configuration("lab1")))
-        pool.wait_until_whole()
+        within(120, "the pool is whole", lambda: Pool.is_whole(pool))
         pool.add(10)
         pool.settle()
         yield 10, "VMs", pool.change(4)
