@@ -112,3 +112,15 @@ def test_a_ups_stops_the_vms_in_reverse_order(pool, by):
     pool.heal()
     within(90, "all VMs run again", lambda: len(places(pool)) == 3)
     assert sequence("stopped") == names[::-1] and sequence("running") == names
+
+
+@pytest.mark.pool(hosts=2)
+def test_a_host_limits_its_own_starts(pool):
+    names = [Guest(pool, f"vm{number}").protect("lab2").name for number in range(3)]
+    pool.refuses("1 to 16", *pool.set_words("parallel-starts=0"))
+    pool.set("parallel-starts=1")
+    assert [restart["wave"] for restart in pool.ask("host", "what-if", "lab2")["restarts"]] == [1, 2, 3]
+    pool.power_off("lab2")
+    wait_for_places(pool, **dict.fromkeys(names, "lab1"))
+    steps = re.findall(r"'(vm\d)' (?:waits: libvirt is creating|is started here)", pool.log("lab1", "holdfast-manager"))
+    assert len(steps) >= 6 and steps == sorted(steps, key=steps.index)

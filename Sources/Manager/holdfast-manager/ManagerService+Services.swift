@@ -69,9 +69,10 @@ extension ManagerService {
     private static func startPlanner(_ shared: ManagerSharedState) throws(SystemError) {
         let waker = try shared.makeActivityWaker()
         _ = try PlatformThread.start(name: "hf-planner", stackByteCount: 8 << 20) {
+            var planned = -1
             while true {
-                let isIdle = shared.view.isIdle
-                plan(shared)
+                let (isIdle, turns) = (shared.view.isIdle, shared.view.busyTurns)
+                if exchange(&planned, with: turns) != turns { plan(shared) }
                 if isIdle { Heap.trim() }
                 _ = waker.wait(until: BootClock().now() + .seconds(isIdle ? 600 : 0.5))
                 // Most changes are complete by then, and need only one plan.

@@ -358,6 +358,21 @@ struct RestartDeciderTests {
         #expect(pool.record.vms.filter { !$0.startOrders.isEmpty }.count == 4)
     }
 
+    @Test("many VMs wait for 3 s at most, so that not only the first host to report in a view gets them")
+    func lateReports() {
+        var (pool, decider) = running { pool, decider in
+            for index in 0..<4 { pool.register("m\(index)", memoryMiB: 10, host: 1, with: &decider) }
+        }
+        (decider, pool.record.settings.parallelStarts) = (RestartDecider(), 2)
+        (pool.liveset.members[1], pool.liveset.liveset) = (nil, [0, 2])
+        pool.reports[2]?.epoch -= 1
+        pool.decide(&decider)
+        #expect(pool.place("m0") == nil)
+        pool.seconds += 3
+        pool.decide(&decider)
+        #expect(pool.place("m0") == 0)
+    }
+
     @Test("with nothing to change nothing is changed")
     func calm() {
         var (pool, decider) = running { $0.register("db", host: 1, with: &$1) }

@@ -50,7 +50,10 @@ extension RestartDecider {
         }
         // Under a promise, the first hosts to report in a new view must not get what only others can hold.
         let isAfterShutdown = transaction.record.maintenance?.contains { $0.endingBoot != nil } == true
-        if transaction.record.settings.failuresToTolerate ?? 0 > 0 || isAfterShutdown,
+        // Nor should they get all VMs of a large host, if the others need only a moment.
+        let isMany = ready.count > transaction.record.settings.parallelStarts && !transaction.input.isForecast
+        if transaction.record.settings.failuresToTolerate ?? 0 > 0 || isAfterShutdown
+            || isMany && now - (begunAt ?? now) < .seconds(3),
             !transaction.hasHeardAllMembers
         {
             for vm in ready {

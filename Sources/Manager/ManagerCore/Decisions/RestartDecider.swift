@@ -55,6 +55,8 @@ package struct RestartDecider: Sendable {
     /// When this master first saw the shutdown of each host.
     var shutdownSince: [Int: MonotonicInstant] = [:]
     var failback = FailbackWatch()
+    /// When this master first decided in its view.
+    private(set) var begunAt: MonotonicInstant?
 
     package init() {}
 
@@ -68,6 +70,7 @@ package struct RestartDecider: Sendable {
         guard liveset.isActingMaster || isEarlyMaster, input.record.version.epoch == liveset.epoch else {
             return ([], input.record)
         }
+        begunAt = begunAt ?? input.now
         var transaction = RecordTransaction(input)
         // A guest can have an order from before a format. Its number must not be given again.
         let highest = input.reports.values.lazy.flatMap(\.running).compactMap(\.orderID?.number).max() ?? 0

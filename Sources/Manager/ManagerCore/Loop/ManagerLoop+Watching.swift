@@ -85,6 +85,7 @@ extension ManagerLoop {
         guard let liveset = view.liveset, liveset.isMember, liveset.poolState == .active else { return }
         for guest in guests {
             guard let index = guest.orderID.flatMap({ digest.ownIndex[$0] }) else { continue }
+            if missing.all.isEmpty, digest.healthy[index] == guest { continue }
             let (vm, order) = digest.own[index]
             cancelMove(of: vm, order, guest)
             switch supervisor.look(observe(vm, order, guest, missing), now: now) {
@@ -98,6 +99,11 @@ extension ManagerLoop {
                 }
             case nil: break
             }
+            let state = supervisor.states[order.orderID]
+            let isPlain =
+                vm.spec.policy == nil && vm.startOrders.count == 1 && guest.state == .running
+                && !guest.hasLinksDown
+            digest.healthy[index] = isPlain && state?.error == nil && state?.kill == nil ? guest : nil
         }
         // The report on the statefile proves that a guest is gone. Without it only a fence does.
         let written = core?.payloads[liveset.own]?.report

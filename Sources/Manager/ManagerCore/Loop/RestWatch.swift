@@ -47,6 +47,8 @@ struct RecordDigest {
     private(set) var own: [(vm: VMEntry, order: StartOrder)] = []
     /// Where each order is in `own`, by the name that drivers know.
     private(set) var ownIndex: [String: Int] = [:]
+    /// By their places in `own`: the guests for which no time runs, as they were last supervised.
+    var healthy: [Int: Guest] = [:]
     /// The VMs that are held until this host has reported about their last run.
     private(set) var unreported: [(vm: VMEntry, order: StartOrder)] = []
     private(set) var checkedFrom = RecordVersion.zero
