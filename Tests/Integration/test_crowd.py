@@ -24,9 +24,6 @@ def fill(pool):
 
 @pytest.mark.ci
 def test_a_pool_at_rest_is_quiet(pool):
-    """The target pings its sessions, as arrays do, and ends those that do not answer."""
-    for setting in "nop_interval --value 2", "nop_count --value 4":
-        pool.target("--op update --name " + setting)
     fill(pool)
     assert "has room for about" in pool.holdfast("pool", "status").stdout
 

@@ -117,7 +117,7 @@ def test_a_ups_stops_the_vms_in_reverse_order(pool, by):
 @pytest.mark.pool(hosts=2)
 def test_a_host_limits_its_own_starts(pool):
     names = [Guest(pool, f"vm{number}").protect("lab2").name for number in range(3)]
-    pool.refuses("1 to 16", *pool.set_words("parallel-starts=0"))
+    pool.refuses("not in 1 ... 16", *pool.set_words("parallel-starts=0"))
     pool.set("parallel-starts=1")
     assert [restart["wave"] for restart in pool.ask("host", "what-if", "lab2")["restarts"]] == [1, 2, 3]
     pool.power_off("lab2")
