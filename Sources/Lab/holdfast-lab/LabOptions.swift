@@ -77,7 +77,8 @@ struct LabOptions: ParsableArguments {
     @Option(help: "The folder with the Holdfast programs (default: this program's folder).")
     var binaries: String?
 
-    func plan(hosts count: Int? = nil, id: String? = nil, xapiStandIn: String? = nil) throws(LabError)
+    func plan(hosts count: Int? = nil, id: String? = nil, xapiStandIn: String? = nil, isBare: Bool = false)
+        throws(LabError)
         -> LabPlan
     {
         let id = id ?? choice.id
@@ -100,7 +101,7 @@ struct LabOptions: ParsableArguments {
         plan.weights = weights.split(separator: ",").compactMap { Int($0) }
         plan.keepsLimits = keepLimits
         (plan.poolSettings, plan.hostSettings) = (set, hostSet)
-        plan.xapiStandIn = xapiStandIn
+        (plan.xapiStandIn, plan.isBare) = (xapiStandIn, isBare)
         try plan.check()
         return plan
     }

@@ -29,8 +29,7 @@ struct Up: ParsableCommand {
 
     private func plan() throws(LabError) -> LabPlan {
         guard xapi else {
-            var plan = try options.plan()
-            plan.isBare = bare
+            var plan = try options.plan(isBare: bare)
             guard vms == nil || bare && (1...200).contains(vms ?? 1) else {
                 throw LabError("--vms takes 1 to 200, with --bare")
             }

@@ -179,7 +179,9 @@ struct RecordMediumTests {
         while try payload(0, beat: 1, vms: count).encoded().count <= (16 << 10) - 100 { count += 1 }
         let large = payload(0, beat: 1, vms: count)
         try medium.write(large)
-        guard case .payload(_, let read) = try statefile.medium("lab2").readAreas()[0] else { Issue.record("not read"); return }
+        guard case .payload(_, let read) = try statefile.medium("lab2").readAreas()[0] else {
+            Issue.record("not read"); return
+        }
         #expect(read.master?.vms == large.master?.vms)
         #expect((read.master?.ledger.entries.count ?? 99) < (large.master?.ledger.entries.count ?? 0))
         do {

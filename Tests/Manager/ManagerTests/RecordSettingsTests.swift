@@ -16,7 +16,8 @@ struct RecordSettingsTests {
     @Test("every setting comes through export and import, and replaces that of the importing pool")
     func backup() throws {
         var change = PoolSettingsChange([
-            "ha-host-failures-to-tolerate": "1", "ha-allow-overcommit": "true", "parallel-starts": "5", "parallel-moves": "3",
+            "ha-host-failures-to-tolerate": "1", "ha-allow-overcommit": "true", "parallel-starts": "5",
+            "parallel-moves": "3",
             "stop-grace": "9s", "migration-limit": "8s", "guest-state-directory": "/s",
             "on-guest-storage-loss": "wait", "protect-new-vms": "true", "shutdown-limit": "50s",
             "on-uplink-loss": "stay",
