@@ -9,6 +9,7 @@ build's lab runs all hosts, and ratios refer to the first build. `largest` runs 
 
 import argparse
 import os
+import signal
 import sys
 import time
 from collections import Counter
@@ -26,6 +27,10 @@ class MeasuredPool(CrowdedPool):
 
     def folders(self, program, hosts=None):
         return [Path(f"/proc/{self.pid(host, program)}") for host in hosts or self.hosts]
+
+    def signal_managers(self, number, hosts=None):
+        for folder in self.folders("holdfast-manager", hosts):
+            os.kill(int(folder.name), number)
 
     def add(self, count, **fields):
         add_crowd(self, [f"vm{self.count + number}" for number in range(count)], **fields)
@@ -84,6 +89,8 @@ def hosts(new_pool):
             pool.grow(count)
             pool.add(count - pool.count)
             pool.settle()
+            # A new host reports for a while that its links are not proved.
+            time.sleep(15)
             yield count, "hosts", pool.rest(60 if count in (3, 32) else 15)
 
 
@@ -111,12 +118,17 @@ def vms(new_pool):
 
 
 def largest(new_pool):
-    """64 hosts and 10,000 VMs, of which 640 run. On one machine, that needs the profile `conservative`."""
+    """64 hosts and 10,000 VMs, of which 256 run. On one machine, that needs the profile `conservative`."""
     with new_pool(hosts=64, profile="conservative") as pool:
         pool.grow(2)
-        pool.add(9360, isStarted=False)
-        pool.grow(64)
-        pool.add(640)
+        pool.add(9744, isStarted=False)
+        # Each join is a change for every manager. They sleep through the joins, to save time.
+        for count in range(3, 65):
+            pool.grow(count)
+            pool.signal_managers(signal.SIGSTOP, pool.hosts[-3:])
+        pool.signal_managers(signal.SIGCONT)
+        within(900, "all hosts take VMs", lambda: "objection" not in pool.holdfast("host", "list", "--json").stdout, every=5)
+        pool.add(256)
         pool.settle()
         time.sleep(60)
         print(pool.holdfast("pool", "status").stdout)

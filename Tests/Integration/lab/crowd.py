@@ -54,7 +54,8 @@ class CrowdedPool(BarePool):
         if not self.hosts:
             self.join_token = self.create(*words)
         for host in self.machines[len(self.hosts):count]:
-            self.join(host, self.join_token)
+            # With --json, no check of the whole pool follows.
+            self.join(host, self.join_token, "--json")
 
     def sleepers(self, host):
         """How many of the VMs run on a host, without asking Holdfast."""
