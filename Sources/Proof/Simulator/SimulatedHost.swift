@@ -120,9 +120,9 @@ final class SimulatedHost {
 
     /// Counts the runs of the manager, so that the events of an earlier run are dropped.
     var managerRun: UInt32 = 0
-    /// By the instant at which they land; a path that answers with errors leaves thousands.
     /// What its daemon has woken its manager for.
     var wakeUp: Set<Int>?
+    /// By the instant at which they land; a path that answers with errors leaves thousands.
     var lateRecordWrites: [Int64: [RecordWrite]] = [:]
     /// The end of a suspend or pause, in nanoseconds of the world.
     var asleepUntil: Int64 = 0

@@ -4,7 +4,9 @@ package import PoolModel
 import Synchronization
 
 extension LibvirtDriver: FailoverTester {
-    /// After this time the stand-in is killed. After 5 s more, a trial that has asked for none is over.
+    /// After this time the stand-in is killed.
+    ///
+    /// After 5 s more, a trial that has asked for none is over.
     private static let trialLimit = TimeSpan.seconds(30)
     /// What the kernel must have available; a guest that never runs does not touch its own memory.
     private static let standInMiB = 512

@@ -53,7 +53,7 @@ package struct LivesetSnapshot: Hashable, Sendable {
     /// The lives that a view removed as failed, and that are not certified dead yet.
     package var failed: [FailedLife] = []
     package var featureLevel = 1
-    /// By row: what the slots say of the managers. The loop takes them out, because they are no news.
+    /// By row: what the slots say of the managers; the loop takes them out, because they are no news.
     package var beats: [ManagerBeat?] = []
 
     /// The snapshot of a host that knows of nobody yet.

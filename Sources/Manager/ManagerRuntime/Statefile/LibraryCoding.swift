@@ -10,8 +10,6 @@ struct LibraryCoding: RecordCoding {
     private static let level: Int32 = 9
     private static let largestBytes: UInt64 = 1 << 30
 
-    
-
     func text(of value: some Encodable) throws(RecordError) -> String {
         try converting { String(decoding: try value.jsonBytes(), as: UTF8.self) }
     }
