@@ -24,7 +24,7 @@ tar -c --exclude='./.*' --exclude="./${SCRATCH:-.build}*" . | tar -x -C "$tree"
 case $kind in
     deb)
         mv "$tree/packaging/debian" "$tree/debian"
-        # Packages for two Debian releases need different versions: 0.1.0+debian12.
+        # Packages for two Debian releases need different versions: 1.0.0+debian12.
         release=$(. /etc/os-release && echo "$ID${VERSION_ID:-}")
         sed -i "1s/($version)/($version+$release)/" "$tree/debian/changelog"
         (cd "$tree" && HOLDFAST_BINARIES=$binaries dpkg-buildpackage --build=binary --no-sign) >"$output/build.log" 2>&1

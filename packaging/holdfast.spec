@@ -2,7 +2,7 @@
 #
 # `make packages` defines holdfast_version, and holdfast_binaries for programs that are ready. Without that, they are
 # compiled here, which needs Swift 6.2 or newer in PATH.
-%{!?holdfast_version: %global holdfast_version 0.1.0}
+%{!?holdfast_version: %global holdfast_version 1.0.0}
 %global binaries %{?holdfast_binaries}%{!?holdfast_binaries:.build/release}
 %global step /usr/libexec/holdfast/package-step
 %global _binary_payload w3.zstdio
@@ -122,5 +122,5 @@ fi
 %doc docs/PAGE.md
 
 %changelog
-* Fri Dec 25 2026 Holdfast maintainers <maintainers@holdfast.example.org> - 0.1.0-1
+* Mon Dec 28 2026 Holdfast maintainers <maintainers@holdfast.example.org> - 1.0.0-1
 - The first packages. CHANGELOG.md lists the changes of each version.
