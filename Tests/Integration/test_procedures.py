@@ -28,9 +28,10 @@ def procedures():
     Each row of the table of changes is a procedure of its own.
     """
     found = {}
-    for name in DOCUMENTS:
+    for path in [*(TREE / f"docs/{name}.md" for name in DOCUMENTS), *TREE.glob("docs/how-to/*.md")]:
+        name = path.stem
         is_block = is_step = False
-        for line in (TREE / f"docs/{name}.md").read_text().splitlines():
+        for line in path.read_text().splitlines():
             commands = []
             if line.lstrip().startswith("```"):
                 is_block = not is_block
@@ -146,19 +147,19 @@ PLAYED = {
     "OPERATING: Protect VMs": (None, {}),
     "OPERATING: Reserve room for failures": (None, {}),
     "OPERATING: Placement": (register_examples, {}),
-    "OPERATING: A power failure and a UPS": (None, {}),
+    "ups: Shut down on a UPS": (None, {}),
     "PLACEMENT: Rules": (register_examples, {}),
     "PLACEMENT: Racks": (None, {}),
     "PLACEMENT: Bound VMs": (register_examples, {}),
     "LIBVIRT: Prove a failover": (lambda _: {" web": " db"}, {"kind": GuestPool}),
-    "LIBVIRT: Upgrade libvirt and QEMU": (lambda _: {"NAME": "db"}, {"kind": GuestPool}),
-    "OPERATING: One host": (None, {}),
-    "OPERATING: Upgrade or change the configuration": (None, {}),
-    "OPERATING: The whole pool": (None, {}),
+    "upgrade-libvirt: Upgrade libvirt and QEMU": (lambda _: {"NAME": "db"}, {"kind": GuestPool}),
+    "maintenance: One host": (None, {}),
+    "configure: Change a host's configuration": (None, {}),
+    "maintenance: The whole pool": (None, {}),
     "OPERATING: The statefile": (None, {}),
-    "OPERATING: A statefile that is lost": (lose_statefile, {}),
-    "OPERATING: A portal that is gone for good": (lose_portal, {"statefile": "iscsi"}),
-    "OPERATING: Move the statefile": (None, {}),
+    "lost-statefile: Replace a lost statefile": (lose_statefile, {}),
+    "lost-portal: Remove a dead iSCSI portal": (lose_portal, {"statefile": "iscsi"}),
+    "move-statefile: Move the statefile": (None, {}),
     "OPERATING: After a fence": (None, {}),
     "POOL: remove a host for good": (expect_removal, {"kind": MadePool}),
     "POOL: replace a dead host": (bring_new_machine, {"kind": MadePool}),

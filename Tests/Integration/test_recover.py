@@ -1,4 +1,4 @@
-"""Lost and restored statefiles, dead portals, and restarts that must wait (docs/OPERATING.md, section 10)."""
+"""Lost and restored statefiles, dead portals, and restarts that must wait (docs/how-to/lost-statefile.md)."""
 import json
 import time
 

@@ -52,7 +52,7 @@ extension AuditFinding.Kind {
         "mixed-hypervisors",
         .warning,
         "Some VMs cannot migrate between these hosts, and one that is defined on a newer host may fit no older one.",
-        remedy: "Finish the upgrade (docs/LIBVIRT.md), and define new VMs on an older host until then."
+        remedy: "Finish the upgrade (docs/how-to/upgrade-libvirt.md). Until then, define VMs on older hosts."
     )
     static let vmMedium = Self(
         "vm-medium",
