@@ -23,7 +23,7 @@ APT_KEY ?=
 binaries = $(SCRATCH)/release
 packaged = $(or $(BINARIES),$(binaries))
 
-.PHONY: help deps build demo test test-all integration mutants fuzz lint format bench install uninstall packages clean
+.PHONY: help deps build demo test test-all integration mutants fuzz lint format docs bench install uninstall packages clean
 
 help:  ## Show this list
 	@grep -hE '^[a-z-]+:.*##' $(MAKEFILE_LIST) | sed -E 's/^([a-z-]+):.*## /\1\t/' | expand -t 13
@@ -68,6 +68,10 @@ lint:  ## Check the formatting and the documentation comments
 
 format:  ## Format the sources in place
 	swift format format --in-place --parallel --recursive Sources Tests
+
+docs: $(if $(BINARIES),,build)  ## Build the documentation site in SCRATCH/site
+	@scripts/install-deps.sh --docs
+	@scripts/site.sh $(packaged)
 
 bench: build  ## Measure the simulator, the idle daemon and a flood of heartbeats
 	@Benchmarks/run.sh $(binaries)

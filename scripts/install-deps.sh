@@ -2,7 +2,8 @@
 # Installs the Debian packages that building, testing and the lab need, and only those that are missing.
 #
 # usage: scripts/install-deps.sh [--servers | --xapi | --page | --recovery | --packages | --package-tests | --monitoring |
-#                                 --gluster] [--check]
+#                                 --docs | --gluster] [--check]
+#   --docs           also what scripts/site.sh needs
 #   --gluster        also a GlusterFS server, for Tests/Integration/test_stalls.py
 #   --monitoring     also Prometheus, Alertmanager, node_exporter and an SMTP server, for the monitoring cases
 #   --tools   also virt-install, virtnbdbackup and Ansible, for Tests/Integration/test_guest_tools.py
@@ -48,6 +49,9 @@ elif [ "${1:-}" = --package-tests ]; then
     shift
 elif [ "${1:-}" = --tools ]; then
     packages+=(virtinst virtnbdbackup ansible python3-libvirt python3-lxml)
+    shift
+elif [ "${1:-}" = --docs ]; then
+    packages+=(python3-venv)
     shift
 elif [ "${1:-}" = --gluster ]; then
     packages+=(glusterfs-server)
