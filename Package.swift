@@ -67,6 +67,11 @@ func linked(_ target: Target, with options: [String]) -> Target {
     return target
 }
 
+func embedding(_ file: String, in target: Target) -> Target {
+    target.resources = [.embedInCode(file)]
+    return target
+}
+
 func system(_ path: String, pkgConfig: String, apt: String) -> Target {
     .systemLibrary(name: name(path), path: "Sources/" + path, pkgConfig: pkgConfig, providers: [.apt([apt])])
 }
@@ -263,7 +268,7 @@ let package = Package(
         linked(cLibrary("Lab/CLabClock", ["CLab"]), with: ["-static-stdlib", "-nostartfiles"]),
         library("Lab/HypervisorContract", ["LinuxPlatform", "ManagerAPI", "PoolModel"]),
         library("Lab/LabPlatform", ["CFuse", "CLab"]),
-        library("Lab/LabWorld", ["LabPlatform"]),
+        embedding("Ceph/cluster.py", in: library("Lab/LabWorld", ["LabPlatform"])),
         program(
             "Lab/holdfast-lab",
             [

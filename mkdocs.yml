@@ -42,6 +42,7 @@ nav:
           - Rehearse a failure: REHEARSAL.md
           - Get alerts and metrics: MONITORING.md
           - how-to/ups.md
+          - CEPH.md
           - Use XCP-ng: XCP-NG.md
       - Run:
           - Watch a pool: PAGE.md

@@ -2,8 +2,9 @@
 # Installs the Debian packages that building, testing and the lab need, and only those that are missing.
 #
 # usage: scripts/install-deps.sh [--servers | --xapi | --page | --recovery | --packages | --package-tests | --monitoring |
-#                                 --docs | --gluster] [--check]
+#                                 --docs | --ceph | --gluster] [--check]
 #   --docs           also what scripts/site.sh needs
+#   --ceph           also Ceph's daemons, for the cases with the marker ceph; they need --servers too
 #   --gluster        also a GlusterFS server, for Tests/Integration/test_stalls.py
 #   --monitoring     also Prometheus, Alertmanager, node_exporter and an SMTP server, for the monitoring cases
 #   --tools   also virt-install, virtnbdbackup and Ansible, for Tests/Integration/test_guest_tools.py
@@ -27,9 +28,9 @@ packages=(
 if [ "${1:-}" = --servers ]; then
     packages+=(tgt nfs-ganesha nfs-ganesha-vfs rpcbind libvirt-daemon libvirt-daemon-driver-qemu libvirt-clients qemu-system-x86)
     packages+=(e2fsprogs bindfs qemu-utils qemu-block-extra swtpm swtpm-tools ovmf lvm2)
-    # Since Debian 13, libvirt's storage pools have a package of their own.
+    # Since Debian 13, libvirt's storage pools and secrets have packages of their own.
     if grep -qsx ID=debian /etc/os-release && ! grep -q bookworm /etc/os-release; then
-        packages+=(libvirt-daemon-driver-storage)
+        packages+=(libvirt-daemon-driver-storage libvirt-daemon-driver-secret)
     fi
     shift
 elif [ "${1:-}" = --recovery ]; then
@@ -52,6 +53,9 @@ elif [ "${1:-}" = --tools ]; then
     shift
 elif [ "${1:-}" = --docs ]; then
     packages+=(python3-venv)
+    shift
+elif [ "${1:-}" = --ceph ]; then
+    packages+=(ceph-mon ceph-mgr ceph-osd ceph-common python3-rados python3-rbd)
     shift
 elif [ "${1:-}" = --gluster ]; then
     packages+=(glusterfs-server)

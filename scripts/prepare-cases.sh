@@ -10,9 +10,10 @@ case ${1:-} in
     page) groups=(page) kernels=() ;;
     packages) groups=(packages package-tests) kernels=() ;;
     libvirt) groups=(servers tools page) kernels=(--short) ;;
+    ceph) groups=(servers ceph) kernels=() ;;
     xapi) groups=(servers xapi) kernels=(--xen) ;;
-    ci) groups=(servers xapi recovery monitoring page packages package-tests) kernels=(--short) ;;
-    *) groups=(servers xapi recovery monitoring page packages package-tests gluster tools) kernels=("" --xen) ;;
+    ci) groups=(servers ceph xapi recovery monitoring page packages package-tests) kernels=(--short) ;;
+    *) groups=(servers ceph xapi recovery monitoring page packages package-tests gluster tools) kernels=("" --xen) ;;
 esac
 for group in "${groups[@]}"; do scripts/install-deps.sh "--$group"; done
 # The cases that lack a kernel are skipped, and say so.

@@ -26,6 +26,8 @@ package struct HostBoot: Codable, Sendable, Equatable {
     package var folder: String
     /// For a clone, the original's folder, over which the clone's folder is mounted.
     package var standsFor: String?
+    /// Further folders that the host sees, by the place where it sees them.
+    package var mounts: [String: String]?
     /// The network namespace, in netns mode.
     package var networkNamespace: String?
     /// The machine's /proc/self/ns/pid.

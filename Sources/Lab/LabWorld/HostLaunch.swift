@@ -15,6 +15,10 @@ package enum HostLaunch {
             try Namespaces.separateMountsAndPids()
             try Namespaces.renewSys(stage: folder + "/sys")
             if let other = boot.standsFor { try Namespaces.bind(folder, over: other) }
+            for (place, source) in boot.mounts ?? [:] {
+                try FileTree.makeFolder(place)
+                try Namespaces.bind(source, over: place)
+            }
         }
         guard let program = FileTree.link("/proc/self/exe") else {
             throw LabError("cannot read /proc/self/exe")

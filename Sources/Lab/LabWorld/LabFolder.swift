@@ -38,7 +38,7 @@ enum LabFolder {
     /// Room for the layout of eight hosts with their pool records.
     private static let statefileBytes: Int64 = 64 << 20
 
-    private static func makeDisk(_ path: String, bytes: Int64) throws(LabError) {
+    static func makeDisk(_ path: String, bytes: Int64) throws(LabError) {
         let file = try LabDescriptor(path: path, flags: OpenFlags.createNew)
         let outcome = file.resize(to: bytes)
         guard outcome == 0 else { throw LabError("make \(path) of \(bytes) bytes", errorNumber: outcome) }

@@ -36,6 +36,9 @@ package struct LabPaths: Sendable {
     package var serverLog: String { root + "/server.log" }
     /// The CHAP secrets with which the hosts log in to it.
     package var chapSecrets: String { root + "/chap" }
+    /// The keys and stores of the Ceph cluster, if there is one.
+    var ceph: String { root + "/ceph" }
+    var cephConfiguration: String { ceph + "/etc/ceph.conf" }
 
     package func host(_ name: String) -> HostPaths { HostPaths(root: root + "/" + name, lab: self) }
 }

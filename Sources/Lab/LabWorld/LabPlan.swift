@@ -82,9 +82,9 @@ package struct LabPlan: Codable, Equatable, Sendable {
     package var guests = GuestPlan.demonstration
 
     /// Where the statefile is.
-    ///
-    /// The guests' disks always use the lab's disk services.
     package var statefile = LabStatefile.file
+    /// With a Ceph cluster, the disks of libvirt guests are RBD images.
+    package var ceph: CephLayout?
     /// The program that plays dom0 and XAPI on each host, in place of daemon and manager.
     package var xapiStandIn: String?
     /// The hosts have no configuration and the statefile is empty, for `holdfast pool create`.
@@ -160,6 +160,15 @@ package struct LabPlan: Codable, Equatable, Sendable {
             throw LabError(
                 "--late-writes needs the lab's own disk services; with --statefile \(statefile.rawValue) "
                     + "the lab cannot hold writes back"
+            )
+        }
+        guard statefile != .ceph || ceph != nil else {
+            throw LabError("--statefile ceph: this kind of lab has no Ceph cluster; use 'holdfast-lab up'")
+        }
+        guard ceph == nil || (mode == .netns && !usesIPv6 && lateWriteMilliseconds == 0 && xapiStandIn == nil)
+        else {
+            throw LabError(
+                "a lab with Ceph needs --mode netns, and takes none of --ipv6, --late-writes and --xapi"
             )
         }
         guard LabPlan.profiles.contains(profile) else {

@@ -86,6 +86,12 @@ package final class LabSession {
         down(directory: plan.directory, keepsFolder: false)
         if plan.mode == .netns { plan.cgroup = try LabCgroup.folder(id: plan.id) }
         try LabFolder.make(plan)
+        do {
+            try LabCeph(plan)?.format()
+        } catch {
+            down(directory: plan.directory, keepsFolder: false)
+            throw error
+        }
         let paths = LabPaths(root: plan.directory)
         let log = try LabDescriptor(path: paths.supervisorLog, flags: OpenFlags.appendToLog)
         var start = ProgramStart(
@@ -98,9 +104,9 @@ package final class LabSession {
         let pid = try Processes.start(start, input: isLeashed ? pipe.reading : nil, output: log, errors: log)
         pipe.reading.close()
         let session = try wait(for: plan, supervisor: pid, leash: isLeashed ? pipe.writing : nil)
-        guard !plan.isBare, plan.xapiStandIn == nil else { return session }
         do {
-            try LabOperator(plan).makePool()
+            try LabCeph(plan)?.populate()
+            if !plan.isBare, plan.xapiStandIn == nil { try LabOperator(plan).makePool() }
         } catch {
             session.down(keepsFolder: true)
             throw LabError("the pool was not made; the lab's folder \(plan.directory) is kept: \(error)")

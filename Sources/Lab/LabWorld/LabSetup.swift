@@ -98,7 +98,7 @@ package struct LabSetup {
 
     /// The host's own settings as a file, for those who run the commands themselves.
     var sample: String {
-        let place = "statefile.\(plan.statefile.hasServer ? "url" : "path")=\"\(statefile)\""
+        let place = "statefile.\(statefile.hasPrefix("/") ? "path" : "url")=\"\(statefile)\""
         return (["host.name=\"\(name)\"", place] + local).map { $0 + "\n" }.joined()
     }
 

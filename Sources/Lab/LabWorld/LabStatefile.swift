@@ -1,6 +1,4 @@
 /// Where a lab's pool keeps its statefile.
-///
-/// The guests' disks always use the lab's disk services, so the checker does not have to trust a server.
 package enum LabStatefile: String, Codable, Sendable, CaseIterable {
     /// A file of the disk services, reached by each host over its own path.
     case file
@@ -10,11 +8,13 @@ package enum LabStatefile: String, Codable, Sendable, CaseIterable {
     case iscsi
     /// A folder of a real nfs-ganesha, behind real cables.
     case nfs
+    /// In RADOS, on the lab's Ceph cluster.
+    case ceph
 
-    /// Whether a real server serves it.
+    /// Whether a `StorageServer` serves it.
     package var hasServer: Bool {
         switch self {
-        case .file, .block: false
+        case .file, .block, .ceph: false
         case .iscsi, .nfs: true
         }
     }
@@ -75,7 +75,7 @@ package enum ServerFault: String, Codable, Sendable, CaseIterable {
         case (.iscsi, _): true
         case (.nfs, .stopped), (.nfs, .killed), (.nfs, .removed), (.nfs, .full): true
         case (.nfs, .portal), (.nfs, .wrongUnit), (.nfs, .wrongSecret): false
-        case (.file, _), (.block, _): false
+        case (.file, _), (.block, _), (.ceph, _): false
         }
     }
 

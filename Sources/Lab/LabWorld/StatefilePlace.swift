@@ -23,6 +23,7 @@ struct StatefilePlace {
         switch plan.statefile {
         case .file: return paths.statefile
         case .block: return paths.statefileDevice
+        case .ceph: return "rados://rbd/holdfast?conf=\(paths.lab.cephConfiguration)"
         case .iscsi:
             let portals = StorageNetwork.portals.map { storage.portal($0) }.joined(separator: ",")
             return "iscsi://\(StatefilePlace.user)@\(portals)/\(StatefilePlace.target(plan))/1"
@@ -39,7 +40,7 @@ struct StatefilePlace {
         switch plan.statefile {
         case .file, .block: ["statefile.late-write-wait": lateWriteWait]
         case .iscsi: ["statefile.chap-file": secrets, "statefile.initiator-name": initiatorName]
-        case .nfs: [:]
+        case .nfs, .ceph: [:]
         }
     }
 

@@ -31,7 +31,7 @@ final class StorageServer {
     static func checkMachine(_ statefile: LabStatefile) throws(LabError) {
         let tools: [(String, String)] =
             switch statefile {
-            case .file: []
+            case .file, .ceph: []
             case .block: [("losetup", "mount")]
             case .iscsi: [("tgtd", "tgt"), ("tgtadm", "tgt"), ("nsenter", "util-linux"), ("tc", "iproute2")]
             case .nfs: [("ganesha.nfsd", "nfs-ganesha"), ("rpcbind", "rpcbind"), ("tc", "iproute2")]
@@ -149,7 +149,7 @@ final class StorageServer {
 
     private func start() throws(LabError) {
         switch plan.statefile {
-        case .file, .block: preconditionFailure("a server serves iSCSI or NFS")
+        case .file, .block, .ceph: preconditionFailure("a server serves iSCSI or NFS")
         case .iscsi: try startTarget()
         case .nfs: try startFolder()
         }

@@ -76,6 +76,12 @@ extension Supervisor {
         if case .clone = fault, plan.driver == .libvirt {
             return "a host with a libvirtd cannot be cloned: use a lab with --driver process"
         }
+        if plan.ceph != nil {
+            if case .clone = fault { return "a host of a lab with Ceph cannot be cloned" }
+            let advice = "the lab can only cut the path to Ceph: use cut-storage without --error"
+            if case .slowStorage = fault { return advice }
+            if case .cutStorage(_, true) = fault { return advice }
+        }
         guard plan.mode == .loopback else { return nil }
         return switch fault {
         case .cutNetwork:
@@ -138,7 +144,8 @@ extension Supervisor {
 
     /// Also pulls or plugs in the storage network's cable, if it carries the statefile or heartbeats.
     private func pullStorageCables(_ list: [Int], out: Bool, unless isNoCable: Bool) throws(LabError) {
-        guard plan.heartbeatNetworkCount > 1 || plan.statefile.hasServer, !isNoCable else { return }
+        guard plan.heartbeatNetworkCount > 1 || plan.statefile.hasServer || plan.ceph != nil, !isNoCable
+        else { return }
         for host in list {
             let port = LabPort(host, .stor)
             if out { network.pulled.insert(port) } else { network.mend(port: port) }

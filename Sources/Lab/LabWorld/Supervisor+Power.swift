@@ -41,9 +41,10 @@ extension Supervisor {
             mode: plan.mode,
             folder: host.paths.root,
             standsFor: host.standsFor,
+            mounts: LabCeph(plan)?.mounts(host: host.index),
             networkNamespace: topology?.plan.namespace(host.index),
             machinePidNamespace: FileTree.link("/proc/self/ns/pid") ?? "",
-            services: services(of: host),
+            services: (LabCeph(plan)?.services(host: host.index) ?? []) + services(of: host),
             clockLibrary: plan.binaries + "/" + SkewedClock.library,
             restartMilliseconds: 200
         )
@@ -87,6 +88,8 @@ extension Supervisor {
             return
         }
         let at = LabClock.now
+        // A power loss closes no connection. Ceph would notice a closed one at once, and spare us the stall.
+        if plan.ceph != nil { topology?.disconnect(host.index) }
         host.stop.now()
         _ = host.disk.command("drop")
         var waited = 0

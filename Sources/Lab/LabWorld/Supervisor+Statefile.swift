@@ -7,6 +7,7 @@ extension Supervisor {
         if plan.statefile.hasServer, let topology {
             server = try StorageServer(plan: plan, topology: topology)
         }
+        if let ceph = LabCeph(plan), let topology { cephProcesses = try ceph.startAtSwitch(topology) }
         if plan.statefile == .block {
             for host in hosts { try LoopDevices.attach(host.paths.statefile, as: host.paths.statefileDevice) }
         }

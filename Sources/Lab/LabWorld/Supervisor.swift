@@ -19,6 +19,8 @@ package final class Supervisor {
     let topology: Topology?
     /// The real server of the statefile, if the lab has one.
     var server: StorageServer?
+    /// The names of Ceph's processes that run on no host, by pid.
+    var cephProcesses: [Int32: String] = [:]
     /// Hosts whose storage cable is slow.
     var slowed: Set<Int> = []
     private let incidents: LabDescriptor
@@ -136,6 +138,8 @@ package final class Supervisor {
                     "lab",
                     "\(bench.name) ended: \(end); the lab is broken, end it with 'holdfast-lab down'"
                 )
+            } else if let name = cephProcesses.removeValue(forKey: pid), !isEnding {
+                broken.append("\(name) ended: \(end); see \(paths.serverLog)")
             } else if let error = server?.noteEnd(of: pid, end), !isEnding {
                 broken.append(error)
                 note("", "lab", error)
@@ -221,6 +225,7 @@ package final class Supervisor {
             LabPoller.wait(for: 10)
         }
         server?.end()
+        for pid in cephProcesses.keys { Processes.end(pid) }
         LoopDevices.detach(below: plan.directory)
         for bench in machines.flatMap({ [$0.hardware, $0.disk] }) {
             bench.finish()

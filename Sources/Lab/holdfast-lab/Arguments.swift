@@ -1,6 +1,7 @@
 import ArgumentParser
 package import LabWorld
 
+extension CephLayout: ExpressibleByArgument {}
 extension GuestDriver: ExpressibleByArgument {}
 extension LabLink: ExpressibleByArgument {}
 extension LabMode: ExpressibleByArgument {}

@@ -29,9 +29,16 @@ struct LabOptions: ParsableArguments {
     var driver: GuestDriver = .process
 
     @Option(
-        help: "Where the statefile is: the lab's disk service (file, block) or a real server (iscsi, nfs)."
+        help:
+            "Where the statefile is: the lab's disk service (file, block) or a real server (iscsi, nfs, ceph)."
     )
     var statefile: LabStatefile = .file
+
+    @Option(
+        help:
+            "Where Ceph runs; libvirt guests then have RBD disks. With --statefile ceph the default is hosts."
+    )
+    var ceph: CephLayout?
 
     @Option(help: "Timing: fast, default or conservative.")
     var profile = "fast"
@@ -90,6 +97,7 @@ struct LabOptions: ParsableArguments {
         plan.hostsHaveOwnClocks = driver == .libvirt
         plan.hostCount = count ?? hosts
         plan.statefile = statefile
+        plan.ceph = ceph ?? (statefile == .ceph ? .hosts : nil)
         plan.profile = profile
         plan.heartbeatNetworkCount = heartbeatNetworks
         plan.onStorageLoss = onStorageLoss
@@ -112,6 +120,7 @@ struct LabOptions: ParsableArguments {
         if driver != .process { words += " --driver \(driver.rawValue)" }
         if mode != .netns { words += " --mode \(mode.rawValue)" }
         if statefile != .file { words += " --statefile \(statefile.rawValue)" }
+        if let ceph { words += " --ceph \(ceph.rawValue)" }
         if heartbeatNetworks != 1 { words += " --heartbeat-networks \(heartbeatNetworks)" }
         if usesIPv6 { words += " --ipv6" }
         if pingTarget { words += " --ping-target" }

@@ -3,7 +3,11 @@ import LabPlatform
 extension LabPlan {
     /// The VMs as libvirt guests.
     package var libvirtGuests: [LibvirtGuest] {
-        guests.enumerated().map { LibvirtGuest(name: $0.element.name, number: $0.offset + 1) }
+        guests.enumerated().map { index, plan in
+            var guest = LibvirtGuest(name: plan.name, number: index + 1)
+            guest.networkSource = LabCeph(self)?.source(image: plan.name)
+            return guest
+        }
     }
 
     /// The time limit from a start order to the guest's first write.
@@ -31,5 +35,6 @@ extension LibvirtHome {
         try FileTree.makeFolder(images)
         for guest in plan.libvirtGuests { try guest.writeBootImage(in: images, host: host, boot: boot) }
         try prepare(shared: paths.shared + "/guests", boot: images)
+        try LabCeph(plan)?.writeSecret(in: state + "/etc/secrets")
     }
 }

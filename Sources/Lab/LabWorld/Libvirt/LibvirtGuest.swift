@@ -7,6 +7,8 @@ package struct LibvirtGuest: Sendable {
     /// Its unique number among the lab's VMs, from 1.
     package let number: Int
     package var memoryMebibytes = 8
+    /// The `source` element of its disk, if that is no file of the lab's disk services.
+    var networkSource: String?
 
     package init(name: String, number: Int) {
         self.name = name
@@ -43,9 +45,9 @@ package struct LibvirtGuest: Sendable {
               <readonly/>
               <boot order='1'/>
             </disk>
-            <disk type='file' device='disk'>
+            <disk type='\(networkSource == nil ? "file" : "network")' device='disk'>
               <driver name='qemu' type='raw' cache='none'/>
-              <source file='\(LibvirtHome.images)/\(name).disk'/>
+              \(networkSource ?? "<source file='\(LibvirtHome.images)/\(name).disk'/>")
               <target dev='vdb' bus='virtio'/>
               <boot order='2'/>
             </disk>
@@ -64,9 +66,12 @@ package struct LibvirtGuest: Sendable {
         let path = "\(folder)/\(name).img"
         FileTree.remove(path)
         let file = try LabDescriptor(path: path, flags: OpenFlags.createNew)
+        var code = BootGuest.code
+        // This byte is the pause between two records, in ticks of 55 ms. A replicated write is costly.
+        if networkSource != nil { code[509] = 6 }
         // The BIOS wants a disk of at least a track.
         let outcome = file.resize(to: 1 << 20)
-        guard outcome == 0, file.write(BootGuest.code + record, at: 0) == 0 else {
+        guard outcome == 0, file.write(code + record, at: 0) == 0 else {
             throw LabError("cannot write the boot image \(path)")
         }
     }
