@@ -110,6 +110,10 @@ let package = Package(
         library("Engine/PoolModel", []),
         library("Engine/StatefileLayout", ["ByteFormat", "PoolModel"]),
 
+        // Ceph's packages have no file for pkg-config.
+        .systemLibrary(name: "CCeph", path: "Sources/System/CCeph"),
+        library("System/CephAccess", ["LinuxPlatform", "PoolModel"]),
+        program("System/holdfast-ceph", ["CCeph", "CephAccess", "LinuxPlatform", "PoolModel"]),
         system("System/CCrypto", pkgConfig: "libcrypto", apt: "libssl-dev"),
         system("System/CISCSI", pkgConfig: "libiscsi", apt: "libiscsi-dev"),
         cLibrary("System/CLinux"),

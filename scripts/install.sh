@@ -47,6 +47,10 @@ install_programs() {
     "${CC:-cc}" -shared -Wl,--build-id -o "$root/lib/holdfast/libholdfast-lab-clock.so" "$binaries"/CLab{,Clock}.build/*.o
     chmod 644 "$root/lib/holdfast/libholdfast-lab-clock.so"
     for program in "${system_programs[@]}"; do ln -sfn "../../sbin/$program" "$root/lib/holdfast/$program"; done
+    # Only this program needs Ceph's libraries, and a build may leave it out.
+    if [ -x "$binaries/holdfast-ceph" ]; then
+        "${install_program[@]}" -D "$binaries/holdfast-ceph" "$root/libexec/holdfast/holdfast-ceph"
+    fi
     ln -sfn ../../bin/holdfast "$root/lib/holdfast/holdfast"
     ln -sfn ../lib/holdfast/holdfast-lab "$root/bin/holdfast-lab"
 }
@@ -126,7 +130,7 @@ remove_files() {
     for file in systemd/tmpfiles.d/*.conf; do rm -f "$root/lib/tmpfiles.d/$(basename "$file")"; done
     rm -rf "$root/share/cockpit/holdfast" "$root/share/holdfast/sos"
     rmdir "$root/share/holdfast" 2>/dev/null || true
-    rm -f "$root/libexec/holdfast/package-step"
+    rm -f "$root"/libexec/holdfast/{package-step,holdfast-ceph}
     rmdir "$root/libexec/holdfast" 2>/dev/null || true
     rm -f "$root/lib/sysusers.d/holdfast.conf" "$root/lib/systemd/catalog/holdfast.catalog"
     for file in docs/man/*.[1-8]; do rm -f "$root/share/man/man${file##*.}/$(basename "$file")"; done

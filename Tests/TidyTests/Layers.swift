@@ -22,6 +22,7 @@ enum Layers {
     /// The targets that may import each C module.
     static let importers: [String: Set<String>] = [
         "CLinux": ["LinuxPlatform", "Statefile"],
+        "CCeph": ["holdfast-ceph"],
         "CCrypto": ["MessageAuthentication"],
         "CISCSI": ["Statefile"],
         "CNFS": ["Statefile"],
