@@ -69,14 +69,17 @@ extension ManagerService {
     private static func startPlanner(_ shared: ManagerSharedState) throws(SystemError) {
         let waker = try shared.makeActivityWaker()
         _ = try PlatformThread.start(name: "hf-planner", stackByteCount: 8 << 20) {
-            var planned = -1
+            var (planned, duty) = (-1, DutyCycle(longestPause: .seconds(30)))
             while true {
-                let (isIdle, turns) = (shared.view.isIdle, shared.view.busyTurns)
-                if exchange(&planned, with: turns) != turns { plan(shared) }
+                let (isIdle, changes, begin) = (
+                    shared.view.isIdle, shared.view.changeCount, BootClock().now()
+                )
+                if exchange(&planned, with: changes) != changes { plan(shared) }
+                duty.ran(from: begin, to: BootClock().now())
                 if isIdle { Heap.trim() }
                 _ = waker.wait(until: BootClock().now() + .seconds(isIdle ? 600 : 0.5))
                 // Most changes are complete by then, and need only one plan.
-                BootClock().sleep(until: BootClock().now() + .milliseconds(500))
+                BootClock().sleep(until: max(duty.next, BootClock().now() + .milliseconds(500)))
             }
         }
     }

@@ -52,6 +52,7 @@ struct PoolAlertsTests {
             core.learn(AreaReading(number: core.beginReading(), areas: areas), now: now)
             var view = ManagerView(host: "lab1")
             (view.core, view.liveset, view.hosts) = (core, fixture.liveset, fixture.liveset.hosts)
+            view.changeCount = Int(seconds)
             return alerts.look(view, outlook, isDaemonMute ? nil : status, now: now)
         }
     }

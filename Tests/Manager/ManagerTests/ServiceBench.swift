@@ -57,6 +57,7 @@ final class ServiceBench: ServiceDaemonPort, WorkPort, AlertPort, ServiceSharedP
         core.learn(AreaReading(number: core.beginReading(), areas: areas), now: time)
         (view.core, view.liveset, view.hosts) = (core, pool.liveset, pool.liveset.hosts)
         (view.turnedAt, view.daemonAnsweredAt) = (time, time)
+        view.changeCount += 1
     }
 
     /// Lets time pass; the loop turns now, and whenever it asks to.

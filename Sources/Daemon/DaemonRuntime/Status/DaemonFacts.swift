@@ -93,7 +93,11 @@ struct DaemonFacts: Sendable {
     var hosts: [String] { settings.pool?.names ?? header?.hostNames ?? [settings.host.name] }
 
     /// The names of a set of hosts.
-    func names(_ set: HostSet) -> [String] { set.map { name($0) } }
+    func names(_ set: HostSet) -> [String] {
+        // Once for the set: a status names each host for each host.
+        let hosts = hosts
+        return set.map { $0.row < hosts.count ? hosts[$0.row] : $0.description }
+    }
 
     /// The name of a row.
     func name(_ host: HostIndex) -> String { host.row < hosts.count ? hosts[host.row] : host.description }

@@ -61,10 +61,10 @@ struct AreaWatch: Sendable {
         }
     }
 
-    /// Whether the slot of `row` says, and has said anew of late, that its area is as it was read.
-    func isUnchanged(_ row: Int, now: MonotonicInstant) -> Bool {
-        guard let (beat, since) = beats[row], damaged[row] == nil else { return false }
-        return now - since < AreaWatch.lateness && beat.sequence <= sequences[row] ?? 0
+    /// When the slot of `row` last said anew that its area is as it was read; nil if it does not say so.
+    func unchangedAt(_ row: Int) -> MonotonicInstant? {
+        guard let (beat, since) = beats[row], damaged[row] == nil else { return nil }
+        return beat.sequence <= sequences[row] ?? 0 ? since : nil
     }
 
     func hosts(silentFor span: TimeSpan) -> Set<Int> {

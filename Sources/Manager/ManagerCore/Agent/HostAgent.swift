@@ -57,6 +57,8 @@ package struct HostAgent: Sendable {
     package private(set) var epoch: UInt64 = 0
     /// The newest record adopted, nil when none is known to this run.
     package private(set) var record: PoolRecord?
+    /// Its VMs that have an order for this host.
+    private(set) var ordered: [VMEntry] = []
     /// The newest record that this host ever said it acts on.
     package private(set) var seen = RecordVersion.zero
     /// The outcome of orders that the record still holds.
@@ -103,6 +105,7 @@ package struct HostAgent: Sendable {
     package mutating func learn(_ part: PoolRecord) {
         guard part.version >= seen else { return }
         record = part
+        ordered = mutation.orderOfAnotherHost ? part.vms : part.vms(on: host)
         seen = part.version
         if hasForgotten {
             hasForgotten = false
@@ -145,7 +148,9 @@ package struct HostAgent: Sendable {
         let names = Set(
             running.filter { $0.guest.state != .starting }.compactMap { record.vm(of: $0.guest)?.name }
         )
-        let due = record.vms.filter { $0.isWantedOn && startOrder(on: $0) != nil && !names.contains($0.name) }
+        let due = ordered.filter {
+            $0.isWantedOn && startOrder(on: $0) != nil && !names.contains($0.name)
+        }
         for vm in due.sorted(by: { $0.rank < $1.rank }) {
             if let action = start(vm, record, liveset) { actions.append(action) }
         }

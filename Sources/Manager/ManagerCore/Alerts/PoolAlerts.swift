@@ -24,8 +24,9 @@ package struct PoolAlerts: Sendable {
     private var risks = OngoingCondition()
     private var managers = OngoingCondition()
     private var placement = PlacementAlerts()
-    /// The loop's `busyTurns` at the last look, and when it last grew.
-    private var activity = (turns: -1, at: MonotonicInstant.distantPast)
+    /// The loop's `changeCount` and the liveset at the last look.
+    private var judged: (changeCount: Int, liveset: LivesetSnapshot)?
+    private var busyAt = MonotonicInstant.distantPast
 
     /// How long a protected VM must be down before an alert.
     package static let timeout = TimeSpan.seconds(30)
@@ -58,11 +59,12 @@ package struct PoolAlerts: Sendable {
         }
         let events = hosts.look(status, now: now) + lostHosts(liveset, record) + ledgerEvents(record)
         var states = silentManagers(core, liveset, now)
-        let hasNews = !view.isIdle || view.busyTurns != activity.turns
+        let hasNews = view.changeCount != judged?.changeCount || liveset != judged?.liveset
         let isPending = [down, risks, doubles.doubles, placement.conditions].contains(where: \.isPending)
-        if hasNews { activity = (view.busyTurns, now) }
+        judged = (view.changeCount, liveset)
+        if hasNews || !view.isIdle { busyAt = now }
         // In an idle pool, every condition of a VM has been reported by then.
-        if hasNews || isPending, now - activity.at < PoolAlerts.timeout {
+        if hasNews || isPending, now - busyAt < PoolAlerts.timeout {
             let transaction = ReportBuilder(view).transaction(record)
             states +=
                 (doubles.look(record, liveset, now: now) + downVMs(transaction, now)
@@ -129,7 +131,8 @@ package struct PoolAlerts: Sendable {
     }
 
     private mutating func downVMs(_ transaction: RecordTransaction, _ now: MonotonicInstant) -> [PoolAlert] {
-        transaction.record.vms.filter { $0.spec.priority == .restart }.compactMap { vm in
+        transaction.record.vms.compactMap { vm in
+            guard vm.spec.priority == .restart else { return nil }
             let (name, error) = (vm.name, transaction.evidence.guest(of: vm)?.error)
             guard vm.isWantedOn, error != nil || !vm.startOrders.contains(where: \.isRunning) else {
                 guard down.end(vm.id) else { return nil }
@@ -152,8 +155,8 @@ package struct PoolAlerts: Sendable {
     private mutating func vmsAtRisk(_ transaction: RecordTransaction, _ now: MonotonicInstant) -> [PoolAlert]
     {
         let users = DiskUsers(transaction, vms: transaction.record.vms)
-        return transaction.record.vms.filter { $0.spec.priority == .restart }.compactMap { vm in
-            guard let order = vm.startOrders.first, order.isRunning,
+        return transaction.record.vms.compactMap { vm in
+            guard vm.spec.priority == .restart, let order = vm.startOrders.first, order.isRunning,
                 let risk = users.rival(of: vm) ?? transaction.risk(of: vm, on: order.host)
             else {
                 risks.end(vm.id)

@@ -78,7 +78,7 @@ extension ManagerLoop {
         guard vm == nil || isReady && (isRead || isOff && age > ManagerLoop.statefileLimit)
         else { return start }
         if vm != nil, !isOff, let liveset = view.liveset {
-            log(running: true)
+            tellDaemon(running: true)
             do throws(StartRefusal) {
                 _ = try daemon.permit(epoch: liveset.epoch, masterNumber: liveset.masterNumber)
             } catch {

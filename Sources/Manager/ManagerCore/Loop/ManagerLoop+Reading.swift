@@ -10,6 +10,8 @@ struct ReadingState {
     /// The rows whose hosts have announced a change; nil if all areas must be read.
     var announced: Set<Int>?
     var absentReadAt = MonotonicInstant.distantPast
+    /// Paces the readings of managers that are late. On slow storage all of them are.
+    var late = DutyCycle(longestPause: absentInterval)
     var checkedAt = MonotonicInstant.distantPast
 
     /// How often the areas of hosts are read that are off.
@@ -18,6 +20,13 @@ struct ReadingState {
     static let checkInterval = TimeSpan.seconds(60)
 
     mutating func wantAll() { (announced, begunAt) = (nil, .distantPast) }
+
+    /// Ends the current reading, and returns whether it took all areas.
+    mutating func end(now: MonotonicInstant) -> Bool {
+        guard let (scope, since) = current.take() else { return false }
+        if since >= late.next { late.ran(from: since, to: now) }
+        return scope.rows == nil
+    }
 }
 
 /// The loop reads only the areas that can have changed ([REC-4]).
@@ -36,7 +45,7 @@ extension ManagerLoop {
     /// Nil if a rule needs a reading of all areas, or if the slots cannot tell.
     private func changedRows(_ now: MonotonicInstant) -> Set<Int>? {
         guard let core, let liveset = view.liveset, let announced = reading.announced, !isHurried,
-            liveset.canReport(liveset.own), core.agent.record?.isLogged == true, errors["daemon"] == nil,
+            liveset.canReport(liveset.own), core.agent.record?.isLogged == true,
             core.lastReading >= core.readingAfterDeath
         else { return nil }
         if case .surveying = core.role { return nil }
@@ -45,8 +54,11 @@ extension ManagerLoop {
         let silent = core.silentHosts
         return announced.union(
             liveset.rows.filter { row in
-                if liveset.canReport(row) { return !core.watch.isUnchanged(row, now: now) }
-                return readsAbsent || liveset.liveset.contains(row) || !silent.contains(row)
+                guard liveset.canReport(row) else {
+                    return readsAbsent || liveset.liveset.contains(row) || !silent.contains(row)
+                }
+                guard let since = core.watch.unchangedAt(row) else { return true }
+                return now - since >= AreaWatch.lateness && now >= reading.late.next
             }
         )
     }

@@ -81,7 +81,7 @@ extension ManagerLoop {
             } catch { return "may start nothing now: \(error)" }
         }
         trials.current = (uuid, request)
-        log(running: true)
+        tellDaemon(running: true)
         tester.beginTrial(of: uuid, isAwaited: request != nil)
         return nil
     }

@@ -81,6 +81,16 @@ extension ManagerLoop {
         )
     }
 
+    /// This host's facts, including what it lacks for the pool's VMs.
+    func facts(_ surveyed: HostFacts?, _ missing: MissingStorages) -> HostFacts? {
+        guard var facts = surveyed else { return nil }
+        guard digest.version != nil else { return facts }
+        let capabilities = driver.capabilities
+        facts.cpuCount = capabilities.cpuCount
+        facts.gaps = digest.needs.gaps(capabilities, missing: missing.all)
+        return facts
+    }
+
     func supervise(_ guests: [Guest], _ missing: MissingStorages, _ now: MonotonicInstant) {
         guard let liveset = view.liveset, liveset.isMember, liveset.poolState == .active else { return }
         for guest in guests {

@@ -166,7 +166,7 @@ package final class ManagerLoop {
         if !rest.hasWork {
             core?.keepBeating(now: now, wallSeconds: host.wallSeconds)
         } else {
-            view.busyTurns += 1
+            view.changeCount = rest.changeCount
             dealWithGuests()
             decide(inputs, now)
         }
@@ -200,7 +200,7 @@ package final class ManagerLoop {
         case .opened(let opened):
             open(opened)
         case .reading(let result):
-            let isComplete = reading.current.take().map { $0.scope.rows == nil } ?? false
+            let isComplete = reading.end(now: host.now())
             view.readAt = host.now()
             settle("record-reading", nil)
             core?.learn(result, isComplete: isComplete, now: host.now())
@@ -213,7 +213,9 @@ package final class ManagerLoop {
             settle("record-writing", nil)
             core?.writeEnded(succeeded: true, sequence: sequence)
             core?.budget = budget
-            if core?.slotBeat != nil, errors["daemon"] == nil { log(running: mayRunGuests, hasWritten: true) }
+            if core?.slotBeat != nil, errors["daemon"] == nil {
+                tellDaemon(running: mayRunGuests, hasWritten: true)
+            }
             // Read at once, so that this host also acts on the write without delay.
             if !view.isIdle || core?.slotBeat != nil { reading.begunAt = .distantPast }
         case .writingFailed(let reason):
@@ -337,10 +339,10 @@ package final class ManagerLoop {
         guard running != reportedRunning || now - reportedRunningAt > ManagerLoop.retellInterval else {
             return
         }
-        log(running: running)
+        tellDaemon(running: running)
     }
 
-    func log(running: Bool, hasWritten: Bool? = nil) {
+    func tellDaemon(running: Bool, hasWritten: Bool? = nil) {
         do throws(DaemonFailure) {
             var command = GuestsCommand(running: running)
             if canRead(host.now()) { command.beat = core?.slotBeat }
@@ -364,16 +366,6 @@ package final class ManagerLoop {
         for shutOut in core?.takeShutOuts() ?? [] { shutOuts?.begin(shutOut) }
         for change in core?.takeJournal() ?? [] { log(change) }
         if let role = core?.role, role != view.core?.role ?? .none { log(role) }
-    }
-
-    /// This host's facts, including what it lacks for the pool's VMs.
-    private func facts(_ surveyed: HostFacts?, _ missing: MissingStorages) -> HostFacts? {
-        guard var facts = surveyed else { return nil }
-        guard digest.version != nil else { return facts }
-        let capabilities = driver.capabilities
-        facts.cpuCount = capabilities.cpuCount
-        facts.gaps = digest.needs.gaps(capabilities, missing: missing.all)
-        return facts
     }
 
     /// Hands the present view to the other threads.

@@ -31,8 +31,8 @@ package struct ManagerView: Sendable {
     package var errors: [String: String] = [:]
     /// Nothing has changed lately, and nothing is due.
     package var isIdle = false
-    /// Grows with each turn that is not idle.
-    package var busyTurns = 0
+    /// Grows with each turn that finds something new; waiting is no change.
+    package var changeCount = 0
     /// When the loop last finished a turn.
     package var turnedAt: MonotonicInstant?
 

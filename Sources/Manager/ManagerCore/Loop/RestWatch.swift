@@ -20,6 +20,8 @@ struct RestWatch {
     private var wasWaiting = true
     /// The last turn that was judged can have another result than the one before.
     private(set) var hasWork = true
+    /// Grows with each turn whose inputs are new.
+    private(set) var changeCount = 0
     private var busyAt = MonotonicInstant.distantPast
 
     /// One change is usually followed by others, which should not wait for an idle manager.
@@ -31,7 +33,9 @@ struct RestWatch {
             $0.poolState == .active && $0.isMember && $0.liveset.isSubset(of: $0.storageLive)
         }
         let isWaiting = !isSettled || isCalm != true || !inputs.errors.isEmpty
-        hasWork = exchange(&wasWaiting, with: isWaiting) || isWaiting || inputs != last
+        let isNew = inputs != last
+        if isNew { changeCount += 1 }
+        hasWork = exchange(&wasWaiting, with: isWaiting) || isWaiting || isNew
         if hasWork { (last, busyAt) = (inputs, now) }
         return now - busyAt > RestWatch.alertness(isWoken: isWoken)
     }
@@ -66,7 +70,8 @@ struct RecordDigest {
     init(_ record: PoolRecord, host: Int) {
         (version, needs) = (record.version, PoolNeeds(record))
         resting = record.vms.filter { $0.home?.host == host && !$0.startOrders.contains { $0.host == host } }
-        own = record.vms.flatMap { vm in vm.startOrders.filter { $0.host == host }.map { (vm, $0) } }
+        own = record.vms(on: host).flatMap { vm in vm.startOrders.filter { $0.host == host }.map { (vm, $0) }
+        }
         ownIndex = Dictionary(own.indices.map { ("\(own[$0].order.orderID)", $0) }) { first, _ in first }
         unreported = record.vms.compactMap { vm in
             vm.unreportedOrder.flatMap { $0.host == host ? (vm, $0) : nil }

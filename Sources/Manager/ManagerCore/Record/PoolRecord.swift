@@ -62,6 +62,11 @@ package struct PoolRecord: Codable, Hashable, Sendable {
         vms.indices.first { vms[$0].needs?.uuid == uuid }.map { vms[$0] }
     }
 
+    /// The VMs that have an order for the host in that row.
+    func vms(on host: Int) -> [VMEntry] {
+        vms.indices.filter { vms[$0].startOrders.contains { $0.host == host } }.map { vms[$0] }
+    }
+
     /// Whether the pool has this VM of a backup already, possibly under another name.
     func has(_ request: Registration) -> Bool {
         guard let uuid = request.needs?.uuid else { return vm(request.name) != nil }

@@ -60,6 +60,7 @@ package final class ServiceLoop {
     private var saved: [String: ServiceFile] = [:]
     private var saving: Set<String> = []
     private var lookedAt = MonotonicInstant.distantPast
+    private var judging = DutyCycle(longestPause: .seconds(15))
     private var busyAt: MonotonicInstant
 
     /// How often the daemon is asked while a host is in doubt.
@@ -115,8 +116,9 @@ package final class ServiceLoop {
     }
 
     private var nextLook: MonotonicInstant {
+        guard lookedAt != .distantPast else { return lookedAt }
         let isCalm = seen.now - busyAt > ServiceLoop.calmInterval
-        return lookedAt + (isCalm ? ServiceLoop.calmInterval : ServiceLoop.interval)
+        return max(judging.next, lookedAt + (isCalm ? ServiceLoop.calmInterval : ServiceLoop.interval))
     }
 
     private func readView() {
@@ -147,6 +149,7 @@ package final class ServiceLoop {
         lookedAt = seen.now
         let mark = alerts.book.mark
         raiseAlerts()
+        judging.ran(from: seen.now, to: work.now())
         if alerts.book.mark != mark { busyAt = seen.now }
         survey.step(seen, into: &orders)
         rearming.step(seen, into: &orders)

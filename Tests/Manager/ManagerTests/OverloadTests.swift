@@ -1,0 +1,37 @@
+import ManagerAPI
+import PoolModel
+import Testing
+
+@testable import ManagerCore
+
+@Suite("A manager that falls behind does less")
+struct OverloadTests {
+    private let begin = MonotonicInstant(nanoseconds: 1_000_000_000)
+
+    @Test("waiting for a VM or for the daemon is no change, so nothing is planned again")
+    func waiting() {
+        var watch = RestWatch()
+        var inputs = RestWatch.Inputs(
+            guests: [],
+            answers: [],
+            hypervisor: HypervisorReport(),
+            errors: ["daemon": "timeout"]
+        )
+        for _ in 0..<10 { _ = watch.isIdle(inputs, isSettled: false, isWoken: true, now: begin) }
+        #expect(watch.hasWork && watch.changeCount == 1)
+        inputs.newsCount = 1
+        _ = watch.isIdle(inputs, isSettled: false, isWoken: true, now: begin)
+        #expect(watch.changeCount == 2)
+    }
+
+    @Test("a slow reading puts off the late managers' areas, and readings in between do not add to that")
+    func slowReading() {
+        var state = ReadingState()
+        for second in 0..<4 {
+            let since = begin + .seconds(1) * second
+            state.current = (ReadingScope(rows: [1], checksOwnArea: false), since)
+            _ = state.end(now: since + .seconds(1))
+            #expect(state.late.next == begin + .seconds(6))
+        }
+    }
+}
