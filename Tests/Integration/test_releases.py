@@ -1,0 +1,86 @@
+"""This version takes over the pool of each release (docs/reference/stability.md).
+
+An archive in releases/ holds a lab pool that has lost power: its statefile and its hosts' files, with keys that guard nothing else.
+Never change one. To add that of a new release, run this file as root, with the folder of its programs as the argument.
+"""
+
+import json
+import sys
+import tarfile
+from pathlib import Path
+
+import pytest
+
+from lab import expect, run, within
+from lab.bare import BarePool
+
+RELEASES = Path(__file__).parent / "releases"
+# The hosts' copies of the pool record are left out, so the VMs can only come from the statefile.
+HOST_FILES = ["holdfast.toml", "host.key", "hardware_id", "state"]
+LEFT_OUT = {"record.json", "flight"}
+
+
+def contents(pool):
+    return json.loads(pool.holdfast("pool", "export", "-").stdout)
+
+
+def expect_kept(former, present, place="export"):
+    """A later version may add keys."""
+    if isinstance(former, dict):
+        for key, value in former.items():
+            expect_kept(value, present[key], f"{place}.{key}")
+    elif isinstance(former, list):
+        for index, pair in enumerate(zip(former, present, strict=True)):
+            expect_kept(*pair, f"{place}.{index}")
+    else:
+        assert former == present, place
+
+
+def running(pool):
+    """The argument of each VM's `sleep`, without asking Holdfast."""
+    pids = [pid for host in pool.hosts for pid in run("ip", "netns", "pids", f"hfl-{pool.name}-{host}").stdout.split()]
+    return sorted(words[1] for pid, words in pool.processes("^/bin/sleep [0-9]d") if str(pid) in pids)
+
+
+@pytest.mark.ci
+@pytest.mark.pool(kind=BarePool, hosts=2)
+@pytest.mark.parametrize("version", ["1.0.0"])
+def test_the_pool_of_a_release_is_taken_over(pool, version):
+    pool.fault("power-off", "all")
+    run("tar", "-xf", RELEASES / f"{version}.tar.xz", "-C", pool.work)
+    run("dd", f"if={pool.work}/statefile", f"of={pool.root}/disks/statefile", "bs=1M", "conv=notrunc,sparse")
+    pool.hosts = pool.machines
+    for host in pool.hosts:
+        run("cp", "-a", pool.work / host, pool.root)
+        file = pool.configuration(host)
+        cgroups = [settings["fencing"]["guest-cgroup"] for settings in (pool.local_settings(host), pool.sample(host))]
+        file.write_text(file.read_text().replace(*cgroups).replace("relmaker", pool.name))
+    pool.fault("power-on", "all")
+    within(180, "the VMs that were on run again", lambda: running(pool) == ["1d", "2d"] and pool.all_vms_run())
+    expect_kept(json.loads((pool.work / "export.json").read_text()), contents(pool))
+    pool.holdfast("vm", "start", "spare", on="lab2")
+    expect(running(pool) == ["1d", "2d", "3d"], "the pool takes a change")
+
+
+def keep_release(programs):
+    with BarePool(programs, "relmaker", hosts=2) as pool:
+        pool.join("lab2", pool.create("--hosts", 4))
+        for days, name in enumerate(["db", "web", "spare"], 1):
+            pool.holdfast("vm", "register", name, "--memory", "16", "--ha-restart-priority", "restart", "--", "/bin/sleep", f"{days}d")
+        pool.holdfast("vm", "stop", "spare", "--force")
+        pool.holdfast("vm", "set", "web", "order=2", "on-host-shutdown=restart")
+        pool.holdfast("rule", "add", "spread", "db", "web", "--apart")
+        pool.set("stop-grace=10min", "ha-host-failures-to-tolerate=1")
+        within(60, "two VMs run", lambda: running(pool) == ["1d", "2d"] and pool.vm("spare")["state"] == "off")
+        (pool.work / "export.json").write_text(json.dumps(contents(pool), indent=1))
+        version = pool.holdfast("--version").stdout.strip()
+        pool.fault("power-off", "all")
+        with tarfile.open(RELEASES / f"{version}.tar.xz", "x:xz") as archive:
+            archive.add(pool.work / "export.json", "export.json")
+            archive.add(pool.root / "disks/statefile", "statefile")
+            for name in (f"{host}/{file}" for host in pool.hosts for file in HOST_FILES):
+                archive.add(pool.root / name, name, filter=lambda entry: None if Path(entry.name).name in LEFT_OUT else entry)
+
+
+if __name__ == "__main__":
+    keep_release(sys.argv[1])
