@@ -126,8 +126,8 @@ let package = Package(
         library(
             "System/Statefile",
             [
-                "ByteFormat", "CISCSI", "CLinux", "CNFS", "LinuxPlatform", "NodeRuntime", "PoolModel",
-                "StatefileLayout",
+                "ByteFormat", "CISCSI", "CLinux", "CNFS", "CephAccess", "LinuxPlatform", "NodeRuntime",
+                "PoolModel", "StatefileLayout",
             ]
         ),
 
@@ -212,7 +212,8 @@ let package = Package(
         program(
             "Manager/holdfast-manager",
             [
-                "Config", "Control", "DaemonAPI", "FailoverPlanner", "Hypervisors", "LinuxPlatform",
+                "CephAccess", "Config", "Control", "DaemonAPI", "FailoverPlanner", "Hypervisors",
+                "LinuxPlatform",
                 "ManagerAPI", "ManagerCore", "ManagerRuntime", "MessageAuthentication", "PoolChange",
                 "PoolModel", "Statefile", "StorageAccess", argumentParser, logging,
             ]

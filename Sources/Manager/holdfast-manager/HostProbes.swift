@@ -1,3 +1,4 @@
+import CephAccess
 import Config
 import DaemonAPI
 import Hypervisors
@@ -18,6 +19,7 @@ final class HostProbes: Sendable {
 
     /// How long the packet probes of one network may take together.
     private static let networkTimeout = TimeSpan.seconds(3)
+    private static let cephTimeout = TimeSpan.seconds(6)
     private static let libvirtTimeout = TimeSpan.seconds(10)
 
     init(_ settings: DaemonSettings) { self.settings = settings }
@@ -34,6 +36,7 @@ final class HostProbes: Sendable {
         audit.networks = status.networks.map { measure($0, status, own) }
         audit.storage = storage(status.statefile, own)
         for warning in status.warnings { audit.warnings[warning.code, default: []].append(warning.message) }
+        examineCeph(status, own, into: &audit)
         if settings.manager.driver == .libvirt {
             audit.libvirt = libvirt(migrationURIs.filter { status.members.contains($0.key) })
         }
@@ -92,11 +95,42 @@ final class HostProbes: Sendable {
             let stack = BlockStack()
             storage.pathCount = stack.pathCount(path)
             if storage.transport == "block", !stack.isMultipath(path) { storage.pathCount = 1 }
-        case nil: break
+        case .rados, nil: break
         }
         let interfaces = servers.compactMap { $0.routeSource.flatMap { own?.port(having: $0.bytes) } }
         storage.ports = Set(interfaces.flatMap { PhysicalPorts.below($0) }).sorted()
         return storage
+    }
+
+    private func examineCeph(_ status: StatusReport, _ own: OwnPorts?, into audit: inout HostAudit) {
+        guard let place = try? StatefileAddress(status.statefile.path) else { return }
+        if status.statefile.isLive, let objection = StatefileSource(place).cephObjection {
+            audit.warnings["ceph-lock"] = [objection]
+        }
+        guard case .rados(let address) = place else { return }
+        let survey: CephPoolSurvey.Answer
+        do throws(CephError) {
+            survey = try CephPoolSurvey(login: address.login, pool: address.pool)
+                .run(until: BootClock().now() + HostProbes.cephTimeout)
+        } catch {
+            audit.warnings["ceph-access"] = [error.description]
+            return
+        }
+        var copies = HostAudit.CephCopies()
+        (copies.pool, copies.size, copies.minSize) = (address.pool, survey.size, survey.minSize)
+        copies.runsOSD = survey.osdAddresses.compactMap { SocketAddress($0, defaultPort: 1) }
+            .contains { own == nil || own?.port(having: $0.bytes) != nil }
+        audit.ceph = copies
+        // If an OSD elsewhere is lost, all members live on, and [LEASE-A] has no limit.
+        guard copies.runsOSD else { return }
+        let cover = StallCover(
+            .rados,
+            timing: settings.timing.choice,
+            majorityLease: .milliseconds(status.timing.majorityLeaseMilliseconds ?? 0),
+            hostCount: status.members.isEmpty ? status.hosts.count : status.members.count,
+            extra: .milliseconds((survey.graceSeconds - CephPoolSurvey.usualGraceSeconds) * 1000)
+        )
+        if !cover.isEnough, status.members.count != 1 { audit.warnings["storage-stall"] = ["\(cover)"] }
     }
 
     private func libvirt(_ peers: [String: String]) -> HostAudit.Libvirt {

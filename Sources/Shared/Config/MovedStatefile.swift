@@ -27,7 +27,7 @@ extension StatefileSettings {
     package static func line(naming address: StatefileAddress) -> String {
         switch address {
         case .path(let path): "path = \"\(path)\""
-        case .iscsi, .nfs: "url = \"\(address)\""
+        case .iscsi, .nfs, .rados: "url = \"\(address)\""
         }
     }
 }

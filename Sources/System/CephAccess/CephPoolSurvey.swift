@@ -17,6 +17,8 @@ package struct CephPoolSurvey: CephRequest {
     }
 
     package static let name = "survey-pool"
+    /// Ceph's default of `osd_heartbeat_grace`.
+    package static let usualGraceSeconds = 20
     package var login: CephLogin
     package var pool: String
 

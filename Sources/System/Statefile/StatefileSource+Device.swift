@@ -24,6 +24,8 @@ extension StatefileSource {
             return TransportDevice(
                 NFSDevice(address, use, hostName: hostName, row: hostRow, stateDirectory: stateDirectory)
             )
+        case .rados(let address):
+            return TransportDevice(RADOSDevice(address, use, host: hostRow.map { "\($0)" } ?? hostName))
         }
     }
 
@@ -54,10 +56,14 @@ extension StatefileSource {
 }
 
 extension StatefileSource {
+    /// Why this path on Ceph must not hold a statefile, and what to use instead; nil for any other place.
+    package var cephObjection: String? { address.path.flatMap { BlockStack().cephObjection(to: $0) } }
+
     /// Why this host could not use a statefile that is made here; nil if it could.
     ///
     /// If the file does not exist yet, its folder is enough. It writes nothing, and may hang.
     package func obstacleToFormatting() -> String? {
+        if let cephObjection { return cephObjection }
         do throws(StatefileError) {
             var device = try device(for: StatefileUse(.readWrite, .tool))
             _ = try device.open(until: ToolTimeouts.deadline)
@@ -65,6 +71,7 @@ extension StatefileSource {
         } catch {
             guard case .cannotOpen(let cause) = error, cause.code == 2 else { return error.description }
             if case .nfs = address { return nil }
+            if case .rados = address { return nil }
             let folder = (address.path ?? "").split(separator: "/").dropLast().joined(separator: "/")
             return address.path != nil && SmallFile.exists("/" + folder) ? nil : error.description
         }

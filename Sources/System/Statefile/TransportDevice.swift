@@ -4,12 +4,13 @@ package import StatefileLayout
 
 /// A device for any of the transports.
 ///
-/// The initialisers set exactly one of the three properties, and each method forwards to it. An enum would
+/// The initialisers set exactly one of the four properties, and each method forwards to it. An enum would
 /// not work, because its noncopyable payload cannot be mutated in place.
 package struct TransportDevice: StatefileDevice, ~Copyable {
     private var block: BlockDevice?
     private var iscsi: ISCSIDevice?
     private var nfs: NFSDevice?
+    private var rados: RADOSDevice?
 
     /// A file or block device of the kernel.
     package init(_ device: consuming BlockDevice) { block = consume device }
@@ -17,12 +18,15 @@ package struct TransportDevice: StatefileDevice, ~Copyable {
     package init(_ device: consuming ISCSIDevice) { iscsi = consume device }
     /// A folder on a server.
     package init(_ device: consuming NFSDevice) { nfs = consume device }
+    /// Objects in a Ceph pool.
+    package init(_ device: consuming RADOSDevice) { rados = consume device }
 
     /// Queries the device that is set.
     private borrowing func ask<Answer>(
         block question: (borrowing BlockDevice) -> Answer,
         iscsi other: (borrowing ISCSIDevice) -> Answer,
-        nfs third: (borrowing NFSDevice) -> Answer
+        nfs third: (borrowing NFSDevice) -> Answer,
+        rados fourth: (borrowing RADOSDevice) -> Answer
     ) -> Answer {
         switch block {
         case .some(let device): return question(device)
@@ -34,42 +38,66 @@ package struct TransportDevice: StatefileDevice, ~Copyable {
         }
         switch nfs {
         case .some(let device): return third(device)
+        case nil: break
+        }
+        switch rados {
+        case .some(let device): return fourth(device)
         case nil: preconditionFailure("a device is of one transport")
         }
     }
 
-    package var place: String { ask(block: { $0.place }, iscsi: { $0.place }, nfs: { $0.place }) }
-    package var facts: DeviceFacts { ask(block: { $0.facts }, iscsi: { $0.facts }, nfs: { $0.facts }) }
-    package var paths: [PathFigures] { ask(block: { $0.paths }, iscsi: { $0.paths }, nfs: { $0.paths }) }
+    package var place: String {
+        ask(block: { $0.place }, iscsi: { $0.place }, nfs: { $0.place }, rados: { $0.place })
+    }
+    package var facts: DeviceFacts {
+        ask(block: { $0.facts }, iscsi: { $0.facts }, nfs: { $0.facts }, rados: { $0.facts })
+    }
+    package var paths: [PathFigures] {
+        ask(block: { $0.paths }, iscsi: { $0.paths }, nfs: { $0.paths }, rados: { $0.paths })
+    }
     package var lateWrites: LateWrites {
-        ask(block: { $0.lateWrites }, iscsi: { $0.lateWrites }, nfs: { $0.lateWrites })
+        ask(
+            block: { $0.lateWrites },
+            iscsi: { $0.lateWrites },
+            nfs: { $0.lateWrites },
+            rados: { $0.lateWrites }
+        )
     }
     package var endsFormerSession: Bool {
-        ask(block: { $0.endsFormerSession }, iscsi: { $0.endsFormerSession }, nfs: { $0.endsFormerSession })
+        ask(
+            block: { $0.endsFormerSession },
+            iscsi: { $0.endsFormerSession },
+            nfs: { $0.endsFormerSession },
+            rados: { $0.endsFormerSession }
+        )
     }
     package var pathOfFormerWrites: String? {
         ask(
             block: { $0.pathOfFormerWrites },
             iscsi: { $0.pathOfFormerWrites },
-            nfs: { $0.pathOfFormerWrites }
+            nfs: { $0.pathOfFormerWrites },
+            rados: { $0.pathOfFormerWrites }
         )
     }
 
     package mutating func open(until deadline: MonotonicInstant) throws(StatefileError) -> Bool {
         if let isNew = try block?.open(until: deadline) { return isNew }
         if let isNew = try iscsi?.open(until: deadline) { return isNew }
+        if let isNew = try rados?.open(until: deadline) { return isNew }
         return try nfs?.open(until: deadline) ?? false
     }
 
     package mutating func takeOverAgain() {
         block?.takeOverAgain()
         iscsi?.takeOverAgain()
+        rados?.takeOverAgain()
         nfs?.takeOverAgain()
     }
 
     package mutating func close() {
         block?.close()
         iscsi?.close()
+        rados?.close()
         nfs?.close()
     }
 
@@ -81,6 +109,7 @@ package struct TransportDevice: StatefileDevice, ~Copyable {
     ) throws(StatefileError) {
         try block?.read(offsetBytes: offsetBytes, byteCount: byteCount, into: &buffer, until: deadline)
         try iscsi?.read(offsetBytes: offsetBytes, byteCount: byteCount, into: &buffer, until: deadline)
+        try rados?.read(offsetBytes: offsetBytes, byteCount: byteCount, into: &buffer, until: deadline)
         try nfs?.read(offsetBytes: offsetBytes, byteCount: byteCount, into: &buffer, until: deadline)
     }
 
@@ -92,6 +121,7 @@ package struct TransportDevice: StatefileDevice, ~Copyable {
     ) throws(StatefileError) {
         try block?.write(buffer, byteCount: byteCount, offsetBytes: offsetBytes, until: deadline)
         try iscsi?.write(buffer, byteCount: byteCount, offsetBytes: offsetBytes, until: deadline)
+        try rados?.write(buffer, byteCount: byteCount, offsetBytes: offsetBytes, until: deadline)
         try nfs?.write(buffer, byteCount: byteCount, offsetBytes: offsetBytes, until: deadline)
     }
 
@@ -103,6 +133,7 @@ package struct TransportDevice: StatefileDevice, ~Copyable {
     ) throws(StatefileError) {
         try block?.readBallots(geometry, rowCount: rowCount, into: &buffer, until: deadline)
         try iscsi?.readBallots(geometry, rowCount: rowCount, into: &buffer, until: deadline)
+        try rados?.readBallots(geometry, rowCount: rowCount, into: &buffer, until: deadline)
         try nfs?.readBallots(geometry, rowCount: rowCount, into: &buffer, until: deadline)
     }
 
@@ -115,6 +146,7 @@ package struct TransportDevice: StatefileDevice, ~Copyable {
     ) throws(StatefileError) {
         try block?.writeBallot(buffer, geometry, owner: owner, subBlock: subBlock, until: deadline)
         try iscsi?.writeBallot(buffer, geometry, owner: owner, subBlock: subBlock, until: deadline)
+        try rados?.writeBallot(buffer, geometry, owner: owner, subBlock: subBlock, until: deadline)
         try nfs?.writeBallot(buffer, geometry, owner: owner, subBlock: subBlock, until: deadline)
     }
 
@@ -125,24 +157,28 @@ package struct TransportDevice: StatefileDevice, ~Copyable {
     ) throws(StatefileError) {
         try block?.formatBallots(buffer, geometry, until: deadline)
         try iscsi?.formatBallots(buffer, geometry, until: deadline)
+        try rados?.formatBallots(buffer, geometry, until: deadline)
         try nfs?.formatBallots(buffer, geometry, until: deadline)
     }
 
     package mutating func takeBackWhatWasMade(until deadline: MonotonicInstant) {
         block?.takeBackWhatWasMade(until: deadline)
         iscsi?.takeBackWhatWasMade(until: deadline)
+        rados?.takeBackWhatWasMade(until: deadline)
         nfs?.takeBackWhatWasMade(until: deadline)
     }
 
     package mutating func settle(until deadline: MonotonicInstant) {
         block?.settle(until: deadline)
         iscsi?.settle(until: deadline)
+        rados?.settle(until: deadline)
         nfs?.settle(until: deadline)
     }
 
     package mutating func proveWriting(until deadline: MonotonicInstant) throws(StatefileError) {
         try block?.proveWriting(until: deadline)
         try iscsi?.proveWriting(until: deadline)
+        try rados?.proveWriting(until: deadline)
         try nfs?.proveWriting(until: deadline)
     }
 }

@@ -82,6 +82,25 @@ import Testing
         #expect(stack.clusterStorage(major: 253, minor: 1) == .ocfs2)
     }
 
+    @Test func cephFSAndImagesWithALockAreRefusedWithTheAddressToUse() throws {
+        defer { try? FileManager.default.removeItem(atPath: root) }
+        for (number, features) in ["0x000000000000003d", "0x0000000000000001"].enumerated() {
+            try add(
+                "252:\(number)",
+                "rbd/\(number)/block/rbd\(number)",
+                files: ["uevent": "DEVNAME=rbd\(number)"]
+            )
+            let files = ["features": features, "pool": "vms", "pool_ns": ""]
+            try add("0:\(number)", "../bus/rbd/devices/\(number)", files: files)
+        }
+        try add("253:0", "virtual/block/dm-0", on: ["rbd/0/block/rbd0"])
+        #expect(stack.cephObjection(major: 253, minor: 0)?.contains("use rados://vms/holdfast") == true)
+        #expect(stack.cephObjection(major: 252, minor: 1) == nil)
+        let (major, minor) = try FileStatus.of(root).filesystem
+        try write("40 22 \(major):\(minor) / /mnt rw - ceph 10.0.0.1:/ rw", to: "mountinfo", inProc: "self")
+        #expect(stack.cephObjection(to: root + "/new")?.contains("is on CephFS") == true)
+    }
+
     @Test func aLoopDeviceIsAsItsFile() throws {
         defer { try? FileManager.default.removeItem(atPath: root) }
         let file = root + "/proc/self/mountinfo"

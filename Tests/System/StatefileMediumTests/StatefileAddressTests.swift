@@ -10,6 +10,7 @@ struct StatefileAddressTests {
             "iscsi://10.0.0.1:3260/iqn.2026-01.com.example:sf/1",
             "iscsi://pool@10.0.0.1:3260,[fd00::2]:860/eui.0123456789abcdef/255",
             "nfs://10.0.0.1/srv/sf", "nfs://[fd00::1]/srv/sf?nfsport=2049&mountport=20048&uid=0&gid=4",
+            "rados://rbd/holdfast", "rados://rbd/site-a/holdfast?user=ha&conf=/etc/ceph/b.conf",
         ]
     )
     func roundTrip(text: String) throws {
@@ -31,6 +32,8 @@ struct StatefileAddressTests {
         "what is no address is refused with what to write",
         arguments: [
             ("", StatefileAddressError.empty), ("ftp://x/y", .unknownScheme("ftp")),
+            ("rados://rbd", .noObject), ("rados://rbd//a", .noObject),
+            ("rados://rbd/a?key=geheim", .unknownCephOption("key")),
             ("iscsi://pool%geheim@10.0.0.1/iqn.a/1", .holdsSecret), ("iscsi://@10.0.0.1/iqn.a/1", .badUser),
             ("iscsi://array/iqn.a/1", .notAnAddress("array")),
             ("iscsi://10.0.0.1:x/iqn.a/1", .notAnAddress("10.0.0.1:x")),

@@ -179,6 +179,12 @@ extension AuditFinding.Kind {
             "Measure with 'holdfast statefile check'. If the delay was no single outage, use a slower"
             + " profile or faster storage."
     )
+    static let cephMinSize = Self(
+        "ceph-min-size",
+        .warning,
+        "After those failures Ceph stops serving the statefile. No VM is restarted, and the other hosts may be reset.",
+        remedy: "Keep more copies, on as many hosts, or tolerate fewer failures. Do not lower min_size to 1."
+    )
     static let libvirtDown = Self(
         "libvirt-down",
         .critical,

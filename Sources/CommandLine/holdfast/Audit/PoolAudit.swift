@@ -37,6 +37,19 @@ struct PoolAudit {
         }
     }
 
+    /// Whether the statefile's Ceph pool still serves after these failures, or the loss of any one OSD.
+    func cephFindings(failuresToTolerate: Int) -> [AuditFinding] {
+        let found = hosts.compactMap { results[$0.name]?.ceph }
+        // A host that has not answered may run OSDs.
+        let lost = max(1, min(failuresToTolerate, hosts.count - found.count { !$0.runsOSD }))
+        guard let ceph = found.first, ceph.size - lost < ceph.minSize else { return [] }
+        let text =
+            "the Ceph pool \(ceph.pool) has size \(ceph.size) and min_size \(ceph.minSize), so it does not survive"
+            + " the loss of \(lost) of its hosts; that takes 'ceph osd pool set \(ceph.pool) size"
+            + " \(ceph.minSize + lost)'"
+        return [AuditFinding(.cephMinSize, text)]
+    }
+
     private mutating func add(_ kind: AuditFinding.Kind, _ host: String?, _ text: String) {
         findings.append(AuditFinding(kind, hosts: host.map { [$0] } ?? [], text))
     }

@@ -153,6 +153,24 @@ enum WarningFindings {
         ),
         (
             .init(
+                "ceph-lock",
+                .critical,
+                "When one host dies, no VM restarts for a long time, and all hosts may be reset.",
+                remedy: "Run 'holdfast statefile move' with that address."
+            ),
+            nil
+        ),
+        (
+            .init(
+                "ceph-access",
+                .critical,
+                "A daemon that restarts cannot take over the statefile. The Ceph pool was not checked.",
+                remedy: "Run the Ceph command that the message names."
+            ),
+            nil
+        ),
+        (
+            .init(
                 "storage-stall",
                 .warning,
                 "When one host dies, the VMs of all hosts may stop.",

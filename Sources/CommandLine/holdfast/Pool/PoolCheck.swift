@@ -58,9 +58,9 @@ struct PoolCheck: ParsableCommand {
                 report.findings.append(AuditFinding(.agentNotVerified, hosts: [level.host], text))
             }
             // A manager that has just started has no plan yet.
-            if let plan = try? connection.ask(.manager, PoolPlanCommand()) {
-                report.findings += AuditFinding.of(plan, vmCount: check.checkedCount)
-            }
+            let plan = try? connection.ask(.manager, PoolPlanCommand())
+            if let plan { report.findings += AuditFinding.of(plan, vmCount: check.checkedCount) }
+            report.findings += hosts.cephFindings(failuresToTolerate: plan?.failuresToTolerate ?? 0)
         }
         for host in check.unanswered where !report.unanswered.contains(host) {
             report.unanswered.append(host)

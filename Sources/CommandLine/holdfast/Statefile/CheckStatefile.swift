@@ -109,9 +109,13 @@ struct CheckStatefile: ParsableCommand {
         }
         var findings = report.problems.map { Finding(isFatal: $0.isFatal, sentence: "\($0)") }
         if let cover, !cover.isEnough { findings.append(Finding(isFatal: false, sentence: "\(cover)")) }
+        // XAPI chooses its statefile itself, and has no rados://.
+        if settings?.xapi == nil, let objection = source.cephObjection {
+            findings.append(Finding(isFatal: true, sentence: objection))
+        }
         let result = Result(
             path: "\(source)",
-            isUsable: !report.problems.contains { $0.isFatal },
+            isUsable: !findings.contains { $0.isFatal },
             findings: findings,
             coveredStall: cover.flatMap { $0.isEnough ? "\($0)" : nil },
             rounds: rounds,

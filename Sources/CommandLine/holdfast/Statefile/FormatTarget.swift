@@ -25,7 +25,7 @@ struct FormatTarget {
         case .iscsi: return nil
         case .path(let path):
             if !isToBeMade(source) || path.hasPrefix("/dev/") { return nil }
-        case .nfs: break
+        case .nfs, .rados: break
         }
         if let wanted { return wanted.mebibytes << 20 }
         return try StatefileFormatter.recommendedBytes(for: plan)
@@ -48,6 +48,9 @@ struct FormatTarget {
         besides generation: PoolGeneration? = nil,
         authenticator: inout some MessageAuthenticator & ~Copyable
     ) throws -> Bool {
+        if let objection = source.cephObjection {
+            throw CommandFailure(.notWritten, "\(objection); nothing was written")
+        }
         guard !isToBeMade(source) else { return false }
         var device = try source.device(for: StatefileUse(.read, .tool))
         guard try isThere(&device) else { return false }
@@ -132,7 +135,9 @@ struct FormatTarget {
             _ = try device.open(until: ToolTimeouts.deadline)
             return true
         } catch {
-            guard case .cannotOpen(let cause) = error, cause.code == 2, device.facts.kind == .nfs else {
+            guard case .cannotOpen(let cause) = error, cause.code == 2,
+                [.nfs, .rados].contains(device.facts.kind)
+            else {
                 throw error
             }
             return false

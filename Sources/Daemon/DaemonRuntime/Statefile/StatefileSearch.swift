@@ -226,6 +226,7 @@ struct StatefileSearch {
             }
             clock.sleep(until: clock.now() + .milliseconds(50))
             _ = try device.open(until: deadline)
+            device.settle(until: deadline)
         }
         var slot = present ?? Slot(emptyFor: own)
         slot.sequence += 1

@@ -33,7 +33,7 @@ package struct HostAudit: Codable, Hashable, Sendable {
     }
 
     package struct Storage: Codable, Hashable, Sendable {
-        /// `file`, `block`, `iscsi` or `nfs`.
+        /// `file`, `block`, `iscsi`, `nfs` or `rados`.
         package var transport = ""
         /// The number of portals or multipath paths; nil if it is unknown.
         package var pathCount: Int?
@@ -44,6 +44,19 @@ package struct HostAudit: Codable, Hashable, Sendable {
         package var longestMilliseconds = 0
         /// The time that the timing profile allows for a request.
         package var deadlineMilliseconds = 0
+
+        package init() {}
+    }
+
+    /// The Ceph pool of the statefile.
+    package struct CephCopies: Codable, Hashable, Sendable {
+        package var pool = ""
+        /// How many copies it keeps.
+        package var size = 0
+        /// With fewer copies it serves nothing.
+        package var minSize = 0
+        /// Whether an OSD has an address of this host.
+        package var runsOSD = false
 
         package init() {}
     }
@@ -65,6 +78,8 @@ package struct HostAudit: Codable, Hashable, Sendable {
 
     package var networks: [Network] = []
     package var storage = Storage()
+    /// Nil unless the statefile is in RADOS and Ceph has answered.
+    package var ceph: CephCopies?
     /// Nil with another driver.
     package var libvirt: Libvirt?
     /// The messages of the daemon's warnings, by code.

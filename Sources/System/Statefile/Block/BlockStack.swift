@@ -40,8 +40,8 @@ package struct BlockStack: Sendable {
         guard let status = try? FileStatus.of(path) else { return nil }
         switch status.kind {
         case .block: return status.device
-        case .regular: return status.filesystem
-        case .character, .directory, .other: return nil
+        case .regular, .directory: return status.filesystem
+        case .character, .other: return nil
         }
     }
 
@@ -59,6 +59,46 @@ package struct BlockStack: Sendable {
     /// The same for the device or the file system with these numbers.
     package func clusterStorage(major: UInt32, minor: UInt32) -> ClusterStorage? {
         storage(below: (major, minor), depth: 0)
+    }
+
+    /// Why `path`, which need not exist yet, is no place for a statefile: a lock of Ceph changes hands.
+    package func cephObjection(to path: String) -> String? {
+        let folder = path.lastIndex(of: "/").map { String(path[...$0]) } ?? "."
+        return (numbers(of: path) ?? numbers(of: folder)).flatMap {
+            cephObjection(major: $0.major, minor: $0.minor)
+        }
+        .map { "\(path) is on \($0)" }
+    }
+
+    /// The same for the device or the file system with these numbers.
+    package func cephObjection(major: UInt32, minor: UInt32) -> String? {
+        func objection(_ storage: String, _ pool: String = "POOL") -> String {
+            "\(storage), where a dead host's lock stalls the statefile for all others; use rados://\(pool)/holdfast"
+                + " instead"
+        }
+        let images = Set(layers(of: (major, minor)).compactMap(image))
+        for image in images.sorted() {
+            let features = SmallFile.firstLine(of: image + "/features").flatMap {
+                UInt64($0.dropFirst(2), radix: 16)
+            }
+            // 4 is RBD_FEATURE_EXCLUSIVE_LOCK.
+            if let features, features & 4 == 0 { continue }
+            let pool = ["/pool", "/pool_ns"].flatMap { words(in: image + $0, between: "\n") }
+            return objection(
+                "an RBD image with exclusive-lock",
+                pool.isEmpty ? "POOL" : pool.joined(separator: "/")
+            )
+        }
+        let found = clusterStorage(major: major, minor: minor)
+        if found == .cephFS { return objection("CephFS") }
+        // Only the kernel's client shows an image's features, and the lock is on by default.
+        return found == .rbd && images.isEmpty ? objection("an RBD image that may have exclusive-lock") : nil
+    }
+
+    /// The folder in which the kernel describes the RBD image of a layer.
+    private func image(of layer: String) -> String? {
+        words(in: layer + "/uevent", between: "\n").first { $0.hasPrefix("DEVNAME=rbd") }
+            .map { "\(root)/bus/rbd/devices/\($0.drop { !$0.isNumber }.prefix { $0.isNumber })" }
     }
 
     private func storage(below path: String, depth: Int) -> ClusterStorage? {

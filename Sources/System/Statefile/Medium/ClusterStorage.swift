@@ -2,7 +2,7 @@ package import PoolModel
 
 /// Storage that runs on the pool's hosts or uses their locks, so that one host's death stalls it for all.
 package enum ClusterStorage: UInt8, BitwiseCopyable, CaseIterable, Sendable, CustomStringConvertible {
-    case cephFS, glusterFS, ocfs2, gfs2, rbd, drbd
+    case cephFS, glusterFS, ocfs2, gfs2, rbd, drbd, rados
 
     /// The storage behind a type of file system in `/proc/self/mountinfo`.
     package init?(filesystem type: Substring) {
@@ -23,7 +23,7 @@ package enum ClusterStorage: UInt8, BitwiseCopyable, CaseIterable, Sendable, Cus
         case .glusterFS: .seconds(84)
         case .ocfs2: .seconds(69)
         case .gfs2: .seconds(67)
-        case .rbd: .seconds(31)
+        case .rbd, .rados: .seconds(31)
         case .drbd: .seconds(17)
         }
     }
@@ -36,6 +36,7 @@ package enum ClusterStorage: UInt8, BitwiseCopyable, CaseIterable, Sendable, Cus
         case .gfs2: "GFS2"
         case .rbd: "Ceph RBD"
         case .drbd: "DRBD"
+        case .rados: "Ceph with OSDs on the pool's hosts"
         }
     }
 }

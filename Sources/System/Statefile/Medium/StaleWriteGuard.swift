@@ -33,6 +33,8 @@ package struct StaleWriteGuard: ~Copyable, Sendable {
         case waiting(until: MonotonicInstant)
         /// This run has not yet taken over a path that a former life may have written to.
         case path(String, until: MonotonicInstant?)
+        /// The Ceph client of a former run is not blocklisted yet, for this reason.
+        case client(String)
 
         package var description: String {
             switch self {
@@ -44,6 +46,8 @@ package struct StaleWriteGuard: ~Copyable, Sendable {
             case .waiting(let until):
                 "writes of this host's former lives may still land until \(until) of this boot's clock "
                     + "(statefile.late-write-wait); the host joins then"
+            case .client(let reason):
+                "writes of this host's former lives may still land until their Ceph clients are blocklisted: \(reason)"
             case .path(let path, let until):
                 "writes of this host's former lives may still land through \(path), which was not reached since this "
                     + "daemon started; the host joins when it is reached"
@@ -105,7 +109,7 @@ package struct StaleWriteGuard: ~Copyable, Sendable {
         isSettled = false
         switch bound {
         case .sinceBoot(let wait), .untilTakenOver(let wait?): formerWritesEnd = now + wait
-        case .untilTakenOver(nil): break
+        case .untilTakenOver(nil), .untilBlocklisted: break
         }
         noteWrites(mayLandUntil: formerWritesEnd)
     }
@@ -116,6 +120,7 @@ package struct StaleWriteGuard: ~Copyable, Sendable {
             // The boot clock starts at 0 with the boot.
             let end = max(MonotonicInstant(nanoseconds: 0) + wait, formerWritesEnd)
             return now < end ? .waiting(until: end) : nil
+        case .untilBlocklisted: return openPath.map { .client($0) }
         case .untilTakenOver(let wait):
             if now < formerWritesEnd { return .waiting(until: formerWritesEnd) }
             guard let openPath, let lockedAt else { return nil }
@@ -171,4 +176,6 @@ package enum FormerWritesBound: Sendable, Equatable {
     ///
     /// For unreachable paths, `orAfter` is the time to wait after the former process has gone.
     case untilTakenOver(orAfter: TimeSpan?)
+    /// RADOS: until every former client is blocklisted (`pathOfFormerWrites` is nil).
+    case untilBlocklisted
 }

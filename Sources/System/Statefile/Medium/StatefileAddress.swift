@@ -3,6 +3,7 @@
 /// - a path: `/srv/statefile`, `/dev/disk/by-id/scsi-36001405…`
 /// - `iscsi://[user@]portal[:port][,portal2[:port]]/target/lun`
 /// - `nfs://server/folder[?option=value&…]`
+/// - `rados://pool[/namespace]/name[?user=&conf=]`
 ///
 /// An address never holds a secret, because many people can read command lines and logs. CHAP secrets have
 /// their own file.
@@ -13,11 +14,13 @@ package enum StatefileAddress: Hashable, Sendable, CustomStringConvertible {
     case iscsi(ISCSIAddress)
     /// A folder on a server, reached without the kernel.
     case nfs(NFSAddress)
+    /// Objects in a Ceph pool.
+    case rados(RADOSAddress)
 
     /// The forms, for messages and help.
     package static let forms = """
-        a path, iscsi://[user@]portal[:port][,portal2[:port]]/target/lun, or \
-        nfs://server/folder[?nfsport=&mountport=&uid=&gid=]
+        a path, iscsi://[user@]portal[:port][,portal2[:port]]/target/lun, \
+        nfs://server/folder[?nfsport=&mountport=&uid=&gid=], or rados://pool[/namespace]/name[?user=&conf=]
         """
 
     /// Reads an address.
@@ -31,6 +34,7 @@ package enum StatefileAddress: Hashable, Sendable, CustomStringConvertible {
         switch text[..<end.lowerBound] {
         case "iscsi": self = .iscsi(try ISCSIAddress(afterScheme: rest))
         case "nfs": self = .nfs(try NFSAddress(afterScheme: rest))
+        case "rados": self = .rados(try RADOSAddress(afterScheme: rest))
         default: throw .unknownScheme(String(text[..<end.lowerBound]))
         }
     }
@@ -41,10 +45,11 @@ package enum StatefileAddress: Hashable, Sendable, CustomStringConvertible {
         case .path(let path): path
         case .iscsi(let address): "\(address)"
         case .nfs(let address): "\(address)"
+        case .rados(let address): "\(address)"
         }
     }
 
-    /// The file system path; nil for iSCSI and NFS.
+    /// The file system path; nil for a URL.
     package var path: String? {
         if case .path(let path) = self { path } else { nil }
     }
@@ -71,6 +76,9 @@ package enum StatefileAddressError: Error, Equatable, Sendable, CustomStringConv
     /// The folder is missing, or not absolute.
     case noFolder(String)
     case unknownOption(String)
+    /// The Ceph pool or the name is missing or invalid.
+    case noObject
+    case unknownCephOption(String)
     /// An option has an invalid value.
     case badOption(name: String, value: String, allowed: String)
     /// NFS version 4.
@@ -99,6 +107,10 @@ package enum StatefileAddressError: Error, Equatable, Sendable, CustomStringConv
         case .noFolder(let text): "has no folder ('\(text)'); use nfs://server/folder"
         case .unknownOption(let name):
             "has the option '\(name)'; the options are version, nfsport, mountport, uid and gid"
+        case .noObject:
+            "is not rados://pool/name or rados://pool/namespace/name, with letters, digits and . _ - + in each part"
+        case .unknownCephOption(let name):
+            "has the option '\(name)'; the options are user and conf, and the key belongs in Ceph's keyring"
         case .badOption(let name, let value, let allowed): "has \(name)=\(value); \(name) is \(allowed)"
         case .versionFour(let version):
             "asks for NFS version \(version): with the libnfs of Debian 12 (4.0.0) version 4 cannot write 4096 "

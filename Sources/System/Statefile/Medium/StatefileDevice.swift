@@ -130,6 +130,8 @@ package enum TransportKind: String, BitwiseCopyable, Sendable {
     case iscsi
     /// A folder, over libnfs.
     case nfs
+    /// Objects in a Ceph pool, over librados.
+    case rados
 }
 
 /// The properties of a device when it was last opened.

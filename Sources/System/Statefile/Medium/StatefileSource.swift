@@ -54,6 +54,7 @@ package struct StatefileSource: Sendable, Equatable, CustomStringConvertible {
         case .iscsi: .untilTakenOver(orAfter: lateWriteWait)
         // A stalled server has no time bound. A run with its own file does not need to wait for it.
         case .nfs: .untilTakenOver(orAfter: nil)
+        case .rados: .untilBlocklisted
         }
     }
 }
